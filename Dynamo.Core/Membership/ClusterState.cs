@@ -23,8 +23,9 @@ public sealed record ClusterState(
     ImmutableSortedDictionary<NodeId, Member> Members, RingVersion Ring, ImmutableSortedDictionary<string, BucketEntry> Buckets,
     ImmutableSortedDictionary<NodeId, StagedChange> Changes)
 {
+    // Buckets are in ordinal order: a node inside a user's program has that program's culture, and must still agree with the others.
     public static readonly ClusterState Empty = new(
-        ImmutableSortedDictionary<NodeId, Member>.Empty, RingVersion.None, ImmutableSortedDictionary<string, BucketEntry>.Empty,
+        ImmutableSortedDictionary<NodeId, Member>.Empty, RingVersion.None, ImmutableSortedDictionary.Create<string, BucketEntry>(StringComparer.Ordinal),
         ImmutableSortedDictionary<NodeId, StagedChange>.Empty);
 
     /// <summary>The members that have not left and were not removed, by name.</summary>

@@ -37,7 +37,7 @@ public static class StateCodec
             members[member.Id] = member;
         }
         var ring = ReadRing(ref from);
-        var buckets = ImmutableSortedDictionary.CreateBuilder<string, BucketEntry>();
+        var buckets = ClusterState.Empty.Buckets.ToBuilder();
         for (var left = from.ListLength(8); left > 0; left--)
         {
             var name = from.Text();

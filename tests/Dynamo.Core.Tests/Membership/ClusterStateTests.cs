@@ -9,6 +9,16 @@ namespace Dynamo.Core.Tests.Membership;
 /// <summary>Section 4.8: states merge to the same result in any order.</summary>
 public sealed class ClusterStateTests
 {
+    // Tests run without cultures, so only the comparer shows it.
+    [Fact]
+    public void The_order_of_buckets_does_not_depend_on_the_culture()
+    {
+        var written = new ByteWriter();
+        StateCodec.Write(written, ClusterState.Empty);
+        var reader = ByteReader.OfLent(written.Written);
+        Assert.All([ClusterState.Empty, StateCodec.ReadState(ref reader)], state => Assert.Same(StringComparer.Ordinal, state.Buckets.KeyComparer));
+    }
+
     [Fact]
     public void Merge_is_commutative_associative_and_idempotent() => Seeds.Run(500, random =>
     {
