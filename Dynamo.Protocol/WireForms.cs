@@ -11,7 +11,11 @@ internal static class WireForms
 
     public static NodeId Node(this ref ByteReader from) => new(from.Text());
 
-    public static void MaybeNode(this ByteWriter to, NodeId? node) => to.Text(node?.Name ?? "");
+    public static void MaybeNode(this ByteWriter to, NodeId? node)
+    {
+        if (node is { } named) to.Node(named);
+        else to.Byte(0);
+    }
 
     public static NodeId? MaybeNode(this ref ByteReader from) => from.Text() is { Length: > 0 } name ? new NodeId(name) : null;
 

@@ -46,13 +46,8 @@ public sealed class CausalContext : IEquatable<CausalContext>
     /// <summary>The count up to which every dot of the tenure is in the set; 0 for an unknown tenure.</summary>
     public long CountOf(Tenure tenure)
     {
-        if (Vector.Length > MaxScanned)
-        {
-            // Counts begin with 1, so the place before the tenure's entry is found.
-            var at = ~Vector.BinarySearch(new Dot(tenure, 0));
-            return at < Vector.Length && Vector[at].Tenure == tenure ? Vector[at].Count : 0;
-        }
-        foreach (var entry in Vector)
+        if (Vector.Length > MaxScanned) return SearchedCountOf(tenure);
+        foreach (ref readonly var entry in Vector.AsSpan())
             if (entry.Tenure == tenure) return entry.Count;
         return 0;
     }
@@ -88,9 +83,8 @@ public sealed class CausalContext : IEquatable<CausalContext>
 
     public CausalContext With(Dot dot)
     {
-        if (Covers(dot)) return this;
         if (Cloud.IsEmpty && dot.Count == CountOf(dot.Tenure) + 1) return new CausalContext(Advance(Vector, dot), Cloud);
-        return Of(Vector, Cloud.Add(new DotRun(dot.Tenure, dot.Count, dot.Count)));
+        return Covers(dot) ? this : Of(Vector, Cloud.Add(new DotRun(dot.Tenure, dot.Count, dot.Count)));
     }
 
     public CausalContext Join(CausalContext other)
@@ -144,6 +138,13 @@ public sealed class CausalContext : IEquatable<CausalContext>
 
     public override string ToString() =>
         $"{{{string.Join(' ', Vector)}{(Cloud.IsEmpty ? "" : " + " + string.Join(' ', Cloud))}}}";
+
+    private long SearchedCountOf(Tenure tenure)
+    {
+        // Counts begin with 1, so the place before the tenure's entry is found.
+        var at = ~Vector.BinarySearch(new Dot(tenure, 0));
+        return at < Vector.Length && Vector[at].Tenure == tenure ? Vector[at].Count : 0;
+    }
 
     private static bool IsVector(ImmutableArray<Dot> entries)
     {

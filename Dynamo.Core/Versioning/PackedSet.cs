@@ -12,7 +12,7 @@ namespace Dynamo.Core.Versioning;
 /// <param name="ValueBytes">The length of the value.</param>
 internal readonly record struct PackedSet(byte[] Form, int ClockBytes, int ValueBytes)
 {
-    // A clock has about as many as the key has replicas. Each is looked for among all.
+    // A clock has about as many as the key has replicas.
     private const int MaxEntries = 16;
     private const int MaxCopiedValueBytes = 2048;
     private const int SiblingCountBytes = 1;
@@ -43,13 +43,14 @@ internal readonly record struct PackedSet(byte[] Form, int ClockBytes, int Value
         }
         // No runs, and one sibling.
         if (!bytes[at..].StartsWith<byte>([0, 1])) return null;
+        var entries = bytes[1..at];
         var clockBytes = at + 1;
         at = clockBytes + SiblingCountBytes;
         if (at == bytes.Length || VersionCodec.BeforeValue(bytes[at++]) is not { } beforeValue) return null;
         var dot = new Entry(bytes[at..]);
         at += dot.Bytes + beforeValue;
         var value = Entry.Varint(bytes, ref at);
-        if (value > ByteReader.AlwaysCopied || (int)value > bytes.Length - at || !Knows(bytes, in dot)) return null;
+        if (value > ByteReader.AlwaysCopied || (int)value > bytes.Length - at || !TrySkipCovering(ref entries, in dot)) return null;
         return new PackedSet(from.Copy(at + (int)value), clockBytes, (int)value);
     }
 
@@ -87,10 +88,12 @@ internal readonly record struct PackedSet(byte[] Form, int ClockBytes, int Value
         if (held[0] > MaxEntries) return false;
         var dot = new Entry(FromDot);
         var at = 1;
+        // Both clocks are sorted, so one pass over each compares them.
+        var own = Clock[1..^1];
         for (var left = held[0]; left > 0; left--)
         {
             var known = new Entry(held[at..]);
-            if (known.Covers(in dot) || !Knows(Form, in known)) return false;
+            if (known.Covers(in dot) || !TrySkipCovering(ref own, in known)) return false;
             at += known.Bytes;
         }
         // What is held without its predecessors.
@@ -117,14 +120,14 @@ internal readonly record struct PackedSet(byte[] Form, int ClockBytes, int Value
         return VersionCodec.ReadStamps(ref sibling);
     }
 
-    private static bool Knows(ReadOnlySpan<byte> clock, in Entry dot)
+    // Skips the entries of a clock up to and including the one that covers the dot.
+    private static bool TrySkipCovering(ref ReadOnlySpan<byte> entries, in Entry dot)
     {
-        var at = 1;
-        for (var left = clock[0]; left > 0; left--)
+        while (!entries.IsEmpty)
         {
-            var entry = new Entry(clock[at..]);
+            var entry = new Entry(entries);
+            entries = entries[entry.Bytes..];
             if (entry.Covers(in dot)) return true;
-            at += entry.Bytes;
         }
         return false;
     }

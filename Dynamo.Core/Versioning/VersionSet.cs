@@ -75,9 +75,9 @@ public sealed class VersionSet : IEquatable<VersionSet>
     }
 
     /// <summary>Approximate bytes of the set in its binary form, names of writes included.</summary>
-    public long Bytes => Packed is { } packed
-        ? packed.ValueBytes + SiblingBytes + (DotBytes * packed.Entries)
-        : ValueBytes + ((long)SiblingBytes * Siblings.Length) + (DotBytes * (Clock.Vector.Length + (2L * Clock.Cloud.Length)));
+    public long Bytes => _packed.Form is null ? UnpackedBytes : _packed.ValueBytes + SiblingBytes + (DotBytes * _packed.Entries);
+
+    private long UnpackedBytes => ValueBytes + ((long)SiblingBytes * Siblings.Length) + (DotBytes * (Clock.Vector.Length + (2L * Clock.Cloud.Length)));
 
     /// <summary>True when all siblings are tombstones.</summary>
     public bool IsDeleted => Siblings.All(s => s.IsTombstone);

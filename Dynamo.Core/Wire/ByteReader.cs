@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Dynamo.Core.Wire;
@@ -57,7 +58,7 @@ public ref struct ByteReader
     {
         0 => false,
         1 => true,
-        var other => throw new MalformedBytesException($"{other} is not a boolean"),
+        var other => throw NoBoolean(other),
     };
 
     public ulong Fixed64() => BinaryPrimitives.ReadUInt64LittleEndian(Span(8));
@@ -66,17 +67,11 @@ public ref struct ByteReader
 
     public double Double() => BitConverter.UInt64BitsToDouble(Fixed64());
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong Varint()
     {
-        var value = 0UL;
-        for (var shift = 0; shift < 64; shift += 7)
-        {
-            var b = Byte();
-            value |= (ulong)(b & 0x7f) << shift;
-            // A number has one form only: forms are compared and hashed as they are.
-            if (b < 0x80) return b > 0 || shift == 0 ? value : throw new MalformedBytesException("a varint that ends with a zero byte");
-        }
-        throw new MalformedBytesException("a varint longer than 10 bytes");
+        var first = Byte();
+        return first < 0x80 ? first : LongVarint(first);
     }
 
     public long Count()
@@ -97,8 +92,7 @@ public ref struct ByteReader
     public int ListLength(int itemBytes = 1)
     {
         var length = Varint();
-        return length <= (ulong)(Left / Math.Max(1, itemBytes)) ? (int)length
-            : throw new MalformedBytesException($"a list of {length} items in {Left} bytes");
+        return length <= (ulong)(Left / Math.Max(1, itemBytes)) ? (int)length : throw TooMany(length);
     }
 
     /// <summary>A part of the source, never a copy: to be used before the source changes.</summary>
@@ -121,11 +115,24 @@ public ref struct ByteReader
         return _source.IsEmpty || bytes.Length <= AlwaysCopied || bytes.Length <= _source.Length / 2 ? bytes.ToArray() : Last(bytes.Length);
     }
 
-    public string Text() => Encoding.UTF8.GetString(Span(ListLength()));
+    public string Text() => BytesInPlace() is { IsEmpty: false } text ? Encoding.UTF8.GetString(text) : "";
 
     public readonly void End()
     {
-        if (!AtEnd) throw new MalformedBytesException($"{Left} bytes too many");
+        if (!AtEnd) throw LeftOver();
+    }
+
+    private ulong LongVarint(byte first)
+    {
+        var value = first & 0x7fUL;
+        for (var shift = 7; shift < 64; shift += 7)
+        {
+            var b = Byte();
+            value |= (ulong)(b & 0x7f) << shift;
+            // A number has one form only: forms are compared and hashed as they are.
+            if (b < 0x80) return b > 0 ? value : throw new MalformedBytesException("a varint that ends with a zero byte");
+        }
+        throw new MalformedBytesException("a varint longer than 10 bytes");
     }
 
     private readonly ReadOnlyMemory<byte> Last(int count) => _source.Slice(_at - count, count);
@@ -136,6 +143,13 @@ public ref struct ByteReader
         _at += count;
         return _bytes.Slice(_at - count, count);
     }
+
+    // Messages are formatted apart from the reads, which would clear stack space for them at every call.
+    private static MalformedBytesException NoBoolean(byte value) => new($"{value} is not a boolean");
+
+    private readonly MalformedBytesException TooMany(ulong items) => new($"a list of {items} items in {Left} bytes");
+
+    private readonly MalformedBytesException LeftOver() => new($"{Left} bytes too many");
 
     private readonly MalformedBytesException Truncated(int wanted) => new($"truncated: {wanted} bytes wanted, {Left} left");
 }

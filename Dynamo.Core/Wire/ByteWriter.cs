@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Dynamo.Core.Wire;
@@ -8,6 +9,7 @@ namespace Dynamo.Core.Wire;
 public sealed class ByteWriter
 {
     private const int Long = 64 << 10;
+    private const int MaxVarintBytes = 10;
     private readonly List<(int At, ReadOnlyMemory<byte> Bytes)> _apart = [];
     private byte[] _buffer;
     private int _length;
@@ -32,7 +34,12 @@ public sealed class ByteWriter
 
     public byte[] ToArray() => Written.ToArray();
 
-    public void Byte(byte value) => Take(1)[0] = value;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void Byte(byte value)
+    {
+        if (_length == _buffer.Length) Grow(1);
+        _buffer[_length++] = value;
+    }
 
     public void Bool(bool value) => Byte(value ? (byte)1 : (byte)0);
 
@@ -43,14 +50,11 @@ public sealed class ByteWriter
     public void Double(double value) => Fixed64(BitConverter.DoubleToUInt64Bits(value));
 
     /// <summary>An unsigned LEB128 varint: 1 byte below 128, 10 at most.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Varint(ulong value)
     {
-        while (value >= 0x80)
-        {
-            Byte((byte)(value | 0x80));
-            value >>= 7;
-        }
-        Byte((byte)value);
+        if (value < 0x80) Byte((byte)value);
+        else LongVarint(value);
     }
 
     /// <summary>A number that is never negative.</summary>
@@ -100,12 +104,24 @@ public sealed class ByteWriter
         Encoding.UTF8.GetBytes(value, Take(length));
     }
 
+    private void LongVarint(ulong value)
+    {
+        if (_buffer.Length - _length < MaxVarintBytes) Grow(MaxVarintBytes);
+        var (buffer, at) = (_buffer, _length);
+        for (; value >= 0x80; value >>= 7) buffer[at++] = (byte)(value | 0x80);
+        buffer[at] = (byte)value;
+        _length = at + 1;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Span<byte> Take(int count)
     {
-        if (_length + count > _buffer.Length)
-            Array.Resize(ref _buffer, Math.Max(_length + count, _buffer.Length * 2));
-        var taken = _buffer.AsSpan(_length, count);
-        _length += count;
-        return taken;
+        var at = _length;
+        if (_buffer.Length - at < count) Grow(count);
+        _length = at + count;
+        return _buffer.AsSpan(at, count);
     }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Grow(int count) => Array.Resize(ref _buffer, Math.Max(checked(_length + count), _buffer.Length * 2));
 }
