@@ -22,8 +22,8 @@ internal sealed class Block
     // What the processor reads at once.
     private const int Line = 64;
 
-    // Most of a small record.
-    private const int LinesExpected = 3;
+    // All of a record with a value of 100 bytes, wherever it begins.
+    private const int LinesExpected = 5;
 
     // Counts grow by a byte now and then; the record should stay where it is.
     private const int Step = 16;
@@ -52,6 +52,9 @@ internal sealed class Block
     }
 
     public ReadOnlyMemory<byte> ContentAt(int at) => _bytes.AsMemory(at + Slot.Bytes, SlotAt(at).Length);
+
+    /// <summary>As <see cref="ContentAt"/>, and faster to read.</summary>
+    public ReadOnlySpan<byte> SpanAt(int at) => _bytes.AsSpan(at + Slot.Bytes, SlotAt(at).Length);
 
     /// <returns>The new slot's place; null: there is no room left.</returns>
     public int? TryAdd(ulong token, ulong digest, ReadOnlySpan<byte> content)

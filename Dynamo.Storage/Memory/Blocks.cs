@@ -27,7 +27,7 @@ internal sealed class Blocks
 
     public Block this[int number] => _all[number]!;
 
-    public ReadOnlySpan<byte> KeyAt(Place place) => new ByteReader(this[place.Block].ContentAt(place.At)).BytesInPlace();
+    public ReadOnlySpan<byte> KeyAt(Place place) => ByteReader.OfLent(this[place.Block].SpanAt(place.At)).BytesInPlace();
 
     /// <summary>A block of which half is empty. It is left to the caller, who moves the rest elsewhere and drops it.</summary>
     public int? TakeSparse() => _sparse.TryDequeue(out var number) ? number : null;

@@ -68,7 +68,7 @@ internal sealed class PackedRecords
     /// <inheritdoc cref="Mutation.TryReplace"/>
     public bool TryReplace(Mutation mutation, Place place, MintingStore store, [NotNullWhen(true)] out Applied? applied)
     {
-        var held = ByteReader.OfLent(ContentAt(place).Span);
+        var held = ByteReader.OfLent(_blocks[place.Block].SpanAt(place.At));
         held.BytesInPlace();
         if (!held.AtEnd) return mutation.TryReplace(new HeldRecord(held.Count(), SlotAt(place).Digest, held.Rest), store, out applied);
         applied = null;
@@ -94,8 +94,9 @@ internal sealed class PackedRecords
             _order?.Set(token, key.Encoded, place);
             Count++;
         }
-        else if (!_blocks[former.Block].TryReplace(former.At, digest, content))
+        else
         {
+            if (_blocks[former.Block].TryReplace(former.At, digest, content)) return;
             Move(token, key.Encoded, former, _blocks.Add(token, digest, content));
             _blocks.Free(former);
         }

@@ -21,7 +21,7 @@ internal sealed class PlaceTable(Blocks blocks)
     {
         var hash = HashOf(token);
         if (SegmentOf(hash).Entries is not { } entries) return null;
-        for (var i = HomeOf(hash, entries); !entries[i].IsFree; i = Next(i, entries))
+        for (var i = HomeOf(hash, entries.Length); !entries[i].IsFree; i = Next(i, entries))
             if (entries[i].Token == token && blocks.KeyAt(entries[i].Place).SequenceEqual(key)) return entries[i].Place;
         return null;
     }
@@ -32,7 +32,7 @@ internal sealed class PlaceTable(Blocks blocks)
         foreach (var token in tokens)
         {
             var hash = HashOf(token.Value);
-            if (SegmentOf(hash).Entries is { } entries) Expected.Touch(in entries[HomeOf(hash, entries)]);
+            if (SegmentOf(hash) is { Entries: { } entries, Length: var length }) Expected.TouchItem(entries, HomeOf(hash, length));
         }
         foreach (var token in tokens)
             if (PlaceOf(token.Value) is { IsNone: false } place) blocks[place.Block].Expect(place.At);
@@ -41,7 +41,7 @@ internal sealed class PlaceTable(Blocks blocks)
     public void Add(ulong token, Place place)
     {
         ref var segment = ref SegmentOf(HashOf(token));
-        var entries = segment.Entries ??= new Entry[LeastEntries];
+        var entries = segment.Entries ?? Resize(ref segment, LeastEntries);
         if (segment.Count > entries.Length / 4 * 3) entries = Resize(ref segment, entries.Length * 2);
         Put(entries, new Entry(token, place));
         segment.Count++;
@@ -62,7 +62,7 @@ internal sealed class PlaceTable(Blocks blocks)
         // Entries behind the gap that were put there for lack of room come forward: a search ends at the first gap.
         for (var i = Next(free, entries); !entries[i].IsFree; i = Next(i, entries))
         {
-            if (Distance(HomeOf(HashOf(entries[i].Token), entries), i, entries) < Distance(free, i, entries)) continue;
+            if (Distance(HomeOf(HashOf(entries[i].Token), entries.Length), i, entries) < Distance(free, i, entries)) continue;
             entries[free] = entries[i];
             free = i;
         }
@@ -75,21 +75,21 @@ internal sealed class PlaceTable(Blocks blocks)
     private static int Distance(int from, int to, Entry[] entries) => (to - from) & (entries.Length - 1);
 
     // The top bits choose the segment, the next ones the entry.
-    private static int HomeOf(ulong hash, Entry[] entries) => (int)((hash << SegmentBits) >> 32) & (entries.Length - 1);
+    private static int HomeOf(ulong hash, int entries) => (int)((hash << SegmentBits) >> 32) & (entries - 1);
 
     // Of the first key with the token: almost always there is one.
     private Place PlaceOf(ulong token)
     {
         var hash = HashOf(token);
         if (SegmentOf(hash).Entries is not { } entries) return default;
-        var i = HomeOf(hash, entries);
+        var i = HomeOf(hash, entries.Length);
         while (entries[i].Token != token && !entries[i].IsFree) i = Next(i, entries);
         return entries[i].Place;
     }
 
     private int IndexOf(Entry[] entries, ulong token, Place place)
     {
-        var i = HomeOf(HashOf(token), entries);
+        var i = HomeOf(HashOf(token), entries.Length);
         while (entries[i].Place != place) i = Next(i, entries);
         return i;
     }
@@ -101,14 +101,15 @@ internal sealed class PlaceTable(Blocks blocks)
     private Entry[] Resize(ref Segment segment, int length)
     {
         var entries = new Entry[length];
-        foreach (var entry in segment.Entries!)
+        foreach (var entry in segment.Entries ?? [])
             if (!entry.IsFree) Put(entries, entry);
+        segment.Length = length;
         return segment.Entries = entries;
     }
 
     private void Put(Entry[] entries, Entry entry)
     {
-        var i = HomeOf(HashOf(entry.Token), entries);
+        var i = HomeOf(HashOf(entry.Token), entries.Length);
         while (!entries[i].IsFree) i = Next(i, entries);
         entries[i] = entry;
     }
@@ -117,6 +118,9 @@ internal sealed class PlaceTable(Blocks blocks)
     {
         public Entry[]? Entries;
         public int Count;
+
+        // Of the entries: reading it from the array would wait for memory.
+        public int Length;
     }
 
     private readonly record struct Entry(ulong Token, Place Place)
