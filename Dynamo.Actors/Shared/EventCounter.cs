@@ -29,7 +29,7 @@ public sealed class EventCounter<TKind>
         meter.CreateObservableCounter(name, () => tags.Select((t, kind) => new Measurement<long>(Volatile.Read(ref _counts[kind]), t)), unit, description);
     }
 
-    public void Add(TKind kind) => Interlocked.Increment(ref _counts[Unsafe.BitCast<TKind, byte>(kind)]);
+    public void Add(TKind kind, long count = 1) => Interlocked.Add(ref _counts[Unsafe.BitCast<TKind, byte>(kind)], count);
 
     // OtherCluster: other-cluster.
     private static string InWords(TKind kind) => string.Concat(kind.ToString().Select((c, i) => char.IsUpper(c) && i > 0 ? $"-{c}" : $"{c}")).ToLowerInvariant();

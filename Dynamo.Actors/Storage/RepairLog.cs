@@ -10,15 +10,11 @@ internal sealed class RepairLog
     private readonly Dictionary<StorageKey, (TimeSpan At, WriteCause Cause)> _last = [];
     private readonly Queue<StorageKey> _order = [];
 
-    public void Note(WriteBatch writes, TimeSpan now)
+    public void Note(StorageKey key, WriteCause cause, TimeSpan now)
     {
-        foreach (var item in writes.Items)
-        {
-            if (item.Cause == WriteCause.Put) continue;
-            if (!_last.ContainsKey(item.Key)) _order.Enqueue(item.Key);
-            _last[item.Key] = (now, item.Cause);
-            if (_order.Count > Max) _last.Remove(_order.Dequeue());
-        }
+        if (!_last.ContainsKey(key)) _order.Enqueue(key);
+        _last[key] = (now, cause);
+        if (_order.Count > Max) _last.Remove(_order.Dequeue());
     }
 
     /// <returns>Milliseconds since the repair, or -1 for never; and its cause.</returns>

@@ -49,8 +49,7 @@ internal sealed class StorageReplica : UntypedActor
             case ViewChanged changed: _removed.Use(changed.View.State); break;
             case WriteBatch writes when _removed.Has(Sender): Sender.Tell(StoreBatches.All(writes.Items.Length, WriteOutcome.Refused)); break;
             case WriteBatch writes:
-                foreach (var item in writes.Items) NodeMetrics.Writes.Add(item.Cause);
-                _repairs.Note(writes, Context.System.Scheduler.MonotonicClock);
+                Note(writes);
                 Write(StoreBatches.Merges(writes), applied => StoreBatches.Outcomes(_engine, writes, applied), _ => StoreBatches.All(writes.Items.Length, WriteOutcome.Refused), BatchSpans.Begin(writes, _self));
                 break;
             case MintBatch mints:
@@ -67,6 +66,20 @@ internal sealed class StorageReplica : UntypedActor
                 break;
             default: Unhandled(message); break;
         }
+    }
+
+    // Almost all are puts, which are counted together.
+    private void Note(WriteBatch writes)
+    {
+        var puts = writes.Items.Length;
+        foreach (ref readonly var item in writes.Items.AsSpan())
+        {
+            if (item.Cause == WriteCause.Put) continue;
+            puts--;
+            NodeMetrics.Writes.Add(item.Cause);
+            _repairs.Note(item.Key, item.Cause, Context.System.Scheduler.MonotonicClock);
+        }
+        NodeMetrics.Writes.Add(WriteCause.Put, puts);
     }
 
     // The store detects this inside a transaction; the operator must be told.

@@ -11,8 +11,12 @@ public static class LatencyClasses
     /// <summary>The class that a latency belongs to.</summary>
     public static int Of(TimeSpan latency)
     {
-        var found = BoundsMs.BinarySearch(latency.TotalMilliseconds);
-        return Math.Min(found < 0 ? ~found : found, BoundsMs.Length - 1);
+        // The exponent names a pair of classes, or the bound just below them.
+        var ms = latency.TotalMilliseconds;
+        if (ms <= BoundsMs[0]) return 0;
+        var found = Math.Min(2 * Math.ILogB(ms / BoundsMs[0]), BoundsMs.Length - 1);
+        while (found < BoundsMs.Length - 1 && BoundsMs[found] < ms) found++;
+        return found;
     }
 
     /// <summary>The latency that a share of all does not exceed, in milliseconds, as if the latencies of one class were spread evenly.</summary>

@@ -5,6 +5,15 @@ namespace Dynamo.Core.Tests.Measurement;
 public sealed class RequestFiguresTests
 {
     [Fact]
+    public void A_latency_belongs_to_the_first_class_whose_bound_it_does_not_exceed()
+    {
+        var nearBounds = LatencyClasses.BoundsMs.SelectMany(_ => new[] { -1, 0, 1 }, (ms, ticks) => TimeSpan.FromMilliseconds(ms) + TimeSpan.FromTicks(ticks));
+        Assert.All(
+            [TimeSpan.MinValue, TimeSpan.Zero, .. nearBounds, TimeSpan.MaxValue],
+            latency => Assert.Equal(LatencyClasses.BoundsMs.SkipLast(1).Count(ms => ms < latency.TotalMilliseconds), LatencyClasses.Of(latency)));
+    }
+
+    [Fact]
     public void A_percentile_is_within_the_class_of_the_exact_one() => Seeds.Run(200, random =>
     {
         var latencies = Latencies(random);
