@@ -4,7 +4,6 @@ using Dynamo.Core.DataTypes;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
-using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
@@ -29,20 +28,16 @@ internal static class ClientCodec
 
     public static void Write(ByteWriter to, ClientBatch batch)
     {
-        // Contexts are as old as the last reads or writes of their keys: they are in no cache.
-        foreach (var request in batch.Requests)
-            if (request is PutRequest { Context: { IsEmpty: false } context }) Expected.Touch(in context.Span[0]);
         to.Count(batch.Requests.Length);
         foreach (var request in batch.Requests) WriteRequest(to, request);
     }
 
     public static ClientBatch ReadBatch(ref ByteReader from)
     {
-        var requests = ImmutableArray.CreateBuilder<ClientRequest>(from.ListLength(8));
-        while (requests.Count < requests.Capacity) requests.Add(ReadRequest(ref from));
-        var batch = new ClientBatch(requests.MoveToImmutable());
-        ClientRequest.PlaceKeys(batch.Requests.AsSpan());
-        return batch;
+        var requests = Arrays.New(from.ListLength(8), out Span<ClientRequest> places);
+        foreach (ref var place in places) place = ReadRequest(ref from);
+        ClientRequest.PlaceKeys(places);
+        return new ClientBatch(requests);
     }
 
     public static void Write(ByteWriter to, ClientReplies replies)
@@ -56,10 +51,10 @@ internal static class ClientCodec
     public static ClientReplies ReadReplies(ref ByteReader from)
     {
         var hash = from.Fixed64();
-        var replies = ImmutableArray.CreateBuilder<ClientReply>(from.ListLength(3));
+        var replies = Arrays.New(from.ListLength(3), out Span<ClientReply> places);
         var receipts = default(ReceiptReader);
-        while (replies.Count < replies.Capacity) replies.Add(ReadReply(ref from, ref receipts));
-        return new ClientReplies(replies.MoveToImmutable(), hash);
+        foreach (ref var place in places) place = ReadReply(ref from, ref receipts);
+        return new ClientReplies(replies, hash);
     }
 
     private static void WriteRequest(ByteWriter to, ClientRequest request)
@@ -263,7 +258,7 @@ internal static class ClientCodec
 
     private static ConditionCheck ReadCheck(ref ByteReader from) => new(from.Node(), from.Bool(), from.Int());
 
-    /// <summary>The receipts of writes that are answered together are mostly the same: then their bytes are too.</summary>
+    /// <summary>The receipts of writes that are answered together mostly share their lines: then their bytes are copied.</summary>
     private struct ReceiptWriter
     {
         private ImmutableArray<ReceiptLine> _lines;
@@ -271,7 +266,7 @@ internal static class ClientCodec
 
         public void Write(ByteWriter to, ImmutableArray<ReceiptLine> lines)
         {
-            if (!_lines.IsDefault && lines.AsSpan().SequenceEqual(_lines.AsSpan()))
+            if (lines == _lines)
             {
                 to.Append(to.Written[_last]);
                 return;

@@ -146,17 +146,17 @@ internal static class ReplicaCodec
 
     public static WriteBatch ReadWrites(ref ByteReader from, bool hasTokens)
     {
-        var items = ImmutableArray.CreateBuilder<WriteItem>(from.ListLength(hasTokens ? 17 : 9));
-        while (items.Count < items.Capacity)
+        var items = Arrays.New(from.ListLength(hasTokens ? 17 : 9), out Span<WriteItem> places);
+        foreach (ref var place in places)
         {
             var key = hasTokens ? from.PlacedKey() : from.Key();
             var (set, hintFor, mode) = (VersionCodec.ReadVersionSet(ref from), from.MaybeNode(), ReadMode(ref from));
             var cause = AdminCodec.CauseOf(ReadTraced(ref from, out var trace));
             // Repairs, hints and transfers have their tokens from a disk. A damaged one would put the record where nobody finds it.
             if (hasTokens && cause != WriteCause.Put) key = StorageKey.FromEncoded(key.Encoded);
-            items.Add(new WriteItem(key, set, hintFor, mode, cause) { Trace = trace });
+            place = new WriteItem(key, set, hintFor, mode, cause) { Trace = trace };
         }
-        return new WriteBatch(items.MoveToImmutable());
+        return new WriteBatch(items);
     }
 
     public static void Write(ByteWriter to, WriteAnswers answers)

@@ -196,10 +196,11 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
             if (request is PutRequest put) _recentWrites.Expect(put.WriteId);
         var now = Now;
         NoteAwake(now);
+        var client = Sender;
         for (_admitted = 0; _admitted < batch.Requests.Length;)
         {
             var request = batch.Requests[_admitted++];
-            if (_admission.MayBegin(request, Sender, _view, now)) Begin(request, Sender, now);
+            if (_admission.MayBegin(request, client, _view, now)) Begin(request, client, now);
         }
     }
 
@@ -285,20 +286,29 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     private void OnWrites(WritesCame came)
     {
         var now = Now;
-        foreach (var (purpose, outcome, keptMs) in _asks.Complete(came))
+        var purposes = _asks.Complete(came.Batch, came.Answers is not null);
+        for (var i = 0; i < purposes.Length; i++) OnWrite(purposes[i], came.Answers?.Outcomes[i] ?? WriteOutcome.Refused, came.Answers?.KeptMsOf(i), came.IsLate, now);
+    }
+
+    private void OnWrite(Purpose purpose, WriteOutcome outcome, long? keptMs, bool isLate, TimeSpan now)
+    {
+        switch (purpose)
         {
-            if (purpose is Purpose.Incoming incoming)
-            {
+            case Purpose.Part { Request: PendingPut put } part:
+                part.Answered(isFailed: outcome == WriteOutcome.Refused);
+                if (!TryTakeUp(put)) break;
+                if (outcome == WriteOutcome.Refused) put.Coordination.Failed(part.Place, isLate, now, _view, _effects);
+                else put.Coordination.StoredAt(part.Place, outcome == WriteOutcome.Synced, _effects, keptMs);
+                Run(put, now);
+                break;
+            case Purpose.Incoming incoming:
                 _inHand = incoming.Put;
                 incoming.Put.Coordination.IncomingAnswered(incoming.Node, isTaken: outcome != WriteOutcome.Refused, _effects);
                 Run(incoming.Put, now);
-            }
-            if (purpose is not Purpose.Part { Request: PendingPut put } part) continue;
-            part.Answered(isFailed: outcome == WriteOutcome.Refused);
-            if (!TryTakeUp(put)) continue;
-            if (outcome == WriteOutcome.Refused) put.Coordination.Failed(part.Place, came.IsLate, now, _view, _effects);
-            else put.Coordination.StoredAt(part.Place, outcome == WriteOutcome.Synced, _effects, keptMs);
-            Run(put, now);
+                break;
+            case Purpose.Slice slice:
+                if (slice.Answered(outcome) is { } whole) OnWrite(slice.Of, whole, keptMs: null, isLate, now);
+                break;
         }
     }
 

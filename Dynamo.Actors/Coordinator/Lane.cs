@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
@@ -10,10 +9,11 @@ namespace Dynamo.Actors.Coordinator;
 /// fills while earlier ones are in flight: the busier a node is, the larger its batches, and the fewer messages per item. An item that a client waits for is
 /// never held back for others; the rest goes with it, or when it has waited long enough.
 /// </summary>
-internal sealed class Lane<TItem>(NodeId node, LaneLimits limits, Func<TItem, int> sizeOf)
+internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
 {
-    private readonly List<TItem> _items = [];
-    private readonly List<Purpose> _purposes = [];
+    // A purpose has the size of its item, so both queues end their batches at the same places.
+    private readonly BatchQueue<TItem> _items = new(limits.BatchBytes);
+    private readonly BatchQueue<Purpose> _purposes = new(limits.BatchBytes);
     private int _itemsUnderWay;
     private int _batchesUnderWay;
     private TimeSpan _lastSent;
@@ -29,12 +29,12 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits, Func<TItem, in
     public bool HasWaiting => _items.Count > 0;
 
     /// <returns>False when the lane is full: the item was not taken.</returns>
-    public bool TryAdd(TItem item, Purpose purpose)
+    public bool TryAdd(TItem item, int bytes, Purpose purpose)
     {
         if (Count >= limits.Items) return false;
-        _items.Add(item);
-        _purposes.Add(purpose);
-        _isAwaited |= purpose.IsAwaited;
+        _items.Add(item, bytes);
+        _purposes.Add(purpose, bytes);
+        _isAwaited = _isAwaited || purpose.IsAwaited;
         return true;
     }
 
@@ -57,15 +57,7 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits, Func<TItem, in
     public void Drain(TimeSpan now, Action<Batch> send)
     {
         _lastSent = now;
-        var items = CollectionsMarshal.AsSpan(_items);
-        var purposes = CollectionsMarshal.AsSpan(_purposes);
-        for (int start = 0, end; start < _items.Count; start = end)
-        {
-            end = ByteSlices.End(items, start, limits.BatchBytes, sizeOf);
-            send(new Batch(this, node, [.. items[start..end]], [.. purposes[start..end]]));
-        }
-        _items.Clear();
-        _purposes.Clear();
+        while (HasWaiting) send(new Batch(this, node, _items.Take(), _purposes.Take()));
         (_isAwaited, _heldSince) = (false, null);
     }
 
@@ -77,7 +69,7 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits, Func<TItem, in
         private readonly Lane<TItem> _lane;
         private bool _isCompleted;
 
-        public Batch(Lane<TItem> lane, NodeId node, ImmutableArray<TItem> items, Purpose[] purposes)
+        public Batch(Lane<TItem> lane, NodeId node, ImmutableArray<TItem> items, ImmutableArray<Purpose> purposes)
         {
             _lane = lane;
             Node = node;
@@ -92,12 +84,12 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits, Func<TItem, in
         public ImmutableArray<TItem> Items { get; }
 
         /// <summary>The purpose of each item.</summary>
-        public Purpose[] Purposes { get; }
+        public ImmutableArray<Purpose> Purposes { get; }
 
         /// <summary>Frees the room of the batch: it was answered, or will not be.</summary>
         /// <returns>The purpose of each item.</returns>
         /// <exception cref="InvalidOperationException">The batch was already completed.</exception>
-        public Purpose[] Complete()
+        public ImmutableArray<Purpose> Complete()
         {
             if (_isCompleted) throw new InvalidOperationException($"a batch for node {Node} was completed twice");
             _isCompleted = true;
@@ -118,7 +110,7 @@ internal sealed record LaneLimits(int Items, int BatchBytes, int Window, TimeSpa
 
 /// <summary>The lanes of one kind, by node.</summary>
 /// <param name="send">Sends the batch to the node and guarantees that the batch is completed, whatever the outcome.</param>
-internal sealed class Lanes<TItem>(LaneLimits limits, Func<TItem, int> sizeOf, Action<Lane<TItem>.Batch> send)
+internal sealed class Lanes<TItem>(LaneLimits limits, Action<Lane<TItem>.Batch> send)
 {
     // A node that has stood still may do so again, a hundred times a minute.
     private static readonly TimeSpan Hurry = TimeSpan.FromSeconds(1);
@@ -127,10 +119,10 @@ internal sealed class Lanes<TItem>(LaneLimits limits, Func<TItem, int> sizeOf, A
 
     public IEnumerable<KeyValuePair<NodeId, int>> Counts => _lanes.Select(l => KeyValuePair.Create(l.Key, l.Value.Count));
 
-    public bool TryAdd(NodeId node, TItem item, Purpose purpose)
+    public bool TryAdd(NodeId node, TItem item, int bytes, Purpose purpose)
     {
-        if (!_lanes.TryGetValue(node, out var lane)) _lanes[node] = lane = new Lane<TItem>(node, limits, sizeOf);
-        return lane.TryAdd(item, purpose);
+        if (!_lanes.TryGetValue(node, out var lane)) _lanes[node] = lane = new Lane<TItem>(node, limits);
+        return lane.TryAdd(item, bytes, purpose);
     }
 
     /// <summary>Sends the items of every lane that is ready.</summary>

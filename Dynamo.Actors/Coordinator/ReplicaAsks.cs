@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Shared;
@@ -60,11 +61,11 @@ internal sealed class ReplicaAsks : IDisposable
         var toPeers = new LaneLimits(settings.Limits.ReplicaQueue, settings.Limits.BatchBytes, PeerWindow, MaxWait, Patience);
         // The node's own store batches writes itself while it commits; waiting for a turn of this actor in between would only delay it.
         var toOwnStore = toPeers with { Window = int.MaxValue, Patience = TimeSpan.Zero };
-        _reads = new(toPeers, SizeOf, AskRead);
-        _writes = new(toPeers, SizeOf, batch => AskWrite(batch, ReplicaOf(batch.Node)));
-        _hints = new(toPeers, SizeOf, batch => AskWrite(batch, batch.Node == _self ? _ownHints : ActorOf(batch.Node, NodePaths.Hints)));
-        _mints = new(toOwnStore, SizeOf, batch => AskMint(batch, _ownReplica));
-        _hintMints = new(toOwnStore, SizeOf, batch => AskMint(batch, _ownHints));
+        _reads = new(toPeers, AskRead);
+        _writes = new(toPeers, batch => AskWrite(batch, ReplicaOf(batch.Node)));
+        _hints = new(toPeers, batch => AskWrite(batch, batch.Node == _self ? _ownHints : ActorOf(batch.Node, NodePaths.Hints)));
+        _mints = new(toOwnStore, batch => AskMint(batch, _ownReplica));
+        _hintMints = new(toOwnStore, batch => AskMint(batch, _ownHints));
     }
 
     public void Use(ClusterView view)
@@ -74,13 +75,14 @@ internal sealed class ReplicaAsks : IDisposable
     }
 
     /// <returns>False when the replica's queue is full: the replica counts as failed.</returns>
-    public bool TryRead(NodeId node, ReadItem item, Purpose purpose) => _reads.TryAdd(node, item, purpose);
+    public bool TryRead(NodeId node, ReadItem item, Purpose purpose) => _reads.TryAdd(node, item, SizeOf(item), purpose);
 
     /// <inheritdoc cref="TryRead"/>
     public bool TryWrite(NodeId node, WriteItem item, Purpose purpose)
     {
         var lanes = item.HintFor is null ? _writes : _hints;
-        return SizeOf(item) <= RecordSizes.SliceBytes ? lanes.TryAdd(node, item, purpose) : TryWriteSlices(lanes, node, item, purpose);
+        var bytes = SizeOf(item);
+        return bytes <= RecordSizes.SliceBytes ? lanes.TryAdd(node, item, bytes, purpose) : TryWriteSlices(lanes, node, item, purpose);
     }
 
     /// <summary>Reads a set that did not fit its batch's answer; it comes as a <see cref="SetCame"/>.</summary>
@@ -94,7 +96,7 @@ internal sealed class ReplicaAsks : IDisposable
     }
 
     /// <inheritdoc cref="TryRead"/>
-    public bool TryMint(MintItem item, Purpose purpose) => (item.Mint.Key.HintFor is null ? _mints : _hintMints).TryAdd(_self, item, purpose);
+    public bool TryMint(MintItem item, Purpose purpose) => (item.Mint.Key.HintFor is null ? _mints : _hintMints).TryAdd(_self, item, SizeOf(item), purpose);
 
     /// <returns>Whether all items are sent.</returns>
     public bool Flush(TimeSpan now) => _mints.Flush(now) & _hintMints.Flush(now) & _writes.Flush(now) & _hints.Flush(now) & _reads.Flush(now);
@@ -111,23 +113,10 @@ internal sealed class ReplicaAsks : IDisposable
 
     /// <summary>Completes a batch that came back.</summary>
     /// <inheritdoc cref="Lane{TItem}.Batch.Complete" path="/returns"/>
-    public Purpose[] Complete<TItem>(Lane<TItem>.Batch batch, bool isAnswered)
+    public ImmutableArray<Purpose> Complete<TItem>(Lane<TItem>.Batch batch, bool isAnswered)
     {
         if (batch.Node != _self) _traffic.Note(batch.Node, isAnswered);
         return batch.Complete();
-    }
-
-    /// <summary>Writes came back.</summary>
-    /// <returns>The outcome of each set; of one that travelled in slices, once its last slice is answered.</returns>
-    public IEnumerable<(Purpose Purpose, WriteOutcome Outcome, long? KeptMs)> Complete(WritesCame came)
-    {
-        var purposes = Complete(came.Batch, came.Answers is not null);
-        for (var i = 0; i < purposes.Length; i++)
-        {
-            var outcome = came.Answers?.Outcomes[i] ?? WriteOutcome.Refused;
-            if (purposes[i] is not Purpose.Slice slice) yield return (purposes[i], outcome, came.Answers?.KeptMsOf(i));
-            else if (slice.Answered(outcome) is { } whole) yield return (slice.Of, whole, null);
-        }
     }
 
     public IActorRef? CoordinatorOf(NodeId node) => ActorOf(node, NodePaths.Coordinator);
@@ -136,10 +125,10 @@ internal sealed class ReplicaAsks : IDisposable
 
     private static bool TryWriteSlices(Lanes<WriteItem> lanes, NodeId node, WriteItem item, Purpose purpose)
     {
-        var slices = SetSlices.Of(item.Set, RecordSizes.SliceBytes).ToArray();
+        var slices = SetSlices.Of(item.Set, RecordSizes.SliceBytes).Select(set => item with { Set = set }).ToArray();
         var slice = new Purpose.Slice(purpose, slices.Length);
         // Slices that were taken before the queue was full do no harm: each is a valid set.
-        return slices.All(set => lanes.TryAdd(node, item with { Set = set }, slice));
+        return slices.All(part => lanes.TryAdd(node, part, SizeOf(part), slice));
     }
 
     private void AskRead(Lane<ReadItem>.Batch batch)

@@ -4,6 +4,7 @@ using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Shared;
 using Dynamo.Core.DataTypes;
+using Dynamo.Core.Quorum;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -18,13 +19,21 @@ internal sealed class Replies(DynamoSettings settings, ContextToken contexts, Tu
     private readonly NodeId _self = settings.Node.Id;
 
     // By reference: the hash of an actor's path takes longer than all else here. A client that comes as two references gets two messages.
-    private readonly Dictionary<IActorRef, List<ClientReply>> _waiting = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<IActorRef, BatchQueue<ClientReply>> _waiting = new(ReferenceEqualityComparer.Instance);
+
+    // An empty queue that has grown already, for the next client.
+    private BatchQueue<ClientReply>? _spare;
+    private (Acks By, ImmutableArray<ReceiptLine> Lines) _lastReceipt;
 
     public void Add(IActorRef client, ClientReply reply)
     {
         if (reply is RequestFailed failed) NodeMetrics.RequestFailures.Add(failed.Kind);
-        if (!_waiting.TryGetValue(client, out var replies)) _waiting[client] = replies = [];
-        replies.Add(reply);
+        if (!_waiting.TryGetValue(client, out var replies))
+        {
+            _waiting[client] = replies = _spare ?? new BatchQueue<ClientReply>(settings.Limits.BatchBytes);
+            _spare = null;
+        }
+        replies.Add(reply, SizeOf(reply));
     }
 
     /// <summary>The outcome of a request: each one that was coordinated comes here once.</summary>
@@ -43,9 +52,14 @@ internal sealed class Replies(DynamoSettings settings, ContextToken contexts, Tu
 
     public void Flush(ulong stateHash, IActorRef self)
     {
+        var emptied = _spare;
         foreach (var (client, replies) in _waiting)
-            foreach (var batch in ByteSlices.Of(replies, settings.Limits.BatchBytes, SizeOf)) client.Tell(new ClientReplies([.. batch], stateHash), self);
+        {
+            while (replies.Count > 0) client.Tell(new ClientReplies(replies.Take(), stateHash), self);
+            emptied = replies;
+        }
         _waiting.Clear();
+        _spare = emptied;
     }
 
     private ClientReply Of(Pending pending, Outcome outcome) => outcome switch
@@ -59,11 +73,18 @@ internal sealed class Replies(DynamoSettings settings, ContextToken contexts, Tu
         new(request.Id, found.Values(nowMs), SealOf(found.Merged, request.Key), found.Answered) { Data = found.Data(nowMs) };
 
     private PutReply Done(PendingPut put, Outcome.Stored stored) =>
-        new(put.Request.Id, SealOf(stored.Seen, put), stored.Needed, stored.By)
+        new(put.Request.Id, SealOf(stored.Seen, put), stored.Needed, ReceiptOf(stored))
         {
             Check = put.Check,
             Counter = put.Request.Terms?.Operation is DataOperation.Add ? CounterOf(put.Coordination.Stored!) : null,
         };
+
+    // Writes that are answered together were mostly stored by the same nodes.
+    private ImmutableArray<ReceiptLine> ReceiptOf(Outcome.Stored stored)
+    {
+        if (stored.By != _lastReceipt.By) _lastReceipt = (stored.By, stored.Receipt());
+        return _lastReceipt.Lines;
+    }
 
     private RequestFailed Failed(long request, StorageKey key, Outcome outcome) => outcome switch
     {

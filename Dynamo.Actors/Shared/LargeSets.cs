@@ -45,16 +45,19 @@ internal static class LargeSets
     /// <returns>One outcome for each item: refused if any of its slices was.</returns>
     public static async Task<WriteOutcome[]> WriteAsync(IActorRef replica, IReadOnlyList<WriteItem> items, int batchBytes, TimeSpan timeout)
     {
-        var slices = items.SelectMany((item, place) => SetSlices.Of(item.Set, RecordSizes.SliceBytes).Select(set => (place, Item: item with { Set = set }))).ToList();
+        var slices = new BatchQueue<(int Place, WriteItem Item)>(batchBytes);
+        foreach (var (place, item) in items.Index())
+            foreach (var set in SetSlices.Of(item.Set, RecordSizes.SliceBytes)) slices.Add((place, item with { Set = set }), RecordSizes.Of(item.Key, set));
         var outcomes = new WriteOutcome[items.Count];
         Array.Fill(outcomes, WriteOutcome.Synced);
-        foreach (var batch in ByteSlices.Of(slices, batchBytes, s => RecordSizes.Of(s.Item.Key, s.Item.Set)))
+        while (slices.Count > 0)
         {
+            var batch = slices.Take();
             var answers = await replica.Ask<WriteAnswers>(new WriteBatch([.. batch.Select(s => s.Item)]), timeout);
             // An answer that does not fit the question does not prove that anything was stored.
-            var fits = answers.Outcomes.Length == batch.Count;
-            for (var i = 0; i < batch.Count; i++)
-                outcomes[batch[i].place] = outcomes[batch[i].place].And(fits ? answers.Outcomes[i] : WriteOutcome.Refused);
+            var fits = answers.Outcomes.Length == batch.Length;
+            for (var i = 0; i < batch.Length; i++)
+                outcomes[batch[i].Place] = outcomes[batch[i].Place].And(fits ? answers.Outcomes[i] : WriteOutcome.Refused);
         }
         return outcomes;
     }

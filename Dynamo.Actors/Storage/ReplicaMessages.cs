@@ -8,7 +8,7 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Storage;
 
 /// <summary>A write that this node coordinates; its store mints the dot. Never leaves the process.</summary>
-public sealed record MintItem(Mint Mint)
+public readonly record struct MintItem(Mint Mint)
 {
     /// <summary>
     /// Whether other replicas may get the write before it is on this node's disk. If that fails, the write exists elsewhere alone; only a plain one does no harm then,

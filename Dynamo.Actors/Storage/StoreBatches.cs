@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using Akka.Actor;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Wire;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Storage;
@@ -15,20 +15,20 @@ internal static class StoreBatches
 {
     public static ImmutableArray<Mutation> Merges(WriteBatch batch)
     {
-        var mutations = new Mutation[batch.Items.Length];
-        for (var i = 0; i < mutations.Length; i++)
+        var mutations = Arrays.New(batch.Items.Length, out Span<Mutation> places);
+        for (var i = 0; i < places.Length; i++)
         {
-            var item = batch.Items[i];
-            mutations[i] = new MergeIn(new RecordKey(item.Key, item.HintFor), item.Set, item.Conflicts);
+            ref readonly var item = ref batch.Items.ItemRef(i);
+            places[i] = new MergeIn(new RecordKey(item.Key, item.HintFor), item.Set, item.Conflicts);
         }
-        return ImmutableCollectionsMarshal.AsImmutableArray(mutations);
+        return mutations;
     }
 
     public static ImmutableArray<Mutation> Mints(MintBatch batch)
     {
-        var mutations = new Mutation[batch.Items.Length];
-        for (var i = 0; i < mutations.Length; i++) mutations[i] = batch.Items[i].Mint;
-        return ImmutableCollectionsMarshal.AsImmutableArray(mutations);
+        var mutations = Arrays.New(batch.Items.Length, out Span<Mutation> places);
+        for (var i = 0; i < places.Length; i++) places[i] = batch.Items[i].Mint;
+        return mutations;
     }
 
     public static long BytesOf(ImmutableArray<Mutation> mutations) => mutations.Sum(m => m.Bytes);
@@ -52,9 +52,9 @@ internal static class StoreBatches
 
     public static WriteAnswers All(int count, WriteOutcome outcome)
     {
-        var outcomes = new WriteOutcome[count];
-        Array.Fill(outcomes, outcome);
-        return new WriteAnswers(ImmutableCollectionsMarshal.AsImmutableArray(outcomes), []);
+        var outcomes = Arrays.New(count, out Span<WriteOutcome> places);
+        places.Fill(outcome);
+        return new WriteAnswers(outcomes, []);
     }
 
     /// <summary>

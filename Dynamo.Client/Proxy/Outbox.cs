@@ -32,7 +32,7 @@ internal sealed class Outbox
     public void Add(NodeId node, ClientRequest request)
     {
         if (!_lanes.TryGetValue(node, out var lane)) _lanes[node] = lane = new Lane();
-        lane.Requests.Add(request);
+        lane.Requests.Add(request, SizeOf(request));
         lane.HasLarge |= IsLarge(request);
         Waiting++;
     }
@@ -52,8 +52,7 @@ internal sealed class Outbox
             if (!lane.IsReady(now)) continue;
             Waiting -= lane.Requests.Count;
             lane.Sent(now);
-            foreach (var requests in ByteSlices.Of(lane.Requests, BatchBytes, SizeOf)) yield return (node, new ClientBatch([.. requests]));
-            lane.Requests.Clear();
+            while (lane.Requests.Count > 0) yield return (node, new ClientBatch(lane.Requests.Take()));
             lane.HasLarge = false;
         }
     }
@@ -65,7 +64,7 @@ internal sealed class Outbox
     {
         private readonly List<Batch> _underWay = [];
 
-        public List<ClientRequest> Requests { get; } = [];
+        public BatchQueue<ClientRequest> Requests { get; } = new(BatchBytes);
 
         public bool HasLarge { get; set; }
 

@@ -21,8 +21,8 @@ public record QuorumOverrides(int? N = null, int? R = null, int? W = null, int? 
     public QuorumRules ReplaceIn(QuorumRules rules) => new(N ?? rules.N, R ?? rules.R, W ?? rules.W, PR ?? rules.PR, PW ?? rules.PW, DW ?? rules.DW);
 
     /// <summary>Why no bucket can allow the numbers, or null. A bucket's own N may allow less.</summary>
-    public string? WhyNot() =>
-        WhyNot(nameof(N), N, 1) ?? WhyNot(nameof(R), R, 1) ?? WhyNot(nameof(W), W, 1) ?? WhyNot(nameof(PR), PR, 0) ?? WhyNot(nameof(PW), PW, 0) ?? WhyNot(nameof(DW), DW, 0);
+    public string? WhyNot() => IsNone ? null
+        : WhyNot(nameof(N), N, 1) ?? WhyNot(nameof(R), R, 1) ?? WhyNot(nameof(W), W, 1) ?? WhyNot(nameof(PR), PR, 0) ?? WhyNot(nameof(PW), PW, 0) ?? WhyNot(nameof(DW), DW, 0);
 
     private static string? WhyNot(string name, int? asked, int min) => asked is { } value ? QuorumRules.WhyNot(name, value, min) : null;
 }

@@ -21,6 +21,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     // Requests that go to one node together. More would save hardly anything, and the node works through them one after the other.
     private const int MostTogether = 128;
     private Opinion? _opinion;
+    private HashSet<NodeId> _present = [];
 
     /// <summary>The cluster as the client knows it; null: not known yet.</summary>
     public ClusterState? State { get; private set; }
@@ -53,6 +54,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
                 if (!state.Members.TryGetValue(node, out var now) || now.Address != member.Address) Reach.Forget(node);
         }
         State = state;
+        _present = [.. state.Present.Select(member => member.Id)];
         if (isHeeded) _opinion = opinion;
         return true;
     }
@@ -153,7 +155,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     private bool IsDoubted(NodeId node) => _opinion is { Unreachable.Count: > 0 } opinion && opinion.Unreachable.Contains(node);
 
     // A removed node may still be an owner, until its partitions have moved.
-    private bool IsGone(NodeId node) => !State!.Members.TryGetValue(node, out var member) || member.IsGone;
+    private bool IsGone(NodeId node) => !_present.Contains(node);
 
     /// <summary>What a node believes of the others.</summary>
     /// <param name="SeesMost">More than half of the members, itself included, are not unreachable to it.</param>

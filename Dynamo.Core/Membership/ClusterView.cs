@@ -56,7 +56,11 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
         var chosen = PreferenceList.Choose(Ring, partition, n, IsHealthy);
         var (first, participants) = (chosen[0].Node, InOrder(chosen));
         foreach (var shared in _shared)
-            if (shared.N == n && shared.First == first && shared.Participants.SequenceEqual(participants)) return shared;
+        {
+            if (!shared.Participants.SequenceEqual(participants)) continue;
+            if (shared.N == n && shared.First == first) return shared;
+            participants = shared.Participants;
+        }
         var choice = new Choice(n, first, participants);
         if (_shared.Length < MaxShared) _shared = _shared.Add(choice);
         return choice;

@@ -1,87 +1,100 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
+using System.Numerics;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Quorum;
 
 /// <summary>
 /// The quorum of one request: its participants, their answers, and the verdict. Reads and writes both use it; the caller says how many
-/// answers it needs. A fallback that replaces a failed participant is added at the end.
+/// answers it needs. A fallback that replaces a failed participant is added at the end. Answers are sets, not counters: a repeated answer
+/// counts once, and a late one does not undo a failure that was counted.
 /// </summary>
-public sealed class RequestQuorum
+/// <remarks>It changes in place, as a part of its request: do not copy it.</remarks>
+public struct RequestQuorum
 {
-    // Requests share it, so it is never changed.
+    public const int MaxParticipants = 64;
+
+    // The first participants that are enough for the verdict.
     private readonly int _sufficient;
-    private Participant[] _participants;
-    private Tally _tally;
+
+    // Sets of places, a bit for each.
+    private ulong _primaries;
+    private ulong _pending;
+    private ulong _acked;
+    private ulong _synced;
 
     public RequestQuorum(ImmutableArray<Participant> participants, Needed needed)
     {
-        _participants = ImmutableCollectionsMarshal.AsArray(participants)!;
-        Needed = needed;
-        _tally = new Tally(participants.Length);
-        _sufficient = SufficientOf(_participants, needed);
+        (Participants, Needed) = (participants, needed);
+        for (var place = 0; place < participants.Length; place++)
+        {
+            if (!IsReachable) _sufficient++;
+            Await(place);
+        }
     }
 
-    public ImmutableArray<Participant> Participants => ImmutableCollectionsMarshal.AsImmutableArray(_participants);
+    public ImmutableArray<Participant> Participants { get; private set; }
 
     public Needed Needed { get; }
 
-    public int AckCount => _tally.AckCount;
+    public readonly int AckCount => BitOperations.PopCount(_acked);
 
-    public int PrimaryCount => _tally.PrimaryCount;
+    public readonly int PrimaryCount => BitOperations.PopCount(_acked & _primaries);
 
-    public int SyncedCount => _tally.SyncedCount;
+    public readonly int PendingCount => BitOperations.PopCount(_pending);
 
-    public int PendingCount => _tally.PendingCount;
+    public readonly bool IsComplete => _pending == 0;
 
-    public bool IsComplete => _tally.IsComplete;
+    public readonly Verdict Verdict => Suffice(_acked, _synced) ? Verdict.Met : IsReachable ? Verdict.Pending : Verdict.Unreachable;
 
-    public Verdict Verdict => _tally.Judge(Needed, PrimariesPending());
+    /// <summary>Those that have acknowledged so far.</summary>
+    public readonly Acks Acks => new(Participants, _acked, _synced);
 
-    public bool HasAnswered(int place) => _tally.HasAnswered(place);
+    private readonly bool IsReachable => Suffice(_acked | _pending, _synced | _pending);
 
-    public bool HasAcked(int place) => _tally.HasAcked(place);
+    public readonly bool HasAnswered(int place) => (_pending & Bit(place)) == 0;
 
-    public bool HasSynced(int place) => _tally.HasSynced(place);
+    public readonly bool HasAcked(int place) => (_acked & Bit(place)) != 0;
 
     /// <summary>Whether the verdict may depend on this participant. As long as none fails, the first ones that suffice decide it.</summary>
-    public bool DependsOn(int place) => place < _sufficient || _tally.FailureCount > 0;
+    public readonly bool DependsOn(int place) => place < _sufficient || AckCount + PendingCount < Participants.Length;
 
-    public void Ack(int place, bool isSynced = false) => _tally = _tally.Ack(place, _participants[place].IsPrimary, isSynced);
+    public void Ack(int place, bool isSynced = false)
+    {
+        if (HasAnswered(place)) return;
+        _pending &= ~Bit(place);
+        _acked |= Bit(place);
+        if (isSynced) _synced |= Bit(place);
+    }
 
-    public void Fail(int place) => _tally = _tally.Fail(place);
+    public void Fail(int place) => _pending &= ~Bit(place);
 
     /// <returns>The fallback's place.</returns>
     public int Add(Participant fallback)
     {
-        _participants = [.. _participants, fallback];
-        _tally = _tally.Widen();
-        return _participants.Length - 1;
+        var place = Participants.Length;
+        Participants = Participants.Add(fallback);
+        Await(place);
+        return place;
     }
 
     /// <summary>The answers that are needed and those that came, in words.</summary>
-    public string Shortfall()
+    public readonly string Shortfall()
     {
         var parts = new List<string>(3) { $"{AckCount} of the {Needed.Answers} needed answered" };
         if (Needed.Primaries > 0) parts.Add($"{PrimaryCount} of {Needed.Primaries} primaries");
-        if (Needed.Synced > 0) parts.Add($"{SyncedCount} of {Needed.Synced} synced");
+        if (Needed.Synced > 0) parts.Add($"{BitOperations.PopCount(_synced)} of {Needed.Synced} synced");
         return string.Join(", ", parts);
     }
 
-    private static int SufficientOf(Participant[] participants, Needed needed)
+    private static ulong Bit(int place) => 1UL << place;
+
+    private void Await(int place)
     {
-        var (count, primaries) = (0, 0);
-        while (count < participants.Length && (count < needed.Answers || count < needed.Synced || primaries < needed.Primaries))
-            if (participants[count++].IsPrimary) primaries++;
-        return count;
+        _pending |= Bit(place);
+        if (Participants[place].IsPrimary) _primaries |= Bit(place);
     }
 
-    private int PrimariesPending()
-    {
-        var pending = 0;
-        for (var place = 0; place < _participants.Length; place++)
-            if (_participants[place].IsPrimary && !_tally.HasAnswered(place)) pending++;
-        return pending;
-    }
+    private readonly bool Suffice(ulong acked, ulong synced) =>
+        BitOperations.PopCount(acked) >= Needed.Answers && BitOperations.PopCount(acked & _primaries) >= Needed.Primaries && BitOperations.PopCount(synced) >= Needed.Synced;
 }

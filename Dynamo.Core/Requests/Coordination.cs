@@ -15,6 +15,7 @@ public abstract class Coordination
 {
     private readonly int _n;
     private readonly TimeSpan _deadline;
+    private RequestQuorum _quorum;
 
     /// <exception cref="BadQuorumException">The cluster has too few nodes.</exception>
     private protected Coordination(StorageKey key, int n, Needed needed, TimeSpan deadline, ClusterView view)
@@ -25,7 +26,7 @@ public abstract class Coordination
         Partition = view.Ring.PartitionOf(key.Token);
         var choice = view.ParticipantsOf(Partition, n);
         First = choice.First;
-        Quorum = new RequestQuorum(choice.Participants, needed.CheckedWith(choice.Participants.Length));
+        _quorum = new RequestQuorum(choice.Participants, needed.CheckedWith(choice.Participants.Length));
     }
 
     public StorageKey Key { get; }
@@ -43,7 +44,7 @@ public abstract class Coordination
     /// <summary>Whether the client may have to wait for this participant. The others' questions are in no hurry.</summary>
     public bool IsAwaited(int place) => !IsReplied && Quorum.DependsOn(place);
 
-    private protected RequestQuorum Quorum { get; }
+    private protected ref RequestQuorum Quorum => ref _quorum;
 
     private protected int Partition { get; }
 
@@ -128,6 +129,6 @@ public abstract class Coordination
     {
     }
 
-    private NodeId? NextFallback(TimeSpan now, ClusterView view) => !IsInTime(now) || Participants.Length >= Tally.MaxParticipants
+    private NodeId? NextFallback(TimeSpan now, ClusterView view) => !IsInTime(now) || Participants.Length >= RequestQuorum.MaxParticipants
         ? null : PreferenceList.NextFallback(view.Ring, Partition, _n, Participants, view.IsHealthy);
 }

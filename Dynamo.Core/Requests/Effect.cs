@@ -31,7 +31,7 @@ public abstract record Effect
 
     private static Effect[] OfPlaces(Func<int, Effect> of)
     {
-        var effects = new Effect[Tally.MaxParticipants];
+        var effects = new Effect[RequestQuorum.MaxParticipants];
         for (var place = 0; place < effects.Length; place++) effects[place] = of(place);
         return effects;
     }

@@ -6,17 +6,25 @@ namespace Dynamo.Core.Requests;
 public sealed class Effects : IReadOnlyList<Effect>
 {
     // .NET checks the type of each object that an array takes, but not of a struct: that would take longer than most decisions.
-    private readonly List<Added> _items = [];
+    private Added[] _items = new Added[4];
 
-    public int Count => _items.Count;
+    public int Count { get; private set; }
 
-    public Effect this[int index] => _items[index].Effect;
+    public Effect this[int index] => _items.AsSpan(0, Count)[index].Effect;
 
-    public void Add(Effect effect) => _items.Add(new Added(effect));
+    public void Add(Effect effect)
+    {
+        if (Count == _items.Length) Array.Resize(ref _items, Count * 2);
+        _items[Count++] = new Added(effect);
+    }
 
-    public void Clear() => _items.Clear();
+    // One by one: there are one or two.
+    public void Clear()
+    {
+        while (Count > 0) _items[--Count] = default;
+    }
 
-    public IEnumerator<Effect> GetEnumerator() => _items.Select(item => item.Effect).GetEnumerator();
+    public IEnumerator<Effect> GetEnumerator() => _items.Take(Count).Select(item => item.Effect).GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 

@@ -1,7 +1,10 @@
 using System.Collections.Immutable;
+using System.Numerics;
 using Dynamo.Core.DataTypes;
+using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.Requests;
 
@@ -50,10 +53,19 @@ public abstract record Outcome
 
     /// <param name="Seen">The writer's context from now on.</param>
     /// <param name="Needed">W.</param>
-    /// <param name="By">All nodes that have stored the write so far, the coordinator first.</param>
-    public sealed record Stored(CausalContext Seen, int Needed, ImmutableArray<ReceiptLine> By) : Outcome
+    /// <param name="By">All nodes that have stored the write so far.</param>
+    public sealed record Stored(CausalContext Seen, int Needed, Acks By) : Outcome
     {
         public override bool IsMeasured => true;
+
+        /// <summary>A line for each node that has stored the write, the coordinator first.</summary>
+        public ImmutableArray<ReceiptLine> Receipt()
+        {
+            var receipt = Arrays.New(BitOperations.PopCount(By.Acked), out Span<ReceiptLine> lines);
+            for (int place = 0, i = 0; i < lines.Length; place++)
+                if (By.HasAcked(place)) lines[i++] = new ReceiptLine(By.Participants[place].Node, By.Participants[place].FallbackFor, By.HasSynced(place));
+            return receipt;
+        }
     }
 
     /// <summary>Too few answered, or too few in time. A write may still take effect.</summary>

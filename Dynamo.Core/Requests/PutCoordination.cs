@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
@@ -150,7 +148,7 @@ public sealed class PutCoordination : Coordination
         return Effect.StoreAt(place);
     }
 
-    private protected override Outcome Success() => new Outcome.Stored(_seen, Quorum.Needed.Answers, Receipt());
+    private protected override Outcome Success() => new Outcome.Stored(_seen, Quorum.Needed.Answers, Quorum.Acks);
 
     private protected override Outcome NotMet(string when) => new Outcome.NotMet(ReasonOf(when), Quorum.Needed.Answers, Quorum.AckCount);
 
@@ -198,14 +196,6 @@ public sealed class PutCoordination : Coordination
     {
         foreach (var (place, _) in _restamping.End()) Quorum.Fail(place);
         Settle(effects);
-    }
-
-    private ImmutableArray<ReceiptLine> Receipt()
-    {
-        var lines = new ReceiptLine[Quorum.AckCount];
-        for (int place = 0, i = 0; i < lines.Length; place++)
-            if (Quorum.HasAcked(place)) lines[i++] = new ReceiptLine(Participants[place].Node, Participants[place].FallbackFor, Quorum.HasSynced(place));
-        return ImmutableCollectionsMarshal.AsImmutableArray(lines);
     }
 
     // While a partition moves, its new owners get every write: a write to a key that their transfer has passed would reach them late otherwise.

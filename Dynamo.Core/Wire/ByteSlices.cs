@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace Dynamo.Core.Wire;
 
 /// <summary>Cuts items into messages of bounded size. An item larger than the bound goes alone.</summary>
@@ -11,15 +9,5 @@ public static class ByteSlices
         var (end, room) = (start, new ByteBudget(maxBytes));
         while (end < items.Length && room.TryTake(sizeOf(items[end]))) end++;
         return end;
-    }
-
-    /// <summary>All items, in slices.</summary>
-    public static IEnumerable<List<T>> Of<T>(List<T> items, long maxBytes, Func<T, int> sizeOf)
-    {
-        for (int start = 0, end; start < items.Count; start = end)
-        {
-            end = End(CollectionsMarshal.AsSpan(items), start, maxBytes, sizeOf);
-            yield return start == 0 && end == items.Count ? items : items[start..end];
-        }
     }
 }

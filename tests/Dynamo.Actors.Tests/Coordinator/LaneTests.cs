@@ -13,7 +13,7 @@ public sealed class LaneTests
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(5);
-    private readonly Lane<string> _lane = new(Given.N2, new LaneLimits(Items: 5, BatchBytes: 4, Window: 1, MaxWait, Patience), item => item.Length);
+    private readonly Lane<string> _lane = new(Given.N2, new LaneLimits(Items: 5, BatchBytes: 4, Window: 1, MaxWait, Patience));
     private readonly List<Lane<string>.Batch> _inFlight = [];
 
     private static Purpose Awaited { get; } = PartOfAGet();
@@ -22,7 +22,7 @@ public sealed class LaneTests
     public void A_lone_item_goes_at_once()
     {
         Assert.False(_lane.IsReady(TimeSpan.Zero));
-        Assert.True(_lane.TryAdd("a", Awaited));
+        Assert.True(TryAdd("a", Awaited));
         Assert.True(_lane.IsReady(TimeSpan.Zero));
         Assert.Equal(["a"], Drained(TimeSpan.Zero));
         Assert.False(_lane.IsReady(TimeSpan.Zero));
@@ -31,10 +31,10 @@ public sealed class LaneTests
     [Fact]
     public void While_a_batch_is_in_flight_the_next_one_gathers()
     {
-        _lane.TryAdd("a", Awaited);
+        TryAdd("a", Awaited);
         Drained(TimeSpan.Zero);
-        _lane.TryAdd("b", Awaited);
-        _lane.TryAdd("c", Awaited);
+        TryAdd("b", Awaited);
+        TryAdd("c", Awaited);
         Assert.False(_lane.IsReady(TimeSpan.FromMilliseconds(1)));
         Complete(0);
         Assert.True(_lane.IsReady(TimeSpan.FromMilliseconds(1)));
@@ -44,9 +44,9 @@ public sealed class LaneTests
     [Fact]
     public void What_no_client_waits_for_is_held_back_for_others()
     {
-        _lane.TryAdd("a", Purpose.Mending.Instance);
+        TryAdd("a", Purpose.Mending.Instance);
         Assert.False(_lane.IsReady(TimeSpan.Zero));
-        _lane.TryAdd("b", Purpose.Mending.Instance);
+        TryAdd("b", Purpose.Mending.Instance);
         Assert.False(_lane.IsReady(Patience - TimeSpan.FromTicks(1)));
         Assert.True(_lane.IsReady(Patience));
         Assert.True(_lane.IsReady(TimeSpan.Zero, isHurried: true));
@@ -54,9 +54,9 @@ public sealed class LaneTests
 
         // A later one that a client waits for takes the others with it.
         Complete(0);
-        _lane.TryAdd("c", Purpose.Mending.Instance);
+        TryAdd("c", Purpose.Mending.Instance);
         Assert.False(_lane.IsReady(Patience));
-        _lane.TryAdd("d", Awaited);
+        TryAdd("d", Awaited);
         Assert.True(_lane.IsReady(Patience));
         Assert.Equal(["cd"], Drained(Patience));
     }
@@ -66,7 +66,7 @@ public sealed class LaneTests
     {
         var later = Patience + TimeSpan.FromTicks(1);
         Assert.False(_lane.IsStill(later));
-        _lane.TryAdd("a", Awaited);
+        TryAdd("a", Awaited);
         Drained(TimeSpan.Zero);
         Assert.False(_lane.IsStill(TimeSpan.Zero));
         Assert.True(_lane.IsStill(later));
@@ -78,17 +78,17 @@ public sealed class LaneTests
     public void While_a_node_stands_still_and_soon_after_nothing_is_held_back()
     {
         var sent = new List<Lane<string>.Batch>();
-        var lanes = new Lanes<string>(new LaneLimits(Items: 5, BatchBytes: 4, Window: 9, MaxWait, Patience), item => item.Length, sent.Add);
-        lanes.TryAdd(Given.N2, "a", Awaited);
+        var lanes = new Lanes<string>(new LaneLimits(Items: 5, BatchBytes: 4, Window: 9, MaxWait, Patience), sent.Add);
+        lanes.TryAdd(Given.N2, "a", 1, Awaited);
         Assert.True(lanes.Flush(TimeSpan.Zero));
-        lanes.TryAdd(Given.N3, "b", Purpose.Mending.Instance);
+        lanes.TryAdd(Given.N3, "b", 1, Purpose.Mending.Instance);
         Assert.False(lanes.Flush(TimeSpan.Zero));
         Assert.True(lanes.Flush(Patience + TimeSpan.FromTicks(1)));
         sent.ForEach(batch => batch.Complete());
-        lanes.TryAdd(Given.N3, "c", Purpose.Mending.Instance);
+        lanes.TryAdd(Given.N3, "c", 1, Purpose.Mending.Instance);
         Assert.True(lanes.Flush(TimeSpan.FromSeconds(0.5)));
         sent[^1].Complete();
-        lanes.TryAdd(Given.N3, "d", Purpose.Mending.Instance);
+        lanes.TryAdd(Given.N3, "d", 1, Purpose.Mending.Instance);
         Assert.False(lanes.Flush(TimeSpan.FromSeconds(2)));
         Assert.Equal(["a", "b", "c"], sent.Select(batch => Assert.Single(batch.Items)));
     }
@@ -96,14 +96,14 @@ public sealed class LaneTests
     [Fact]
     public void A_slow_batch_does_not_hold_up_the_others()
     {
-        _lane.TryAdd("a", Awaited);
+        TryAdd("a", Awaited);
         Drained(TimeSpan.Zero);
-        _lane.TryAdd("b", Awaited);
+        TryAdd("b", Awaited);
         Assert.False(_lane.IsReady(MaxWait - TimeSpan.FromTicks(1)));
         Assert.True(_lane.IsReady(MaxWait));
         Assert.Equal(["b"], Drained(MaxWait));
         // Both are in flight: the window opens when both are back.
-        _lane.TryAdd("c", Awaited);
+        TryAdd("c", Awaited);
         Complete(0);
         Assert.False(_lane.IsReady(MaxWait));
         Complete(1);
@@ -113,25 +113,25 @@ public sealed class LaneTests
     [Fact]
     public void Batches_are_bounded_in_bytes_and_the_lane_in_items()
     {
-        foreach (var item in new[] { "aa", "bb", "ccccccc", "d", "e" }) Assert.True(_lane.TryAdd(item, Awaited));
-        Assert.False(_lane.TryAdd("f", Awaited));
+        foreach (var item in new[] { "aa", "bb", "ccccccc", "d", "e" }) Assert.True(TryAdd(item, Awaited));
+        Assert.False(TryAdd("f", Awaited));
         Assert.Equal(["aabb", "ccccccc", "de"], Drained(TimeSpan.Zero));
-        Assert.False(_lane.TryAdd("f", Awaited));
+        Assert.False(TryAdd("f", Awaited));
         Complete(2);
-        Assert.True(_lane.TryAdd("f", Awaited));
+        Assert.True(TryAdd("f", Awaited));
     }
 
     [Fact]
     public void A_batch_returns_the_purposes_of_its_items_once()
     {
         var purposes = Enumerable.Range(0, 3).Select(_ => new Purpose.Mending()).ToArray();
-        foreach (var purpose in purposes) _lane.TryAdd("a", purpose);
+        foreach (var purpose in purposes) TryAdd("a", purpose);
         Drained(TimeSpan.Zero);
-        Assert.Equal(purposes, _inFlight[0].Complete());
+        Assert.Equal<Purpose>(purposes, _inFlight[0].Complete());
         Assert.Contains("node n2", Assert.Throws<InvalidOperationException>(() => _inFlight[0].Complete()).Message, StringComparison.Ordinal);
         // The second call returned nothing: the limit is still five items.
-        for (var i = 0; i < 5; i++) Assert.True(_lane.TryAdd("a", purposes[0]));
-        Assert.False(_lane.TryAdd("a", purposes[0]));
+        for (var i = 0; i < 5; i++) Assert.True(TryAdd("a", purposes[0]));
+        Assert.False(TryAdd("a", purposes[0]));
     }
 
     private static Purpose.Part PartOfAGet()
@@ -141,6 +141,8 @@ public sealed class LaneTests
         var get = new GetCoordination(request.Key, new QuorumRules(1, 1, 1), ConflictMode.Siblings, MaxWait, view);
         return new Purpose.Part(new PendingGet(request, ActorRefs.Nobody, TimeSpan.Zero, get), 0, span: null);
     }
+
+    private bool TryAdd(string item, Purpose purpose) => _lane.TryAdd(item, item.Length, purpose);
 
     private void Complete(int batch) => _inFlight[batch].Complete();
 

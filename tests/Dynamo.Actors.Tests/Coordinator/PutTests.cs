@@ -311,6 +311,21 @@ public sealed class PutTests(Peers peers) : CoordinatorTest(peers)
     }
 
     [Fact]
+    public void Each_put_has_the_receipt_of_its_own_answers()
+    {
+        Start();
+        var (n2, n3) = (ReplicaOf(Given.N2), ReplicaOf(Given.N3));
+        foreach (var (taker, isSynced) in new[] { (Given.N2, true), (Given.N2, true), (Given.N2, false), (Given.N3, false), (Given.N3, true) })
+        {
+            Ask(Put(KeyOf(Given.N1), "apple"));
+            ExpectMint();
+            ExpectWrite(taker == Given.N2 ? n2 : n3, isSynced ? WriteOutcome.Synced : WriteOutcome.Stored);
+            Assert.Equal([new ReceiptLine(Given.N1, null, true), new ReceiptLine(taker, null, isSynced)], ExpectReply<PutReply>().Took.ToArray());
+            ExpectWrite(taker == Given.N2 ? n3 : n2);
+        }
+    }
+
+    [Fact]
     public void Unsynced_copies_do_not_count_toward_DW()
     {
         Start();

@@ -131,7 +131,7 @@ public sealed class AnyOrderTests
 
     private static void Check(Outcome.Stored stored, HashSet<Participant> took, int synced, QuorumRules rules)
     {
-        Assert.Equal(took, stored.By.Select(t => new Participant(t.Node, t.FallbackFor)).ToHashSet());
+        Assert.Equal(took, stored.Receipt().Select(t => new Participant(t.Node, t.FallbackFor)).ToHashSet());
         Assert.True(took.Count >= rules.W && took.Count(p => p.IsPrimary) >= rules.PW && synced >= rules.DW);
         // As early as possible: without the last answer some condition would not be met.
         Assert.True(took.Count == rules.W || took.Count(p => p.IsPrimary) == rules.PW || synced == rules.DW);

@@ -50,7 +50,7 @@ internal static class Notation
     private static string Of(Outcome outcome) => outcome switch
     {
         Outcome.Found(var merged, var answered) => $"found {Of(merged)}, {answered} answered",
-        Outcome.Stored stored => $"stored, {stored.Needed} needed, by {string.Join(", ", stored.By.Select(t => Of(new Participant(t.Node, t.FallbackFor)) + (t.Synced ? " synced" : "")))}",
+        Outcome.Stored stored => $"stored, {stored.Needed} needed, by {string.Join(", ", stored.Receipt().Select(t => Of(new Participant(t.Node, t.FallbackFor)) + (t.Synced ? " synced" : "")))}",
         Outcome.NotMet(var reason, var needed, var answered) => $"not met: \"{reason}\", needed {needed}, answered {answered}",
         Outcome.OwnStoreLate(var reason, var needed, var answered) => $"own store late: \"{reason}\", needed {needed}, answered {answered}",
         Outcome.NotStored(var reason) => $"not stored: \"{reason}\"",

@@ -66,7 +66,7 @@ public sealed class RequestTests
     [Fact]
     public void Only_outcomes_that_the_replicas_decided_are_measured()
     {
-        Outcome[] measured = [new Outcome.Found(VersionSet.Empty, 1), new Outcome.Stored(CausalContext.Empty, 1, []), new Outcome.NotMet("", 1, 0)];
+        Outcome[] measured = [new Outcome.Found(VersionSet.Empty, 1), new Outcome.Stored(CausalContext.Empty, 1, default), new Outcome.NotMet("", 1, 0)];
         Assert.All(measured, o => Assert.True(o is { IsMeasured: true, IsRefusal: false }));
         Outcome[] refusals = [Outcome.NoRoom.Instance, Outcome.NoReplica.Instance];
         Assert.All(refusals, o => Assert.True(o is { IsMeasured: false, IsRefusal: true }));
