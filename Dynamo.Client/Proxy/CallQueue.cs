@@ -19,6 +19,9 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target)
 
     public int InFlight => _capacity.InFlight;
 
+    /// <summary>Requests in flight once all that may begin now have begun.</summary>
+    public int SoonInFlight => Math.Min(InFlight + _waiting.Count, _capacity.Limit);
+
     public void Add(Call call) => _waiting.Enqueue(call);
 
     /// <summary>The nodes are known, and calls may go to them.</summary>

@@ -40,7 +40,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private readonly Outbox _outbox = new();
 
     // Kept, since each request would make one otherwise.
-    private readonly Func<NodeId, int> _sharedBy;
+    private readonly Func<NodeId, Backlog> _backlogOf;
     private readonly Throttle _throttle = new();
 
     // Of requests that a busy node refused: whether they go on to another one.
@@ -63,7 +63,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _late = new LateGets(options);
         _cluster = new ClusterAccess((ExtendedActorSystem)Context.System, options, random, Self);
         _router = _cluster.Router;
-        _sharedBy = _outbox.SharedBy;
+        _backlogOf = _outbox.BacklogOf;
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -212,7 +212,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private NodeId? SharingNode(Call call)
     {
         var bucket = _cluster.OptionsOf(call.Request.Key);
-        return SharedRequests.Include(call.Request, bucket) ? _router.Sharing(call.Request.Key, bucket.Quorum.N, _sharedBy, _queue.InFlight) : null;
+        return SharedRequests.Include(call.Request, bucket) ? _router.Sharing(call.Request.Key, bucket.Quorum.N, _backlogOf, _queue.SoonInFlight) : null;
     }
 
     private void Do(Call call, CallStep step)

@@ -1,3 +1,4 @@
+using Dynamo.Core.Calls;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 using Dynamo.Protocol;
@@ -13,6 +14,9 @@ internal sealed class Outbox
     // Batches in flight to a node from which the next one waits. Fewer add only delay, more save no messages (docs/decisions/0004).
     private const int Window = 4;
 
+    // A free node gets the next batch too, but only so many times. Then a key chooses the node, so all coordinate their share over time.
+    private const int BatchesInARow = 64;
+
     // A node that takes longer is delayed by something, so its batches in flight say nothing about its pace.
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(20);
     private const int BatchBytes = 512 << 10;
@@ -23,8 +27,12 @@ internal sealed class Outbox
     /// <summary>Number of requests not sent yet.</summary>
     public int Waiting { get; private set; }
 
-    /// <summary>Number of requests that go to the node next and that another one could join: 0 when they have to wait, or one of them is large.</summary>
-    public int SharedBy(NodeId node) => _lanes.TryGetValue(node, out var lane) && lane.IsOpen && !lane.HasLarge ? lane.Requests.Count : 0;
+    /// <summary>What is queued for the node.</summary>
+    public Backlog BacklogOf(NodeId node)
+    {
+        if (!_lanes.TryGetValue(node, out var lane)) return new Backlog(Waiting: 0);
+        return lane.IsOpen && !lane.HasLarge ? new Backlog(lane.Requests.Count, lane.IsFree) : Backlog.Full;
+    }
 
     /// <summary>Other requests that shared its message would wait for it.</summary>
     public static bool IsLarge(ClientRequest request) => request is PutRequest { Value.Length: > LargeBytes };
@@ -49,6 +57,7 @@ internal sealed class Outbox
         if (Waiting == 0) yield break;
         foreach (var (node, lane) in _lanes)
         {
+            lane.IsFree = false;
             if (!lane.IsReady(now)) continue;
             Waiting -= lane.Requests.Count;
             lane.Sent(now);
@@ -63,10 +72,14 @@ internal sealed class Outbox
     private sealed class Lane
     {
         private readonly List<Batch> _underWay = [];
+        private long _sent;
 
         public BatchQueue<ClientRequest> Requests { get; } = new(BatchBytes);
 
         public bool HasLarge { get; set; }
+
+        /// <summary>Its last batch was answered since the last flush.</summary>
+        public bool IsFree { get; set; }
 
         public bool IsOpen => _underWay.Count < Window;
 
@@ -77,6 +90,7 @@ internal sealed class Outbox
             // A batch that takes this long says nothing about the pace.
             _underWay.RemoveAll(batch => now - batch.SentAt >= MaxWait);
             _underWay.Add(new Batch(Requests[0].Id, Requests[^1].Id, Requests.Count, now));
+            _sent++;
         }
 
         // Ids only grow, so a batch is a range of ids. Three quarters of the answers free its place: a few requests may have to wait for a node that is down.
@@ -87,6 +101,7 @@ internal sealed class Outbox
                 var batch = _underWay[i];
                 if (id < batch.First || id > batch.Last) continue;
                 if (--batch.Unanswered <= batch.Requests / 4) _underWay.RemoveAt(i);
+                IsFree = _underWay.Count == 0 && _sent % BatchesInARow != 0;
                 return;
             }
         }

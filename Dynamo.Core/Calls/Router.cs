@@ -20,6 +20,9 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
 
     // Requests that go to one node together. More would save hardly anything, and the node works through them one after the other.
     private const int MostTogether = 128;
+
+    // Requests in flight from which a client counts as busy. One that is not keeps to a key's first replica, which keeps the key's clock short.
+    private const int MinBusy = 4;
     private Opinion? _opinion;
     private HashSet<NodeId> _present = [];
 
@@ -101,20 +104,31 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     }
 
     /// <summary>
-    /// A replica of the key that other requests are about to go to: any replica can coordinate the request, and a message costs more than a request in it
-    /// (docs/decisions/0004). Null: there is none, or enough go there already.
+    /// The replica for a request that any replica can coordinate (docs/decisions/0004). A message costs more than a request in it, so this is one that other requests are about to
+    /// go to. Otherwise a busy client begins a new message, if possible to a replica that is free. Null: the request goes to <see cref="Next"/>.
     /// </summary>
     /// <param name="n">The key's N.</param>
-    /// <param name="waiting">The number of requests that are about to go to a node.</param>
-    /// <param name="inFlight">All requests without an answer. At most two thirds of them go to one node together, so that the others have work too.</param>
-    public NodeId? Sharing(StorageKey key, int n, Func<NodeId, int> waiting, int inFlight)
+    /// <param name="backlogOf">What the client has for a node.</param>
+    /// <param name="inFlight">Requests that are in flight or about to be. At most half of them go together: the nodes work on one half while the client works on the other.</param>
+    public NodeId? Sharing(StorageKey key, int n, Func<NodeId, Backlog> backlogOf, int inFlight)
     {
         if (State is not { Ring.Serving: { IsNone: false } ring }) return null;
-        var most = Math.Clamp(inFlight * 2 / 3, 2, MostTogether);
-        foreach (var node in ring.Primaries(ring.PartitionOf(key.Token), n))
-            if (waiting(node) is var together && together > 0 && together < most && !IsGone(node) && RankOf(node) == Best) return node;
-        return null;
+        var replicas = ring.Primaries(ring.PartitionOf(key.Token), n);
+        var most = Math.Clamp((inFlight + 1) / 2, 2, MostTogether);
+        foreach (var node in replicas)
+            if (backlogOf(node).Waiting is var together && together > 0 && together < most && IsBest(node)) return node;
+        if (inFlight < MinBusy) return null;
+        NodeId? first = null;
+        foreach (var node in replicas)
+        {
+            if (backlogOf(node) is not { Waiting: 0 } backlog || !IsBest(node)) continue;
+            if (backlog.IsFree) return node;
+            first ??= node;
+        }
+        return first;
     }
+
+    private bool IsBest(NodeId node) => !IsGone(node) && RankOf(node) == Best;
 
     private NodeId? AnsweringOutside(ClusterState state, ImmutableArray<NodeId> tried)
     {

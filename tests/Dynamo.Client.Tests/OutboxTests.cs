@@ -1,5 +1,6 @@
 using Dynamo.Client.Proxy;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Calls;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 using Dynamo.Tests.Support;
@@ -84,12 +85,12 @@ public sealed class OutboxTests
     {
         _outbox.Add(Given.N1, Request(1));
         _outbox.Add(Given.N1, Request(2));
-        Assert.Equal((2, 0), (_outbox.SharedBy(Given.N1), _outbox.SharedBy(Given.N2)));
+        Assert.Equal((2, 0), (_outbox.BacklogOf(Given.N1).Waiting, _outbox.BacklogOf(Given.N2).Waiting));
         _outbox.Add(Given.N1, Request(3) with { Value = new byte[64 << 10] });
-        Assert.Equal(0, _outbox.SharedBy(Given.N1));
+        Assert.Equal(Backlog.Full, _outbox.BacklogOf(Given.N1));
         Assert.Single(Flushed(Now));
         _outbox.Add(Given.N1, Request(4));
-        Assert.Equal(1, _outbox.SharedBy(Given.N1));
+        Assert.Equal(1, _outbox.BacklogOf(Given.N1).Waiting);
     }
 
     [Fact]
@@ -97,9 +98,36 @@ public sealed class OutboxTests
     {
         for (var id = 1; id <= 4; id++) AddedAndFlushed(id);
         _outbox.Add(Given.N1, Request(5));
-        Assert.Equal(0, _outbox.SharedBy(Given.N1));
+        Assert.Equal(Backlog.Full, _outbox.BacklogOf(Given.N1));
         _outbox.Answered(Given.N1, 2);
-        Assert.Equal(1, _outbox.SharedBy(Given.N1));
+        Assert.Equal(1, _outbox.BacklogOf(Given.N1).Waiting);
+    }
+
+    [Fact]
+    public void A_node_is_free_from_the_answer_to_its_last_batch_until_the_next_flush()
+    {
+        AddedAndFlushed(1);
+        AddedAndFlushed(2);
+        _outbox.Answered(Given.N1, 1);
+        Assert.False(_outbox.BacklogOf(Given.N1).IsFree);
+        _outbox.Answered(Given.N1, 2);
+        Assert.True(_outbox.BacklogOf(Given.N1).IsFree);
+        _outbox.Add(Given.N2, Request(3));
+        Flushed(Now);
+        Assert.False(_outbox.BacklogOf(Given.N1).IsFree);
+    }
+
+    [Fact]
+    public void A_node_gives_the_others_a_chance_after_64_batches()
+    {
+        List<int> notFree = [];
+        for (var id = 1; id <= 150; id++)
+        {
+            AddedAndFlushed(id);
+            _outbox.Answered(Given.N1, id);
+            if (!_outbox.BacklogOf(Given.N1).IsFree) notFree.Add(id);
+        }
+        Assert.Equal([64, 128], notFree);
     }
 
     [Fact]

@@ -32,7 +32,7 @@ public sealed class CallCaseTests
         if (_state is not null && !_isTold) _router.TryUse(new NodeId("n1"), _state, _down);
         Meet();
         if (words is ["probes", "at", var time]) return Probes(TimeSpan.FromMilliseconds(int.Parse(time)));
-        if (words is ["shares", "with", .. var waiting]) return Shares(waiting.Select(w => w.Split(':')).ToDictionary(w => new NodeId(w[0]), w => int.Parse(w[1])));
+        if (words is ["shares", "with", .. var waiting]) return Shares(waiting.Select(w => w.Split(':')).ToDictionary(w => new NodeId(w[0]), w => BacklogOf(w[1])));
         _call ??= new CallRoute(StorageKey.Of("k"), _isPut, _isResent, _now + (3 * Second), attemptTimeout: Second);
         return Show(words switch
         {
@@ -51,8 +51,15 @@ public sealed class CallCaseTests
 
     private string Probes(TimeSpan now) => _router.Reach.Probes(_now = now) is { Count: > 0 } nodes ? string.Join(", ", nodes) : "none";
 
-    private string Shares(Dictionary<NodeId, int> waiting) =>
+    private string Shares(Dictionary<NodeId, Backlog> waiting) =>
         _router.Sharing(StorageKey.Of("k"), _n, node => waiting.GetValueOrDefault(node), _inFlight) is { } node ? $"{node}" : "none";
+
+    private static Backlog BacklogOf(string word) => word switch
+    {
+        "free" => new Backlog(Waiting: 0, IsFree: true),
+        "full" => Backlog.Full,
+        _ => new Backlog(int.Parse(word)),
+    };
 
     // Every node has answered this client before the case begins, unless the case says otherwise.
     private void Meet()
