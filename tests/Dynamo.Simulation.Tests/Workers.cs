@@ -78,13 +78,11 @@ internal static class Workers
         while (Console.ReadLine() is { } line) asked.Add(line);
     }
 
-    // Recompiling hot code from its profile pays off over thousands of runs, not over the few of an ordinary test (see the project file).
     internal static Process Start()
     {
         var start = new ProcessStartInfo("dotnet") { RedirectStandardInput = true, RedirectStandardOutput = true };
         foreach (var word in new[] { typeof(Workers).Assembly.Location, Word }) start.ArgumentList.Add(word);
         start.Environment.Remove("DOTNET_STARTUP_HOOKS");
-        start.Environment["DOTNET_TieredCompilation"] = "1";
         // Pages that are both written and run: a fifth of the time goes into compiling, and this makes it shorter.
         start.Environment["DOTNET_EnableWriteXorExecute"] = "0";
         // 64 MiB: a world's messages die young, and fewer collections promote fewer of them. Measured: 5 to 9 % less CPU.
