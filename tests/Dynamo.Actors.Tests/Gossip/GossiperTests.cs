@@ -21,8 +21,8 @@ public sealed class GossiperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
     private static readonly Origin N2 = N2Of("dynamo");
     private readonly Peers _peers;
     private readonly MemoryEngine _engine = new(new StoreId(1));
-    private readonly TestProbe _listener;
     private readonly TestProbe _peer;
+    private TestProbe _listener;
     private IActorRef _gossiper = ActorRefs.Nobody;
 
     public GossiperTests(Peers peers)
@@ -98,6 +98,8 @@ public sealed class GossiperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
         Sys.Stop(_gossiper);
         ExpectTerminated(_gossiper, Given.Long);
 
+        // The former listener may hold a view of the former gossiper, which would not show that this one serves.
+        _listener = CreateTestProbe("next-listener");
         Start();
         _gossiper.Tell(new DirectoryRequest(0), _peer);
         var state = _peer.ExpectMsg<ClusterDirectory>(Given.Long).State;
