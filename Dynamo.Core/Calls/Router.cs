@@ -117,7 +117,8 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
         var most = Math.Clamp((inFlight + 1) / 2, 2, MostTogether);
         foreach (var node in replicas)
             if (backlogOf(node).Waiting is var together && together > 0 && together < most && IsBest(node)) return node;
-        if (inFlight < MinBusy) return null;
+        // Only Next has the replicas probed that it goes around. Without a probe, a node that is back would get no requests.
+        if (inFlight < MinBusy || !IsBest(replicas[0])) return null;
         NodeId? first = null;
         foreach (var node in replicas)
         {
