@@ -7,7 +7,7 @@ namespace Dynamo.Actors.Coordinator;
 /// <summary>
 /// The items queued for one actor of one node, and those in flight to it. Items that are ready at the same moment share one message, and the next batch
 /// fills while earlier ones are in flight: the busier a node is, the larger its batches, and the fewer messages per item. An item that a client waits for is
-/// never held back for others; the rest goes with it, or when it has waited long enough.
+/// never held back for others; the rest goes with it, or when it is worth a message of its own, or when it has waited long enough.
 /// </summary>
 internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
 {
@@ -17,7 +17,6 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
     private int _itemsUnderWay;
     private int _batchesUnderWay;
     private TimeSpan _lastSent;
-    private bool _isAwaited;
 
     // When this was first seen; null: not since the last send, or the last answer.
     private TimeSpan? _heldSince;
@@ -28,25 +27,27 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
 
     public bool HasWaiting => _items.Count > 0;
 
+    /// <summary>A client waits for one of the items that were not sent yet.</summary>
+    public bool IsAwaited { get; private set; }
+
     /// <returns>False when the lane is full: the item was not taken.</returns>
     public bool TryAdd(TItem item, int bytes, Purpose purpose)
     {
         if (Count >= limits.Items) return false;
         _items.Add(item, bytes);
         _purposes.Add(purpose, bytes);
-        _isAwaited = _isAwaited || purpose.IsAwaited;
+        IsAwaited = IsAwaited || purpose.IsAwaited;
         return true;
     }
 
     /// <summary>
-    /// True when items may be sent: a client waits for one of them or they have waited long enough, and the window is open, or the batches in flight take so long that
-    /// they say nothing about the pace.
+    /// True when items may be sent: they are not held back, and the window is open, or the batches in flight take so long that they say nothing about the pace.
     /// </summary>
     /// <param name="isHurried">Nothing is held back.</param>
     public bool IsReady(TimeSpan now, bool isHurried = false)
     {
         if (_items.Count == 0) return false;
-        if (!isHurried && !_isAwaited && now - (_heldSince ??= now) < limits.Patience) return false;
+        if (!isHurried && !IsAwaited && _items.Count < limits.Enough && now - (_heldSince ??= now) < limits.Patience) return false;
         return _batchesUnderWay < limits.Window || now - _lastSent >= limits.MaxWait;
     }
 
@@ -58,7 +59,7 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
     {
         _lastSent = now;
         while (HasWaiting) send(new Batch(this, node, _items.Take(), _purposes.Take()));
-        (_isAwaited, _heldSince) = (false, null);
+        (IsAwaited, _heldSince) = (false, null);
     }
 
     /// <summary>
@@ -106,7 +107,8 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
 /// <param name="Window">Batches in flight from which the next one waits.</param>
 /// <param name="MaxWait">How long after the last send the next batch goes out even though the window is full.</param>
 /// <param name="Patience">How long items that no client waits for are held back, so that more of them share a message.</param>
-internal sealed record LaneLimits(int Items, int BatchBytes, int Window, TimeSpan MaxWait, TimeSpan Patience);
+/// <param name="Enough">Number of such items from which they are not held back: they are worth a message of their own.</param>
+internal sealed record LaneLimits(int Items, int BatchBytes, int Window, TimeSpan MaxWait, TimeSpan Patience, int Enough);
 
 /// <summary>The lanes of one kind, by node.</summary>
 /// <param name="send">Sends the batch to the node and guarantees that the batch is completed, whatever the outcome.</param>
@@ -125,13 +127,16 @@ internal sealed class Lanes<TItem>(LaneLimits limits, Action<Lane<TItem>.Batch> 
         return lane.TryAdd(item, bytes, purpose);
     }
 
-    /// <summary>Sends the items of every lane that is ready.</summary>
+    /// <summary>Sends the items of every lane that is ready, first those that clients wait for.</summary>
     /// <returns>Whether all items are sent.</returns>
     public bool Flush(TimeSpan now)
     {
-        // While one node keeps clients waiting, the answer of another may serve them.
         foreach (var lane in _lanes.Values)
+        {
+            // While one node keeps clients waiting, the answer of another may serve them.
             if (lane.IsStill(now)) _hurriedUntil = now + Hurry;
+            if (lane.IsAwaited && lane.IsReady(now)) lane.Drain(now, send);
+        }
         var isEmpty = true;
         foreach (var lane in _lanes.Values)
         {

@@ -25,6 +25,9 @@ internal sealed class ReplicaAsks : IDisposable
     // Batches in flight to a peer from which the next one waits. Fewer add only delay, more save no messages (docs/decisions/0004).
     private const int PeerWindow = 4;
 
+    // So many items go at once, though no client waits for them. Held back, they would join the next batch that a client does wait for, and delay it.
+    private const int Enough = 16;
+
     // A batch that takes longer is delayed by something: a disk, a large value, a node that is down.
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(20);
 
@@ -58,7 +61,7 @@ internal sealed class ReplicaAsks : IDisposable
         _traffic = traffic;
         _questions = new Questions(system, coordinator);
         _view = new ClusterView(_self, ClusterState.Empty, []);
-        var toPeers = new LaneLimits(settings.Limits.ReplicaQueue, settings.Limits.BatchBytes, PeerWindow, MaxWait, Patience);
+        var toPeers = new LaneLimits(settings.Limits.ReplicaQueue, settings.Limits.BatchBytes, PeerWindow, MaxWait, Patience, Enough);
         // The node's own store batches writes itself while it commits; waiting for a turn of this actor in between would only delay it.
         var toOwnStore = toPeers with { Window = int.MaxValue, Patience = TimeSpan.Zero };
         _reads = new(toPeers, AskRead);

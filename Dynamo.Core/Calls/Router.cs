@@ -18,8 +18,8 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     // Nodes that one request has probed: enough to find a key's replicas, and few in a cluster of hundreds.
     private const int MaxWanted = 4;
 
-    // Requests that go to one node together. More would save hardly anything, and the node works through them one after the other.
-    private const int MostTogether = 128;
+    // Bounds on the size of a message, in requests. Splitting a smaller one costs more than it gains. A larger one saves hardly anything, and its last request waits for all others.
+    private const int LeastTogether = 64, MostTogether = 128;
 
     // Requests in flight from which a client counts as busy. One that is not keeps to a key's first replica, which keeps the key's clock short.
     private const int MinBusy = 4;
@@ -109,12 +109,12 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     /// </summary>
     /// <param name="n">The key's N.</param>
     /// <param name="backlogOf">What the client has for a node.</param>
-    /// <param name="inFlight">Requests that are in flight or about to be. At most half of them go together: the nodes work on one half while the client works on the other.</param>
+    /// <param name="inFlight">Requests that are in flight or about to be. Many are split in halves: the nodes work on one half while the client works on the other.</param>
     public NodeId? Sharing(StorageKey key, int n, Func<NodeId, Backlog> backlogOf, int inFlight)
     {
         if (State is not { Ring.Serving: { IsNone: false } ring }) return null;
         var replicas = ring.Primaries(ring.PartitionOf(key.Token), n);
-        var most = Math.Clamp((inFlight + 1) / 2, 2, MostTogether);
+        var most = Math.Clamp((inFlight + 1) / 2, LeastTogether, MostTogether);
         foreach (var node in replicas)
             if (backlogOf(node).Waiting is var together && together > 0 && together < most && IsBest(node)) return node;
         // Only Next has the replicas probed that it goes around. Without a probe, a node that is back would get no requests.

@@ -13,7 +13,8 @@ public sealed class LaneTests
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(5);
-    private readonly Lane<string> _lane = new(Given.N2, new LaneLimits(Items: 5, BatchBytes: 4, Window: 1, MaxWait, Patience));
+    private static readonly LaneLimits Limits = new(Items: 5, BatchBytes: 4, Window: 1, MaxWait, Patience, Enough: 3);
+    private readonly Lane<string> _lane = new(Given.N2, Limits);
     private readonly List<Lane<string>.Batch> _inFlight = [];
 
     private static Purpose Awaited { get; } = PartOfAGet();
@@ -62,6 +63,19 @@ public sealed class LaneTests
     }
 
     [Fact]
+    public void Enough_items_for_a_message_are_not_held_back_and_follow_those_that_a_client_waits_for()
+    {
+        var lanes = new Lanes<string>(Limits, _inFlight.Add);
+        lanes.TryAdd(Given.N2, "a", 1, Purpose.Mending.Instance);
+        lanes.TryAdd(Given.N2, "b", 1, Purpose.Mending.Instance);
+        Assert.False(lanes.Flush(TimeSpan.Zero));
+        lanes.TryAdd(Given.N2, "c", 1, Purpose.Mending.Instance);
+        lanes.TryAdd(Given.N3, "d", 1, Awaited);
+        Assert.True(lanes.Flush(TimeSpan.Zero));
+        Assert.Equal(["d", "abc"], _inFlight.Select(batch => string.Concat(batch.Items)));
+    }
+
+    [Fact]
     public void A_lane_stands_still_when_no_answer_comes()
     {
         var later = Patience + TimeSpan.FromTicks(1);
@@ -78,7 +92,7 @@ public sealed class LaneTests
     public void While_a_node_stands_still_and_soon_after_nothing_is_held_back()
     {
         var sent = new List<Lane<string>.Batch>();
-        var lanes = new Lanes<string>(new LaneLimits(Items: 5, BatchBytes: 4, Window: 9, MaxWait, Patience), sent.Add);
+        var lanes = new Lanes<string>(Limits with { Window = 9 }, sent.Add);
         lanes.TryAdd(Given.N2, "a", 1, Awaited);
         Assert.True(lanes.Flush(TimeSpan.Zero));
         lanes.TryAdd(Given.N3, "b", 1, Purpose.Mending.Instance);
