@@ -3,6 +3,7 @@ using Dynamo.Cli.Local;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
+using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
 using Spectre.Console;
@@ -65,8 +66,21 @@ internal static class UpCommand
         var statuses = await LocalStart.StatusesAsync(admin, cluster.Present, ViewInterval);
         RingInfo? ring = null;
         for (var i = 0; i < statuses.Length && ring is not { Epoch: > 0 }; i++)
-            if (statuses[i] is not null) ring = await admin.RingAsync(NodeAddress.Parse(cluster.Present[i].Address), ViewInterval);
+            if (statuses[i] is not null) ring = await TryRingAsync(admin, cluster.Present[i]) ?? ring;
         return ClusterTable.Of(cluster, statuses, ring);
+    }
+
+    // A node may die or stall right after it has told its status. That must not end the command, which would leave the others running.
+    private static async Task<RingInfo?> TryRingAsync(DynamoAdmin admin, LocalNode node)
+    {
+        try
+        {
+            return await admin.RingAsync(NodeAddress.Parse(node.Address), ViewInterval);
+        }
+        catch (DynamoUnavailableException)
+        {
+            return null;
+        }
     }
 
     // Runs in the foreground until Ctrl-C. A node that dies shows in the table; the others keep running.

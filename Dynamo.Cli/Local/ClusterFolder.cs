@@ -10,9 +10,10 @@ namespace Dynamo.Cli.Local;
 /// <param name="StartedAt">The process's start time in ticks, so that another process that reuses its id is not mistaken for it.</param>
 /// <param name="IsGone">True when the node has left or was removed; it is not started again.</param>
 /// <param name="HttpPort">Null: the node was first started by a version without HTTP, and gets a port when it starts again.</param>
-internal sealed record LocalNode(string Name, string Address, int ProcessId, long StartedAt, bool IsGone = false, int? HttpPort = null)
+/// <param name="StartedAfterBoot">The start time by Linux's own count, which neither the clock nor the time zone changes. Null: another system, or a former version.</param>
+internal sealed record LocalNode(string Name, string Address, int ProcessId, long StartedAt, bool IsGone = false, int? HttpPort = null, long? StartedAfterBoot = null)
 {
-    public LocalNode Stopped() => this with { ProcessId = 0, StartedAt = 0 };
+    public LocalNode Stopped() => this with { ProcessId = 0, StartedAt = 0, StartedAfterBoot = null };
 }
 
 /// <param name="Founders">The nodes that the cluster started with; null: all.</param>

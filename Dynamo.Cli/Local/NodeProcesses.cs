@@ -32,7 +32,7 @@ internal static partial class NodeProcesses
         {
             using var process = Process.Start(info) ?? throw new FailedException($"node {node.Name}: its process did not start");
             process.StandardInput.Close();
-            return node with { ProcessId = process.Id, StartedAt = process.StartTime.Ticks };
+            return node with { ProcessId = process.Id, StartedAt = process.StartTime.Ticks, StartedAfterBoot = StatOf(process.Id)?.StartedAfterBoot };
         }
         catch (Win32Exception e)
         {
@@ -131,8 +131,7 @@ internal static partial class NodeProcesses
         try
         {
             var process = Process.GetProcessById(node.ProcessId);
-            // Start times are read with clock-tick precision; within a tenth of a second it is the same process.
-            if (!process.HasExited && !IsZombie(process.Id) && Math.Abs(process.StartTime.Ticks - node.StartedAt) < TimeSpan.TicksPerSecond / 10) return process;
+            if (!process.HasExited && Runs(process, node)) return process;
             process.Dispose();
         }
         catch (Exception e) when (e is ArgumentException or InvalidOperationException or Win32Exception)
@@ -142,18 +141,29 @@ internal static partial class NodeProcesses
         return null;
     }
 
-    // A killed process whose parent is gone may stay in the process table until it is reaped.
-    private static bool IsZombie(int processId)
+    private static bool Runs(Process process, LocalNode node)
     {
-        if (!OperatingSystem.IsLinux()) return false;
+        var stat = StatOf(process.Id);
+        // A killed process whose parent is gone may stay in the process table until it is reaped.
+        if (OperatingSystem.IsLinux() && stat is not { IsZombie: false }) return false;
+        // Start times by the clock are read with clock-tick precision; within a tenth of a second it is the same process.
+        return node.StartedAfterBoot is { } started ? started == stat?.StartedAfterBoot : Math.Abs(process.StartTime.Ticks - node.StartedAt) < TimeSpan.TicksPerSecond / 10;
+    }
+
+    /// <returns>Null: the system is not Linux, or the process is gone.</returns>
+    private static (bool IsZombie, long StartedAfterBoot)? StatOf(int processId)
+    {
+        if (!OperatingSystem.IsLinux()) return null;
         try
         {
+            // Fields 3 and 22 of proc_pid_stat(5). The second one is a name in parentheses, which may have spaces.
             var stat = File.ReadAllText($"/proc/{processId}/stat");
-            return stat[(stat.LastIndexOf(')') + 1)..].TrimStart().StartsWith('Z');
+            var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
+            return (fields[0] == "Z", long.Parse(fields[19]));
         }
         catch (IOException)
         {
-            return true;
+            return null;
         }
     }
 

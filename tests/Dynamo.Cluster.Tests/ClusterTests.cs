@@ -65,6 +65,14 @@ public sealed class ClusterTests : IDisposable
     }
 
     [Fact]
+    public async Task Nodes_are_found_again_in_another_time_zone()
+    {
+        var up = await _dynamo.PasteAsync($"TZ=Europe/Lisbon '{_dynamo.Program}' up --nodes 1 --engine memory --detach --port {Cli.FreePorts(1)}");
+        Assert.True(up.Status == 0, up.Errors);
+        Assert.Contains("Stopped 1 nodes", (await _dynamo.PasteAsync($"TZ=Asia/Tokyo '{_dynamo.Program}' down")).Output);
+    }
+
+    [Fact]
     public async Task A_port_in_use_is_named_and_nothing_is_left_running()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
