@@ -60,29 +60,35 @@ internal static class ProductNodes
                 await UpAsync(build, ["--nodes", $"{Nodes}", "--port", $"{LocalPorts.FirstOf(Nodes)}", "--engine", engine, "--dir", folder]);
                 return;
             }
-            catch (BenchException) when (attempt < Tries)
+            catch (BenchException)
             {
-                File.Delete(Path.Combine(folder, "cluster.json"));
+                // Its nodes may run all the same, and would take CPU from every later measurement.
+                var record = Path.Combine(folder, "cluster.json");
+                if (File.Exists(record)) await CommandAsync(build, ["down", "--dir", folder]);
+                if (attempt == Tries) throw;
+                File.Delete(record);
             }
         }
     }
 
+    private static Task UpAsync(string build, string[] options) => CommandAsync(build, ["up", "--detach", .. options]);
+
     /// <exception cref="BenchException">It failed.</exception>
-    private static async Task UpAsync(string build, string[] options)
+    private static async Task CommandAsync(string build, string[] words)
     {
-        var start = new ProcessStartInfo(Path.Combine(build, "dynamo"), ["up", "--detach", .. options])
+        var start = new ProcessStartInfo(Path.Combine(build, "dynamo"), words)
         {
             UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        using var up = Servers.Start(start);
-        up.StandardInput.Close();
-        var (said, complained) = (up.StandardOutput.ReadToEndAsync(), up.StandardError.ReadToEndAsync());
-        await up.WaitForExitAsync();
+        using var command = Servers.Start(start);
+        command.StandardInput.Close();
+        var (said, complained) = (command.StandardOutput.ReadToEndAsync(), command.StandardError.ReadToEndAsync());
+        await command.WaitForExitAsync();
         await said;
-        if (up.ExitCode != 0) throw new BenchException($"{start.FileName} up: {(await complained).Trim()}");
+        if (command.ExitCode != 0) throw new BenchException($"{start.FileName} {words[0]}: {(await complained).Trim()}");
     }
 
     private sealed record Node(string Name, string Address, int ProcessId);
