@@ -52,10 +52,14 @@ public abstract class ClientTest : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pe
         return dynamo;
     }
 
+    /// <summary>An actor system for <see cref="ConnectInAsync"/>, with a <see cref="SkippingClock"/>.</summary>
+    protected static ActorSystem NewSystem() => ActorSystem.Create($"dynamo-client-{Guid.NewGuid():n}", SkippingClock.Config.WithFallback(Given.Remoting));
+
     /// <summary>A client in an actor system of the test's, that has been answered by all three nodes.</summary>
-    protected async Task<DynamoClient> ConnectInAsync(ActorSystem system)
+    protected async Task<DynamoClient> ConnectInAsync(ActorSystem system, Func<DynamoClientOptions, DynamoClientOptions>? change = null)
     {
-        var dynamo = DynamoClient.In(system, OptionsOfContact());
+        var options = OptionsOfContact();
+        var dynamo = DynamoClient.In(system, change?.Invoke(options) ?? options);
         await MeetAllAsync(dynamo);
         return dynamo;
     }

@@ -47,10 +47,12 @@ public sealed class FailoverTests(Peers peers) : ClientTest(peers)
     [Fact]
     public async Task After_a_refusal_an_unanswered_put_may_still_have_taken_effect()
     {
-        await using var dynamo = await ConnectAsync();
-        var put = dynamo.PutAsync("cart", "apple"u8.ToArray(), DynamoContext.None, new RequestSettings(Timeout: TimeSpan.FromSeconds(1)));
+        using var system = NewSystem();
+        await using var dynamo = await ConnectInAsync(system);
+        var put = dynamo.PutAsync("cart", "apple"u8.ToArray(), DynamoContext.None);
         Refuse(Walk[0], FailureKind.Overloaded, "node n2 is overloaded");
         Expect(Walk[1]);
+        SkippingClock.Skip(system, Given.Long);
         var failed = await Assert.ThrowsAsync<DynamoUnavailableException>(() => put.WaitAsync(Given.Long));
         Assert.EndsWith("; the write may have taken effect", failed.Message, StringComparison.Ordinal);
     }
@@ -58,17 +60,20 @@ public sealed class FailoverTests(Peers peers) : ClientTest(peers)
     [Fact]
     public async Task An_unanswered_put_is_not_sent_to_another_node()
     {
-        await using var dynamo = await ConnectAsync(o => o with { AttemptTimeout = TimeSpan.FromMilliseconds(100) });
-        var put = dynamo.PutAsync("cart", "apple"u8.ToArray(), DynamoContext.None, new RequestSettings(Timeout: TimeSpan.FromMilliseconds(500)));
+        using var system = NewSystem();
+        await using var dynamo = await ConnectInAsync(system, o => o with { AttemptTimeout = TimeSpan.FromMilliseconds(100) });
+        var put = dynamo.PutAsync("cart", "apple"u8.ToArray(), DynamoContext.None, new RequestSettings(Timeout: TimeSpan.FromSeconds(20)));
         Expect(Walk[0]);
+        // The last half second passes by itself, and holds several attempts.
+        SkippingClock.Skip(system, TimeSpan.FromSeconds(19.5));
         var failed = await Assert.ThrowsAsync<DynamoUnavailableException>(() => put.WaitAsync(Given.Long));
-        Assert.Equal($"no answer from {Walk[0]} within 0.5s; the write may have taken effect", failed.Message);
+        Assert.Equal($"no answer from {Walk[0]} within 20s; the write may have taken effect", failed.Message);
     }
 
     [Fact]
     public async Task Requests_queued_for_a_node_that_leaves_the_cluster_go_to_the_next_replica_at_once()
     {
-        using var system = ActorSystem.Create("dynamo-client-of-the-test", Given.Remoting);
+        using var system = NewSystem();
         await using var dynamo = await ConnectInAsync(system);
         var proxy = await system.ActorSelection("/user/*").ResolveOne(Given.Long);
         var left = State with { Members = State.Members.Remove(Walk[0]) };
@@ -86,7 +91,7 @@ public sealed class FailoverTests(Peers peers) : ClientTest(peers)
     [Fact]
     public async Task A_late_answer_to_a_proxy_that_has_failed_belongs_to_no_later_request()
     {
-        using var system = ActorSystem.Create("dynamo-client-of-the-test", Given.Remoting);
+        using var system = NewSystem();
         await using var dynamo = await ConnectInAsync(system);
         var proxy = await system.ActorSelection("/user/*").ResolveOne(Given.Long);
         var key = new DynamoKey(KeyOf(Contact).Key.ToArray(), StorageKey.DefaultBucket);

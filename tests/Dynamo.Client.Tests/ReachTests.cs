@@ -25,11 +25,13 @@ public sealed class ReachTests(Peers peers) : ClientTest(peers)
     public async Task A_node_that_failed_a_request_gets_probes_and_no_requests_until_it_answers_one()
     {
         var away = Walk[0];
-        await using var dynamo = await ConnectAsync(o => o with { AttemptTimeout = TimeSpan.FromMilliseconds(50) });
+        using var system = NewSystem();
+        await using var dynamo = await ConnectInAsync(system, o => o with { AttemptTimeout = TimeSpan.FromMilliseconds(50) });
         var probes = CreateTestProbe("probes");
         Play(away, NodePaths.Gossiper, probes);
-        var lost = dynamo.PutAsync("cart", "lost"u8.ToArray(), DynamoContext.None, new RequestSettings(Timeout: TimeSpan.FromMilliseconds(100)));
+        var lost = dynamo.PutAsync("cart", "lost"u8.ToArray(), DynamoContext.None);
         Coordinators[away].ExpectMsg<ClientBatch>(Given.Long);
+        SkippingClock.Skip(system, Given.Long);
         await Assert.ThrowsAsync<DynamoUnavailableException>(() => lost.WaitAsync(Given.Long));
 
         for (var probed = 0; probed < 3;)

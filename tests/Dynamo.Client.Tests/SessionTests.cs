@@ -56,8 +56,8 @@ public sealed class SessionTests(Peers peers) : ClientTest(peers)
         Answer(request => Found(request, "apple", Seen));
         await get.WaitAsync(Given.Long);
         foreach (var node in Walk) Play(node, NodePaths.Coordinator, Sys.ActorOf(Props.Create(() => new Behind())));
-        var failed = await Assert.ThrowsAsync<DynamoStaleException>(() => session.GetAsync("cart", new RequestSettings(Timeout: TimeSpan.FromMilliseconds(100))));
-        Assert.Equal("no node that answered within 0.1s has seen what this session has seen of the key cart", failed.Message);
+        var failed = await Assert.ThrowsAsync<DynamoStaleException>(() => session.GetAsync("cart", new RequestSettings(Timeout: TimeSpan.FromSeconds(2))));
+        Assert.Equal("no node that answered within 2s has seen what this session has seen of the key cart", failed.Message);
         Assert.Equal("old", Encoding.UTF8.GetString((await dynamo.GetAsync("cart")).Values.Single().Span));
     }
 

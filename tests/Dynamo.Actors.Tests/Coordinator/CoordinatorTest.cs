@@ -29,7 +29,7 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
     private long _lastId;
 
     protected CoordinatorTest(Peers peers)
-        : base(Given.Remoting, NodePaths.SystemName)
+        : base(SkippingClock.Config.WithFallback(Given.Remoting), NodePaths.SystemName)
     {
         _peers = peers;
         peers.FallSilent();
@@ -57,7 +57,7 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
     /// <summary>A coordinator of n1 in a cluster of n1, n2, …</summary>
     protected void Start(int nodes = 3, string hocon = "", params NodeId[] down)
     {
-        Settings = Given.Settings($"dynamo.request {{ replica-timeout = 20s, timeout = 20s }}\n{hocon}");
+        Settings = Given.Settings($"dynamo.request {{ replica-timeout = 20s, timeout = 60s }}\ndynamo.tombstones.grace = 5m\n{hocon}");
         Coordinator = Sys.ActorOf(CoordinatorActor.Props(Settings, Replica, Hints, Given.Pace(), new PeerTraffic(), Requests));
         var own = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;
         var members = _peers.First(nodes - 1).Select(p => p.Member).Prepend(Given.Member(Given.N1, new NodeAddress(own.Host, own.Port!.Value)));
@@ -66,6 +66,9 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
         View = new ClusterView(Given.N1, state, [.. down]);
         Coordinator.Tell(new ViewChanged(View, StateHash: 77));
     }
+
+    /// <summary>The replicas that were asked and have not answered are late. Requests still have time.</summary>
+    protected void LetReplicasTimeOut() => SkippingClock.Skip(Sys, Settings.Request.ReplicaTimeout);
 
     /// <summary>A ring change in progress gives the node every partition, in place of the last owner.</summary>
     protected void GiveAllTo(NodeId node)

@@ -189,11 +189,12 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
     [Fact]
     public void A_fallback_is_asked_for_its_hint_when_a_replica_fails()
     {
-        Start(nodes: 5, "dynamo.request.replica-timeout = 200ms");
+        Start(nodes: 5);
         var (n2, n4) = (ReplicaOf(Given.N2), ReplicaOf(Given.N4));
         Ask(Get(KeyOf(Given.N1), new QuorumOverrides(R: 3)));
         ExpectRead(Replica, Apple);
         ExpectRead(n2);
+        LetReplicasTimeOut();
         var kept = ExpectRead(n4, Pear);
         Assert.False(kept.DigestOnly);
         Assert.Contains(kept.HintFor!.Value, new[] { Given.N2, Given.N3 });
@@ -216,9 +217,12 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
     [Fact]
     public void When_too_few_answer_the_error_names_the_numbers()
     {
-        Start(hocon: "dynamo.request.replica-timeout = 200ms", down: [Given.N2, Given.N3]);
+        Start(down: [Given.N2, Given.N3]);
+        var others = new[] { ReplicaOf(Given.N2), ReplicaOf(Given.N3) };
         Ask(Get(KeyOf(Given.N1)));
         ExpectRead(Replica, Apple);
+        foreach (var other in others) ExpectRead(other);
+        LetReplicasTimeOut();
         var failed = ExpectFailure(FailureKind.QuorumNotMet);
         Assert.Equal((2, 1), (failed.Needed, failed.Had));
         Assert.Equal("1 of the 2 needed answered", failed.Reason);
@@ -227,11 +231,12 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
     [Fact]
     public void A_replica_that_is_only_late_and_has_no_fallback_is_asked_again()
     {
-        Start(hocon: "dynamo.request.replica-timeout = 50ms");
+        Start();
         var n2 = ReplicaOf(Given.N2);
         Ask(Get(KeyOf(Given.N1)));
         ExpectRead(Replica, Apple);
         ExpectRead(n2);
+        LetReplicasTimeOut();
         Assert.True(ExpectRead(n2, Apple).DigestOnly);
         Assert.Equal(["apple"], Texts(ExpectReply<GetReply>()));
     }
@@ -240,8 +245,9 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
     public void A_request_without_enough_answers_fails_at_its_deadline()
     {
         Start();
-        Ask(Get(KeyOf(Given.N1), timeoutMs: 500));
+        Ask(Get(KeyOf(Given.N1), timeoutMs: 10_000));
         ExpectRead(Replica, Apple);
+        SkippingClock.Skip(Sys, TimeSpan.FromSeconds(10));
         Assert.Equal("1 of the 2 needed answered in time", ExpectFailure(FailureKind.QuorumNotMet).Reason);
     }
 

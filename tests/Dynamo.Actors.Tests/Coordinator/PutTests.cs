@@ -181,23 +181,25 @@ public sealed class PutTests(Peers peers) : CoordinatorTest(peers)
     [Fact]
     public void A_replica_that_does_not_answer_in_time_has_failed()
     {
-        Start(nodes: 5, "dynamo.request.replica-timeout = 200ms");
+        Start(nodes: 5);
         var (n2, n4) = (ReplicaOf(Given.N2), HintsOf(Given.N4));
         Ask(Put(KeyOf(Given.N1), "apple", new QuorumOverrides(W: 3)));
         ExpectMint();
         ExpectWrite(n2, outcome: null);
+        LetReplicasTimeOut();
         Assert.Contains(ExpectWrite(n4).HintFor!.Value, new[] { Given.N2, Given.N3 });
     }
 
     [Fact]
     public void A_replica_that_is_only_late_and_has_no_fallback_is_asked_again()
     {
-        Start(hocon: "dynamo.request.replica-timeout = 50ms");
+        Start();
         var (n2, n3) = (ReplicaOf(Given.N2), ReplicaOf(Given.N3));
         Ask(Put(KeyOf(Given.N1), "apple"));
         ExpectMint();
         ExpectWrite(n3, outcome: null);
         var first = ExpectWrite(n2, outcome: null);
+        LetReplicasTimeOut();
         Assert.Equal(first.Set, ExpectWrite(n2).Set);
         Assert.Contains(new ReceiptLine(Given.N2, null, true), ExpectReply<PutReply>().Took);
     }

@@ -1,0 +1,41 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Event;
+
+namespace Dynamo.Tests.Support;
+
+/// <summary>
+/// The usual scheduler, with a monotonic clock that a test can put forward. So a test keeps its timeouts long and lets exactly one run out: a short one also runs out whenever the
+/// machine is busy. Timers keep their pace.
+/// </summary>
+public sealed class SkippingClock(Config config, ILoggingAdapter log) : IScheduler, IDisposable
+{
+    private readonly IScheduler _usual = new HashedWheelTimerScheduler(config, log);
+    private long _skippedTicks;
+
+    public static Config Config { get; } = $"akka.scheduler.implementation = \"{typeof(SkippingClock).AssemblyQualifiedName}\"";
+
+    public TimeSpan MonotonicClock => _usual.MonotonicClock + TimeSpan.FromTicks(Interlocked.Read(ref _skippedTicks));
+
+    public TimeSpan HighResMonotonicClock => _usual.HighResMonotonicClock;
+
+    public DateTimeOffset Now => _usual.Now;
+
+    public IAdvancedScheduler Advanced => _usual.Advanced;
+
+    /// <param name="system">Made with <see cref="Config"/>.</param>
+    public static void Skip(ActorSystem system, TimeSpan time) => Interlocked.Add(ref ((SkippingClock)system.Scheduler)._skippedTicks, time.Ticks);
+
+    public void ScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender) => _usual.ScheduleTellOnce(delay, receiver, message, sender);
+
+    public void ScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
+        _usual.ScheduleTellOnce(delay, receiver, message, sender, cancelable);
+
+    public void ScheduleTellRepeatedly(TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender) =>
+        _usual.ScheduleTellRepeatedly(initialDelay, interval, receiver, message, sender);
+
+    public void ScheduleTellRepeatedly(TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
+        _usual.ScheduleTellRepeatedly(initialDelay, interval, receiver, message, sender, cancelable);
+
+    public void Dispose() => ((IDisposable)_usual).Dispose();
+}
