@@ -29,7 +29,7 @@ internal static class Repository
         [
             .. Directory.EnumerateFiles(home, "*.cs", SearchOption.AllDirectories)
                 .Select(file => (file, Folder: Path.GetRelativePath(Root, Path.GetDirectoryName(file)!).Replace(Path.DirectorySeparatorChar, '.')))
-                .Where(f => !$"{f.Folder}.".StartsWith($"{project}.obj.", StringComparison.Ordinal) && !$"{f.Folder}.".StartsWith($"{project}.bin.", StringComparison.Ordinal))
+                .Where(f => Path.GetRelativePath(home, f.file).Split(Path.DirectorySeparatorChar)[0] is not ("obj" or "bin"))
                 .Select(f => Source.Of(f.Folder, File.ReadAllText(f.file))),
         ];
     }

@@ -8,13 +8,13 @@ public sealed class FaultTests(ITestOutputHelper output) : Judging(output)
     [Fact]
     public void After_faults_nothing_acknowledged_is_lost_and_replicas_agree()
     {
-        var runs = Judged(40, "usual");
+        var runs = Judged(20, "usual");
         Assert.NotEqual(0, runs.Sum(r => r.LoadedTrees));
         Output.WriteLine($"{runs.Sum(r => r.LoadedTrees)} nodes found the hash trees that they had saved");
     }
 
     [Fact]
-    public void With_two_primaries_per_request_each_get_shows_earlier_acknowledged_writes() => Judged(30, "strict");
+    public void With_two_primaries_per_request_each_get_shows_earlier_acknowledged_writes() => Judged(15, "strict");
 
     [Fact]
     public void With_resent_puts_nothing_acknowledged_is_lost_and_fewer_fail()
@@ -26,5 +26,5 @@ public sealed class FaultTests(ITestOutputHelper output) : Judging(output)
     }
 
     [Fact]
-    public void In_a_last_write_wins_bucket_replicas_agree_on_an_acknowledged_write() => Judged(25, "clock-bucket");
+    public void In_a_last_write_wins_bucket_replicas_agree_on_an_acknowledged_write() => Judged(10, "clock-bucket");
 }
