@@ -8,6 +8,9 @@ namespace Dynamo.Actors.Tests.MultiNode;
 /// <summary>One trace leads from the client through the coordinator to the replicas, over real remoting.</summary>
 public sealed class TraceTests : MultiNodeTest
 {
+    // Of the client, of the coordinator, and two for each replica.
+    private const int SpansOfARequest = 2 + (2 * 3);
+
     [Fact]
     public async Task A_put_and_a_get_that_the_client_traces_have_a_span_at_each_node_that_takes_part()
     {
@@ -34,12 +37,14 @@ public sealed class TraceTests : MultiNodeTest
         using (var caller = root.StartActivity("caller"))
         {
             var got = await dynamo.GetAsync("key");
+            // A put by another coordinator could reach the last replica before the get does, which would then read once more.
+            await AwaitConditionAsync(() => Task.FromResult(ended.Count >= SpansOfARequest), Limit, Given.Often);
             await dynamo.PutAsync("key", "after"u8.ToArray(), got.Context);
             Assert.Same(caller, Activity.Current);
         }
 
         // The last replica may answer after the client has its own.
-        await AwaitConditionAsync(() => Task.FromResult(ended.Count >= 1 + (2 * (2 + (2 * 3)))), Limit, Given.Often);
+        await AwaitConditionAsync(() => Task.FromResult(ended.Count >= 1 + (2 * SpansOfARequest)), Limit, Given.Often);
         Assert.Single(ended.Select(s => s.TraceId).Distinct());
         var spans = ended.ToDictionary(s => s.SpanId);
         Assert.Equal("dynamo get < caller", Path(spans, "dynamo get").Single());
