@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
-using System.Net;
-using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 
 namespace Dynamo.Http.Tests;
 
@@ -41,18 +41,15 @@ public sealed partial class MetricsTests
     [Fact]
     public async Task Metrics_and_the_trace_of_a_request_go_to_the_collector()
     {
-        using var collector = new HttpListener();
-        var address = Listen(collector);
         var received = new ConcurrentDictionary<string, string>();
-        var collecting = CollectAsync(collector, received);
-        var node = new HttpNode($"dynamo.telemetry {{ otlp-endpoint = \"{address}\", otlp-protocol = http, metrics-interval = 1h }}");
+        await using var collector = Collector(received);
+        await collector.StartAsync();
+        var node = new HttpNode($"dynamo.telemetry {{ otlp-endpoint = \"{collector.Urls.Single()}\", otlp-protocol = http, metrics-interval = 1h }}");
         await node.InitializeAsync();
         await node.GetAsync("/buckets/b/keys/not-traced");
         await node.GetAsync("/buckets/b/keys/k", ("traceparent", "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"));
         // What is left is sent at the end.
         await node.DisposeAsync();
-        collector.Stop();
-        await collecting;
 
         // The second is told only as long as the node's transport is open.
         foreach (var metric in (string[])["dynamo.request.duration", "dynamo.remoting.connections"]) Assert.Contains(metric, received["/v1/metrics"], StringComparison.Ordinal);
@@ -61,42 +58,19 @@ public sealed partial class MetricsTests
         Assert.Contains(Encoding.Latin1.GetString(Convert.FromHexString("4bf92f3577b34da6a3ce929d0e0e4736")), traces, StringComparison.Ordinal);
     }
 
-    private static string Listen(HttpListener collector)
+    /// <param name="received">Gets all that is sent to each path.</param>
+    private static WebApplication Collector(ConcurrentDictionary<string, string> received)
     {
-        while (true)
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        var collector = builder.Build();
+        collector.Run(async context =>
         {
-            var address = $"http://127.0.0.1:{Random.Shared.Next(20_000, 60_000)}";
-            collector.Prefixes.Clear();
-            collector.Prefixes.Add($"{address}/");
-            try
-            {
-                collector.Start();
-                return address;
-            }
-            catch (Exception e) when (e is HttpListenerException or SocketException)
-            {
-                // The port is in use.
-            }
-        }
-    }
-
-    private static async Task CollectAsync(HttpListener collector, ConcurrentDictionary<string, string> received)
-    {
-        try
-        {
-            while (true)
-            {
-                var request = await collector.GetContextAsync();
-                using var body = new StreamReader(request.Request.InputStream, Encoding.Latin1);
-                var text = await body.ReadToEndAsync();
-                received.AddOrUpdate(request.Request.Url!.AbsolutePath, text, (_, before) => before + text);
-                request.Response.Close();
-            }
-        }
-        catch (Exception e) when (e is HttpListenerException or ObjectDisposedException)
-        {
-            // The test is over.
-        }
+            using var body = new StreamReader(context.Request.Body, Encoding.Latin1);
+            var text = await body.ReadToEndAsync(context.RequestAborted);
+            received.AddOrUpdate(context.Request.Path, text, (_, before) => before + text);
+        });
+        return collector;
     }
 
     private static string NameOf(Instrument instrument)
