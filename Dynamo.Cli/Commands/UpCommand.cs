@@ -3,7 +3,6 @@ using Dynamo.Cli.Local;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
-using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
 using Spectre.Console;
@@ -71,17 +70,8 @@ internal static class UpCommand
     }
 
     // A node may die or stall right after it has told its status. That must not end the command, which would leave the others running.
-    private static async Task<RingInfo?> TryRingAsync(DynamoAdmin admin, LocalNode node)
-    {
-        try
-        {
-            return await admin.RingAsync(NodeAddress.Parse(node.Address), ViewInterval);
-        }
-        catch (DynamoUnavailableException)
-        {
-            return null;
-        }
-    }
+    private static Task<RingInfo?> TryRingAsync(DynamoAdmin admin, LocalNode node) =>
+        NodeQuestions.MaybeAsync(() => admin.RingAsync(NodeAddress.Parse(node.Address), ViewInterval));
 
     // Runs in the foreground until Ctrl-C. A node that dies shows in the table; the others keep running.
     private static async Task WatchAsync(DynamoAdmin admin, ClusterFolder folder, LocalCluster cluster, CancellationToken cancellation)
