@@ -123,8 +123,9 @@ public sealed class FirstGossipTests : IDisposable
         Assert.StartsWith($"dynamo-host: node n1 ended: a live node at {_first.Address} has its name in cluster dynamo (dynamo.node.name).", line, StringComparison.Ordinal);
     }
 
+    /// <returns>Null: the second node did not answer, or does not know the first.</returns>
     private async Task<string?> AddressOfFirstAsync() =>
-        (await NodesAsync(_second)).First(n => n.GetProperty("node").GetString() == "n1").GetProperty("address").GetString();
+        (await NodesAsync(_second)).Where(n => n.GetProperty("node").GetString() == "n1").Select(n => n.GetProperty("address").GetString()).FirstOrDefault();
 
     private async Task<string[]> MembersAsync(HostProcess contact) => [.. (await NodesAsync(contact)).Select(n => n.GetProperty("node").GetString()!)];
 
