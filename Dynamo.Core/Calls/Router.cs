@@ -19,7 +19,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     private const int MaxWanted = 4;
 
     // Bounds on the size of a message, in requests. Splitting a smaller one costs more than it gains. A larger one saves hardly anything, and its last request waits for all others.
-    private const int LeastTogether = 64, MostTogether = 128;
+    private const int LeastTogether = 32, MostTogether = 128;
 
     // Requests in flight from which a client counts as busy. One that is not keeps to a key's first replica, which keeps the key's clock short.
     private const int MinBusy = 4;
