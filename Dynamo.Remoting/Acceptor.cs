@@ -72,7 +72,7 @@ internal sealed class Acceptor(SocketTransportSettings settings, ILoggingAdapter
         {
             remote = socket.RemoteEndPoint;
             Sockets.Configure(socket, settings);
-            var stream = Sockets.StreamOf(socket);
+            var stream = Sockets.StreamOf(socket, settings);
             welcome(listener, settings.Tls is { } tls ? await TlsWire.AsServer(socket, stream, tls, log, settings.ConnectionTimeout, stopping) : new Wire(socket, stream));
         }
         catch (Exception e) when (e is SocketException or IOException or AuthenticationException or OperationCanceledException or ObjectDisposedException)

@@ -44,7 +44,7 @@ internal sealed class Connector(SocketTransportSettings settings, ILoggingAdapte
             try
             {
                 Sockets.Configure(socket, settings);
-                stream = await Sockets.Connect(socket, new IPEndPoint(address, port), timeout);
+                stream = await Sockets.Connect(socket, new IPEndPoint(address, port), settings, timeout);
                 return settings.Tls is { } tls ? await TlsWire.AsClient(socket, stream, tls, remote, log, timeout) : new Wire(socket, stream);
             }
             catch (SocketException) when (i + 1 < addresses.Length)

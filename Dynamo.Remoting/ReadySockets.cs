@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 
@@ -30,15 +31,18 @@ internal sealed partial class ReadySockets
     // An event is a flag word and this side's number of the socket; only on x64 without a gap between them.
     private static readonly int EventBytes = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 12 : 16;
     private static readonly Lock Gate = new();
-    private static ReadySockets[] s_all = [];
+    private static readonly Dictionary<bool, ReadySockets[]> ByPolling = [];
     private static int s_turn;
     private readonly ConcurrentDictionary<long, Action<Readiness>> _ready = new();
-    private readonly int _poll = CreatePoll(CloseOnExec);
+    private readonly int _epoll = CreatePoll(CloseOnExec);
+    private readonly Polling? _polling;
     private long _last;
 
-    public ReadySockets()
+    /// <param name="polls">See <see cref="Polling"/>. False: the thread sleeps whenever no socket is ready.</param>
+    public ReadySockets(bool polls)
     {
-        if (_poll < 0) throw new IOException(Marshal.GetLastPInvokeErrorMessage());
+        if (_epoll < 0) throw new IOException(Marshal.GetLastPInvokeErrorMessage());
+        _polling = polls ? new Polling() : null;
         new Thread(Run) { IsBackground = true, Name = "sockets" }.Start();
     }
 
@@ -51,15 +55,17 @@ internal sealed partial class ReadySockets
 
     public static bool AreSupported { get; } = OperatingSystem.IsLinux();
 
+    private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
+
     /// <summary>For a further socket: its thread is one of half as many as there are processors.</summary>
     /// <exception cref="IOException">The process has no descriptors left.</exception>
-    public static ReadySockets Next()
+    public static ReadySockets Next(bool polls)
     {
         lock (Gate)
         {
-            if (s_all.Length == 0) s_all = [.. Enumerable.Range(0, BurstExecutor.UsualThreads).Select(_ => new ReadySockets())];
-            s_turn = (s_turn + 1) % s_all.Length;
-            return s_all[s_turn];
+            if (!ByPolling.TryGetValue(polls, out var all)) ByPolling[polls] = all = [.. Enumerable.Range(0, BurstExecutor.UsualThreads).Select(_ => new ReadySockets(polls))];
+            s_turn = (s_turn + 1) % all.Length;
+            return all[s_turn];
         }
     }
 
@@ -84,7 +90,7 @@ internal sealed partial class ReadySockets
         MemoryMarshal.Write(wanted, (int)now);
         MemoryMarshal.Write(wanted[^sizeof(long)..], number);
         var change = before == Readiness.None ? Change.Add : now == Readiness.None ? Change.Remove : Change.Set;
-        if (Control(_poll, (int)change, socket.SafeHandle, ref MemoryMarshal.GetReference(wanted)) != 0) throw new IOException(Marshal.GetLastPInvokeErrorMessage());
+        if (Control(_epoll, (int)change, socket.SafeHandle, ref MemoryMarshal.GetReference(wanted)) != 0) throw new IOException(Marshal.GetLastPInvokeErrorMessage());
     }
 
     private void Run()
@@ -92,12 +98,28 @@ internal sealed partial class ReadySockets
         Span<byte> events = stackalloc byte[EventBytes * MostAtOnce];
         while (true)
         {
-            var count = Wait(_poll, ref MemoryMarshal.GetReference(events), MostAtOnce, timeout: -1);
+            var count = Poll(events);
+            if (count <= 0) count = Wait(_epoll, ref MemoryMarshal.GetReference(events), MostAtOnce, timeout: -1);
             if (count <= 0) continue;
             Burst.TryBegin();
             Report(events[..(count * EventBytes)]);
             Burst.End();
         }
+    }
+
+    private int Poll(Span<byte> events)
+    {
+        var began = Now;
+        if (_polling?.Begins(began) != true) return 0;
+        var count = 0;
+        for (var i = 0; i < Polling.Tries && count <= 0; i++)
+        {
+            // What this thread has sent may have woken another one on its processor.
+            Thread.Yield();
+            count = Wait(_epoll, ref MemoryMarshal.GetReference(events), MostAtOnce, timeout: 0);
+        }
+        _polling.Ended(hasFound: count > 0, began, Now);
+        return count;
     }
 
     private void Report(ReadOnlySpan<byte> events)

@@ -14,15 +14,15 @@ internal static class Sockets
     }
 
     /// <returns>The stream owns the socket.</returns>
-    public static async Task<Stream> Connect(Socket socket, IPEndPoint to, CancellationToken cancellation)
+    public static async Task<Stream> Connect(Socket socket, IPEndPoint to, SocketTransportSettings settings, CancellationToken cancellation)
     {
         if (!ReadySockets.AreSupported)
         {
             await socket.ConnectAsync(to, cancellation);
-            return StreamOf(socket);
+            return StreamOf(socket, settings);
         }
         // .NET's own way to connect would leave the socket among those that its thread waits for, and each message would wake that as well.
-        var stream = new ReadyStream(socket, ReadySockets.Next());
+        var stream = new ReadyStream(socket, ReadySockets.Next(settings.Polls));
         try
         {
             await stream.ConnectAsync(to, cancellation);
@@ -36,7 +36,8 @@ internal static class Sockets
     }
 
     /// <inheritdoc cref="Connect"/>
-    public static Stream StreamOf(Socket connected) => ReadySockets.AreSupported ? new ReadyStream(connected, ReadySockets.Next()) : new NetworkStream(connected, ownsSocket: true);
+    public static Stream StreamOf(Socket connected, SocketTransportSettings settings) =>
+        ReadySockets.AreSupported ? new ReadyStream(connected, ReadySockets.Next(settings.Polls)) : new NetworkStream(connected, ownsSocket: true);
 
     /// <summary>For a listening socket too: the window that a connection offers is settled before it is accepted.</summary>
     public static void SetBuffers(Socket socket, SocketTransportSettings settings)

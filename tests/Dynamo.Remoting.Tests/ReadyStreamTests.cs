@@ -8,7 +8,7 @@ namespace Dynamo.Remoting.Tests;
 /// <summary>Sockets that one thread waits for.</summary>
 public sealed class ReadyStreamTests : IDisposable
 {
-    private static readonly ReadySockets Others = new();
+    private static readonly ReadySockets Others = new(polls: true);
     private readonly ConcurrentQueue<string> _seen = new();
     private readonly List<IDisposable> _open = [];
 
