@@ -90,7 +90,7 @@ internal sealed class FrameReader(Wire wire, SocketTransportSettings settings, R
                 var length = FrameFormat.ReadLength(_buffer.AsSpan(_start), settings.BigEndian);
                 if (length < 0 || length > (isStranger && _isFirst ? LargestHandshake : settings.MaximumFrameSize) || IsTls()) Refuse(length);
                 if (_end - _start - FrameFormat.HeaderSize < length) return needed + length;
-                if (length > 0) deliver(_buffer.AsSpan(_start + FrameFormat.HeaderSize, length), null);
+                deliver(_buffer.AsSpan(_start + FrameFormat.HeaderSize, length), null);
                 _start += FrameFormat.HeaderSize + length;
                 frames++;
                 _isFirst = false;

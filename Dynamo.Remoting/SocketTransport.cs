@@ -15,9 +15,6 @@ namespace Dynamo.Remoting;
 /// </summary>
 public sealed class SocketTransport : Transport
 {
-    /// <summary>Akka.Remote puts it before the scheme in the addresses that it knows peers by.</summary>
-    private const string AkkaScheme = "akka";
-
     private readonly SocketTransportSettings _settings;
     private readonly DirectDelivery _direct;
     private readonly Connector _connector;
@@ -178,7 +175,7 @@ public sealed class SocketTransport : Transport
     private void Greet(Address guest)
     {
         if (((ExtendedActorSystem)System).Provider is IRemoteActorRefProvider { Transport: { } remoting })
-            remoting.Quarantine(guest.WithProtocol($"{AkkaScheme}.{SchemeIdentifier}"), uid: null);
+            remoting.Quarantine(Addresses.InAkka(guest.WithProtocol(SchemeIdentifier)), uid: null);
     }
 
     private static (string Host, int? Port) Key(Address address) => (address.Host, address.Port);

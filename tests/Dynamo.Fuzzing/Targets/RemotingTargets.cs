@@ -59,7 +59,7 @@ internal static class RemotingTargets
             var length = BinaryPrimitives.ReadInt32LittleEndian(bytes);
             if (length is < 0 or > MaxFrame) return (frames, null);
             if (bytes.Length - sizeof(int) < length) break;
-            if (length > 0) frames.Add(ByteString.CopyFrom(bytes.Slice(sizeof(int), length)));
+            frames.Add(ByteString.CopyFrom(bytes.Slice(sizeof(int), length)));
             bytes = bytes[(sizeof(int) + length)..];
         }
         return (frames, bytes.Length);
