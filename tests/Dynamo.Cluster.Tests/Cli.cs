@@ -139,6 +139,22 @@ public sealed class Cli : IDisposable
     public static Task<DynamoClient> ConnectAsync(params IEnumerable<string> contacts) =>
         DynamoClient.ConnectAsync(new DynamoClientOptions { Contacts = [.. contacts.Select(NodeAddress.Parse)], Timeout = Limit, ResendsPuts = true });
 
+    /// <summary>A client whose requests have a short timeout. To connect may take a busy machine longer than that.</summary>
+    public static async Task<DynamoClient> ConnectAsync(DynamoClientOptions options)
+    {
+        for (var clock = Stopwatch.StartNew(); ;)
+        {
+            try
+            {
+                return await DynamoClient.ConnectAsync(options);
+            }
+            catch (DynamoUnavailableException) when (clock.Elapsed < Limit)
+            {
+                // Each try has waited for the options' timeout.
+            }
+        }
+    }
+
     /// <summary>
     /// The first of a number of consecutive ports that are free. They are below those that the system gives to connections, so that none takes the port of a
     /// node that is down for a while. No port is given twice, since its node may not have begun to listen.

@@ -63,7 +63,7 @@ public sealed class FullDiskTests : IDisposable
         var up = await cli.RunIgnoringFileLimitAsync("up", "--nodes", "3", "--detach", "--port", Cli.FreePorts(3).ToString());
         Assert.True(up.Status == 0, up.Errors);
         HostProcess.LimitFiles(cli.Processes()[0], MaxFileBytes);
-        await using var dynamo = await DynamoClient.ConnectAsync([.. (await cli.AddressesAsync())]);
+        await using var dynamo = await Cli.ConnectAsync(new DynamoClientOptions { Contacts = [.. (await cli.AddressesAsync()).Select(NodeAddress.Parse)] });
         var refused = 0;
         for (var i = 0; i < 150; i++)
         {

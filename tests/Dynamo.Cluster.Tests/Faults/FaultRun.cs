@@ -24,7 +24,7 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
     {
         await _cluster.StartAsync();
         var options = new DynamoClientOptions { Contacts = [.. _cluster.Nodes.Select(n => n.Address)], ResendsPuts = resendsPuts, Timeout = TimeSpan.FromSeconds(5) };
-        while (_clients.Count < Clients) _clients.Add(await DynamoClient.ConnectAsync(options));
+        while (_clients.Count < Clients) _clients.Add(await Cli.ConnectAsync(options));
     }
 
     public async ValueTask DisposeAsync()
