@@ -69,7 +69,7 @@ public sealed class ClusterTests : IDisposable
     {
         var up = await _dynamo.PasteAsync($"TZ=Europe/Lisbon '{_dynamo.Program}' up --nodes 1 --engine memory --detach --port {Cli.FreePorts(1)}");
         Assert.True(up.Status == 0, up.Errors);
-        Assert.Contains("Stopped 1 nodes", (await _dynamo.PasteAsync($"TZ=Asia/Tokyo '{_dynamo.Program}' down")).Output);
+        Assert.Contains("Stopped 1 node.", (await _dynamo.PasteAsync($"TZ=Asia/Tokyo '{_dynamo.Program}' down")).Output);
     }
 
     [Fact]
