@@ -6,7 +6,7 @@ namespace Dynamo.Remoting;
 /// </summary>
 internal sealed class Polling
 {
-    /// <summary>Tries in one poll. Each takes about a microsecond of CPU, and lets other threads run first.</summary>
+    /// <summary>Tries in one poll. Each takes a microsecond of CPU or a few, and lets other threads run first.</summary>
     public const int Tries = 50;
 
     // Where polls find nothing, one wait in so many finds out whether that is still so.
