@@ -93,7 +93,7 @@ internal sealed class FrameReader(Wire wire, SocketTransportSettings settings, R
                 deliver(_buffer.AsSpan(_start + FrameFormat.HeaderSize, length), null);
                 _start += FrameFormat.HeaderSize + length;
                 frames++;
-                _isFirst = false;
+                if (length > 0 || !isStranger) _isFirst = false;
             }
             return needed;
         }

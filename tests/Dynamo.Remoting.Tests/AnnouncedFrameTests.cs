@@ -22,13 +22,16 @@ public sealed class AnnouncedFrameTests : TransportTest
         Assert.InRange(GC.GetTotalAllocatedBytes() - before, 0, int.MaxValue);
     }
 
-    [Fact]
-    public async Task A_stranger_may_announce_no_more_than_a_handshake()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_stranger_may_announce_no_more_than_a_handshake(bool isAfterEmptyFrame)
     {
         var node = await Start("dial-only = [dynamo]");
         var (peer, _, inbox) = await node.RawPeer();
         await EventFilter.Warning(contains: "it announced a handshake of 100000 bytes").ExpectOneAsync(Given.Long, async () =>
         {
+            if (isAfterEmptyFrame) await Send(peer, Header(0));
             await Send(peer, Header(100_000));
             await inbox.Ended;
         });
