@@ -81,7 +81,7 @@ internal sealed record SocketTransportSettings(
             },
             HighWaterMark: Size(config, "write-buffer-high-water-mark") ?? DefaultHighWaterMark,
             FlushWait: system.Settings.Config.GetTimeSpan("akka.remote.flush-wait-on-shutdown", TimeSpan.FromSeconds(2)),
-            Polls: config.GetBoolean("polling", false),
+            Polls: Switch(config, "polling"),
             DialOnly: [.. config.GetStringList("dial-only", [])],
             Tls: config.GetBoolean("enable-ssl", false) ? TlsSettings.From(system, config.GetConfig("ssl") ?? Config.Empty) : null);
     }
@@ -94,6 +94,14 @@ internal sealed record SocketTransportSettings(
             > 0 and <= int.MaxValue and var size => (int)size,
             var size => throw new ConfigurationException($"{name} is {size} bytes, must be from 0 to {int.MaxValue}"),
         };
+
+    /// <returns>False when it is absent.</returns>
+    private static bool Switch(Config config, string name) => config.GetString(name, "off") switch
+    {
+        "on" or "true" or "yes" => true,
+        "off" or "false" or "no" => false,
+        var other => throw new ConfigurationException($"{name} is \"{other}\", must be on or off"),
+    };
 
     private static bool ReusesAddress(string setting) => setting switch
     {
