@@ -69,7 +69,8 @@ public sealed class StreamTests : TransportTest
     public async Task Many_frames_go_in_far_fewer_sends()
     {
         const int count = 100_000;
-        var (a, b) = (await Start("write-buffer-high-water-mark = 64MiB"), await Start());
+        // The sockets are full after some thousand frames, and the rest gathers. Into large ones, a thread that keeps up with the writer sends few at a time.
+        var (a, b) = (await Start("write-buffer-high-water-mark = 64MiB, send-buffer-size = 64KiB"), await Start("receive-buffer-size = 64KiB"));
         var (here, there) = await a.ConnectTo(b);
         for (var i = 0; i < count; i++) Assert.True(here.Write(Numbered(i, 100)));
         var inbox = Node.Listen(there);
