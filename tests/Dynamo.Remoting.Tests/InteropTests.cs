@@ -7,12 +7,6 @@ namespace Dynamo.Remoting.Tests;
 /// <summary>Whole actor systems, one of which has DotNetty's transport.</summary>
 public sealed class InteropTests(TestCertificate certificate) : IClassFixture<TestCertificate>
 {
-    /// <summary>Sends back every message.</summary>
-    private sealed class Echo : ReceiveActor
-    {
-        public Echo() => ReceiveAny(message => Sender.Tell(message));
-    }
-
     public enum Kind
     {
         Ours,
@@ -136,7 +130,7 @@ public sealed class InteropTests(TestCertificate certificate) : IClassFixture<Te
         {
             Assert.Equal(round, await echo.Ask<int>(round, Given.Long));
             Assert.True(await transport.ManagementCommand(new Akka.Remote.Transport.ForceDisassociate(Given.AddressOf(node))));
-            while (!await IsAnsweredAsync(echo)) Assert.True(clock.Elapsed < Given.Long, "it is not answered");
+            while (!await Echo.AnswersAsync(echo)) Assert.True(clock.Elapsed < Given.Long, "it is not answered");
         }
     }
 
@@ -159,18 +153,6 @@ public sealed class InteropTests(TestCertificate certificate) : IClassFixture<Te
             GivenUp.IsNow = false;
             // What certainly was not sent is sent again; what was sent is answered.
             Assert.Equal("second", await courier.Ask<string>("second", Given.Long));
-        }
-    }
-
-    private static async Task<bool> IsAnsweredAsync(IActorRef echo)
-    {
-        try
-        {
-            return await echo.Ask<int>(7, TimeSpan.FromMilliseconds(200)) == 7;
-        }
-        catch (AskTimeoutException)
-        {
-            return false;
         }
     }
 

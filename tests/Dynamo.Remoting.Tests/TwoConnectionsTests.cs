@@ -32,7 +32,7 @@ public sealed class TwoConnectionsTests : TransportTest
         await ProviderOf(leader).Transport.ManagementCommand(new ForceDisassociate(Given.AddressOf(follower)));
         await first.Closed.WaitAsync(Given.Long);
         var clock = Stopwatch.StartNew();
-        while (!await IsAnsweredAsync(leader, follower) || ProviderOf(follower).Connections.To(Given.AddressOf(leader))?.Instead is not { IsOpen: true })
+        while (!await Echo.AnswersAsync(EchoOf(follower, seenFrom: leader)) || ProviderOf(follower).Connections.To(Given.AddressOf(leader))?.Instead is not { IsOpen: true })
             Assert.True(clock.Elapsed < Given.Long, "they have no common connection");
     }
 
@@ -94,22 +94,5 @@ public sealed class TwoConnectionsTests : TransportTest
             Assert.Equal(i, await EchoOf(other, seenFrom: one).Ask<int>(i, Given.Long));
             Assert.Equal(i, await EchoOf(one, seenFrom: other).Ask<int>(i, Given.Long));
         }
-    }
-
-    private static async Task<bool> IsAnsweredAsync(ActorSystem asker, ActorSystem asked)
-    {
-        try
-        {
-            return await EchoOf(asked, seenFrom: asker).Ask<int>(7, TimeSpan.FromMilliseconds(500)) == 7;
-        }
-        catch (AskTimeoutException)
-        {
-            return false;
-        }
-    }
-
-    private sealed class Echo : ReceiveActor
-    {
-        public Echo() => ReceiveAny(message => Sender.Tell(message));
     }
 }
