@@ -109,8 +109,9 @@ internal sealed partial class ReadySockets
 
     private int Poll(Span<byte> events)
     {
+        if (_polling is null) return 0;
         var began = Now;
-        if (_polling?.Begins(began) != true) return 0;
+        if (!_polling.Begins(began)) return 0;
         var count = 0;
         for (var i = 0; i < Polling.Tries && count <= 0; i++)
         {
