@@ -13,7 +13,7 @@ internal static class OwnCertificate
     public static Func<X509Certificate2> From(Config config, ILoggingAdapter log)
     {
         var path = config.GetString("certificate.path", "");
-        var isChecked = !config.GetBoolean("suppress-validation", false);
+        var isChecked = !config.IsOn("suppress-validation");
         try
         {
             if (IsByThumbprint(config))
@@ -37,7 +37,7 @@ internal static class OwnCertificate
 
     /// <summary>A misspelling of the setting's name works too.</summary>
     public static bool IsByThumbprint(Config config) =>
-        config.GetBoolean("certificate.use-thumbprint-over-file", false) || config.GetBoolean("certificate.use-thumprint-over-file", false);
+        config.IsOn("certificate.use-thumbprint-over-file") || config.IsOn("certificate.use-thumprint-over-file");
 
     // Nobody who checks would accept an expired one.
     private static X509Certificate2 Usable(X509Certificate2 certificate, bool isChecked) =>
@@ -57,7 +57,7 @@ internal static class OwnCertificate
         };
         using var store = new X509Store(config.GetString("certificate.store-name", "My"), location);
         store.Open(OpenFlags.ReadOnly);
-        var found = store.Certificates.Find(X509FindType.FindByThumbprint, thumbprint, validOnly: !config.GetBoolean("suppress-validation", false));
+        var found = store.Certificates.Find(X509FindType.FindByThumbprint, thumbprint, validOnly: !config.IsOn("suppress-validation"));
         return found.Count > 0 ? found[0] : throw new ConfigurationException($"ssl.certificate.thumbprint {thumbprint} fits no valid certificate in the store");
     }
 

@@ -45,7 +45,7 @@ public sealed class SocketTransport : Transport
     /// <exception cref="ConfigurationException">One of them cannot be used, or the certificate is none that other nodes accept.</exception>
     public static void CheckFiles(Config config)
     {
-        if (!config.GetBoolean("enable-ssl", false)) return;
+        if (!config.IsOn("enable-ssl")) return;
         var tls = TlsSettings.From(config.GetConfig("ssl") ?? Config.Empty, NoLogger.Instance);
         if (tls.Roles is not null && tls.WhyNoRole(tls.Own(), ofServer: true) is { } reason) throw new ConfigurationException($"ssl.certificate cannot be used: {reason}");
     }

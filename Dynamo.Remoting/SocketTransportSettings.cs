@@ -63,16 +63,16 @@ internal sealed record SocketTransportSettings(
             Port: config.GetInt("port", 2552),
             PublicHostname: string.IsNullOrWhiteSpace(publicHostname) ? hostname : publicHostname,
             PublicPort: publicPort > 0 ? publicPort : null,
-            DnsUseIpv6: config.GetBoolean("dns-use-ipv6", false),
-            EnforceIpFamily: config.GetBoolean("enforce-ip-family", false),
+            DnsUseIpv6: config.IsOn("dns-use-ipv6"),
+            EnforceIpFamily: config.IsOn("enforce-ip-family"),
             ConnectionTimeout: config.GetTimeSpan("connection-timeout", TimeSpan.FromSeconds(15)),
             MaximumFrameSize: frame,
             SendBufferSize: Size(config, "send-buffer-size"),
             ReceiveBufferSize: Size(config, "receive-buffer-size"),
             Backlog: config.GetInt("backlog", 4096),
-            NoDelay: config.GetBoolean("tcp-nodelay", true),
-            KeepAlive: config.GetBoolean("tcp-keepalive", true),
-            ReuseAddress: ReusesAddress(config.GetString("tcp-reuse-addr", "off-for-windows")),
+            NoDelay: config.IsOn("tcp-nodelay", usual: true),
+            KeepAlive: config.IsOn("tcp-keepalive", usual: true),
+            ReuseAddress: ReusesAddress(config),
             BigEndian: byteOrder switch
             {
                 "little-endian" => false,
@@ -81,9 +81,9 @@ internal sealed record SocketTransportSettings(
             },
             HighWaterMark: Size(config, "write-buffer-high-water-mark") ?? DefaultHighWaterMark,
             FlushWait: system.Settings.Config.GetTimeSpan("akka.remote.flush-wait-on-shutdown", TimeSpan.FromSeconds(2)),
-            Polls: Switch(config, "polling"),
+            Polls: config.IsOn("polling"),
             DialOnly: [.. config.GetStringList("dial-only", [])],
-            Tls: config.GetBoolean("enable-ssl", false) ? TlsSettings.From(system, config.GetConfig("ssl") ?? Config.Empty) : null);
+            Tls: config.IsOn("enable-ssl") ? TlsSettings.From(system, config.GetConfig("ssl") ?? Config.Empty) : null);
     }
 
     /// <returns>Null when it is absent or 0.</returns>
@@ -95,19 +95,6 @@ internal sealed record SocketTransportSettings(
             var size => throw new ConfigurationException($"{name} is {size} bytes, must be from 0 to {int.MaxValue}"),
         };
 
-    /// <returns>False when it is absent.</returns>
-    private static bool Switch(Config config, string name) => config.GetString(name, "off") switch
-    {
-        "on" or "true" or "yes" => true,
-        "off" or "false" or "no" => false,
-        var other => throw new ConfigurationException($"{name} is \"{other}\", must be on or off"),
-    };
-
-    private static bool ReusesAddress(string setting) => setting switch
-    {
-        "on" or "true" or "yes" => true,
-        "off" or "false" or "no" => false,
-        "off-for-windows" => !OperatingSystem.IsWindows(),
-        _ => throw new ConfigurationException($"tcp-reuse-addr is \"{setting}\", must be on, off or off-for-windows"),
-    };
+    private static bool ReusesAddress(Config config) =>
+        config.GetString("tcp-reuse-addr", null) is null or "off-for-windows" ? !OperatingSystem.IsWindows() : config.IsOn("tcp-reuse-addr");
 }

@@ -43,12 +43,12 @@ internal sealed record TlsSettings(
     /// <inheritdoc cref="From(ActorSystem, Config)"/>
     public static TlsSettings From(Config config, ILoggingAdapter log)
     {
-        var isMutual = config.GetBoolean("require-mutual-authentication", true);
+        var isMutual = config.IsOn("require-mutual-authentication", usual: true);
         var authorities = Reloaded(config, "authorities", log, ReadAuthorities);
         return new TlsSettings(
             OwnCertificate.From(config, log),
-            new Trust(config.GetBoolean("suppress-validation", false), authorities, Reloaded(config, "revoked", log, file => RevocationList.Read(file, authorities?.Value))),
-            isMutual, config.GetBoolean("validate-certificate-hostname", false), isMutual && config.GetBoolean("use-roles", false) ? ReadRoles(config) : null, Refusal.From(config), Custom: null);
+            new Trust(config.IsOn("suppress-validation"), authorities, Reloaded(config, "revoked", log, file => RevocationList.Read(file, authorities?.Value))),
+            isMutual, config.IsOn("validate-certificate-hostname"), isMutual && config.IsOn("use-roles") ? ReadRoles(config) : null, Refusal.From(config), Custom: null);
     }
 
     /// <summary>Judges a peer's certificate.</summary>

@@ -129,6 +129,9 @@ public sealed class TlsTests(TestCertificate certificate) : TransportTest, IClas
     [InlineData("byte-order = middle", "byte-order")]
     [InlineData("maximum-frame-size = 1000b", "maximum-frame-size")]
     [InlineData("tcp-reuse-addr = sometimes", "tcp-reuse-addr")]
+    [InlineData("polling = sometimes", "polling")]
+    [InlineData("tcp-nodelay = 1", "tcp-nodelay")]
+    [InlineData("enable-ssl = maybe", "enable-ssl")]
     public async Task An_invalid_setting_is_reported_by_its_name(string hocon, string named)
     {
         var error = await Assert.ThrowsAsync<ConfigurationException>(() => Start(hocon));
