@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Dynamo.Bench;
 using Dynamo.Bench.Compare;
+using Dynamo.Bench.Moves;
 using Dynamo.Bench.Overload;
 using Dynamo.Bench.Scale;
 using Dynamo.Bench.Strains;
@@ -9,7 +10,10 @@ using Dynamo.Remoting;
 // All systems inherit what the product's programs choose for themselves.
 BatchScheduling.Enable();
 
-var root = new RootCommand("Compares the product with bare sockets, Akka Distributed Data, Redis, etcd, and other builds of itself.") { CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), ScaleCommand.Create() };
+var root = new RootCommand("Compares the product with bare sockets, Akka Distributed Data, Redis, etcd, and other builds of itself.")
+{
+    CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), MovesCommand.Create(), ScaleCommand.Create(),
+};
 foreach (var part in ChildCommands.Create()) root.Add(part);
 
 var parsed = root.Parse(args);

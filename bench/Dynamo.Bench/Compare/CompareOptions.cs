@@ -20,7 +20,7 @@ internal sealed record Build(string? Label, string Path)
             ? builds : throw new UsageException($"--dynamo {text}: two builds have the same label");
     }
 
-    private static Build Parse(string text)
+    public static Build Parse(string text)
     {
         var split = text.IndexOf('=');
         var (label, path) = (text[..Math.Max(0, split)], text[(split + 1)..]);

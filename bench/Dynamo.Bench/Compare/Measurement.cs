@@ -23,7 +23,7 @@ internal sealed record Measurement(
         var sockets = before.Sockets is { } were && after.Sockets is { } are
             ? are.Select(now => (now.Value.Packets - were.GetValueOrDefault(now.Key).Packets, now.Value.Bytes - were.GetValueOrDefault(now.Key).Bytes)).ToArray() : null;
         return new Measurement(
-            system, row, round, load.Operations / load.Seconds, load.P50Us, load.P99Us,
+            system, row, round, load.PerSecond, load.P50Us, load.P99Us,
             nodes.TotalMicroseconds / all, client.TotalMicroseconds / all,
             Counters.Growth(before.Switches, after.Switches) / all,
             (after.Frames - before.Frames) / all, sockets?.Sum(s => s.Item1) / all, sockets?.Sum(s => s.Item2) / all,

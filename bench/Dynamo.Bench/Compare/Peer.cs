@@ -16,6 +16,7 @@ internal sealed class Peer : IAsyncDisposable
     private readonly List<Child> _children = [];
     private readonly FrameFolder _frames;
     private Child _client = null!;
+    private int[] _paused = [];
 
     private Peer(string name, FrameFolder frames) => (Name, _frames) = (name, frames);
 
@@ -72,17 +73,34 @@ internal sealed class Peer : IAsyncDisposable
         return process.WorkingSet64;
     });
 
-    /// <summary>Starts one more node of the product, which waits until it is joined. It does not count among <see cref="NodeIds"/>.</summary>
-    /// <returns>Its address.</returns>
-    public async Task<string> AddNodeAsync() => (await OrderAsync(ProductNodes.Add))[1];
+    /// <summary>Starts one more node of the product, which waits until it is joined.</summary>
+    public async Task AddNodeAsync()
+    {
+        var said = await OrderAsync(ProductNodes.Add);
+        (NodeIds, Addresses) = ([.. NodeIds, int.Parse(said[0])], [.. Addresses, said[1]]);
+    }
 
     /// <summary>Kills the product's last node, and starts it with an empty store.</summary>
     public async Task EmptyLastNodeAsync() => NodeIds = [.. NodeIds.SkipLast(1), int.Parse((await OrderAsync(ProductNodes.Empty))[0])];
 
     public Task<Counters> ReadAsync() => Counters.ReadAsync(NodeIds, ClientId, _frames);
 
+    /// <summary>Lets nodes and client stand still until <see cref="Resume"/>, so that they take nothing from the measurement of others.</summary>
+    public void Pause()
+    {
+        _paused = [ClientId, .. NodeIds];
+        foreach (var process in _paused) Signals.Pause(process);
+    }
+
+    public void Resume()
+    {
+        foreach (var process in _paused) Signals.Resume(process);
+        _paused = [];
+    }
+
     public async ValueTask DisposeAsync()
     {
+        Resume();
         // The client ends first, so that it does not try to reconnect to ended nodes.
         _children.Reverse();
         foreach (var child in _children) await child.DisposeAsync();

@@ -21,6 +21,8 @@ internal sealed record LoadOrder(Operation Operation, int InFlight, double Settl
 /// <param name="AllOperations">All operations, including settling and those in flight at the end; process counters are divided by this.</param>
 internal sealed record LoadResult(long Operations, double Seconds, double P50Us, double P99Us, long AllOperations, long Errors, string? FirstError)
 {
+    public double PerSecond => Operations / Seconds;
+
     /// <summary>How long the failed requests took; measured when a rate was ordered.</summary>
     public double FailedP50Us { get; init; }
 

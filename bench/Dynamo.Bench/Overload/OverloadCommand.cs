@@ -54,7 +54,7 @@ internal static class OverloadCommand
             var after = await PeakAsync(warmUp: 0);
             var meanwhile = (peak + after) / 2;
             Console.WriteLine(string.Join(" | ",
-                $"| {step} × peak", $"{meanwhile:0}/s", $"{result.Operations / result.Seconds:0}/s", $"{result.Operations / result.Seconds / meanwhile:0%}", $"{result.P50Us / 1000:0.0} ms",
+                $"| {step} × peak", $"{meanwhile:0}/s", $"{result.PerSecond:0}/s", $"{result.PerSecond / meanwhile:0%}", $"{result.P50Us / 1000:0.0} ms",
                 $"{result.P99Us / 1000:0.0} ms", $"{result.Errors / result.Seconds:0}/s", $"{result.FailedP50Us / 1000:0.0} ms, {result.FailedP99Us / 1000:0.0} ms", $"{nodes.MemoryBytes() / 1e6:0} MB |"));
             if (result.FirstError is { } error) Console.Error.WriteLine($"the first that failed: {error}");
             peak = after;
@@ -65,7 +65,7 @@ internal static class OverloadCommand
         {
             // The same keys as at a rate: of more keys a disk has more to do.
             var usual = await nodes.RunAsync(new LoadOrder(operation, PeakInFlight, warmUp, seconds) { KeyCount = Keys.CountAtRate(operation) }, cancellation);
-            return usual.Operations / usual.Seconds;
+            return usual.PerSecond;
         }
     }
 

@@ -25,15 +25,25 @@ internal sealed class Child : IAsyncDisposable
         return new Child(Process.Start(start)!, string.Join(' ', words.Take(2)));
     }
 
-    public Task TellAsync(string line) => _process.StandardInput.WriteLineAsync(line);
+    /// <exception cref="BenchException">The process has ended.</exception>
+    public async Task TellAsync(string line)
+    {
+        try
+        {
+            await _process.StandardInput.WriteLineAsync(line);
+        }
+        catch (IOException)
+        {
+            throw Ended();
+        }
+    }
 
     /// <exception cref="BenchException">The process ended, or printed nothing in time.</exception>
     public async Task<string> HearAsync(TimeSpan limit, CancellationToken cancellation)
     {
         try
         {
-            return await _process.StandardOutput.ReadLineAsync(cancellation).AsTask().WaitAsync(limit, cancellation)
-                ?? throw new BenchException($"the process '{_what}' ended");
+            return await _process.StandardOutput.ReadLineAsync(cancellation).AsTask().WaitAsync(limit, cancellation) ?? throw Ended();
         }
         catch (TimeoutException)
         {
@@ -55,4 +65,6 @@ internal sealed class Child : IAsyncDisposable
         }
         _process.Dispose();
     }
+
+    private BenchException Ended() => new($"the process '{_what}' ended");
 }

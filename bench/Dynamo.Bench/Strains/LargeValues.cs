@@ -24,7 +24,7 @@ internal sealed class LargeValues() : Strain("large-values", "gets and puts of 1
         _asking = AskAsync(client, _end.Token);
     }
 
-    public override Task<string> ProgressAsync(Peer nodes) => Task.FromResult($"{_answered / _clock.Elapsed.TotalSeconds:0}/s");
+    public override string Achieved => $"{_answered / _clock.Elapsed.TotalSeconds:0}/s";
 
     public override async Task EndAsync(Peer nodes)
     {

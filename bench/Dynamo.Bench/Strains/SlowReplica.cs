@@ -1,5 +1,5 @@
-using System.Runtime.InteropServices;
 using Dynamo.Bench.Compare;
+using Dynamo.Bench.Processes;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
 
@@ -9,9 +9,8 @@ namespace Dynamo.Bench.Strains;
 /// One of the three nodes stands still for four fifths of the time. It is drained before, so that it coordinates no requests: all have a quorum without it, and each
 /// asks it too.
 /// </summary>
-internal sealed partial class SlowReplica() : Strain("slow-replica", "a replica that stands still 80 % of the time")
+internal sealed class SlowReplica() : Strain("slow-replica", "a replica that stands still 80 % of the time")
 {
-    private const int Continue = 18, Stop = 19;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
     private CancellationTokenSource _end = new();
     private Task _pausing = Task.CompletedTask;
@@ -39,15 +38,15 @@ internal sealed partial class SlowReplica() : Strain("slow-replica", "a replica 
         {
             while (!end.IsCancellationRequested)
             {
-                _ = Kill(process, Stop);
+                Signals.Pause(process);
                 await Task.Delay(80, CancellationToken.None);
-                _ = Kill(process, Continue);
+                Signals.Resume(process);
                 await Task.Delay(20, CancellationToken.None);
             }
         }
         finally
         {
-            _ = Kill(process, Continue);
+            Signals.Resume(process);
         }
     }
 
@@ -56,7 +55,4 @@ internal sealed partial class SlowReplica() : Strain("slow-replica", "a replica 
         await using var admin = DynamoAdmin.Open();
         await admin.DrainAsync(NodeAddress.Parse(nodes.Addresses[^1]), isOn, Limit);
     }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int pid, int signal);
 }

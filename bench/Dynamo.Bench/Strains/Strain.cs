@@ -8,14 +8,6 @@ namespace Dynamo.Bench.Strains;
 /// <param name="name">Its name in the table.</param>
 internal abstract class Strain(string id, string name)
 {
-    /// <summary>Seconds of unmeasured load for a strain that starts a node: what the runtime compiles at first would count as the strain's.</summary>
-    protected const double NewProcessSettle = 30;
-
-    /// <summary>
-    /// The cluster has a node more afterwards. The same requests take more messages then, so what the strain costs is seen against the larger cluster.
-    /// </summary>
-    public virtual bool AddsNode => false;
-
     public string Id { get; } = id;
 
     public string Name { get; } = name;
@@ -27,17 +19,14 @@ internal abstract class Strain(string id, string name)
 
     public virtual Task EndAsync(Peer nodes) => Task.CompletedTask;
 
-    /// <summary>How far the strain had come when the measurement ended, as a short text; empty: it stays the same. At 100 % it was over too early.</summary>
-    public virtual Task<string> ProgressAsync(Peer nodes) => Task.FromResult("");
+    /// <summary>What the strain itself has achieved since it began, as a short text; empty: it asks for nothing.</summary>
+    public virtual string Achieved => "";
 
-    /// <summary>The load while the strain is there, and without it if it adds a node: that one has more to do then than before, and compiles code again.</summary>
+    /// <summary>The load while the strain is there.</summary>
     public virtual LoadOrder Order(LoadOrder usual) => usual;
 
     /// <summary>Undoes the preparation.</summary>
     public virtual Task LeaveAsync(Peer nodes) => Task.CompletedTask;
-
-    /// <summary>Takes the added node away again.</summary>
-    public virtual Task RemoveNodeAsync(Peer nodes) => Task.CompletedTask;
 }
 
 /// <summary>All requests are for one key.</summary>

@@ -5,7 +5,7 @@ using Dynamo.Bench.Processes;
 
 namespace Dynamo.Bench.Strains;
 
-/// <summary>`strains`: what a slow replica, a hot key, large values, idle clients, a repair and a transfer do to the requests of others.</summary>
+/// <summary>`strains`: what a slow replica, a hot key, large values and idle clients do to the requests of others.</summary>
 internal static class StrainsCommand
 {
     public static Command Create()
@@ -16,24 +16,18 @@ internal static class StrainsCommand
         var seconds = CompareCommand.Number("--seconds", "Seconds per measurement.", 5, 1, 3600);
         var warmUp = CompareCommand.Number("--warm-up", "Seconds of load before the first measurement.", 20, 0, 3600);
         var idle = CompareCommand.Number("--idle", "Idle connections. Each takes a file descriptor here, and one in a node.", 10_000, 1, 1_000_000);
-        var stored = CompareCommand.Number("--stored", "Keys of 1000 bytes that a repair or a transfer moves. More: it lasts longer.", 300_000, 1, 10_000_000);
-        var only = new Option<string?>("--only") { Description = $"The strains to measure, of {string.Join(", ", All(1, 1).Select(s => s.Id))}. Default: all." };
-        var command = new Command("strains", "Measures requests with and without a slow replica, a hot key, large values, idle client connections, a repair, and a transfer.") { engine, rounds, seconds, warmUp, idle, stored, only };
+        var only = new Option<string?>("--only") { Description = $"The strains to measure, of {string.Join(", ", All(1).Select(s => s.Id))}. Default: all." };
+        var command = new Command("strains", "Measures requests with and without a slow replica, a hot key, large values, and idle client connections.") { engine, rounds, seconds, warmUp, idle, only };
         command.SetAction((parsed, cancellation) =>
         {
-            var all = All(parsed.GetValue(idle), parsed.GetValue(stored));
+            var all = All(parsed.GetValue(idle));
             var strains = parsed.GetValue(only) is { } named ? CompareCommand.List("--only", named, id => Named(all, id)) : all;
             return RunAsync(parsed.GetValue(engine)!, parsed.GetValue(rounds), parsed.GetValue(seconds), parsed.GetValue(warmUp), strains, cancellation);
         });
         return command;
     }
 
-    // Those that leave more data in the nodes come last.
-    private static Strain[] All(int idle, int stored)
-    {
-        var data = new StoredData(stored);
-        return [new SlowReplica(), new HotKey(), new LargeValues(), new IdleConnections(idle), new Repair(data), new Transfer(data)];
-    }
+    private static Strain[] All(int idle) => [new SlowReplica(), new HotKey(), new LargeValues(), new IdleConnections(idle)];
 
     private static Strain Named(Strain[] all, string id) =>
         Array.Find(all, s => s.Id == id) ?? throw new UsageException($"--only {id}: there are {string.Join(", ", all.Select(s => s.Id))}");
@@ -47,7 +41,7 @@ internal static class StrainsCommand
         Console.WriteLine($"""
             Three nodes ({engine} engine) and a client, values of 100 bytes, 64 requests in flight. Medians of {rounds} measurements without and with the strain, in turn.
 
-            | strain | | requests a second | p50 | p99 | failed | memory of the nodes | the strain at the end |
+            | strain | | requests a second | p50 | p99 | failed | memory of the nodes | requests of the strain |
             |---|---|---|---|---|---|---|---|
             """);
         foreach (var strain in strains)
@@ -63,28 +57,26 @@ internal static class StrainsCommand
     {
         var (without, with) = (new List<LoadResult>(), new List<LoadResult>());
         var (before, meanwhile) = (0L, 0L);
-        var progress = new List<string>();
+        var achieved = new List<string>();
         for (var round = 0; round < rounds; round++)
         {
-            if (!strain.AddsNode) without.Add(await nodes.RunAsync(order, cancellation));
+            without.Add(await nodes.RunAsync(order, cancellation));
             before = Math.Max(before, nodes.MemoryBytes());
             await strain.BeginAsync(nodes);
             try
             {
                 with.Add(await nodes.RunAsync(strain.Order(order), cancellation));
-                progress.Add(await strain.ProgressAsync(nodes));
+                achieved.Add(strain.Achieved);
                 meanwhile = Math.Max(meanwhile, nodes.MemoryBytes());
             }
             finally
             {
                 await strain.EndAsync(nodes);
             }
-            if (strain.AddsNode) without.Add(await nodes.RunAsync(strain.Order(order), cancellation));
-            await strain.RemoveNodeAsync(nodes);
         }
         Console.WriteLine(string.Join(" | ",
-            $"| {strain.Name}", order.Operation, $"{Markdown.Median(without, r => r.Operations / r.Seconds):0} → {Markdown.Median(with, r => r.Operations / r.Seconds):0}",
+            $"| {strain.Name}", order.Operation, $"{Markdown.Median(without, r => r.PerSecond):0} → {Markdown.Median(with, r => r.PerSecond):0}",
             $"{Markdown.Median(without, r => r.P50Us) / 1000:0.0} → {Markdown.Median(with, r => r.P50Us) / 1000:0.0} ms", $"{Markdown.Median(without, r => r.P99Us) / 1000:0.0} → {Markdown.Median(with, r => r.P99Us) / 1000:0.0} ms",
-            $"{without.Sum(r => r.Errors)} → {with.Sum(r => r.Errors)}", $"{before / 1e6:0} → {meanwhile / 1e6:0} MB", $"{string.Join(", ", progress.Where(p => p.Length > 0))} |"));
+            $"{without.Sum(r => r.Errors)} → {with.Sum(r => r.Errors)}", $"{before / 1e6:0} → {meanwhile / 1e6:0} MB", $"{string.Join(", ", achieved.Where(a => a.Length > 0))} |"));
     }
 }
