@@ -35,7 +35,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
         _engine = engine;
         _pace = pace;
         _view = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
-        _handOff = new HandOff(_view, settings.Bucket, settings.Transfers.DropDelay, new Holdings(engine, new DamagedRecords(Context.Parent), settings.Limits.BatchBytes));
+        _handOff = new HandOff(_view, settings.Bucket, settings.Transfers.DropDelay, new Holdings(engine, new DamagedRecords(Context.Parent), pace, settings.Limits.BatchBytes));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -94,7 +94,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
                 _log.Info("partition {0} is handed off: all owners have its {1} keys, and the copy here is dropped", told.Partition, told.Keys);
                 break;
             case HandOffEffect.TellAllHandedOff: Context.Parent.Tell(HandedAllOff.Instance); break;
-            case HandOffEffect.GoOn: StepAfter(_pace.PauseAfter(Now - _workingSince, _settings.Transfers.Interval)); break;
+            case HandOffEffect.GoOn: StepAfter(_pace.PauseAfter(Now - _workingSince, _settings.Transfers.Interval / _pace.Now.Parts)); break;
             case HandOffEffect.Rest: StepAfter(_settings.Transfers.RetryInterval); break;
             default: throw new NotSupportedException(effect.ToString());
         }

@@ -11,8 +11,8 @@ public sealed record Pace(double Share, double P99Ms)
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Into how many parts a chunk of a partition is divided, and the pause after it. A node's requests wait while it encodes or stores a part, so the parts are
-    /// small while there are requests, and large when only speed matters.
+    /// Into how many parts a chunk that a node receives or hands off is divided, and the pause after it. Requests wait while a node encodes, stores or drops a part,
+    /// so the parts are small while there are requests, and large when only speed matters.
     /// </summary>
     public int Parts => P99Ms == 0 ? 1 : 4;
 
