@@ -10,10 +10,10 @@ public sealed class RepairPaceTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     [Fact]
-    public void While_there_are_requests_a_repair_takes_a_tenth_of_the_time()
+    public void While_there_are_requests_a_repair_works_3_percent_of_the_time()
     {
         var (alone, besides) = (TimeToRepair(hasRequests: false), TimeToRepair(hasRequests: true));
-        Assert.InRange(besides / alone, 5, 15);
+        Assert.InRange(besides / alone, 17, 50);
     }
 
     private static TimeSpan TimeToRepair(bool hasRequests)
