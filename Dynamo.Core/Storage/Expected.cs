@@ -35,6 +35,14 @@ public static class Expected
         Touch(in Unsafe.Add(ref first, item));
     }
 
+    /// <summary>An array's items, without a look at its length: that of a large array lies in another page than the item, and would be one more wait.</summary>
+    /// <param name="length">That of the array. It is not checked.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static Span<T> Items<T>(T[]? array, int length)
+        where T : unmanaged =>
+        // Without the comparison, the compiler would read the array's header to find out whether it is null.
+        array is null ? [] : MemoryMarshal.CreateSpan(ref MemoryMarshal.GetArrayDataReference(array), length);
+
     /// <summary>The tokens of the items from a place on, as many as there is room for.</summary>
     public static ReadOnlySpan<Token> Next<T>(ImmutableArray<T> items, int from, Span<Token> room, Func<T, Token> tokenOf)
     {

@@ -25,8 +25,9 @@ internal sealed class Block
     // All of a record with a value of 100 bytes, wherever it begins.
     private const int LinesExpected = 5;
 
-    // Counts grow by a byte now and then; the record should stay where it is.
-    private const int Step = 16;
+    // A record should stay where it is when it grows: by a byte of a count now and then, and by an entry of its clock when another of its owners first coordinates a put.
+    private const int Spare = 24;
+    private const int Step = 8;
     private readonly byte[] _bytes = GC.AllocateUninitializedArray<byte>(Size);
     private int _used;
     private int _live;
@@ -43,18 +44,21 @@ internal sealed class Block
         }
     }
 
-    public Slot SlotAt(int at) => MemoryMarshal.Read<Slot>(_bytes.AsSpan(at));
+    private Span<byte> Bytes => Expected.Items(_bytes, Size);
+
+    public Slot SlotAt(int at) => MemoryMarshal.Read<Slot>(Bytes[at..]);
 
     /// <inheritdoc cref="PlaceTable.Expect"/>
     public void Expect(int at)
     {
-        for (var line = 0; line < LinesExpected; line++) Expected.Touch(in _bytes[Math.Min(at + (line * Line), Size - 1)]);
+        var bytes = Bytes;
+        for (var line = 0; line < LinesExpected; line++) Expected.Touch(in bytes[Math.Min(at + (line * Line), Size - 1)]);
     }
 
     public ReadOnlyMemory<byte> ContentAt(int at) => _bytes.AsMemory(at + Slot.Bytes, SlotAt(at).Length);
 
     /// <summary>As <see cref="ContentAt"/>, and faster to read.</summary>
-    public ReadOnlySpan<byte> SpanAt(int at) => _bytes.AsSpan(at + Slot.Bytes, SlotAt(at).Length);
+    public ReadOnlySpan<byte> SpanAt(int at) => Bytes.Slice(at + Slot.Bytes, SlotAt(at).Length);
 
     /// <returns>The new slot's place; null: there is no room left.</returns>
     public int? TryAdd(ulong token, ulong digest, ReadOnlySpan<byte> content)
@@ -72,8 +76,7 @@ internal sealed class Block
     public bool TryReplace(int at, ulong digest, ReadOnlySpan<byte> content)
     {
         var slot = SlotAt(at);
-        var room = RoomFor(content);
-        if (_isFrozen || room > slot.Room || room < slot.Room / 2) return false;
+        if (_isFrozen || Slot.Bytes + content.Length > slot.Room || RoomFor(content) < slot.Room / 2) return false;
         Write(at, slot with { Digest = digest, Length = content.Length }, content);
         return true;
     }
@@ -83,11 +86,11 @@ internal sealed class Block
     /// <summary>Nothing that was written here changes any more, so that a snapshot can read it at any time.</summary>
     public void Freeze() => _isFrozen = true;
 
-    private static int RoomFor(ReadOnlySpan<byte> content) => (Slot.Bytes + content.Length + Step - 1) / Step * Step;
+    private static int RoomFor(ReadOnlySpan<byte> content) => (Slot.Bytes + content.Length + Spare + Step - 1) / Step * Step;
 
     private void Write(int at, Slot slot, ReadOnlySpan<byte> content)
     {
-        MemoryMarshal.Write(_bytes.AsSpan(at), slot);
-        content.CopyTo(_bytes.AsSpan(at + Slot.Bytes));
+        MemoryMarshal.Write(Bytes[at..], slot);
+        content.CopyTo(Bytes[(at + Slot.Bytes)..]);
     }
 }

@@ -11,6 +11,7 @@ internal sealed class PackedRecords
 {
     // By VersionSet.Bytes; the binary form takes less than twice as much. Blocks change, so values that are read from them must be copies.
     private const int MaxPackedBytes = ByteReader.AlwaysCopied / 2;
+    private const int ScannedAtOnce = 16;
 
     private readonly Blocks _blocks;
 
@@ -60,7 +61,7 @@ internal sealed class PackedRecords
     /// <param name="isInPlace">The next write may change the value of a lone sibling: it is not copied.</param>
     public Record RecordAt(Place place, StorageKey key, bool isInPlace = false)
     {
-        var content = new ByteReader(ContentAt(place));
+        var content = isInPlace ? new ByteReader(ContentAt(place)) : ByteReader.OfLent(SpanAt(place));
         content.BytesInPlace();
         return content.AtEnd ? _large[key] : VersionCodec.ReadRecord(ref content, SlotAt(place).Digest, isInPlace);
     }
@@ -68,7 +69,7 @@ internal sealed class PackedRecords
     /// <inheritdoc cref="Mutation.TryReplace"/>
     public bool TryReplace(Mutation mutation, Place place, MintingStore store, [NotNullWhen(true)] out Applied? applied)
     {
-        var held = ByteReader.OfLent(_blocks[place.Block].SpanAt(place.At));
+        var held = ByteReader.OfLent(SpanAt(place));
         held.BytesInPlace();
         if (!held.AtEnd) return mutation.TryReplace(new HeldRecord(held.Count(), SlotAt(place).Digest, held.Rest), store, out applied);
         applied = null;
@@ -120,18 +121,32 @@ internal sealed class PackedRecords
     {
         var page = new List<StoredRecord>();
         var room = PageRoom.For(max);
-        foreach (var (token, place) in _order!.Between(first, last, after))
+        using var all = _order!.Between(first, last, after).GetEnumerator();
+        Span<(Token Token, Place Place)> next = stackalloc (Token, Place)[ScannedAtOnce];
+        while (ExpectNext(all, next) is > 0 and var count)
         {
-            var key = StorageKey.FromEncoded(_blocks.KeyAt(place), token);
-            var stored = new StoredRecord(key, RecordAt(place, key));
-            if (!room.TryTake(PageRoom.SizeOf(key, stored.Record.Versions))) break;
-            page.Add(stored);
+            foreach (var (token, place) in next[..count])
+            {
+                var key = StorageKey.FromEncoded(_blocks.KeyAt(place), token);
+                var stored = new StoredRecord(key, RecordAt(place, key));
+                if (!room.TryTake(PageRoom.SizeOf(key, stored.Record.Versions))) return page;
+                page.Add(stored);
+            }
         }
         return page;
     }
 
     /// <summary>The records as they are now, for reading at any time. What is written later is written elsewhere.</summary>
     public PackedRecords Frozen() => new(this);
+
+    // Neighbours in the order lie anywhere in memory: see Expected.
+    private int ExpectNext(IEnumerator<(Token Token, Place Place)> all, Span<(Token Token, Place Place)> next)
+    {
+        var count = 0;
+        while (count < next.Length && all.MoveNext()) next[count++] = all.Current;
+        foreach (var (_, place) in next[..count]) _blocks[place.Block].Expect(place.At);
+        return count;
+    }
 
     private void Move(ulong token, ReadOnlySpan<byte> key, Place from, Place to)
     {
@@ -142,6 +157,8 @@ internal sealed class PackedRecords
     private Slot SlotAt(Place place) => _blocks[place.Block].SlotAt(place.At);
 
     private ReadOnlyMemory<byte> ContentAt(Place place) => _blocks[place.Block].ContentAt(place.At);
+
+    private ReadOnlySpan<byte> SpanAt(Place place) => _blocks[place.Block].SpanAt(place.At);
 
     private long BytesAt(Place place, StorageKey key) => SlotAt(place).Length + (_large.Count > 0 && _large.TryGetValue(key, out var large) ? large.Versions.Bytes : 0);
 
@@ -171,7 +188,7 @@ internal sealed class PackedRecords
                 var token = SlotAt(place).Token;
                 var key = _blocks.KeyAt(place);
                 // Slots that the table does not name were freed.
-                if (_places!.Find(token, key) == place) Move(token, key, place, _blocks.Add(token, SlotAt(place).Digest, ContentAt(place).Span));
+                if (_places!.Find(token, key) == place) Move(token, key, place, _blocks.Add(token, SlotAt(place).Digest, SpanAt(place)));
             }
             _blocks.Drop(number);
         }

@@ -20,7 +20,7 @@ internal sealed class PlaceTable(Blocks blocks)
     public Place? Find(ulong token, ReadOnlySpan<byte> key)
     {
         var hash = HashOf(token);
-        if (SegmentOf(hash).Entries is not { } entries) return null;
+        if (SegmentOf(hash).Entries is not { IsEmpty: false } entries) return null;
         for (var i = HomeOf(hash, entries.Length); !entries[i].IsFree; i = Next(i, entries))
             if (entries[i].Token == token && blocks.KeyAt(entries[i].Place).SequenceEqual(key)) return entries[i].Place;
         return null;
@@ -32,7 +32,7 @@ internal sealed class PlaceTable(Blocks blocks)
         foreach (var token in tokens)
         {
             var hash = HashOf(token.Value);
-            if (SegmentOf(hash) is { Entries: { } entries, Length: var length }) Expected.TouchItem(entries, HomeOf(hash, length));
+            if (SegmentOf(hash).Entries is { IsEmpty: false } entries) Expected.Touch(in entries[HomeOf(hash, entries.Length)]);
         }
         foreach (var token in tokens)
             if (PlaceOf(token.Value) is { IsNone: false } place) blocks[place.Block].Expect(place.At);
@@ -41,7 +41,7 @@ internal sealed class PlaceTable(Blocks blocks)
     public void Add(ulong token, Place place)
     {
         ref var segment = ref SegmentOf(HashOf(token));
-        var entries = segment.Entries ?? Resize(ref segment, LeastEntries);
+        var entries = segment.Entries.IsEmpty ? Resize(ref segment, LeastEntries) : segment.Entries;
         if (segment.Count > entries.Length / 4 * 3) entries = Resize(ref segment, entries.Length * 2);
         Put(entries, new Entry(token, place));
         segment.Count++;
@@ -49,14 +49,14 @@ internal sealed class PlaceTable(Blocks blocks)
 
     public void Move(ulong token, Place from, Place to)
     {
-        var entries = SegmentOf(HashOf(token)).Entries!;
+        var entries = SegmentOf(HashOf(token)).Entries;
         entries[IndexOf(entries, token, from)] = new Entry(token, to);
     }
 
     public void Remove(ulong token, Place place)
     {
         ref var segment = ref SegmentOf(HashOf(token));
-        var entries = segment.Entries!;
+        var entries = segment.Entries;
         var free = IndexOf(entries, token, place);
         segment.Count--;
         // Entries behind the gap that were put there for lack of room come forward: a search ends at the first gap.
@@ -70,9 +70,9 @@ internal sealed class PlaceTable(Blocks blocks)
         if (entries.Length > LeastEntries && segment.Count < entries.Length / 8) Resize(ref segment, entries.Length / 2);
     }
 
-    private static int Next(int i, Entry[] entries) => (i + 1) & (entries.Length - 1);
+    private static int Next(int i, Span<Entry> entries) => (i + 1) & (entries.Length - 1);
 
-    private static int Distance(int from, int to, Entry[] entries) => (to - from) & (entries.Length - 1);
+    private static int Distance(int from, int to, Span<Entry> entries) => (to - from) & (entries.Length - 1);
 
     // The top bits choose the segment, the next ones the entry.
     private static int HomeOf(ulong hash, int entries) => (int)((hash << SegmentBits) >> 32) & (entries - 1);
@@ -81,13 +81,13 @@ internal sealed class PlaceTable(Blocks blocks)
     private Place PlaceOf(ulong token)
     {
         var hash = HashOf(token);
-        if (SegmentOf(hash).Entries is not { } entries) return default;
+        if (SegmentOf(hash).Entries is not { IsEmpty: false } entries) return default;
         var i = HomeOf(hash, entries.Length);
         while (entries[i].Token != token && !entries[i].IsFree) i = Next(i, entries);
         return entries[i].Place;
     }
 
-    private int IndexOf(Entry[] entries, ulong token, Place place)
+    private int IndexOf(Span<Entry> entries, ulong token, Place place)
     {
         var i = HomeOf(HashOf(token), entries.Length);
         while (entries[i].Place != place) i = Next(i, entries);
@@ -98,29 +98,28 @@ internal sealed class PlaceTable(Blocks blocks)
 
     private ref Segment SegmentOf(ulong hash) => ref _segments[hash >> (64 - SegmentBits)];
 
-    private Entry[] Resize(ref Segment segment, int length)
+    private Span<Entry> Resize(ref Segment segment, int length)
     {
         var entries = new Entry[length];
-        foreach (var entry in segment.Entries ?? [])
+        foreach (var entry in segment.Entries)
             if (!entry.IsFree) Put(entries, entry);
-        segment.Length = length;
-        return segment.Entries = entries;
+        segment = new Segment(entries) { Count = segment.Count };
+        return entries;
     }
 
-    private void Put(Entry[] entries, Entry entry)
+    private void Put(Span<Entry> entries, Entry entry)
     {
         var i = HomeOf(HashOf(entry.Token), entries.Length);
         while (!entries[i].IsFree) i = Next(i, entries);
         entries[i] = entry;
     }
 
-    private struct Segment
+    private struct Segment(Entry[] entries)
     {
-        public Entry[]? Entries;
         public int Count;
+        private readonly int _length = entries.Length;
 
-        // Of the entries: reading it from the array would wait for memory.
-        public int Length;
+        public readonly Span<Entry> Entries => Expected.Items(entries, _length);
     }
 
     private readonly record struct Entry(ulong Token, Place Place)
