@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Dynamo.Bench;
 using Dynamo.Bench.Compare;
+using Dynamo.Bench.ManyKeys;
 using Dynamo.Bench.Moves;
 using Dynamo.Bench.Overload;
 using Dynamo.Bench.Scale;
@@ -12,7 +13,7 @@ BatchScheduling.Enable();
 
 var root = new RootCommand("Compares the product with bare sockets, Akka Distributed Data, Redis, etcd, and other builds of itself.")
 {
-    CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), MovesCommand.Create(), ScaleCommand.Create(),
+    CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), MovesCommand.Create(), KeysCommand.Create(), ScaleCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

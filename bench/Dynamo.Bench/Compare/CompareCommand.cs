@@ -53,6 +53,11 @@ internal static class CompareCommand
         return option;
     }
 
+    public static Option<string> Engine() => new Option<string>("--engine") { Description = "memory or sqlite.", DefaultValueFactory = _ => "memory" }.AcceptOnlyFromAmong("memory", "sqlite");
+
+    public static Option<string> OneBuild() =>
+        new("--dynamo") { Description = $"The folder of a published build of the product; '{Build.Here}' is this tree's build.", DefaultValueFactory = _ => Build.Here };
+
     internal static T[] List<T>(string option, string text, Func<string, T> parse)
     {
         var items = text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(parse).Distinct().ToArray();

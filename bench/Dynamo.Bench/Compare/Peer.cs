@@ -59,6 +59,10 @@ internal sealed class Peer : IAsyncDisposable
         }
     }
 
+    /// <summary>Starts the product.</summary>
+    public static Task<Peer> StartWithEngineAsync(string engine, Build build, int valueBytes, FrameFolder frames, CancellationToken cancellation, int clients = 1) =>
+        StartAsync(engine == "memory" ? "dynamo" : "dynamo-sqlite", build, valueBytes, frames, cancellation, clients);
+
     public async Task<LoadResult> RunAsync(LoadOrder order, CancellationToken cancellation)
     {
         await _client.TellAsync(JsonSerializer.Serialize(order));

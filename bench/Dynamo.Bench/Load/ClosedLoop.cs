@@ -17,7 +17,7 @@ internal sealed class ClosedLoop(ITarget target, int valueBytes)
     public async Task<LoadResult> RunAsync(LoadOrder order)
     {
         (_isOver, _all, _errors, _firstError) = (false, 0, 0, null);
-        var workers = Enumerable.Range(0, order.InFlight).Select(i => Task.Run(() => order.IsFill ? FillAsync(i, order.InFlight) : WorkAsync(order, i))).ToArray();
+        var workers = Enumerable.Range(0, order.InFlight).Select(i => Task.Run(() => order.IsFill ? FillAsync(order, i) : WorkAsync(order, i))).ToArray();
         if (order.IsFill)
         {
             await Task.WhenAll(workers);
@@ -34,34 +34,38 @@ internal sealed class ClosedLoop(ITarget target, int valueBytes)
         return Result(measured, time);
     }
 
-    private LoadResult Result(LongConcurrentHistogram measured, TimeSpan time) => new(
-        measured.TotalCount, time.TotalSeconds, Percentile(measured, 50), Percentile(measured, 99), _all, _errors, _firstError);
+    private LoadResult Result(LongConcurrentHistogram measured, TimeSpan time) =>
+        new(measured.TotalCount, time.TotalSeconds, Percentile(measured, 50), Percentile(measured, 99), _all, _errors, _firstError) { P999Us = Percentile(measured, 99.9) };
 
     public static double Percentile(LongConcurrentHistogram measured, double percent) =>
         measured.TotalCount == 0 ? 0 : measured.GetValueAtPercentile(percent) / 1000.0;
 
     // A system that has just started may fail a request; a key that keeps failing ends the fill.
-    private async Task FillAsync(int number, int workers)
+    private async Task FillAsync(LoadOrder order, int number)
     {
-        for (var key = number; key < Keys.Count; key += workers)
+        var client = ClientFor(order);
+        for (var key = number; key < order.KeyCount; key += order.InFlight)
         {
             var tries = 1;
-            while (!await TryAsync(target.PutAsync(key, _value)))
+            while (!await TryAsync(client.PutAsync(key, _value)))
                 if (++tries > FillTries) return;
         }
     }
 
     private async Task WorkAsync(LoadOrder order, int number)
     {
+        var client = ClientFor(order);
         var mine = (order.KeyCount - number + order.InFlight - 1) / order.InFlight;
         while (!_isOver)
         {
             var key = order.IsHot ? 0 : number + (Random.Shared.Next(mine) * order.InFlight);
             var start = Stopwatch.GetTimestamp();
-            if (await TryAsync(order.Operation == Operation.Put ? target.PutAsync(key, _value) : target.GetAsync(key)))
+            if (await TryAsync(order.Operation == Operation.Put ? client.PutAsync(key, _value) : client.GetAsync(key)))
                 Volatile.Read(ref _latencies).RecordValue((long)Stopwatch.GetElapsedTime(start).TotalNanoseconds);
         }
     }
+
+    private ITarget ClientFor(LoadOrder order) => order.IsForgetful ? target.Forgetful : target;
 
     private async Task<bool> TryAsync(Task request)
     {

@@ -15,6 +15,9 @@ internal sealed record LoadOrder(Operation Operation, int InFlight, double Settl
 {
     /// <summary>The keys that are used, when so many requests are in flight at a time.</summary>
     public int KeyCount { get; init; } = Keys.Count;
+
+    /// <summary>See <see cref="ITarget.Forgetful"/>.</summary>
+    public bool IsForgetful { get; init; }
 }
 
 /// <param name="Operations">Operations in the measured time.</param>
@@ -22,6 +25,9 @@ internal sealed record LoadOrder(Operation Operation, int InFlight, double Settl
 internal sealed record LoadResult(long Operations, double Seconds, double P50Us, double P99Us, long AllOperations, long Errors, string? FirstError)
 {
     public double PerSecond => Operations / Seconds;
+
+    /// <summary>Measured when no rate was ordered.</summary>
+    public double P999Us { get; init; }
 
     /// <summary>How long the failed requests took; measured when a rate was ordered.</summary>
     public double FailedP50Us { get; init; }

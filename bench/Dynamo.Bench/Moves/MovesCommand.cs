@@ -11,25 +11,25 @@ internal static class MovesCommand
 
     public static Command Create()
     {
-        var engine = new Option<string>("--engine") { Description = "memory or sqlite.", DefaultValueFactory = _ => "memory" };
-        engine.AcceptOnlyFromAmong("memory", "sqlite");
+        var engine = CompareCommand.Engine();
+        var inFlight = CompareCommand.Number("--in-flight", "Requests under way at a time.", 64, 1, 1000);
         var rounds = CompareCommand.Number("--rounds", "Moves of each kind, with new clusters.", 1, 1, 100);
         var warmUp = CompareCommand.Number("--warm-up", "Seconds of load for each cluster, and at the beginning of a move, that are not measured.", 30, 0, 3600);
         var stored = CompareCommand.Number("--stored", $"Keys of {StoredData.ValueBytes} bytes in each cluster. More: a move lasts longer.", 300_000, 1, 10_000_000);
         var only = new Option<string?>("--only") { Description = $"The moves to measure, of {Ids}. Default: all." };
-        var dynamo = new Option<string?>("--dynamo") { Description = "The folder of a published build of the product. Default: this tree's build." };
-        var command = new Command("moves", "Measures requests during a repair and a transfer, in turn with a cluster in which nothing moves.") { engine, rounds, warmUp, stored, only, dynamo };
+        var dynamo = CompareCommand.OneBuild();
+        var command = new Command("moves", "Measures requests during a repair and a transfer, in turn with a cluster in which nothing moves.") { engine, inFlight, rounds, warmUp, stored, only, dynamo };
         command.SetAction(async (parsed, cancellation) =>
         {
             var moves = parsed.GetValue(only) is { } named ? CompareCommand.List("--only", named, Named) : Move.All;
-            var build = parsed.GetValue(dynamo) is { } folder ? Build.Parse(folder) : Build.Default[0];
+            var build = Build.Parse(parsed.GetValue(dynamo)!);
             await using var admin = DynamoAdmin.Open();
-            var twins = new Twins(admin, build, parsed.GetValue(engine)!, parsed.GetValue(stored), parsed.GetValue(warmUp), cancellation);
+            var twins = new Twins(admin, build, parsed.GetValue(engine)!, parsed.GetValue(inFlight), parsed.GetValue(stored), parsed.GetValue(warmUp), cancellation);
             Console.WriteLine($"""
-                The {parsed.GetValue(engine)} engine, values of {Twins.ValueBytes} bytes, {Twins.InFlight} requests in flight: the cluster that a move leads to → one in which it is under way. Medians of turns of a second.
+                The {parsed.GetValue(engine)} engine, values of {Twins.ValueBytes} bytes, {parsed.GetValue(inFlight)} requests in flight: the cluster that a move leads to → one in which it is under way. Medians of turns of a second.
 
-                | move | | progress | turns | requests a second | ratio | p99 | ratio | failed | keys moved in a turn |
-                |---|---|---|---|---|---|---|---|---|---|
+                | move | | progress | turns | requests a second | ratio | p99 | ratio | p99.9 | failed | keys moved in a turn |
+                |---|---|---|---|---|---|---|---|---|---|---|
                 """);
             foreach (var move in moves) await MeasureAsync(twins, move, parsed.GetValue(rounds));
         });
@@ -56,6 +56,7 @@ internal static class MovesCommand
             $"| {move.Name}", turns[0].Operation, $"{turns[0].Progress:0%} to {turns[^1].Progress:0%}", turns.Length,
             $"{Median(t => t.Calm.PerSecond):0} → {Median(t => t.Moving.PerSecond):0}", $"{Median(t => t.Moving.PerSecond / t.Calm.PerSecond):0.00}",
             $"{Median(t => t.Calm.P99Us) / 1000:0.0} → {Median(t => t.Moving.P99Us) / 1000:0.0} ms", $"{Median(t => t.Moving.P99Us / t.Calm.P99Us):0.00}",
+            $"{Median(t => t.Calm.P999Us) / 1000:0.0} → {Median(t => t.Moving.P999Us) / 1000:0.0} ms",
             $"{turns.Sum(t => t.Calm.Errors)} → {turns.Sum(t => t.Moving.Errors)}", $"{Median(t => t.Keys):0} |");
     }
 }

@@ -17,9 +17,12 @@ internal sealed record Turn(Operation Operation, LoadResult Calm, LoadResult Mov
 /// </summary>
 /// <param name="stored">Keys in addition to those of the load.</param>
 /// <param name="warmUp">Seconds of load for each cluster, and again for the node that the move starts: its runtime compiles what is hot meanwhile.</param>
-internal sealed class Twins(DynamoAdmin admin, Build build, string engine, int stored, int warmUp, CancellationToken cancellation)
+internal sealed class Twins(DynamoAdmin admin, Build build, string engine, int inFlight, int stored, int warmUp, CancellationToken cancellation)
 {
-    public const int InFlight = 64, ValueBytes = 100;
+    public const int ValueBytes = 100;
+
+    // In flight during a warm-up: the runtime compiles what is called often.
+    private const int Busy = 64;
 
     // What came due while a cluster stood still is done then. A whole turn must stay short: a node that stood still for 3 s asks whether it is still a member.
     private const double Settle = 0.25, Seconds = 1;
@@ -60,7 +63,7 @@ internal sealed class Twins(DynamoAdmin admin, Build build, string engine, int s
             var (without, with) = (await RunAsync(calm, operation), await RunAsync(moving, operation));
             var came = with.Keys - keys;
             keys = with.Keys;
-            // A step that stood still seems to have been long, and a long rest follows it. Such turns would flatter the move.
+            // A step that stood still seems to have been long, and a long rest may follow it. Such turns would flatter the move.
             if (came > 0 && keys < all && number >= FirstTurns) turns.Add(new Turn(operation, without.Result, with.Result, (double)keys / all, came));
             idle = came > 0 ? 0 : idle + 1;
             if (idle > MostIdleTurns) throw new BenchException($"the move is stuck at {keys} of {all} keys");
@@ -71,12 +74,12 @@ internal sealed class Twins(DynamoAdmin admin, Build build, string engine, int s
     private async Task<(LoadResult Result, long Keys)> RunAsync(Peer nodes, Operation operation)
     {
         nodes.Resume();
-        var ran = (await nodes.RunAsync(new LoadOrder(operation, InFlight, Settle, Seconds), cancellation), await KeysAsync(nodes));
+        var ran = (await nodes.RunAsync(new LoadOrder(operation, inFlight, Settle, Seconds), cancellation), await KeysAsync(nodes));
         nodes.Pause();
         return ran;
     }
 
-    private Task<Peer> StartAsync(FrameFolder frames) => Peer.StartAsync(engine == "memory" ? "dynamo" : "dynamo-sqlite", build, ValueBytes, frames, cancellation);
+    private Task<Peer> StartAsync(FrameFolder frames) => Peer.StartWithEngineAsync(engine, build, ValueBytes, frames, cancellation);
 
     private async Task FillAsync(Peer nodes)
     {
@@ -87,7 +90,7 @@ internal sealed class Twins(DynamoAdmin admin, Build build, string engine, int s
     // Puts and gets alternate as they will later: the runtime compiles for what it has seen.
     private async Task WarmUpAsync(Peer nodes)
     {
-        for (var second = 0; second < warmUp; second++) await nodes.RunAsync(new LoadOrder(Operations[second % Operations.Length], InFlight, 0, 1), cancellation);
+        for (var second = 0; second < warmUp; second++) await nodes.RunAsync(new LoadOrder(Operations[second % Operations.Length], Busy, 0, 1), cancellation);
     }
 
     private async Task<long> KeysAsync(Peer nodes) => (await admin.StatusAsync(NodeAddress.Parse(nodes.Addresses[^1]), Limit)).Keys;

@@ -19,8 +19,7 @@ internal static class OverloadCommand
     {
         var operation = new Option<string>("--op") { Description = "put or get.", DefaultValueFactory = _ => "put" };
         operation.AcceptOnlyFromAmong("put", "get");
-        var engine = new Option<string>("--engine") { Description = "memory or sqlite.", DefaultValueFactory = _ => "memory" };
-        engine.AcceptOnlyFromAmong("memory", "sqlite");
+        var engine = CompareCommand.Engine();
         var seconds = CompareCommand.Number("--seconds", "Seconds per step.", 10, 1, 3600);
         var warmUp = CompareCommand.Number("--warm-up", "Seconds of load before the first step.", 20, 0, 3600);
         // With small ones the client is at its own limit before the nodes have five times what they can answer.
@@ -35,7 +34,7 @@ internal static class OverloadCommand
     private static async Task<int> RunAsync(Operation operation, string engine, int seconds, int warmUp, int valueBytes, int clients, CancellationToken cancellation)
     {
         using var frames = new FrameFolder();
-        await using var nodes = await Peer.StartAsync(engine == "memory" ? "dynamo" : "dynamo-sqlite", Build.Default[0], valueBytes, frames, cancellation, clients);
+        await using var nodes = await Peer.StartWithEngineAsync(engine, Build.Default[0], valueBytes, frames, cancellation, clients);
         // Else the client, which has most to do when most requests fail, would take the nodes' time.
         var half = Environment.ProcessorCount / 2;
         foreach (var node in nodes.NodeIds) Pin(node, 0, half - 1);

@@ -15,6 +15,8 @@ internal sealed class DynamoTarget(DynamoClient[] clients) : ITarget
     private readonly DynamoContext[] _contexts = new DynamoContext[Keys.Count + Keys.Spare];
     private readonly bool[] _isInDoubt = new bool[Keys.Count + Keys.Spare];
 
+    public ITarget Forgetful { get; } = new ForgetfulTarget(clients[0]);
+
     public static async Task<ITarget> ConnectAsync(string[] contacts, int clients)
     {
         var options = new DynamoClientOptions { Contacts = [.. contacts.Select(NodeAddress.Parse)] };
@@ -27,7 +29,7 @@ internal sealed class DynamoTarget(DynamoClient[] clients) : ITarget
 
     public async Task GetAsync(int key)
     {
-        if ((await ClientOf(key).GetAsync(_keys[key])).Values.Count == 0) throw new BenchException("a key that was put was not found");
+        if ((await ClientOf(key).GetAsync(_keys[key])).Values.Count == 0) throw NotFound();
     }
 
     public async Task<string?> TryAsync(Operation operation, int key, byte[] value)
@@ -50,5 +52,23 @@ internal sealed class DynamoTarget(DynamoClient[] clients) : ITarget
         foreach (var client in clients) await client.DisposeAsync();
     }
 
+    private static BenchException NotFound() => new("a key that was put was not found");
+
     private DynamoClient ClientOf(int key) => clients[key % clients.Length];
+
+    private sealed class ForgetfulTarget(DynamoClient client) : ITarget
+    {
+        public async Task PutAsync(int key, byte[] value)
+        {
+            var name = (DynamoKey)Keys.NameOf(key);
+            await client.PutAsync(name, value, (await client.GetAsync(name)).Context);
+        }
+
+        public async Task GetAsync(int key)
+        {
+            if ((await client.GetAsync((DynamoKey)Keys.NameOf(key))).Values.Count == 0) throw NotFound();
+        }
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    }
 }

@@ -10,8 +10,7 @@ internal static class StrainsCommand
 {
     public static Command Create()
     {
-        var engine = new Option<string>("--engine") { Description = "memory or sqlite.", DefaultValueFactory = _ => "memory" };
-        engine.AcceptOnlyFromAmong("memory", "sqlite");
+        var engine = CompareCommand.Engine();
         var rounds = CompareCommand.Number("--rounds", "Measurements of each.", 3, 1, 100);
         var seconds = CompareCommand.Number("--seconds", "Seconds per measurement.", 5, 1, 3600);
         var warmUp = CompareCommand.Number("--warm-up", "Seconds of load before the first measurement.", 20, 0, 3600);
@@ -35,7 +34,7 @@ internal static class StrainsCommand
     private static async Task<int> RunAsync(string engine, int rounds, int seconds, int warmUp, Strain[] strains, CancellationToken cancellation)
     {
         using var frames = new FrameFolder();
-        await using var nodes = await Peer.StartAsync(engine == "memory" ? "dynamo" : "dynamo-sqlite", Build.Default[0], 100, frames, cancellation);
+        await using var nodes = await Peer.StartWithEngineAsync(engine, Build.Default[0], 100, frames, cancellation);
         await nodes.RunAsync(new LoadOrder(Operation.Put, 64, warmUp, 1), cancellation);
         await nodes.RunAsync(new LoadOrder(Operation.Get, 64, warmUp, 1), cancellation);
         Console.WriteLine($"""

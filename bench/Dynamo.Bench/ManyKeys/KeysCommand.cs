@@ -1,0 +1,92 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Dynamo.Bench.Compare;
+using Dynamo.Bench.Load;
+using Dynamo.Bench.Processes;
+
+namespace Dynamo.Bench.ManyKeys;
+
+/// <summary>`keys`: how much more a request costs when the nodes hold many keys. Two clusters take short turns, and the one that waits stands still.</summary>
+internal static class KeysCommand
+{
+    private const int InFlight = 64, ValueBytes = 100;
+    private const double Settle = 0.25, Seconds = 1, FillSeconds = 3600;
+    private static readonly Operation[] Operations = Enum.GetValues<Operation>();
+
+    public static Command Create()
+    {
+        var engine = CompareCommand.Engine();
+        var keys = CompareCommand.Number("--keys", "Keys of the larger cluster.", 1_000_000, Keys.Count, 10_000_000);
+        var rounds = CompareCommand.Number("--rounds", "Turns of each cluster and operation.", 20, 1, 1000);
+        var warmUp = CompareCommand.Number("--warm-up", "Rounds before these, which are not measured.", 12, 0, 1000);
+        var dynamo = CompareCommand.OneBuild();
+        var command = new Command("keys", $"Measures requests for any of many keys, in turn with a cluster of {Keys.Count} keys.") { engine, keys, rounds, warmUp, dynamo };
+        command.SetAction((parsed, cancellation) => RunAsync(
+            parsed.GetValue(engine)!, Build.Parse(parsed.GetValue(dynamo)!), parsed.GetValue(keys), parsed.GetValue(rounds), parsed.GetValue(warmUp), cancellation));
+        return command;
+    }
+
+    private static async Task RunAsync(string engine, Build build, int keys, int rounds, int warmUp, CancellationToken cancellation)
+    {
+        using var frames = new FrameFolder();
+        await using var many = await Peer.StartWithEngineAsync(engine, build, ValueBytes, frames, cancellation);
+        var filling = await FillAsync(many, keys, cancellation);
+        many.Pause();
+        await using var few = await Peer.StartWithEngineAsync(engine, build, ValueBytes, frames, cancellation);
+        // As much load as the other had: the runtime compiles what is hot meanwhile.
+        await few.RunAsync(Order(Operation.Put, Keys.Count) with { Seconds = filling.TotalSeconds }, cancellation);
+        few.Pause();
+        var pairs = new List<Pair>();
+        for (var round = -warmUp; round < rounds; round++)
+        {
+            foreach (var operation in Operations)
+            {
+                var pair = new Pair(operation, await TurnAsync(few, Order(operation, Keys.Count), cancellation), await TurnAsync(many, Order(operation, keys), cancellation));
+                if (round >= 0) pairs.Add(pair);
+            }
+        }
+        Console.WriteLine($"""
+            The {engine} engine, values of {ValueBytes} bytes, {InFlight} requests in flight: {Keys.Count:n0} keys → {keys:n0}, taken at random. Medians of {rounds} turns of a second.
+
+            | | operations a second | ratio | CPU of the nodes | ratio | p99 | p99.9 | failed |
+            |---|---|---|---|---|---|---|---|
+            """);
+        foreach (var ofOperation in pairs.GroupBy(p => p.Operation)) Console.WriteLine(Row([.. ofOperation]));
+    }
+
+    /// <returns>How long it took.</returns>
+    private static async Task<TimeSpan> FillAsync(Peer nodes, int keys, CancellationToken cancellation)
+    {
+        var clock = Stopwatch.StartNew();
+        var filled = await nodes.RunAsync(Order(Operation.Put, keys) with { IsFill = true, Seconds = FillSeconds }, cancellation);
+        return filled.AllOperations == keys ? clock.Elapsed : throw new BenchException($"the cluster could not be filled: {filled.FirstError}");
+    }
+
+    // A client that remembers a million contexts is slower for it, and the nodes would poll while they wait.
+    private static LoadOrder Order(Operation operation, int keys) => new(operation, InFlight, Settle, Seconds) { KeyCount = keys, IsForgetful = true };
+
+    private static async Task<Turn> TurnAsync(Peer nodes, LoadOrder order, CancellationToken cancellation)
+    {
+        var before = CpuOf(nodes);
+        nodes.Resume();
+        var load = await nodes.RunAsync(order, cancellation);
+        nodes.Pause();
+        return new Turn(load, (CpuOf(nodes) - before) / Math.Max(1, load.AllOperations));
+    }
+
+    private static double CpuOf(Peer nodes) => nodes.NodeIds.Sum(id => Counters.CpuOf(id).TotalMicroseconds);
+
+    private static string Row(Pair[] pairs)
+    {
+        string Both(Func<Turn, double> figure, string form) => $"{Markdown.Median(pairs, p => figure(p.Few)).ToString(form)} → {Markdown.Median(pairs, p => figure(p.Many)).ToString(form)}";
+        string Ratio(Func<Turn, double> figure) => $"{Markdown.Median(pairs, p => figure(p.Many) / figure(p.Few)):0.00}";
+        return string.Join(" | ",
+            pairs[0].Operation == Operation.Put ? "| get and put" : "| get", Both(t => t.Load.PerSecond, "0"), Ratio(t => t.Load.PerSecond), $"{Both(t => t.CpuUs, "0.0")} µs", Ratio(t => t.CpuUs),
+            $"{Both(t => t.Load.P99Us / 1000, "0.0")} ms", $"{Both(t => t.Load.P999Us / 1000, "0.0")} ms", $"{pairs.Sum(p => p.Few.Load.Errors)} → {pairs.Sum(p => p.Many.Load.Errors)} |");
+    }
+
+    /// <param name="CpuUs">Of all nodes, for an operation.</param>
+    private sealed record Turn(LoadResult Load, double CpuUs);
+
+    private sealed record Pair(Operation Operation, Turn Few, Turn Many);
+}
