@@ -54,7 +54,7 @@ internal sealed class NodeService(
     {
         try
         {
-            _node = DynamoNode.Start(system, _config.Settings, _engine!);
+            _node = DynamoNode.Start(system, _config.Settings, _engine!, new ProcessorWatch().Measure);
             registry.Register<DynamoNodeKey>(_node);
             var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
             running.Address = new NodeAddress(address.Host, address.Port ?? 0);

@@ -5,6 +5,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Actors.Shared;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.AntiEntropy;
+using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -20,6 +21,9 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 {
     private const int KeysPerPull = 100;
 
+    // Each leaf of a question has a key that differs.
+    private const int KeysOfFullStep = TreeWalk.LeavesPerQuestion;
+
     // How long commits accumulate. Before handling any other message, the actor applies those that wait.
     private static readonly TimeSpan CommitsGather = TimeSpan.FromMilliseconds(100);
     private readonly DynamoSettings _settings;
@@ -33,7 +37,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private readonly Queue<Asker> _askers = [];
     private Ownership _owners;
     private OpenExchange? _open;
-    private TimeSpan _pulledAt;
+    private TimeSpan _workingSince;
     private long _keysDiffering;
 
     public AntiEntropyActor(DynamoSettings settings, IStorageEngine engine, IActorRef replica, BackgroundPace pace)
@@ -91,9 +95,9 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case TreeNodes nodes: Sender.Tell(new TreeHashes(TreeAnswers.Hashes(nodes.Partition, nodes.Level, nodes.Indexes, _trees.Forest))); break;
             case LeafKeys leaves: Sender.Tell(_trees.Answer(leaves)); break;
             case ExchangeQuery: Sender.Tell(new ExchangeReport(_open?.Exchange.Peer, !_trees.Forest.IsBuilt, _keysDiffering)); break;
-            case Answered { Message: Moved } moved when moved.Of == _open && Rest() is { Ticks: > 0 } rest: Timers.StartSingleTimer("rest", new Rested(moved), rest); break;
+            case Answered { Message: Moved, To: ExchangeEffect.Move move } moved when moved.Of == _open: OnMoved(moved, move); break;
             case Answered answered when answered.Of == _open: OnAnswer(answered); break;
-            case Rested rested when rested.After.Of == _open: OnAnswer(rested.After); break;
+            case Rested rested when rested.After.Of == _open: GoOn(rested.After); break;
             case Answered or Rested: break;
             default: Unhandled(message); break;
         }
@@ -146,6 +150,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         var exchange = new Exchange(peer, roots, asker is not null, _trees.Forest, _trees.TryRead, _limits);
         _open = new OpenExchange(
             exchange, NodePaths.Of(Context.System, peer, address, NodePaths.AntiEntropy), NodePaths.Of(Context.System, peer, address, NodePaths.Replica), asker);
+        _workingSince = Now;
         var effects = new List<ExchangeEffect>();
         exchange.Begun(effects);
         CarryOut(_open, effects);
@@ -175,7 +180,20 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     // ---- exchange steps
 
     // The repair of a lost store is thousands of moves. A transfer that waits for its own comparison is not kept waiting for them.
-    private TimeSpan Rest() => _open!.Asker is null && _askers.Count == 0 ? _pace.Rest(Now - _pulledAt) : TimeSpan.Zero;
+    private void OnMoved(Answered moved, ExchangeEffect.Move move)
+    {
+        var step = new WorkStep(Now - _workingSince, (double)(move.Here.Length + move.There.Length) / KeysOfFullStep);
+        var rest = moved.Of.Asker is null && _askers.Count == 0 ? _pace.Rest(step) : TimeSpan.Zero;
+        if (rest > TimeSpan.Zero) Timers.StartSingleTimer("rest", new Rested(moved), rest);
+        else GoOn(moved);
+    }
+
+    // The next step is the walk to more keys that differ, and their move.
+    private void GoOn(Answered moved)
+    {
+        _workingSince = Now;
+        OnAnswer(moved);
+    }
 
     private void OnAnswer(Answered came)
     {
@@ -208,7 +226,6 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
                 case ExchangeEffect.AskHashes asks: Ask(open, open.AntiEntropy, effect, new TreeNodes(asks.Partition, asks.Level, asks.Nodes)); break;
                 case ExchangeEffect.AskKeys asks: Ask(open, open.AntiEntropy, effect, new LeafKeys(asks.Partition, asks.Leaves)); break;
                 case ExchangeEffect.Pull pull:
-                    _pulledAt = Now;
                     LargeSets.ReadAsync(open.Replica, pull.Keys, _settings.Request.Timeout)
                         .PipeTo(Self, success: answers => new Answered(open, pull, answers), failure: _ => new Answered(open, pull, null));
                     break;

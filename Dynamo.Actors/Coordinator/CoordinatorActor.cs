@@ -177,7 +177,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
 
     private void OnPaceTick()
     {
-        _pace.Publish(_foreground.Tick());
+        _pace.Publish(_foreground.Tick(_pace.MeasureProcessors()));
         _meter.Load = new CoordinatorLoad(_admission.InFlight, _capacity.Limit, _asks.Queues());
     }
 

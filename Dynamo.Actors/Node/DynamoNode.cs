@@ -2,6 +2,7 @@ using Akka.Actor;
 using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Receptionist;
 using Dynamo.Actors.Settings;
+using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
@@ -15,10 +16,11 @@ public static class DynamoNode
     /// Named <see cref="NodePaths.SystemName"/>, as every node's. Its configuration must fall back to <see cref="DynamoSettings.Reference"/>, which defines
     /// the node's dispatchers.
     /// </param>
+    /// <param name="processors">Measures the idle processors since its last call, once a second. Null: background work takes it that one is spare.</param>
     /// <returns>The node's root actor; see <see cref="NodeActor"/>.</returns>
     /// <exception cref="ArgumentException">The actor system has another name.</exception>
     /// <exception cref="StoreException">The saved cluster state is damaged.</exception>
-    public static IActorRef Start(ActorSystem system, DynamoSettings settings, IStorageEngine engine)
+    public static IActorRef Start(ActorSystem system, DynamoSettings settings, IStorageEngine engine, Func<IdleProcessors>? processors = null)
     {
         if (system.Name != NodePaths.SystemName)
         {
@@ -31,6 +33,6 @@ public static class DynamoNode
         var status = settings.Cluster.Founders.Contains(settings.Node.Id) ? MemberStatus.Up : MemberStatus.Joining;
         var self = new Member(
             settings.Node.Id, new NodeAddress(address.Host, address.Port ?? 0), Incarnation: 1, status, settings.Node.Zone, settings.Node.Weight);
-        return system.ActorOf(NodeActor.Props(settings, engine, self, Reception.Open(system).Receptionist).WithDispatcher(WireConfig.Dispatcher), NodePaths.Root);
+        return system.ActorOf(NodeActor.Props(settings, engine, self, Reception.Open(system).Receptionist, processors).WithDispatcher(WireConfig.Dispatcher), NodePaths.Root);
     }
 }

@@ -12,6 +12,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Actors.Shared;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Transfers;
+using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
@@ -62,13 +63,13 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private bool _isDraining;
     private bool _hasFailed;
 
-    public NodeActor(DynamoSettings settings, IStorageEngine engine, Member self, IActorRef receptionist)
+    public NodeActor(DynamoSettings settings, IStorageEngine engine, Member self, IActorRef receptionist, Func<IdleProcessors>? processors)
     {
         _settings = settings;
         _engine = engine;
         _self = self;
         _receptionist = receptionist;
-        _pace = new BackgroundPace(settings.Background.TargetLatency, settings.Background.WorkShare);
+        _pace = new BackgroundPace(settings.Background.TargetLatency, settings.Background.Work, processors);
         _gauges = new NodeGauges(engine, _requests);
         _failures = new ActorFailures(self.Id);
         _storeFailures = new StoreFailures(_log, engine);
@@ -78,8 +79,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(DynamoSettings settings, IStorageEngine engine, Member self, IActorRef receptionist) =>
-        Akka.Actor.Props.Create(() => new NodeActor(settings, engine, self, receptionist));
+    public static Props Props(DynamoSettings settings, IStorageEngine engine, Member self, IActorRef receptionist, Func<IdleProcessors>? processors) =>
+        Akka.Actor.Props.Create(() => new NodeActor(settings, engine, self, receptionist, processors));
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(
         -1, -1, cause => OnFailed(Sender, cause), loggingEnabled: false);

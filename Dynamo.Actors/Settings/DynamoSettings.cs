@@ -6,6 +6,7 @@ using System.Text.RegularExpressions;
 using Akka.Configuration;
 using Akka.Remote;
 using Dynamo.Actors.Shared;
+using Dynamo.Core.Background;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -49,8 +50,8 @@ public sealed record TombstoneSettings(TimeSpan Interval, TimeSpan Grace, int Ba
 public sealed record TransferSettings(TimeSpan Interval, TimeSpan RetryInterval, int ChunkBytes, TimeSpan CompareTimeout, TimeSpan DropDelay);
 
 /// <param name="TargetLatency">Foreground p99 from which background work yields.</param>
-/// <param name="WorkShare">Share of the time that work which moves much data takes while there are requests.</param>
-public sealed record BackgroundSettings(TimeSpan TargetLatency, double WorkShare);
+/// <param name="Work">What work that moves much data may take while there are requests.</param>
+public sealed record BackgroundSettings(TimeSpan TargetLatency, WorkLimits Work);
 
 /// <param name="Hostname">An IP address.</param>
 /// <param name="Port">0: the system chooses one.</param>
@@ -119,7 +120,7 @@ public sealed partial record DynamoSettings(
                 all.Section("tombstones").Number("batch", 1, 10_000)),
             new BackgroundSettings(
                 all.Section("background").Duration("target-latency", Millisecond, Minute),
-                all.Section("background").Fraction("work-share", 0.01, 1)),
+                new WorkLimits(all.Section("background").Fraction("work-share", 0.01, 1), all.Section("background").Duration("busy-pause", TimeSpan.Zero, Minute))),
             ReadStorage(all.Section("storage")),
             ReadHttp(all.Section("http")),
             ReadTelemetry(all.Section("telemetry")),

@@ -7,8 +7,8 @@ namespace Dynamo.Actors.Shared;
 /// and writes the result here. The pace is immutable, so readers on other threads never see a torn value.
 /// </summary>
 /// <param name="target">See <see cref="Target"/>.</param>
-/// <param name="workShare">See <see cref="Pace.Rest"/>.</param>
-public sealed class BackgroundPace(TimeSpan target, double workShare)
+/// <param name="processors">See <see cref="MeasureProcessors"/>.</param>
+public sealed class BackgroundPace(TimeSpan target, WorkLimits limits, Func<IdleProcessors>? processors = null)
 {
     private volatile Pace _now = Pace.Full;
 
@@ -17,15 +17,23 @@ public sealed class BackgroundPace(TimeSpan target, double workShare)
 
     public Pace Now => _now;
 
+    /// <summary>Since the last call; null: this node does not measure them. Called only by the coordinator.</summary>
+    public IdleProcessors? MeasureProcessors() => processors?.Invoke();
+
     /// <summary>Called only by the coordinator.</summary>
     public void Publish(Pace pace) => _now = pace;
 
     /// <inheritdoc cref="Pace.Stretch"/>
     public TimeSpan Stretch(TimeSpan pause) => _now.Stretch(pause);
 
-    /// <inheritdoc cref="Pace.Rest"/>
-    public TimeSpan Rest(TimeSpan took) => _now.Rest(took, workShare);
+    /// <inheritdoc cref="Pace.Rest(WorkStep, WorkLimits)"/>
+    public TimeSpan Rest(WorkStep step) => _now.Rest(step, limits);
 
     /// <inheritdoc cref="Pace.PauseAfter"/>
-    public TimeSpan PauseAfter(TimeSpan took, TimeSpan pause) => _now.PauseAfter(took, workShare, pause);
+    /// <param name="peerP99Ms">See <see cref="Pace.P99Ms"/>; of another node that the work delays. Its requests count as this node's do.</param>
+    public TimeSpan PauseAfter(WorkStep step, TimeSpan pause, double peerP99Ms = 0)
+    {
+        var now = _now;
+        return (now with { P99Ms = Math.Max(now.P99Ms, peerP99Ms) }).PauseAfter(step, limits, pause);
+    }
 }

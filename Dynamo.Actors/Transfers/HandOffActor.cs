@@ -4,6 +4,7 @@ using Akka.Event;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Shared;
 using Dynamo.Actors.Storage;
+using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -28,6 +29,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
     private readonly List<HandOffEffect> _effects = [];
     private ClusterView _view;
     private TimeSpan _workingSince;
+    private int _stepRecords;
 
     public HandOffActor(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace)
     {
@@ -35,7 +37,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
         _engine = engine;
         _pace = pace;
         _view = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
-        _handOff = new HandOff(_view, settings.Bucket, settings.Transfers.DropDelay, new Holdings(engine, new DamagedRecords(Context.Parent), pace, settings.Limits.BatchBytes));
+        _handOff = new HandOff(_view, settings.Bucket, settings.Transfers.DropDelay, new Holdings(engine, new DamagedRecords(Context.Parent), settings.Limits.BatchBytes));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -56,7 +58,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
                 return;
             case ViewChanged changed: OnView(changed.View); return;
             case Step:
-                _workingSince = Now;
+                (_workingSince, _stepRecords) = (Now, 0);
                 _handOff.Stepped(_workingSince, _effects);
                 break;
             case Proved proved:
@@ -87,6 +89,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
         {
             case HandOffEffect.Prove prove: Prove(prove); break;
             case HandOffEffect.Drop drop:
+                _stepRecords = drop.Records.Length;
                 _engine.WriteAsync([.. drop.Records.Select(r => new DropIf(new RecordKey(r.Key), r.Record.Versions))])
                     .PipeTo(Self, success: _ => new Dropped(null), failure: e => new Dropped(e.GetBaseException().Message));
                 break;
@@ -94,7 +97,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
                 _log.Info("partition {0} is handed off: all owners have its {1} keys, and the copy here is dropped", told.Partition, told.Keys);
                 break;
             case HandOffEffect.TellAllHandedOff: Context.Parent.Tell(HandedAllOff.Instance); break;
-            case HandOffEffect.GoOn: StepAfter(_pace.PauseAfter(Now - _workingSince, _settings.Transfers.Interval / _pace.Now.Parts)); break;
+            case HandOffEffect.GoOn: StepAfter(_pace.PauseAfter(new WorkStep(Now - _workingSince, (double)_stepRecords / Holdings.RecordsPerPage), _settings.Transfers.Interval)); break;
             case HandOffEffect.Rest: StepAfter(_settings.Transfers.RetryInterval); break;
             default: throw new NotSupportedException(effect.ToString());
         }

@@ -6,6 +6,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Actors.Shared;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.AntiEntropy;
+using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -24,6 +25,9 @@ namespace Dynamo.Actors.Transfers;
 public sealed class TransferActor : UntypedActor, IWithTimers
 {
     private const int RecordsPerRead = 64;
+
+    // A node measures its requests once in this time.
+    private static readonly TimeSpan SourceInterval = TimeSpan.FromSeconds(1);
     private readonly DynamoSettings _settings;
     private readonly IStorageEngine _engine;
     private readonly IActorRef _replica;
@@ -37,6 +41,9 @@ public sealed class TransferActor : UntypedActor, IWithTimers
     private readonly List<ReceiveEffect> _effects = [];
     private Ownership _owners;
     private TimeSpan _workingSince;
+    private long _stepBytes;
+    private TimeSpan _sourceAskedAgainAt;
+    private double _sourceP99Ms;
 
     public TransferActor(DynamoSettings settings, IStorageEngine engine, IActorRef replica, IActorRef antiEntropy, BackgroundPace pace)
     {
@@ -56,9 +63,6 @@ public sealed class TransferActor : UntypedActor, IWithTimers
 
     private ClusterView View => _owners.View;
 
-    // Of a chunk that this node sends or receives.
-    private int ChunkBytes => _settings.Transfers.ChunkBytes / _pace.Now.Parts;
-
     public static Props Props(DynamoSettings settings, IStorageEngine engine, IActorRef replica, IActorRef antiEntropy, BackgroundPace pace) =>
         Akka.Actor.Props.Create(() => new TransferActor(settings, engine, replica, antiEntropy, pace));
 
@@ -74,11 +78,12 @@ public sealed class TransferActor : UntypedActor, IWithTimers
                 return;
             case ViewChanged changed: OnView(changed.View); break;
             case Step:
-                _workingSince = Now;
+                (_workingSince, _stepBytes) = (Now, 0);
                 _receiving.Stepped(_workingSince, _effects);
                 break;
             case ChunkStored stored:
                 _chunks.Succeeded(stored.From, Now);
+                _stepBytes = stored.Chunk.Bytes;
                 NodeMetrics.BytesReceived.Add(stored.Chunk.Bytes);
                 _receiving.Stored(stored.Of, stored.Chunk, _effects);
                 break;
@@ -86,6 +91,7 @@ public sealed class TransferActor : UntypedActor, IWithTimers
                 _chunks.Failed(failed.From, failed.Cause, Now);
                 _receiving.NotStored(failed.Of, _effects);
                 break;
+            case NodeStatus source: _sourceP99Ms = source.ForegroundP99Ms; return;
             case CursorNotSaved failed: _failures.Note("saving how far a transfer has come", failed.Cause.ReplaceLineEndings(" ")); return;
             case Compared compared:
                 // Anti-entropy did that, at its own pace.
@@ -113,7 +119,7 @@ public sealed class TransferActor : UntypedActor, IWithTimers
         if (asked.Partition >= View.Ring.PartitionCount) return new TransferChunk([], IsLast: true);
         var (first, last) = View.Ring.Tokens(asked.Partition);
         var records = ImmutableArray.CreateBuilder<KeySet>();
-        var (after, room) = (asked.After, new ByteBudget(Math.Min(asked.MaxBytes, ChunkBytes)));
+        var (after, room) = (asked.After, new ByteBudget(Math.Min(asked.MaxBytes, _settings.Transfers.ChunkBytes)));
         while (true)
         {
             var page = _damaged.Scan(_engine, first, last, after, RecordsPerRead);
@@ -149,16 +155,29 @@ public sealed class TransferActor : UntypedActor, IWithTimers
                 _log.Error("partition {0}: none of its former owners is left, so data that only they held is lost", lost.Partition);
                 Context.Parent.Tell(new PartitionReceived(lost.Epoch, lost.PlanId, lost.Partition));
                 break;
-            case ReceiveEffect.GoOn: StepAfter(_pace.PauseAfter(Now - _workingSince, _settings.Transfers.Interval / _pace.Now.Parts)); break;
+            case ReceiveEffect.GoOn: StepAfter(Pause()); break;
             case ReceiveEffect.Rest: StepAfter(_settings.Transfers.RetryInterval); break;
             default: throw new NotSupportedException(effect.ToString());
         }
     }
 
+    private TimeSpan Pause() =>
+        _pace.PauseAfter(new WorkStep(Now - _workingSince, (double)_stepBytes / _settings.Transfers.ChunkBytes), _settings.Transfers.Interval, _sourceP99Ms);
+
+    // A new node has no requests until it serves its first partitions, but it delays those of its source all the same.
+    private void AskForRequests(NodeAddress source)
+    {
+        if (Now < _sourceAskedAgainAt) return;
+        _sourceAskedAgainAt = Now + SourceInterval;
+        NodePaths.Of(Context.System, source).Tell(StatusRequest.Instance, Self);
+    }
+
     private void AskChunk(ReceiveEffect.AskChunk ask)
     {
-        var source = NodePaths.Of(Context.System, ask.From, View.AddressOf(ask.From)!.Value, NodePaths.Transfers);
-        FetchAsync(source, new ChunkRequest(ask.Of.Partition, ask.After, ChunkBytes))
+        var address = View.AddressOf(ask.From)!.Value;
+        AskForRequests(address);
+        var source = NodePaths.Of(Context.System, ask.From, address, NodePaths.Transfers);
+        FetchAsync(source, new ChunkRequest(ask.Of.Partition, ask.After, _settings.Transfers.ChunkBytes))
             .PipeTo(
                 Self,
                 success: came => came is { } chunk ? new ChunkStored(ask.Of, ask.From, chunk) : (object)new ChunkFailed(ask.Of, ask.From, "some of its records could not be stored here"),

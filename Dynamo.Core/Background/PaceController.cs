@@ -16,6 +16,7 @@ public sealed class PaceController(TimeSpan target)
     private const double Step = 0.1;
 
     private readonly Queue<long[]> _window = [];
+    private readonly Queue<double> _crowding = [];
     private long[] _now = new long[LatencyClasses.BoundsMs.Length];
 
     /// <summary>The pace since the last tick.</summary>
@@ -24,9 +25,12 @@ public sealed class PaceController(TimeSpan target)
     public void Record(TimeSpan latency) => _now[LatencyClasses.Of(latency)]++;
 
     /// <summary>Call once a second.</summary>
+    /// <param name="processors">In that second; null: not measured, and there are enough.</param>
     /// <returns>The new pace.</returns>
-    public Pace Tick()
+    public Pace Tick(IdleProcessors? processors = null)
     {
+        _crowding.Enqueue(processors?.Crowding ?? 0);
+        if (_crowding.Count > WindowTicks) _crowding.Dequeue();
         _window.Enqueue(_now);
         if (_window.Count > WindowTicks) _window.Dequeue();
         _now = new long[_now.Length];
@@ -34,7 +38,7 @@ public sealed class PaceController(TimeSpan target)
         foreach (var tick in _window)
             for (var c = 0; c < all.Length; c++) all[c] += tick[c];
         var p99Ms = LatencyClasses.PercentileMs(all, 0.99);
-        Pace = new Pace(p99Ms > target.TotalMilliseconds ? Math.Max(MinShare, Pace.Share / 2) : Math.Min(1, Pace.Share + Step), p99Ms);
+        Pace = new Pace(p99Ms > target.TotalMilliseconds ? Math.Max(MinShare, Pace.Share / 2) : Math.Min(1, Pace.Share + Step), p99Ms, _crowding.Average());
         return Pace;
     }
 }

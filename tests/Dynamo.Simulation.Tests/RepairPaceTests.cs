@@ -10,18 +10,23 @@ public sealed class RepairPaceTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     [Fact]
-    public void While_there_are_requests_a_repair_works_3_percent_of_the_time()
+    public void While_there_are_requests_a_repair_works_a_tenth_of_the_time()
     {
         var (alone, besides) = (TimeToRepair(hasRequests: false), TimeToRepair(hasRequests: true));
-        Assert.InRange(besides / alone, 17, 50);
+        Assert.InRange(besides / alone, 5, 15);
     }
 
-    private static TimeSpan TimeToRepair(bool hasRequests)
+    [Fact]
+    public void Without_a_spare_processor_each_exchange_brings_64_keys_in_half_a_second() =>
+        // Two owners bring them, and the node fetches some itself.
+        Assert.InRange(0.9 * Keys / TimeToRepair(hasRequests: true, idle: 0).TotalSeconds, 128, 4 * 128);
+
+    private static TimeSpan TimeToRepair(bool hasRequests, double idle = 2)
     {
         var world = new SimWorld(1, keepLog: false);
         // The trees are built with the first records: what the scan pauses is not measured.
         // Nodes measure their requests once a second: the repair begins when the one that was away has some.
-        using var cluster = new SimCluster(world, new SimOptions(Nodes: 3, Overrides: "dynamo.anti-entropy.interval = 12s\n"));
+        using var cluster = new SimCluster(world, new SimOptions(Nodes: 3, Overrides: "dynamo.anti-entropy.interval = 12s\n") { Processors = new(idle, All: 2) });
         var client = cluster.Client("c1", resendsPuts: false);
         world.RunFor(TimeSpan.FromSeconds(5));
         var away = cluster.Nodes[2];

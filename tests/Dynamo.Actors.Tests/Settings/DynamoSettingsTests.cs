@@ -123,6 +123,7 @@ public class DynamoSettingsTests
     [InlineData("tombstones.interval", "0s", "'0s'", "a duration from 1ms to 60s")]
     [InlineData("tombstones.batch", "0", "'0'", "a whole number from 1 to 10000")]
     [InlineData("background.target-latency", "0s", "'0s'", "a duration from 1ms to 60s")]
+    [InlineData("background.busy-pause", "2m", "'2m'", "a duration from")]
     [InlineData("background.work-share", "0", "'0'", "a number from 0.01 to 1")]
     [InlineData("storage.engine", "paper", "'paper'", "sqlite or memory")]
     [InlineData("storage.data-dir", "\"\"", "''", "a folder")]

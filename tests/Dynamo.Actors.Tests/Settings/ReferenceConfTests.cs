@@ -61,6 +61,7 @@ public class ReferenceConfTests
         ["tombstones.batch"] = "1",
         ["background.target-latency"] = "1ms",
         ["background.work-share"] = "1",
+        ["background.busy-pause"] = "0s",
         ["storage.engine"] = "memory",
         ["storage.data-dir"] = "elsewhere",
         ["storage.durability"] = "os",

@@ -167,22 +167,6 @@ public sealed class TransferTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
         Assert.Equal(5, keys.Distinct().Count());
     }
 
-    [Fact]
-    public async Task Chunks_are_smaller_while_there_are_requests()
-    {
-        await _engine.StoreAsync([.. new[] { "a", "b" }.Select(k => new MergeIn(new RecordKey(Key(k)), Set(new string('x', 400)), ConflictMode.Siblings))]);
-        _pace.Publish(new Pace(1, P99Ms: 1));
-        Start(View());
-        Source(out var asked);
-        Assert.Equal(256, asked.MaxBytes);
-        _transfers.Tell(new ChunkRequest(0, null, 1 << 10));
-        Assert.Single(ExpectMsg<TransferChunk>(Given.Long).Records);
-
-        _pace.Publish(Pace.Full);
-        _transfers.Tell(new ChunkRequest(0, null, 1 << 10));
-        Assert.Equal(2, ExpectMsg<TransferChunk>(Given.Long).Records.Length);
-    }
-
     private static StorageKey Key(string name) => StorageKey.Of(name);
 
     private static VersionSet Set(string value) => Given.Value(value, 2);

@@ -5,6 +5,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.AntiEntropy;
+using Dynamo.Core.Background;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -18,6 +19,9 @@ public sealed record SimOptions(int Nodes = 5, int Spares = 0, int Partitions = 
 {
     /// <summary>dynamo.tombstones.grace</summary>
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(8);
+
+    /// <summary>What every node measures.</summary>
+    public IdleProcessors Processors { get; init; } = new(Idle: 2, All: 2);
 
     public Shape Shape { get; init; } = new(Nodes, Spares, Partitions, BucketOptions.Default);
 }
@@ -67,7 +71,7 @@ public sealed class SimCluster : IDisposable
         var system = node.Process.Start(given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback));
         node.Engine = new SimEngine(node.Process, node.Disk, _options.SyncsCommits);
         node.HadTrees |= ForestCodec.Load(node.Engine.GetMeta("trees"), Shape.Partitions, node.Engine.LastCommit) is not null;
-        node.Root = DynamoNode.Start(system, settings, node.Engine);
+        node.Root = DynamoNode.Start(system, settings, node.Engine, () => _options.Processors);
         World.Note($"start {node.Id}");
     }
 
