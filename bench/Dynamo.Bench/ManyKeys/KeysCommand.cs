@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using Dynamo.Bench.Compare;
 using Dynamo.Bench.Load;
 using Dynamo.Bench.Processes;
@@ -10,6 +9,9 @@ namespace Dynamo.Bench.ManyKeys;
 internal static class KeysCommand
 {
     private const int InFlight = 64, ValueBytes = 100;
+
+    // Not measured: the larger cluster has stood still for long before these, and its nodes ask whether they are still members.
+    private const int FirstRounds = 3;
     private const double Settle = 0.25, Seconds = 1, FillSeconds = 3600;
     private static readonly Operation[] Operations = Enum.GetValues<Operation>();
 
@@ -18,7 +20,7 @@ internal static class KeysCommand
         var engine = CompareCommand.Engine();
         var keys = CompareCommand.Number("--keys", "Keys of the larger cluster.", 1_000_000, Keys.Count, 10_000_000);
         var rounds = CompareCommand.Number("--rounds", "Turns of each cluster and operation.", 20, 1, 1000);
-        var warmUp = CompareCommand.Number("--warm-up", "Rounds before these, which are not measured.", 12, 0, 1000);
+        var warmUp = CompareCommand.Number("--warm-up", "Seconds of load on each cluster before it gets its keys.", 40, 0, 3600);
         var dynamo = CompareCommand.OneBuild();
         var command = new Command("keys", $"Measures requests for any of many keys, in turn with a cluster of {Keys.Count} keys.") { engine, keys, rounds, warmUp, dynamo };
         command.SetAction((parsed, cancellation) => RunAsync(
@@ -30,14 +32,15 @@ internal static class KeysCommand
     {
         using var frames = new FrameFolder();
         await using var many = await Peer.StartWithEngineAsync(engine, build, ValueBytes, frames, cancellation);
-        var filling = await FillAsync(many, keys, cancellation);
+        await WarmUpAsync(many, warmUp, cancellation);
+        var filled = await many.RunAsync(Order(Operation.Put, keys) with { IsFill = true, Seconds = FillSeconds }, cancellation);
+        if (filled.AllOperations < keys) throw new BenchException($"the cluster could not be filled: {filled.FirstError}");
         many.Pause();
         await using var few = await Peer.StartWithEngineAsync(engine, build, ValueBytes, frames, cancellation);
-        // As much load as the other had: the runtime compiles what is hot meanwhile.
-        await few.RunAsync(Order(Operation.Put, Keys.Count) with { Seconds = filling.TotalSeconds }, cancellation);
+        await WarmUpAsync(few, warmUp, cancellation);
         few.Pause();
         var pairs = new List<Pair>();
-        for (var round = -warmUp; round < rounds; round++)
+        for (var round = -FirstRounds; round < rounds; round++)
         {
             foreach (var operation in Operations)
             {
@@ -54,12 +57,10 @@ internal static class KeysCommand
         foreach (var ofOperation in pairs.GroupBy(p => p.Operation)) Console.WriteLine(Row([.. ofOperation]));
     }
 
-    /// <returns>How long it took.</returns>
-    private static async Task<TimeSpan> FillAsync(Peer nodes, int keys, CancellationToken cancellation)
+    // The same in both clusters, before one is filled: the runtime compiles for what it has seen.
+    private static async Task WarmUpAsync(Peer nodes, int seconds, CancellationToken cancellation)
     {
-        var clock = Stopwatch.StartNew();
-        var filled = await nodes.RunAsync(Order(Operation.Put, keys) with { IsFill = true, Seconds = FillSeconds }, cancellation);
-        return filled.AllOperations == keys ? clock.Elapsed : throw new BenchException($"the cluster could not be filled: {filled.FirstError}");
+        for (var second = 0; second < seconds; second++) await nodes.RunAsync(Order(Operations[second % Operations.Length], Keys.Count) with { Settle = 0 }, cancellation);
     }
 
     // A client that remembers a million contexts is slower for it, and the nodes would poll while they wait.

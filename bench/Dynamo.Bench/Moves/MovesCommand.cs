@@ -15,7 +15,7 @@ internal static class MovesCommand
         var inFlight = CompareCommand.Number("--in-flight", "Requests under way at a time.", 64, 1, 1000);
         var rounds = CompareCommand.Number("--rounds", "Moves of each kind, with new clusters.", 1, 1, 100);
         var warmUp = CompareCommand.Number("--warm-up", "Seconds of load for each cluster, and at the beginning of a move, that are not measured.", 30, 0, 3600);
-        var stored = CompareCommand.Number("--stored", $"Keys of {StoredData.ValueBytes} bytes in each cluster. More: a move lasts longer.", 300_000, 1, 10_000_000);
+        var stored = CompareCommand.Number("--stored", $"Keys of {StoredData.ValueBytes} bytes in each cluster. More: a move lasts longer.", 80_000, 1, 10_000_000);
         var only = new Option<string?>("--only") { Description = $"The moves to measure, of {Ids}. Default: all." };
         var dynamo = CompareCommand.OneBuild();
         var command = new Command("moves", "Measures requests during a repair and a transfer, in turn with a cluster in which nothing moves.") { engine, inFlight, rounds, warmUp, stored, only, dynamo };
