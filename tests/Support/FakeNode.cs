@@ -70,7 +70,11 @@ public sealed class FakeNode : IDisposable
             foreach (var actor in Actors) Context.ActorOf(Props.Create(() => new Relay()), NameOf(actor));
         }
 
-        protected override void OnReceive(object message) => Context.Child(NameOf(((Cast)message).Actor)).Forward(message);
+        // Questions for the node itself, such as that of its status, get no answer.
+        protected override void OnReceive(object message)
+        {
+            if (message is Cast cast) Context.Child(NameOf(cast.Actor)).Forward(cast);
+        }
 
         private string NameOf(string actor) => actor == NodePaths.Gossiper ? actor : NodePaths.NameOf(actor, id);
     }
