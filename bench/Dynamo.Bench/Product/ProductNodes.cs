@@ -60,15 +60,28 @@ internal static class ProductNodes
                 await UpAsync(build, ["--nodes", $"{Nodes}", "--port", $"{LocalPorts.FirstOf(Nodes)}", "--engine", engine, "--dir", folder]);
                 return;
             }
-            catch (BenchException)
+            catch (BenchException failed)
             {
-                // Its nodes may run all the same, and would take CPU from every later measurement.
-                var record = Path.Combine(folder, "cluster.json");
-                if (File.Exists(record)) await CommandAsync(build, ["down", "--dir", folder]);
+                await EndAsync(build, folder, failed);
                 if (attempt == Tries) throw;
-                File.Delete(record);
             }
         }
+    }
+
+    // The nodes of a start that failed may run all the same, and would take CPU from every later measurement.
+    private static async Task EndAsync(string build, string folder, BenchException start)
+    {
+        var record = Path.Combine(folder, "cluster.json");
+        if (!File.Exists(record)) return;
+        try
+        {
+            await CommandAsync(build, ["down", "--dir", folder]);
+        }
+        catch (BenchException down)
+        {
+            throw new BenchException($"{start.Message}; then {down.Message}");
+        }
+        File.Delete(record);
     }
 
     private static Task UpAsync(string build, string[] options) => CommandAsync(build, ["up", "--detach", .. options]);
