@@ -30,9 +30,9 @@ internal sealed class Comparison(CompareOptions options, TextWriter progress)
                     _peers.Add(await Peer.StartAsync(system, build, options.ValueBytes, frames, cancellation));
                 }
             }
-            foreach (var peer in _peers) await WarmUpAsync(peer, cancellation);
-            var idle = await IdleAsync(cancellation);
             var rows = options.Operations.SelectMany(operation => options.InFlight.Select(inFlight => new Row(operation, inFlight))).ToArray();
+            foreach (var peer in _peers) await WarmUpAsync(peer, rows, cancellation);
+            var idle = await IdleAsync(cancellation);
             for (var round = 0; round < options.Rounds; round++)
                 foreach (var row in rows)
                     for (var turn = 0; turn < _peers.Count; turn++) await MeasureAsync(_peers[(round + turn) % _peers.Count], row, round + 1, cancellation);
@@ -44,14 +44,14 @@ internal sealed class Comparison(CompareOptions options, TextWriter progress)
         }
     }
 
-    // At the highest load of each operation, so that the runtime recompiles the hottest methods.
-    private async Task WarmUpAsync(Peer peer, CancellationToken cancellation)
+    private async Task WarmUpAsync(Peer peer, Row[] rows, CancellationToken cancellation)
     {
         if (options.WarmUp == 0) return;
         await progress.WriteLineAsync($"{peer.Name}: warming up");
-        foreach (var operation in options.Operations)
-            await peer.RunAsync(new LoadOrder(operation, options.InFlight.Max(), 0, (double)options.WarmUp / options.Operations.Count), cancellation);
+        await peer.WarmUpAsync([.. rows.Select(OrderOf)], options.WarmUp, cancellation);
     }
+
+    private LoadOrder OrderOf(Row row) => new(row.Operation, row.InFlight, Settle, options.Seconds);
 
     // Waits first, so that work left over from the load does not count as idle use.
     private async Task<IReadOnlyDictionary<string, double>> IdleAsync(CancellationToken cancellation)
@@ -62,13 +62,13 @@ internal sealed class Comparison(CompareOptions options, TextWriter progress)
         return _peers.Zip(before).ToDictionary(p => p.First.Name, p => (CpuOf(p.First) - p.Second) / IdleTime);
     }
 
-    private static TimeSpan CpuOf(Peer peer) => peer.NodeIds.Append(peer.ClientId).Aggregate(TimeSpan.Zero, (sum, id) => sum + Counters.CpuOf(id));
+    private static TimeSpan CpuOf(Peer peer) => peer.CpuOfNodes() + Counters.CpuOf(peer.ClientId);
 
     // Counters are read before and after the load, while nothing runs, so reading them disturbs nothing.
     private async Task MeasureAsync(Peer peer, Row row, int round, CancellationToken cancellation)
     {
         var before = await peer.ReadAsync();
-        var load = await peer.RunAsync(new LoadOrder(row.Operation, row.InFlight, Settle, options.Seconds), cancellation);
+        var load = await peer.RunAsync(OrderOf(row), cancellation);
         var measured = Measurement.Of(peer.Name, row, round, load, before, await peer.ReadAsync());
         _measurements.Add(measured);
         await progress.WriteLineAsync($"round {round}, {row}, {peer.Name}: {measured.Rate:n0} operations/s{(measured.Errors > 0 ? $", {measured.Errors} failed: {measured.FirstError}" : "")}");

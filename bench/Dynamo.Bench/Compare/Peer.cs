@@ -70,6 +70,15 @@ internal sealed class Peer : IAsyncDisposable
         return JsonSerializer.Deserialize<LoadResult>(answer) ?? throw new BenchException($"{Name}: its client answered with nothing");
     }
 
+    /// <summary>Carries out the orders in turn, each for a second: the runtime compiles for what it has seen, so it must see all that is measured later.</summary>
+    public async Task WarmUpAsync(IReadOnlyList<LoadOrder> orders, int seconds, CancellationToken cancellation)
+    {
+        for (var second = 0; second < seconds; second++) await RunAsync(orders[second % orders.Count] with { Settle = 0, Seconds = 1 }, cancellation);
+    }
+
+    /// <summary>Of all nodes, since they started.</summary>
+    public TimeSpan CpuOfNodes() => NodeIds.Aggregate(TimeSpan.Zero, (sum, id) => sum + Counters.CpuOf(id));
+
     /// <summary>Resident memory of all nodes.</summary>
     public long MemoryBytes() => NodeIds.Sum(id =>
     {
@@ -89,17 +98,20 @@ internal sealed class Peer : IAsyncDisposable
 
     public Task<Counters> ReadAsync() => Counters.ReadAsync(NodeIds, ClientId, _frames);
 
-    /// <summary>Lets nodes and client stand still until <see cref="Resume"/>, so that they take nothing from the measurement of others.</summary>
+    /// <summary>Lets nodes and client stand still until their next turn, so that they take nothing from the measurement of others.</summary>
     public void Pause()
     {
         _paused = [ClientId, .. NodeIds];
         foreach (var process in _paused) Signals.Pause(process);
     }
 
-    public void Resume()
+    /// <summary>Lets nodes and client run for one measurement, and stand still again.</summary>
+    public async Task<T> TurnAsync<T>(Func<Task<T>> measure)
     {
-        foreach (var process in _paused) Signals.Resume(process);
-        _paused = [];
+        Resume();
+        var measured = await measure();
+        Pause();
+        return measured;
     }
 
     public async ValueTask DisposeAsync()
@@ -108,6 +120,12 @@ internal sealed class Peer : IAsyncDisposable
         // The client ends first, so that it does not try to reconnect to ended nodes.
         _children.Reverse();
         foreach (var child in _children) await child.DisposeAsync();
+    }
+
+    private void Resume()
+    {
+        foreach (var process in _paused) Signals.Resume(process);
+        _paused = [];
     }
 
     private async Task<string[]> StartFloorAsync(string system, int valueBytes, CancellationToken cancellation)

@@ -18,6 +18,12 @@ internal sealed record LoadOrder(Operation Operation, int InFlight, double Settl
 
     /// <summary>See <see cref="ITarget.Forgetful"/>.</summary>
     public bool IsForgetful { get; init; }
+
+    /// <summary>
+    /// A turn of each operation, for clusters that stand still between their turns. What came due meanwhile is done while the load settles. A turn is short: a node that stood still for 3 s asks
+    /// whether it is still a member.
+    /// </summary>
+    public static LoadOrder[] Turns(int inFlight) => [.. Enum.GetValues<Operation>().Select(operation => new LoadOrder(operation, inFlight, Settle: 0.25, Seconds: 1))];
 }
 
 /// <param name="Operations">Operations in the measured time.</param>

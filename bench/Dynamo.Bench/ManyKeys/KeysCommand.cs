@@ -12,8 +12,10 @@ internal static class KeysCommand
 
     // Not measured: the larger cluster has stood still for long before these, and its nodes ask whether they are still members.
     private const int FirstRounds = 3;
-    private const double Settle = 0.25, Seconds = 1, FillSeconds = 3600;
-    private static readonly Operation[] Operations = Enum.GetValues<Operation>();
+    private const double FillSeconds = 3600;
+
+    // A client that remembers a million contexts is slower for it, and the nodes would poll while they wait.
+    private static readonly LoadOrder[] Orders = [.. LoadOrder.Turns(InFlight).Select(order => order with { IsForgetful = true })];
 
     public static Command Create()
     {
@@ -32,19 +34,20 @@ internal static class KeysCommand
     {
         using var frames = new FrameFolder();
         await using var many = await Peer.StartWithEngineAsync(engine, build, ValueBytes, frames, cancellation);
-        await WarmUpAsync(many, warmUp, cancellation);
-        var filled = await many.RunAsync(Order(Operation.Put, keys) with { IsFill = true, Seconds = FillSeconds }, cancellation);
+        // Before it is filled, so that the runtime sees the same in both clusters.
+        await many.WarmUpAsync(Orders, warmUp, cancellation);
+        var filled = await many.RunAsync(new LoadOrder(Operation.Put, InFlight, 0, FillSeconds, IsFill: true) { KeyCount = keys, IsForgetful = true }, cancellation);
         if (filled.AllOperations < keys) throw new BenchException($"the cluster could not be filled: {filled.FirstError}");
         many.Pause();
         await using var few = await Peer.StartWithEngineAsync(engine, build, ValueBytes, frames, cancellation);
-        await WarmUpAsync(few, warmUp, cancellation);
+        await few.WarmUpAsync(Orders, warmUp, cancellation);
         few.Pause();
         var pairs = new List<Pair>();
         for (var round = -FirstRounds; round < rounds; round++)
         {
-            foreach (var operation in Operations)
+            foreach (var order in Orders)
             {
-                var pair = new Pair(operation, await TurnAsync(few, Order(operation, Keys.Count), cancellation), await TurnAsync(many, Order(operation, keys), cancellation));
+                var pair = new Pair(order.Operation, await TurnAsync(few, order, cancellation), await TurnAsync(many, order with { KeyCount = keys }, cancellation));
                 if (round >= 0) pairs.Add(pair);
             }
         }
@@ -57,25 +60,12 @@ internal static class KeysCommand
         foreach (var ofOperation in pairs.GroupBy(p => p.Operation)) Console.WriteLine(Row([.. ofOperation]));
     }
 
-    // The same in both clusters, before one is filled: the runtime compiles for what it has seen.
-    private static async Task WarmUpAsync(Peer nodes, int seconds, CancellationToken cancellation)
-    {
-        for (var second = 0; second < seconds; second++) await nodes.RunAsync(Order(Operations[second % Operations.Length], Keys.Count) with { Settle = 0 }, cancellation);
-    }
-
-    // A client that remembers a million contexts is slower for it, and the nodes would poll while they wait.
-    private static LoadOrder Order(Operation operation, int keys) => new(operation, InFlight, Settle, Seconds) { KeyCount = keys, IsForgetful = true };
-
     private static async Task<Turn> TurnAsync(Peer nodes, LoadOrder order, CancellationToken cancellation)
     {
-        var before = CpuOf(nodes);
-        nodes.Resume();
-        var load = await nodes.RunAsync(order, cancellation);
-        nodes.Pause();
-        return new Turn(load, (CpuOf(nodes) - before) / Math.Max(1, load.AllOperations));
+        var before = nodes.CpuOfNodes();
+        var load = await nodes.TurnAsync(() => nodes.RunAsync(order, cancellation));
+        return new Turn(load, (nodes.CpuOfNodes() - before).TotalMicroseconds / Math.Max(1, load.AllOperations));
     }
-
-    private static double CpuOf(Peer nodes) => nodes.NodeIds.Sum(id => Counters.CpuOf(id).TotalMicroseconds);
 
     private static string Row(Pair[] pairs)
     {

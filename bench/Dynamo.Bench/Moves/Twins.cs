@@ -24,16 +24,13 @@ internal sealed class Twins(DynamoAdmin admin, Build build, string engine, int i
     // In flight during a warm-up: the runtime compiles what is called often.
     private const int Busy = 64;
 
-    // What came due while a cluster stood still is done then. A whole turn must stay short: a node that stood still for 3 s asks whether it is still a member.
-    private const double Settle = 0.25, Seconds = 1;
-
     // The calm cluster has stood still for longer before these, and its nodes ask.
     private const int FirstTurns = 4;
 
     // A move in which no key has come for so many turns is stuck.
     private const int MostIdleTurns = 100;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
-    private static readonly Operation[] Operations = Enum.GetValues<Operation>();
+    private readonly LoadOrder[] _orders = LoadOrder.Turns(inFlight);
 
     /// <returns>The turns in which keys moved.</returns>
     /// <exception cref="BenchException">The move is stuck.</exception>
@@ -59,25 +56,19 @@ internal sealed class Twins(DynamoAdmin admin, Build build, string engine, int i
         var turns = new List<Turn>();
         for (var (number, idle) = (0, 0); keys < all; number++)
         {
-            var operation = Operations[number % Operations.Length];
-            var (without, with) = (await RunAsync(calm, operation), await RunAsync(moving, operation));
+            var order = _orders[number % _orders.Length];
+            var (without, with) = (await TurnAsync(calm, order), await TurnAsync(moving, order));
             var came = with.Keys - keys;
             keys = with.Keys;
             // A step that stood still seems to have been long, and a long rest may follow it. Such turns would flatter the move.
-            if (came > 0 && keys < all && number >= FirstTurns) turns.Add(new Turn(operation, without.Result, with.Result, (double)keys / all, came));
+            if (came > 0 && keys < all && number >= FirstTurns) turns.Add(new Turn(order.Operation, without.Result, with.Result, (double)keys / all, came));
             idle = came > 0 ? 0 : idle + 1;
             if (idle > MostIdleTurns) throw new BenchException($"the move is stuck at {keys} of {all} keys");
         }
         return turns;
     }
 
-    private async Task<(LoadResult Result, long Keys)> RunAsync(Peer nodes, Operation operation)
-    {
-        nodes.Resume();
-        var ran = (await nodes.RunAsync(new LoadOrder(operation, inFlight, Settle, Seconds), cancellation), await KeysAsync(nodes));
-        nodes.Pause();
-        return ran;
-    }
+    private Task<(LoadResult Result, long Keys)> TurnAsync(Peer nodes, LoadOrder order) => nodes.TurnAsync(async () => (await nodes.RunAsync(order, cancellation), await KeysAsync(nodes)));
 
     private Task<Peer> StartAsync(FrameFolder frames) => Peer.StartWithEngineAsync(engine, build, ValueBytes, frames, cancellation);
 
@@ -87,11 +78,7 @@ internal sealed class Twins(DynamoAdmin admin, Build build, string engine, int i
         await WarmUpAsync(nodes);
     }
 
-    // Puts and gets alternate as they will later: the runtime compiles for what it has seen.
-    private async Task WarmUpAsync(Peer nodes)
-    {
-        for (var second = 0; second < warmUp; second++) await nodes.RunAsync(new LoadOrder(Operations[second % Operations.Length], Busy, 0, 1), cancellation);
-    }
+    private Task WarmUpAsync(Peer nodes) => nodes.WarmUpAsync(LoadOrder.Turns(Busy), warmUp, cancellation);
 
     private async Task<long> KeysAsync(Peer nodes) => (await admin.StatusAsync(NodeAddress.Parse(nodes.Addresses[^1]), Limit)).Keys;
 }
