@@ -14,8 +14,8 @@ internal sealed class Outbox
     // Batches in flight to a node from which the next one waits. Fewer add only delay, more save no messages (docs/decisions/0004).
     private const int Window = 4;
 
-    // A free node gets the next batch too, but only so many times. Then a key chooses the node, so all coordinate their share over time.
-    private const int BatchesInARow = 64;
+    // A free node gets the next batch too, but only so many times. Then a key chooses the node, so all coordinate their share over time. Each such change slows some batches.
+    private const int BatchesInARow = 1024;
 
     // A node that takes longer is delayed by something, so its batches in flight say nothing about its pace.
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(20);

@@ -118,16 +118,16 @@ public sealed class OutboxTests
     }
 
     [Fact]
-    public void A_node_gives_the_others_a_chance_after_64_batches()
+    public void A_node_gives_the_others_a_chance_after_1024_batches()
     {
         List<int> notFree = [];
-        for (var id = 1; id <= 150; id++)
+        for (var id = 1; id <= 2100; id++)
         {
             AddedAndFlushed(id);
             _outbox.Answered(Given.N1, id);
             if (!_outbox.BacklogOf(Given.N1).IsFree) notFree.Add(id);
         }
-        Assert.Equal([64, 128], notFree);
+        Assert.Equal([1024, 2048], notFree);
     }
 
     [Fact]
