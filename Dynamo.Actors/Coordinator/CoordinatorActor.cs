@@ -193,7 +193,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     private void Admit(ClientBatch batch)
     {
         foreach (var request in batch.Requests)
-            if (request is PutRequest put) _recentWrites.Expect(put.WriteId);
+            if (request is PutRequest put) _runner.Expect(put);
         var now = Now;
         NoteAwake(now);
         var client = Sender;

@@ -24,6 +24,13 @@ internal sealed class EffectRunner(
 
     public void Use(ClusterView view) => _view = view;
 
+    /// <summary>The put begins soon: see <see cref="Expected"/>.</summary>
+    public void Expect(PutRequest put)
+    {
+        recentWrites.Expect(put.WriteId);
+        _lastWrites.Expect(put.Key);
+    }
+
     /// <summary>The client has its answer, and the key was written since the get began: the replicas that still answer have the write, and seem to differ.</summary>
     public bool IsOvertaken(PendingGet get) => get.Coordination.IsReplied && _lastWrites.MayBeSince(get.Request.Key, get.Began);
 

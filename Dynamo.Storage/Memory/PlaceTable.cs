@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 
@@ -27,6 +28,8 @@ internal sealed class PlaceTable(Blocks blocks)
     }
 
     /// <summary><see cref="Find"/> follows for each of these keys: see <see cref="Expected"/>. First the entries of all are read, and then their records.</summary>
+    /// <remarks>As a part of a large method, it would read the headers of the arrays after all.</remarks>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void Expect(ReadOnlySpan<Token> tokens)
     {
         foreach (var token in tokens)
