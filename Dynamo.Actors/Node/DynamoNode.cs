@@ -33,6 +33,7 @@ public static class DynamoNode
         var status = settings.Cluster.Founders.Contains(settings.Node.Id) ? MemberStatus.Up : MemberStatus.Joining;
         var self = new Member(
             settings.Node.Id, new NodeAddress(address.Host, address.Port ?? 0), Incarnation: 1, status, settings.Node.Zone, settings.Node.Weight);
+        processors ??= () => IdleProcessors.Spare;
         return system.ActorOf(NodeActor.Props(settings, engine, self, Reception.Open(system).Receptionist, processors).WithDispatcher(WireConfig.Dispatcher), NodePaths.Root);
     }
 }

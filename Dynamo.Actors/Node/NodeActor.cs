@@ -63,7 +63,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private bool _isDraining;
     private bool _hasFailed;
 
-    public NodeActor(DynamoSettings settings, IStorageEngine engine, Member self, IActorRef receptionist, Func<IdleProcessors>? processors)
+    public NodeActor(DynamoSettings settings, IStorageEngine engine, Member self, IActorRef receptionist, Func<IdleProcessors> processors)
     {
         _settings = settings;
         _engine = engine;
@@ -79,7 +79,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(DynamoSettings settings, IStorageEngine engine, Member self, IActorRef receptionist, Func<IdleProcessors>? processors) =>
+    public static Props Props(DynamoSettings settings, IStorageEngine engine, Member self, IActorRef receptionist, Func<IdleProcessors> processors) =>
         Akka.Actor.Props.Create(() => new NodeActor(settings, engine, self, receptionist, processors));
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(
@@ -258,7 +258,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             _last is { View: { IsInDoubt: false } view } ? view.Ring.Epoch : 0, _last?.View.State.Members.Count ?? 0, _last?.StateHash ?? 0, [.. _last?.View.Unreachable.Order() ?? Enumerable.Empty<Core.Ring.NodeId>()],
             figures.Keys, figures.Bytes, figures.Hints, pace.Share, pace.P99Ms, _isDraining, _clock.LeadMs, _clock.IsOff, _storeFailures.Now)
         {
-            Warnings = _storeDamage.Warning is { } damage ? [.. _warnings, damage] : _warnings,
+            Warnings = [.. _warnings, .. new[] { _storeDamage.Warning, _pace.Warning }.OfType<string>()],
             Requests = _requests.Now,
             Http = _http,
         };

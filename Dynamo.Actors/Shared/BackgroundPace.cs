@@ -8,32 +8,48 @@ namespace Dynamo.Actors.Shared;
 /// </summary>
 /// <param name="target">See <see cref="Target"/>.</param>
 /// <param name="processors">See <see cref="MeasureProcessors"/>.</param>
-public sealed class BackgroundPace(TimeSpan target, WorkLimits limits, Func<IdleProcessors>? processors = null)
+public sealed class BackgroundPace(TimeSpan target, WorkLimits limits, Func<IdleProcessors> processors)
 {
+    // The warning outlasts a pause by so many seconds: between two pauses lie a step, and perhaps a comparison.
+    private const int WarnedLonger = 5;
     private volatile Pace _now = Pace.Full;
+
+    // Counted by the calls of Publish.
+    private volatile int _second;
+    private volatile int _warnedUntil;
 
     /// <summary>Foreground latency (p99) from which background work yields.</summary>
     public TimeSpan Target => target;
 
     public Pace Now => _now;
 
-    /// <summary>Since the last call; null: this node does not measure them. Called only by the coordinator.</summary>
-    public IdleProcessors? MeasureProcessors() => processors?.Invoke();
+    /// <summary>For the node's status; null: no work waits for a processor.</summary>
+    public string? Warning => _second < _warnedUntil ? "a repair or a transfer is slow: there are requests, and no processor is spare (dynamo.background.busy-pause)" : null;
 
-    /// <summary>Called only by the coordinator.</summary>
-    public void Publish(Pace pace) => _now = pace;
+    /// <summary>Since the last call. Called only by the coordinator.</summary>
+    public IdleProcessors MeasureProcessors() => processors();
+
+    /// <summary>Called once a second, only by the coordinator.</summary>
+    public void Publish(Pace pace) => (_now, _second) = (pace, _second + 1);
 
     /// <inheritdoc cref="Pace.Stretch"/>
     public TimeSpan Stretch(TimeSpan pause) => _now.Stretch(pause);
 
     /// <inheritdoc cref="Pace.Rest(WorkStep, WorkLimits)"/>
-    public TimeSpan Rest(WorkStep step) => _now.Rest(step, limits);
+    public TimeSpan Rest(WorkStep step) => Noted(_now, step).Rest(step, limits);
 
     /// <inheritdoc cref="Pace.PauseAfter"/>
     /// <param name="peerP99Ms">See <see cref="Pace.P99Ms"/>; of another node that the work delays. Its requests count as this node's do.</param>
     public TimeSpan PauseAfter(WorkStep step, TimeSpan pause, double peerP99Ms = 0)
     {
         var now = _now;
-        return (now with { P99Ms = Math.Max(now.P99Ms, peerP99Ms) }).PauseAfter(step, limits, pause);
+        return Noted(now with { P99Ms = Math.Max(now.P99Ms, peerP99Ms) }, step).PauseAfter(step, limits, pause);
+    }
+
+    // The few keys that anti-entropy finds every day are no reason for a warning.
+    private Pace Noted(Pace pace, WorkStep step)
+    {
+        if (pace.BusyPause(step, limits) is var pause && pause > limits.BusyPause / 2) _warnedUntil = _second + (int)pause.TotalSeconds + WarnedLonger;
+        return pace;
     }
 }

@@ -4,6 +4,9 @@ namespace Dynamo.Core.Background;
 /// <param name="Idle">On average; from 0 to <paramref name="All"/>.</param>
 public readonly record struct IdleProcessors(double Idle, int All)
 {
+    /// <summary>Enough for background work.</summary>
+    public static readonly IdleProcessors Spare = new(Idle: 2, All: 2);
+
     /// <summary>
     /// See <see cref="Pace.Crowding"/>: 0 from one and a half idle processors on, and 1 up to one. Requests that wait for each other leave nearly one idle, and need it at
     /// once when they go on. A node with a single processor needs half as much.

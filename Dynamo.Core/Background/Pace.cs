@@ -33,11 +33,13 @@ public sealed record Pace(double Share, double P99Ms, double Crowding = 0)
     /// </summary>
     public TimeSpan PauseAfter(WorkStep step, WorkLimits limits, TimeSpan pause) => Rest(step, limits, Stretch(pause), pause / PaceController.MinShare);
 
+    /// <summary>The least rest after a step for want of a spare processor.</summary>
+    public TimeSpan BusyPause(WorkStep step, WorkLimits limits) => P99Ms == 0 ? TimeSpan.Zero : limits.BusyPause * Crowding * Math.Min(1, step.Size);
+
     private TimeSpan Rest(WorkStep step, WorkLimits limits, TimeSpan least, TimeSpan most)
     {
         if (P99Ms == 0) return least;
         var forShare = Math.Clamp(Stretch(step.Took * ((1 / limits.Share) - 1)).Ticks, least.Ticks, most.Ticks);
-        var forProcessors = limits.BusyPause * Crowding * Math.Min(1, step.Size);
-        return new TimeSpan(Math.Max(forShare, forProcessors.Ticks));
+        return new TimeSpan(Math.Max(forShare, BusyPause(step, limits).Ticks));
     }
 }

@@ -25,11 +25,11 @@ public sealed class PaceController(TimeSpan target)
     public void Record(TimeSpan latency) => _now[LatencyClasses.Of(latency)]++;
 
     /// <summary>Call once a second.</summary>
-    /// <param name="processors">In that second; null: not measured, and there are enough.</param>
+    /// <param name="processors">In that second.</param>
     /// <returns>The new pace.</returns>
-    public Pace Tick(IdleProcessors? processors = null)
+    public Pace Tick(IdleProcessors processors)
     {
-        _crowding.Enqueue(processors?.Crowding ?? 0);
+        _crowding.Enqueue(processors.Crowding);
         if (_crowding.Count > WindowTicks) _crowding.Dequeue();
         _window.Enqueue(_now);
         if (_window.Count > WindowTicks) _window.Dequeue();

@@ -13,20 +13,23 @@ public sealed class TransferPaceTests
     [Fact]
     public void Without_a_spare_processor_a_chunk_and_a_page_take_half_a_second_each()
     {
-        var (received, dropped) = KeysPerSecond(idle: 0);
+        var (received, dropped, warnings) = KeysPerSecond(idle: 0);
         // A chunk has about 250 of these keys, and a page 200. The hand-off also waits for its partitions, one by one.
         Assert.InRange(received, 350, 600);
         Assert.InRange(dropped, 100, 550);
+        Assert.Contains("dynamo.background.busy-pause", Assert.Single(warnings), StringComparison.Ordinal);
     }
 
     [Fact]
     public void With_one_they_are_much_quicker()
     {
-        var (received, dropped) = KeysPerSecond(idle: 2);
+        var (received, dropped, warnings) = KeysPerSecond(idle: 2);
         Assert.True(received > 1000 && dropped > 800, $"{received:0} keys a second were received, and {dropped:0} dropped");
+        Assert.Empty(warnings);
     }
 
-    private static (double Received, double Dropped) KeysPerSecond(double idle)
+    /// <returns>The warnings are those of the new node while it receives. It has none in the end.</returns>
+    private static (double Received, double Dropped, IReadOnlyList<string> Warnings) KeysPerSecond(double idle)
     {
         var world = new SimWorld(1, keepLog: false);
         using var cluster = new SimCluster(world, new SimOptions(Nodes: 3, Spares: 1, Overrides: "dynamo.transfers.drop-delay = 20s\n") { Processors = new(idle, All: 2) });
@@ -39,7 +42,12 @@ public sealed class TransferPaceTests
         Ask();
         cluster.Run(JoinAsync(), Limit);
         // From before the new node has requests of its own.
-        return (Rate(() => joining.Engine!.Figures.Keys, from: 1, to: 2700), Rate(() => Keys - old.Engine!.Figures.Keys, from: 1, to: 850));
+        var (received, warnings) = (Rate(() => joining.Engine!.Figures.Keys, from: 1, to: 2700), Warnings());
+        var dropped = Rate(() => Keys - old.Engine!.Figures.Keys, from: 1, to: 850);
+        Assert.Empty(Warnings());
+        return (received, dropped, warnings);
+
+        IReadOnlyList<string> Warnings() => cluster.Run(admin.StatusAsync(joining.Address, Limit), Limit).Warnings;
 
         async Task<bool> JoinAsync()
         {

@@ -12,7 +12,7 @@ public class PaceControllerTests
     [Fact]
     public void Without_requests_background_work_has_its_full_pace()
     {
-        _controller.Tick();
+        _controller.Tick(IdleProcessors.Spare);
         Assert.Equal(Pace.Full, _controller.Pace);
         Assert.Equal(Pause, _controller.Pace.Stretch(Pause));
     }
