@@ -5,7 +5,6 @@ using Dynamo.Client.Proxy;
 using Dynamo.Client.Telemetry;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
-using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
@@ -215,8 +214,6 @@ public sealed partial class DynamoClient : IAsyncDisposable
         var asked = settings ?? RequestSettings.Default;
         try
         {
-            // The context is as old as the last read or write of its key, so it is in no cache. It is fetched together with the key.
-            if (!context.IsNone) Expected.Touch(in context.Token.Span[^1]);
             if (asked.Ttl is { } ttl && !isDelete) terms = (terms ?? new PutTerms()) with { TtlMs = Checked(ttl) };
             return AskAsync(form, new PutRequest(0, Unplaced(key), context.Token, value, isDelete, _nextWriteId(), asked, 0, Terms: terms), asked, cancellation);
         }

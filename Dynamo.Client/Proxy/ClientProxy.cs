@@ -4,6 +4,7 @@ using Akka.Event;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 
 namespace Dynamo.Client.Proxy;
@@ -134,6 +135,9 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             _made.Enqueue(call);
             _unplaced.Add(call.Request);
         }
+        // A context is as old as the last read or write of its key, so it is in no cache: see Expected.
+        foreach (var request in CollectionsMarshal.AsSpan(_unplaced))
+            if (request is PutRequest { Context: { IsEmpty: false } context }) Expected.Touch(in context.Span[^1]);
         ClientRequest.PlaceKeys(CollectionsMarshal.AsSpan(_unplaced));
         _unplaced.Clear();
         while (_made.TryPeek(out var call))
