@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Runtime.InteropServices;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 
 namespace Dynamo.Storage.Memory;
 
@@ -9,7 +10,7 @@ internal delegate ReadOnlySpan<byte> KeyAt<T>(T place);
 
 /// <summary>The places of records, by token, then key. Not thread-safe.</summary>
 internal sealed class OrderedPlaces<T>(KeyAt<T> keyAt)
-    where T : struct
+    where T : unmanaged
 {
     // Short lists make for quick inserts, and a write after a snapshot copies only one.
     private const int TopBits = 12;
@@ -22,6 +23,19 @@ internal sealed class OrderedPlaces<T>(KeyAt<T> keyAt)
 
     public T? Find(ulong token, ReadOnlySpan<byte> key) =>
         _lists[ListOf(token)] is { } list && IndexOf(list, token, key) is >= 0 and var at ? list[at].Place : null;
+
+    /// <summary><see cref="Find"/> or <see cref="Set"/> follows for each of these keys: see <see cref="Expected"/>. First the lists of all are read, and then their records.</summary>
+    /// <param name="expect">Fetches the record at a place.</param>
+    public void Expect(ReadOnlySpan<Token> tokens, Action<T> expect)
+    {
+        foreach (var token in tokens)
+            if (EntriesOf(token) is { IsEmpty: false } entries) Expected.Touch(in entries[entries.Length / 2]);
+        foreach (var token in tokens)
+        {
+            foreach (ref readonly var entry in EntriesOf(token))
+                if (entry.Token == token.Value) expect(entry.Place);
+        }
+    }
 
     /// <summary>Adds the record, or says where it is now.</summary>
     public void Set(ulong token, ReadOnlySpan<byte> key, T place)
@@ -66,6 +80,8 @@ internal sealed class OrderedPlaces<T>(KeyAt<T> keyAt)
     }
 
     private static int ListOf(ulong token) => (int)(token >> (64 - TopBits));
+
+    private ReadOnlySpan<Entry> EntriesOf(Token token) => CollectionsMarshal.AsSpan(_lists[ListOf(token.Value)]);
 
     private List<Entry> OwnList(ulong token)
     {

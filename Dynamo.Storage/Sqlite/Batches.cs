@@ -1,5 +1,6 @@
 using System.Text;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Wire;
 using Dynamo.Storage.Memory;
 
@@ -69,6 +70,9 @@ internal sealed class Batches
         (PlacesOf(record.HintFor) ?? Begin(record.HintFor)).Set(record.Token.Value, record.Key.Span, new Place(_rows.Count - 1, at));
 
     public void Remove(RecentRecord record) => PlacesOf(record.HintFor)?.Remove(record.Token.Value, record.Key.Span);
+
+    /// <summary>The node's own records of these keys are read or set soon: see <see cref="Expected"/>.</summary>
+    public void Expect(ReadOnlySpan<Token> tokens) => PlacesOf(null)!.Expect(tokens, place => Expected.TouchItem(_rows[place.Row], place.At));
 
     public RecentRecord? Find(NodeId? hintFor, Token token, ReadOnlySpan<byte> key) => PlacesOf(hintFor)?.Find(token.Value, key) is { } place ? At(place) : null;
 

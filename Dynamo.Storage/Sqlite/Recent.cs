@@ -53,6 +53,14 @@ internal sealed class Recent
 
     public long NextRow => Gathering.FirstRow + Gathering.Rows;
 
+    /// <inheritdoc cref="Batches.Expect"/>
+    /// <remarks>For the store's writer alone.</remarks>
+    public void Expect(ReadOnlySpan<Token> tokens)
+    {
+        Gathering.Expect(tokens);
+        Settling?.Expect(tokens);
+    }
+
     /// <returns>Null: the record's place in the file says what the key has.</returns>
     public RecentRecord? Find(RecordKey key)
     {

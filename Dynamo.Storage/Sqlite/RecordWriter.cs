@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -14,6 +15,7 @@ internal sealed class RecordWriter(Connection connection, Tables tables, Recent 
     private readonly RecordForm _form = new(connection.Damaged);
     private readonly Settler _settler = new(tables, recent);
     private readonly ByteWriter _row = new(64 << 10);
+    private readonly List<Token> _tokens = [];
     private bool _hasTable;
     private int _came;
 
@@ -22,6 +24,7 @@ internal sealed class RecordWriter(Connection connection, Tables tables, Recent 
     {
         if (!_hasTable) connection.Execute(Tables.RecentSchema);
         _row.Clear();
+        _tokens.Clear();
         _settler.Begin();
     }
 
@@ -55,10 +58,15 @@ internal sealed class RecordWriter(Connection connection, Tables tables, Recent 
     {
         _hasTable = true;
         _came = _row.Length;
+        // The processor has served others during the sync, and forgotten these.
+        recent.Gathering.Expect(CollectionsMarshal.AsSpan(_tokens));
         if (_came > 0) recent.Add(_row.ToArray());
         _settler.Committed();
     }
 
-    private void Add(NodeId? hintFor, Token token, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored) =>
+    private void Add(NodeId? hintFor, Token token, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
+    {
         RecentRecord.Write(_row, recent.NextRow, hintFor, token, key, stored);
+        _tokens.Add(token);
+    }
 }

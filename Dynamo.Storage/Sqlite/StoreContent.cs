@@ -150,7 +150,7 @@ internal sealed class StoreContent(Connection connection, Tables tables, Recent 
         Span<Token> tokens = stackalloc Token[IStorageEngine.MaxExpected];
         for (var i = 0; i < job.Mutations.Length; i++)
         {
-            if (i % tokens.Length == 0) cache.Expect(Expected.Next(job.Mutations, i, tokens, m => m.Key.Key.Token));
+            if (i % tokens.Length == 0) Expect(Expected.Next(job.Mutations, i, tokens, m => m.Key.Key.Token));
             var mutation = job.Mutations[i];
             if (_damaged.TryGetValue(mutation.Key, out var damage)) throw damage;
             var current = _records.Read(mutation.Key);
@@ -158,6 +158,12 @@ internal sealed class StoreContent(Connection connection, Tables tables, Recent 
             var applied = job.Applied[i] = mutation.Apply(current, Minting);
             if (applied.IsChange) _records.Write(mutation.Key, current, applied.After);
         }
+    }
+
+    private void Expect(ReadOnlySpan<Token> tokens)
+    {
+        cache.Expect(tokens);
+        recent.Expect(tokens);
     }
 
     private void Write(RecordKey key, Change change)
