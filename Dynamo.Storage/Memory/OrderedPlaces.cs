@@ -31,10 +31,7 @@ internal sealed class OrderedPlaces<T>(KeyAt<T> keyAt)
         foreach (var token in tokens)
             if (EntriesOf(token) is { IsEmpty: false } entries) Expected.Touch(in entries[entries.Length / 2]);
         foreach (var token in tokens)
-        {
-            foreach (ref readonly var entry in EntriesOf(token))
-                if (entry.Token == token.Value) expect(entry.Place);
-        }
+            if (EntriesOf(token) is var entries && entries.BinarySearch(new ByToken(token.Value)) is >= 0 and var at) expect(entries[at].Place);
     }
 
     /// <summary>Adds the record, or says where it is now.</summary>
@@ -115,4 +112,10 @@ internal sealed class OrderedPlaces<T>(KeyAt<T> keyAt)
     }
 
     private readonly record struct Entry(ulong Token, T Place);
+
+    // Unlike IndexOf, a search with this reads no record.
+    private readonly record struct ByToken(ulong Token) : IComparable<Entry>
+    {
+        public int CompareTo(Entry other) => Token.CompareTo(other.Token);
+    }
 }
