@@ -199,7 +199,7 @@ public sealed partial class DynamoClient : IAsyncDisposable
         var asked = settings ?? RequestSettings.Default;
         try
         {
-            return AskAsync(form, new GetRequest(0, Unplaced(key), asked, 0), asked, cancellation);
+            return AskAsync(form, new GetRequest(0, key.Unplaced(), asked, 0), asked, cancellation);
         }
         catch (Exception e)
         {
@@ -215,7 +215,7 @@ public sealed partial class DynamoClient : IAsyncDisposable
         try
         {
             if (asked.Ttl is { } ttl && !isDelete) terms = (terms ?? new PutTerms()) with { TtlMs = Checked(ttl) };
-            return AskAsync(form, new PutRequest(0, Unplaced(key), context.Token, value, isDelete, _nextWriteId(), asked, 0, Terms: terms), asked, cancellation);
+            return AskAsync(form, new PutRequest(0, key.Unplaced(), context.Token, value, isDelete, _nextWriteId(), asked, 0, Terms: terms), asked, cancellation);
         }
         catch (Exception e)
         {
@@ -248,14 +248,5 @@ public sealed partial class DynamoClient : IAsyncDisposable
         return measured?.EndAsync(result, call) ?? result;
     }
 
-    internal static StorageKey Stored(DynamoKey key) => StorageKey.Of(Checked(key).Bucket, key.Bytes.Span);
-
-    // The proxy gives the keys of new requests their tokens, many at once.
-    private static StorageKey Unplaced(DynamoKey key) => StorageKey.Unplaced(Checked(key).Bucket, key.Bytes.Span);
-
-    private static DynamoKey Checked(DynamoKey key)
-    {
-        if (key.Bytes.IsEmpty) throw new DynamoBadRequestException("the key is empty: it must have at least 1 byte");
-        return StorageKey.WhyNotBucket(key.Bucket) is { } reason ? throw new DynamoBadRequestException(reason) : key;
-    }
+    internal static StorageKey Stored(DynamoKey key) => StorageKey.FromEncoded(key.Unplaced().Encoded);
 }

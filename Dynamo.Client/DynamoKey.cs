@@ -9,21 +9,22 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
     // Invalid Unicode, such as half a surrogate pair, must not turn into another key.
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
+    // As the nodes store it, so that no request copies it. Under the default bucket if its own has no valid name: no request is sent then.
+    private readonly byte[]? _encoded;
+    private readonly bool _isValid;
+
     /// <summary>Creates a key of bytes in the default bucket.</summary>
-    /// <param name="bytes">At least 1 byte; requests with an empty key fail.</param>
+    /// <param name="bytes">At least 1 byte; requests with an empty key fail. They are copied.</param>
     public DynamoKey(ReadOnlyMemory<byte> bytes)
         : this(bytes, StorageKey.DefaultBucket)
     {
     }
 
     /// <summary>Creates a key of bytes.</summary>
-    /// <param name="bytes">At least 1 byte; requests with an empty key fail.</param>
+    /// <param name="bytes">At least 1 byte; requests with an empty key fail. They are copied.</param>
     /// <param name="bucket">The key's name space.</param>
     public DynamoKey(ReadOnlyMemory<byte> bytes, string bucket)
-    {
-        Bytes = bytes;
-        Bucket = bucket;
-    }
+        : this(bytes.Length, bucket) => bytes.Span.CopyTo(_encoded.AsSpan(^bytes.Length));
 
     /// <summary>Creates a key of text, as UTF-8, in the default bucket.</summary>
     /// <param name="text">Valid Unicode.</param>
@@ -38,12 +39,18 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
     /// <param name="bucket">The key's name space.</param>
     /// <exception cref="DynamoBadRequestException">The text is not valid Unicode.</exception>
     public DynamoKey(string text, string bucket)
-        : this(BytesOf(text), bucket)
+        : this(LengthOf(text), bucket) => Strict.GetBytes(text, _encoded.AsSpan(^Bytes.Length));
+
+    private DynamoKey(int length, string bucket)
     {
+        var hasBucket = StorageKey.WhyNotBucket(bucket) is null;
+        _encoded = StorageKey.EncodedBlank(hasBucket ? bucket : StorageKey.DefaultBucket, length);
+        _isValid = hasBucket && length > 0;
+        Bucket = bucket;
     }
 
     /// <summary>The bytes of the key.</summary>
-    public ReadOnlyMemory<byte> Bytes { get; }
+    public ReadOnlyMemory<byte> Bytes => _encoded is null ? default : _encoded.AsMemory(1 + _encoded[0]);
 
     /// <summary>The key's name space, with its own options.</summary>
     public string Bucket { get; }
@@ -66,11 +73,16 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
     /// <summary>The key as logs show it: text if it is text, otherwise hex.</summary>
     public override string ToString() => Bytes.IsEmpty ? "" : StorageKey.Of(Bucket, Bytes.Span).ToString();
 
-    private static byte[] BytesOf(string text)
+    /// <inheritdoc cref="StorageKey.Unplaced"/>
+    /// <exception cref="DynamoBadRequestException">The key is empty, or its bucket has no valid name.</exception>
+    internal StorageKey Unplaced() => _isValid ? StorageKey.Unplaced(_encoded!)
+        : throw new DynamoBadRequestException(Bytes.IsEmpty ? "the key is empty: it must have at least 1 byte" : StorageKey.WhyNotBucket(Bucket)!);
+
+    private static int LengthOf(string text)
     {
         try
         {
-            return Strict.GetBytes(text);
+            return Strict.GetByteCount(text);
         }
         catch (EncoderFallbackException)
         {

@@ -49,8 +49,8 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     }
 
     /// <summary>A key without its token. Until <see cref="Place"/> it must not be compared, nor looked for on the ring.</summary>
-    /// <param name="bucket">A valid name.</param>
-    public static StorageKey Unplaced(string bucket, ReadOnlySpan<byte> key) => new(EncodedStart(bucket, key), default);
+    /// <param name="encoded">A valid <see cref="Encoded"/>, which never changes: it is not copied.</param>
+    public static StorageKey Unplaced(byte[] encoded) => new(encoded, default);
 
     /// <summary>Gives keys that came together their tokens: hashing eight takes less than twice as long as hashing one.</summary>
     /// <param name="items">Those that have the keys.</param>
@@ -72,11 +72,19 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     /// <param name="bucket">A valid name.</param>
     public static byte[] EncodedStart(string bucket, ReadOnlySpan<byte> prefix)
     {
-        var name = bucket == DefaultBucket ? [] : Encoding.UTF8.GetBytes(bucket);
-        var encoded = new byte[1 + name.Length + prefix.Length];
-        encoded[0] = (byte)name.Length;
-        name.CopyTo(encoded.AsSpan(1));
-        prefix.CopyTo(encoded.AsSpan(1 + name.Length));
+        var encoded = EncodedBlank(bucket, prefix.Length);
+        prefix.CopyTo(encoded.AsSpan(^prefix.Length));
+        return encoded;
+    }
+
+    /// <summary>An encoded key whose own bytes, the last ones, are left to the caller.</summary>
+    /// <param name="bucket">A valid name.</param>
+    public static byte[] EncodedBlank(string bucket, int keyBytes)
+    {
+        var nameBytes = bucket == DefaultBucket ? 0 : Encoding.UTF8.GetByteCount(bucket);
+        var encoded = new byte[1 + nameBytes + keyBytes];
+        encoded[0] = (byte)nameBytes;
+        if (nameBytes > 0) Encoding.UTF8.GetBytes(bucket, encoded.AsSpan(1));
         return encoded;
     }
 
