@@ -23,7 +23,7 @@ internal sealed record MintsNamed(Lane<MintItem>.Batch Batch, ImmutableArray<App
 
 internal sealed record MintsCame(Lane<MintItem>.Batch Batch, Minted? Minted, Exception? Failure);
 
-/// <summary>Queued behind the current mailbox, so that everything already there joins the same batch.</summary>
+/// <summary>Queued behind the current mailbox, if that is not empty, so that everything already there joins the same batch.</summary>
 internal sealed record Flush
 {
     public static readonly Flush Instance = new();

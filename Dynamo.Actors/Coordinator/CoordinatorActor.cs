@@ -135,9 +135,16 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
                 return;
             default: Unhandled(message); return;
         }
+        FlushSoon();
+    }
+
+    // What is in the mailbox joins the same batches. If nothing is, the turn for a message would only delay them.
+    private void FlushSoon()
+    {
         if (_isFlushQueued) return;
-        _isFlushQueued = true;
-        Self.Tell(Flush.Instance);
+        _isFlushQueued = ((ActorCell)Context).HasMessages;
+        if (_isFlushQueued) Self.Tell(Flush.Instance);
+        else OnFlush();
     }
 
     private void OnView(ViewChanged changed)

@@ -117,11 +117,18 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             case DirectoryUnchanged unchanged: _cluster.Use(unchanged, Sender); break;
             default: Unhandled(message); return;
         }
+        MoveOn();
+    }
+
+    private void MoveOn()
+    {
         BeginWaiting();
         _callers.Flush();
         if (_isFlushQueued || _outbox.Waiting == 0) return;
-        _isFlushQueued = true;
-        Self.Tell(Flush.Instance);
+        // What is in the mailbox joins the same batches. If nothing is, the turn for a message would only delay them.
+        _isFlushQueued = ((ActorCell)Context).HasMessages;
+        if (_isFlushQueued) Self.Tell(Flush.Instance);
+        else if (!OnFlush()) MoveOn();
     }
 
     // ---- calls
@@ -135,9 +142,12 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             _made.Enqueue(call);
             _unplaced.Add(call.Request);
         }
-        // A context is as old as the last read or write of its key, so it is in no cache: see Expected.
+        // A caller's keys may be old, and a context is as old as the last read or write of its key, so they are in no cache: see Expected.
         foreach (var request in CollectionsMarshal.AsSpan(_unplaced))
+        {
+            Expected.TouchItem(request.Key.Encoded, 0);
             if (request is PutRequest { Context: { IsEmpty: false } context }) Expected.Touch(in context.Span[^1]);
+        }
         ClientRequest.PlaceKeys(CollectionsMarshal.AsSpan(_unplaced));
         _unplaced.Clear();
         while (_made.TryPeek(out var call))
