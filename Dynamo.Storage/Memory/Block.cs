@@ -63,7 +63,7 @@ internal sealed class Block
     /// <returns>The new slot's place; null: there is no room left.</returns>
     public int? TryAdd(ulong token, ulong digest, ReadOnlySpan<byte> content)
     {
-        var room = RoomFor(content);
+        var room = RoomFor(content.Length);
         if (_isFrozen || _used + room > Size) return null;
         var at = _used;
         Write(at, new Slot(token, digest, content.Length, room), content);
@@ -72,12 +72,13 @@ internal sealed class Block
         return at;
     }
 
+    /// <param name="kept">So many bytes of the content stay, and the rest follows them.</param>
     /// <returns>False: the new content has no room in this slot, or would leave half of it empty.</returns>
-    public bool TryReplace(int at, ulong digest, ReadOnlySpan<byte> content)
+    public bool TryReplace(int at, ulong digest, int kept, ReadOnlySpan<byte> rest)
     {
-        var slot = SlotAt(at);
-        if (_isFrozen || Slot.Bytes + content.Length > slot.Room || RoomFor(content) < slot.Room / 2) return false;
-        Write(at, slot with { Digest = digest, Length = content.Length }, content);
+        var (slot, length) = (SlotAt(at), kept + rest.Length);
+        if (_isFrozen || Slot.Bytes + length > slot.Room || RoomFor(length) < slot.Room / 2) return false;
+        Write(at, slot with { Digest = digest, Length = length }, rest);
         return true;
     }
 
@@ -86,11 +87,12 @@ internal sealed class Block
     /// <summary>Nothing that was written here changes any more, so that a snapshot can read it at any time.</summary>
     public void Freeze() => _isFrozen = true;
 
-    private static int RoomFor(ReadOnlySpan<byte> content) => (Slot.Bytes + content.Length + Spare + Step - 1) / Step * Step;
+    private static int RoomFor(int contentBytes) => (Slot.Bytes + contentBytes + Spare + Step - 1) / Step * Step;
 
-    private void Write(int at, Slot slot, ReadOnlySpan<byte> content)
+    // The bytes are the last ones of the slot's content, or all.
+    private void Write(int at, Slot slot, ReadOnlySpan<byte> end)
     {
         MemoryMarshal.Write(Bytes[at..], slot);
-        content.CopyTo(Bytes[(at + Slot.Bytes)..]);
+        end.CopyTo(Bytes[(at + Slot.Bytes + slot.Length - end.Length)..]);
     }
 }

@@ -130,9 +130,7 @@ public sealed class MemoryEngine : IStorageEngine
         var key = mutation.Key.Key;
         var records = RecordsOf(mutation.Key.HintFor);
         var place = records?.PlaceOf(key);
-        if (place is null || !records!.TryReplace(mutation, place.Value, _minting, out var applied)) return Apply(mutation, records, place);
-        records.Write(key, place, applied.After);
-        return applied;
+        return place is { } here && records!.TryReplace(mutation, here, _minting, out var applied) ? applied : Apply(mutation, records, place);
     }
 
     // Few writes need the record itself.

@@ -66,14 +66,26 @@ internal sealed class PackedRecords
         return content.AtEnd ? _large[key] : VersionCodec.ReadRecord(ref content, SlotAt(place).Digest, isInPlace);
     }
 
-    /// <inheritdoc cref="Mutation.TryReplace"/>
+    /// <summary>Applies the mutation and writes its result, if it takes the record's whole place: see <see cref="Mutation.TryReplace"/>.</summary>
+    /// <returns>False: nothing was done.</returns>
     public bool TryReplace(Mutation mutation, Place place, MintingStore store, [NotNullWhen(true)] out Applied? applied)
     {
-        var held = ByteReader.OfLent(SpanAt(place));
-        held.BytesInPlace();
-        if (!held.AtEnd) return mutation.TryReplace(new HeldRecord(held.Count(), SlotAt(place).Digest, held.Rest), store, out applied);
         applied = null;
-        return false;
+        var block = _blocks[place.Block];
+        var content = block.SpanAt(place.At);
+        var held = ByteReader.OfLent(content);
+        held.BytesInPlace();
+        if (held.AtEnd) return false;
+        var tenureStart = held.Count();
+        if (!mutation.TryReplace(new HeldRecord(tenureStart, block.SlotAt(place.At).Digest, held.Rest), store, out applied)) return false;
+
+        // Almost always the key and the tenure stay, and the set has its binary form and fits in the place of the former one.
+        var (key, after) = (mutation.Key.Key, applied.After);
+        var set = after.Versions.Form;
+        var mayFit = after.TenureStart == tenureStart && !set.IsEmpty && after.Versions.Bytes <= MaxPackedBytes;
+        if (mayFit && block.TryReplace(place.At, after.Digest(key), kept: content.Length - held.Left, set)) ContentBytes += set.Length - held.Left;
+        else Write(key, place, after);
+        return true;
     }
 
     /// <returns>Null when there is none.</returns>
@@ -97,7 +109,7 @@ internal sealed class PackedRecords
         }
         else
         {
-            if (_blocks[former.Block].TryReplace(former.At, digest, content)) return;
+            if (_blocks[former.Block].TryReplace(former.At, digest, kept: 0, content)) return;
             Move(token, key.Encoded, former, _blocks.Add(token, digest, content));
             _blocks.Free(former);
         }
@@ -122,7 +134,7 @@ internal sealed class PackedRecords
         var page = new List<StoredRecord>();
         var room = PageRoom.For(max);
         using var all = _order!.Between(first, last, after).GetEnumerator();
-        Span<(Token Token, Place Place)> next = stackalloc (Token, Place)[ScannedAtOnce];
+        Span<(Token Token, Place Place)> next = stackalloc (Token, Place)[Math.Clamp(max, 1, ScannedAtOnce)];
         while (ExpectNext(all, next) is > 0 and var count)
         {
             foreach (var (token, place) in next[..count])

@@ -455,6 +455,19 @@ public abstract class EngineContract : IDisposable
     // ---- figures and meta
 
     [Fact]
+    public async Task Figures_follow_writes_that_change_the_size_of_a_record_a_little()
+    {
+        var held = (await MintAsync("a", Given.Write("apple"))).After.Versions;
+        foreach (var value in new[] { "apples", "fig" })
+        {
+            held = (await MintAsync("a", Given.Write(value, held.Clock) with { WriteId = (ulong)value.Length, TimestampMs = held.Siblings[0].TimestampMs + 1 })).After.Versions;
+            Assert.Equal(value, TextOf("a"));
+        }
+        await _engine.StoreAsync([new DropIf(new RecordKey(StorageKey.Of("a")), held)]);
+        Assert.Equal(default, _engine.Figures);
+    }
+
+    [Fact]
     public async Task Figures_follow_every_change()
     {
         await MergeAsync("a", Given.Value("1", 1));
