@@ -204,6 +204,16 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         Assert.Equal(new Origin("dynamo", new("n1"), 128, Protocol: 1, Seal: 0), read.From);
     }
 
+    [Fact]
+    public void A_write_keeps_its_hint_when_it_is_traced_and_its_trace_when_it_is_no_hint()
+    {
+        var trace = ((WriteBatch)Samples.All["write, traced"]).Items[0].Trace;
+        var hint = new WriteItem(StorageKey.Of("cart"), VersionSet.Empty, new NodeId("n2"), ConflictMode.Siblings, WriteCause.Put) { Trace = trace };
+        var own = hint with { HintFor = null };
+        Assert.Equal(("n2", trace), (hint.HintFor?.Name, hint.Trace));
+        Assert.Equal((null, trace), (own.HintFor?.Name, own.Trace));
+    }
+
     /// <summary>The key of a repair or a hint comes from a disk, where its token may be damaged.</summary>
     [Theory]
     [InlineData(WriteCause.Put, true)]
