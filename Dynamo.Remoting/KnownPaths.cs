@@ -1,3 +1,5 @@
+using System.Numerics;
+using System.Runtime.InteropServices;
 using System.Text;
 using Akka.Actor;
 
@@ -17,9 +19,7 @@ internal sealed class KnownPaths(ExtendedActorSystem system)
 
     public IActorRef Resolve(ReadOnlySpan<byte> path)
     {
-        var hash = new HashCode();
-        hash.AddBytes(path);
-        ref var place = ref _places[(uint)hash.ToHashCode() >> (32 - PlaceBits)];
+        ref var place = ref _places[HashOf(path) >> (32 - PlaceBits)];
         // Another actor may have the path of one that has ended.
         if (place is { } last && last.Path.AsSpan().SequenceEqual(path) && last.Actor.TryGetTarget(out var known) && known is not ActorRefWithCell { Underlying.IsTerminated: true })
             return known;
@@ -27,6 +27,15 @@ internal sealed class KnownPaths(ExtendedActorSystem system)
         // There may be an actor at the path later.
         if (actor is not EmptyLocalActorRef) place = new Known(path.ToArray(), new WeakReference<IActorRef>(actor));
         return actor;
+    }
+
+    // One instruction for eight bytes. Paths that a peer makes share a place cost no more than unknown ones.
+    private static uint HashOf(ReadOnlySpan<byte> path)
+    {
+        var hash = 0u;
+        for (; path.Length >= sizeof(ulong); path = path[sizeof(ulong)..]) hash = BitOperations.Crc32C(hash, MemoryMarshal.Read<ulong>(path));
+        foreach (var last in path) hash = BitOperations.Crc32C(hash, last);
+        return hash;
     }
 
     private sealed record Known(byte[] Path, WeakReference<IActorRef> Actor);
