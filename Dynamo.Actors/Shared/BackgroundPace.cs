@@ -46,10 +46,9 @@ public sealed class BackgroundPace(TimeSpan target, WorkLimits limits, Func<Idle
         return Noted(now with { P99Ms = Math.Max(now.P99Ms, peerP99Ms) }, step).PauseAfter(step, limits, pause);
     }
 
-    // The few keys that anti-entropy finds every day are no reason for a warning.
     private Pace Noted(Pace pace, WorkStep step)
     {
-        if (pace.BusyPause(step, limits) is var pause && pause > limits.BusyPause / 2) _warnedUntil = _second + (int)pause.TotalSeconds + WarnedLonger;
+        if (pace.NotablePause(step, limits) is { } pause) _warnedUntil = _second + (int)pause.TotalSeconds + WarnedLonger;
         return pace;
     }
 }

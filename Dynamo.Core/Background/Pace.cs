@@ -33,8 +33,11 @@ public sealed record Pace(double Share, double P99Ms, double Crowding = 0)
     /// </summary>
     public TimeSpan PauseAfter(WorkStep step, WorkLimits limits, TimeSpan pause) => Rest(step, limits, Stretch(pause), pause / PaceController.MinShare);
 
-    /// <summary>The least rest after a step for want of a spare processor.</summary>
-    public TimeSpan BusyPause(WorkStep step, WorkLimits limits) => P99Ms == 0 ? TimeSpan.Zero : limits.BusyPause * Crowding * Math.Min(1, step.Size);
+    /// <summary>The rest after a step for want of a spare processor, if the operator should know of it: the few keys that anti-entropy finds every day are no reason.</summary>
+    public TimeSpan? NotablePause(WorkStep step, WorkLimits limits) => BusyPause(step, limits) is var pause && pause > limits.BusyPause / 2 ? pause : null;
+
+    // The least rest after a step for want of a spare processor.
+    private TimeSpan BusyPause(WorkStep step, WorkLimits limits) => P99Ms == 0 ? TimeSpan.Zero : limits.BusyPause * Crowding * Math.Min(1, step.Size);
 
     private TimeSpan Rest(WorkStep step, WorkLimits limits, TimeSpan least, TimeSpan most)
     {

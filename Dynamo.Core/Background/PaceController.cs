@@ -15,8 +15,7 @@ public sealed class PaceController(TimeSpan target)
     private const int WindowTicks = 10;
     private const double Step = 0.1;
 
-    private readonly Queue<long[]> _window = [];
-    private readonly Queue<double> _crowding = [];
+    private readonly Queue<(long[] Latencies, double Crowding)> _window = [];
     private long[] _now = new long[LatencyClasses.BoundsMs.Length];
 
     /// <summary>The pace since the last tick.</summary>
@@ -29,16 +28,14 @@ public sealed class PaceController(TimeSpan target)
     /// <returns>The new pace.</returns>
     public Pace Tick(IdleProcessors processors)
     {
-        _crowding.Enqueue(processors.Crowding);
-        if (_crowding.Count > WindowTicks) _crowding.Dequeue();
-        _window.Enqueue(_now);
+        _window.Enqueue((_now, processors.Crowding));
         if (_window.Count > WindowTicks) _window.Dequeue();
         _now = new long[_now.Length];
         var all = new long[_now.Length];
         foreach (var tick in _window)
-            for (var c = 0; c < all.Length; c++) all[c] += tick[c];
+            for (var c = 0; c < all.Length; c++) all[c] += tick.Latencies[c];
         var p99Ms = LatencyClasses.PercentileMs(all, 0.99);
-        Pace = new Pace(p99Ms > target.TotalMilliseconds ? Math.Max(MinShare, Pace.Share / 2) : Math.Min(1, Pace.Share + Step), p99Ms, _crowding.Average());
+        Pace = new Pace(p99Ms > target.TotalMilliseconds ? Math.Max(MinShare, Pace.Share / 2) : Math.Min(1, Pace.Share + Step), p99Ms, _window.Average(tick => tick.Crowding));
         return Pace;
     }
 }

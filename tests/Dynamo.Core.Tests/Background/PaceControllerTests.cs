@@ -32,6 +32,14 @@ public class PaceControllerTests
         Assert.Equal(1, _controller.Pace.Share);
     }
 
+    [Theory]
+    [InlineData(1, 1, 1, true)]
+    [InlineData(0, 1, 1, false)]
+    [InlineData(1, 0.4, 1, false)]
+    [InlineData(1, 1, 0.1, false)]
+    public void A_pause_is_notable_after_a_large_step_among_requests_that_leave_no_processor(double p99Ms, double crowding, double size, bool isNotable) =>
+        Assert.Equal(isNotable ? Limits.BusyPause : null, new Pace(1, p99Ms, crowding).NotablePause(new WorkStep(Pause, size), Limits));
+
     [Fact]
     public void A_pace_that_was_read_does_not_change()
     {
