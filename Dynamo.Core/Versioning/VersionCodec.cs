@@ -65,6 +65,9 @@ public static class VersionCodec
         foreach (var s in set.Siblings) WriteSibling(to, s.Dot, s.Value, s.IsTombstone, s.WriteId, s.TimestampMs, s.ExpiresMs, s.IsTyped);
     }
 
+    /// <summary>What <see cref="Write(ByteWriter, VersionSet)"/> writes, if the set has that at hand; otherwise empty.</summary>
+    public static ReadOnlySpan<byte> FormOf(VersionSet set) => set.Packed?.Form;
+
     /// <summary>A set's siblings, of which the write makes the only one.</summary>
     internal static void WriteLone(ByteWriter to, Write write, Dot dot)
     {

@@ -54,9 +54,6 @@ public sealed class VersionSet : IEquatable<VersionSet>
     /// <summary>The set's binary form, if it was read from that or made by one write; null: it was merged here, or is not an ordinary one.</summary>
     internal PackedSet? Packed => _packed.Form is null ? null : _packed;
 
-    /// <summary>What <see cref="VersionCodec"/> writes of the set, if the set has that at hand; otherwise empty.</summary>
-    public ReadOnlySpan<byte> Form => _packed.Form;
-
     /// <summary>The dot of the only sibling; null: there are more, or none.</summary>
     public Dot? LoneDot => Packed is { } packed ? packed.Dot : Siblings is [var lone] ? lone.Dot : null;
 

@@ -81,7 +81,7 @@ internal sealed class PackedRecords
 
         // Almost always the key and the tenure stay, and the set has its binary form and fits in the place of the former one.
         var (key, after) = (mutation.Key.Key, applied.After);
-        var set = after.Versions.Form;
+        var set = VersionCodec.FormOf(after.Versions);
         var mayFit = after.TenureStart == tenureStart && !set.IsEmpty && after.Versions.Bytes <= MaxPackedBytes;
         if (mayFit && block.TryReplace(place.At, after.Digest(key), kept: content.Length - held.Left, set)) ContentBytes += set.Length - held.Left;
         else Write(key, place, after);
