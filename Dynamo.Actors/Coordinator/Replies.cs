@@ -73,7 +73,7 @@ internal sealed class Replies(DynamoSettings settings, ContextToken contexts, Tu
         new(request.Id, found.Values(nowMs), SealOf(found.Merged, request.Key), found.Answered) { Data = found.Data(nowMs) };
 
     private PutReply Done(PendingPut put, Outcome.Stored stored) =>
-        new(put.Request.Id, SealOf(stored.Seen, put), stored.Needed, ReceiptOf(stored))
+        new(put.Request.Id, contexts.Seal(stored.Seen, put.Request.Key), stored.Needed, ReceiptOf(stored))
         {
             Check = put.Check,
             Counter = put.Request.Terms?.Operation is DataOperation.Add ? CounterOf(put.Coordination.Stored!) : null,
@@ -102,10 +102,6 @@ internal sealed class Replies(DynamoSettings settings, ContextToken contexts, Tu
         Outcome.NoReplica => new RequestFailed(request, FailureKind.WrongNode, $"node {_self} is no replica of the key"),
         _ => throw new NotSupportedException($"{outcome} has no reply"),
     };
-
-    // Almost always the writer has seen what the set has, which need not be written anew.
-    private byte[] SealOf(CausalContext seen, PendingPut put) =>
-        put.Coordination.Stored is { } set && ReferenceEquals(seen, set.Clock) ? contexts.Seal(set, put.Request.Key) : contexts.Seal(seen, put.Request.Key);
 
     private byte[] SealOf(VersionSet held, StorageKey key) => held.IsEmpty ? [] : contexts.Seal(held, key);
 

@@ -52,6 +52,7 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
         return token;
     }
 
+    /// <param name="token">Never changes: the context may keep it.</param>
     /// <exception cref="BadContextException">The bytes are not a context that <see cref="Seal"/> made for this key and secret.</exception>
     public CausalContext Open(ReadOnlyMemory<byte> token, StorageKey key)
     {
@@ -64,7 +65,7 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
         // One comparison, whose time tells nothing of the bytes.
         if (BinaryPrimitives.ReadUInt64LittleEndian(tag) != BinaryPrimitives.ReadUInt64LittleEndian(token.Span[^TagBytes..]))
             throw new BadContextException("the context was not issued for this key by this cluster, or was altered");
-        return Read(body);
+        return PackedClock.LengthAt(body.Span[1..]) == body.Length - 1 ? new CausalContext(body[1..]) : Read(body);
     }
 
     /// <summary>What a client reads in a context that a node has just given it: without the secret it cannot check the seal.</summary>

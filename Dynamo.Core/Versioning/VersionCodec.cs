@@ -29,6 +29,11 @@ public static class VersionCodec
 
     public static void Write(ByteWriter to, CausalContext context)
     {
+        if (context.IsPacked)
+        {
+            to.Append(context.Packed.Form);
+            return;
+        }
         WriteDots(to, context.Vector);
         to.Varint((ulong)context.Cloud.Length);
         foreach (var run in context.Cloud)
@@ -78,7 +83,7 @@ public static class VersionCodec
     /// <summary>The set's clock, as <see cref="Write(ByteWriter, CausalContext)"/> writes it.</summary>
     public static void WriteClock(ByteWriter to, VersionSet set)
     {
-        if (set.Packed is { } packed) to.Append(packed.Clock);
+        if (set.Packed is { } packed) to.Append(packed.Clock.Form);
         else Write(to, set.Clock);
     }
 
@@ -146,7 +151,7 @@ public static class VersionCodec
         foreach (var dot in dots) Write(to, dot);
     }
 
-    private static ImmutableArray<Dot> ReadDots(ref ByteReader from)
+    internal static ImmutableArray<Dot> ReadDots(ref ByteReader from)
     {
         var length = from.ListLength(StoreBytes + 2);
         if (length == 0) return [];

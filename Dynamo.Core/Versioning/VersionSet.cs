@@ -35,15 +35,13 @@ public sealed class VersionSet : IEquatable<VersionSet>
 
     internal VersionSet(PackedSet packed) => _packed = packed;
 
-    private VersionSet(CausalContext clock, PackedSet packed) => (_clock, _packed) = (clock, packed);
-
     /// <summary>What is left when a write replaces all that its writer has seen.</summary>
     /// <param name="dot">The write's, which a store has just minted.</param>
-    public static VersionSet Of(Write write, Dot dot) => Of(write.Context.With(dot), write, dot);
+    public static VersionSet Of(Write write, Dot dot) => Of(write.Context, write, dot);
 
     // It has its binary form at once: it is about to be written to the store, and to each replica.
-    private static VersionSet Of(CausalContext clock, Write write, Dot dot) =>
-        PackedSet.TryMake(clock, write, dot) is { } packed ? new VersionSet(clock, packed) : new VersionSet(clock, [write.Under(dot)]);
+    private static VersionSet Of(CausalContext seen, Write write, Dot dot) =>
+        PackedSet.TryMake(seen, write, dot) is { } packed ? new VersionSet(packed) : new VersionSet(seen.With(dot), [write.Under(dot)]);
 
     /// <summary>Every write this set has seen: its siblings' dots and all that they replaced.</summary>
     public CausalContext Clock => _clock ??= _packed.ReadClock();
@@ -75,7 +73,7 @@ public sealed class VersionSet : IEquatable<VersionSet>
     }
 
     /// <summary>Approximate bytes of the set in its binary form, names of writes included.</summary>
-    public long Bytes => _packed.Form is null ? UnpackedBytes : _packed.ValueBytes + SiblingBytes + (DotBytes * _packed.Entries);
+    public long Bytes => _packed.Form is null ? UnpackedBytes : _packed.ValueBytes + SiblingBytes + (DotBytes * _packed.Clock.Count);
 
     private long UnpackedBytes => ValueBytes + ((long)SiblingBytes * Siblings.Length) + (DotBytes * (Clock.Vector.Length + (2L * Clock.Cloud.Length)));
 
@@ -99,8 +97,8 @@ public sealed class VersionSet : IEquatable<VersionSet>
     {
         if (Holding(write.WriteId) is not null) return this;
         var kept = write.Context.Covers(Clock) ? [] : Siblings.RemoveAll(s => write.Context.Covers(s.Dot));
-        var clock = Clock.Join(write.Context).With(dot);
-        return kept.IsEmpty ? Of(clock, write, dot) : new VersionSet(clock, Insert(kept, write.Under(dot)));
+        var seen = Clock.Join(write.Context);
+        return kept.IsEmpty ? Of(seen, write, dot) : new VersionSet(seen.With(dot), Insert(kept, write.Under(dot)));
     }
 
     /// <summary>The sibling that this write made, if it is still here.</summary>
@@ -146,10 +144,8 @@ public sealed class VersionSet : IEquatable<VersionSet>
     public CausalContext SeenBy(CausalContext context, Dot dot)
     {
         var seen = Clock;
-        // Almost always the write is the only sibling, which need not be read for this.
-        if (LoneDot != dot)
-            foreach (var sibling in Siblings)
-                if (sibling.Dot != dot && !context.Covers(sibling.Dot)) seen = seen.Without(sibling.Dot);
+        foreach (var sibling in Siblings)
+            if (sibling.Dot != dot && !context.Covers(sibling.Dot)) seen = seen.Without(sibling.Dot);
         return seen.Covers(context) ? seen : seen.Join(context);
     }
 

@@ -7,7 +7,7 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.Tests.Versioning;
 
-/// <summary>Sets that were read from their binary form and keep it must not differ from those that were made here.</summary>
+/// <summary>Sets and contexts that were read from their binary form and keep it must not differ from those that were made here.</summary>
 public sealed class PackedSetTests
 {
     private static readonly StorageKey Key = StorageKey.Of("k");
@@ -25,6 +25,45 @@ public sealed class PackedSetTests
             Assert.Equal((set, set.Clock), (read, read.Clock));
         }
     });
+
+    [Fact]
+    public void A_context_that_keeps_its_binary_form_answers_as_before()
+    {
+        var packed = 0;
+        Seeds.Run(500, random =>
+        {
+            var (_, seen) = History(random);
+            var tenures = seen.SelectMany(c => c.Vector).Select(dot => dot.Tenure).Append(new Tenure(new StoreId(9), 9)).Distinct().ToList();
+            foreach (var context in seen)
+            {
+                if (Opened(context).IsPacked) packed++;
+                var unpacked = CausalContext.Of(context.Vector, context.Cloud);
+                Assert.Equal((unpacked.IsEmpty, unpacked), (Opened(context).IsEmpty, Opened(context)));
+                Assert.All(seen, other => Assert.Equal(unpacked.Covers(other), Opened(context).Covers(Opened(other))));
+                foreach (var tenure in tenures)
+                {
+                    Assert.Equal(unpacked.LastOf(tenure), Opened(context).LastOf(tenure));
+                    // The next dot, or one that leaves a gap.
+                    var dot = new Dot(tenure, unpacked.LastOf(tenure) + random.Next(1, 3));
+                    var write = new Write(Opened(context), new byte[] { 1 }, IsTombstone: false, WriteId: 1, TimestampMs: 1);
+                    Assert.Equal(BytesOf(new VersionSet(unpacked.With(dot), [write.Under(dot)])), BytesOf(VersionSet.Of(write, dot)));
+                }
+            }
+        });
+        Assert.True(packed > 100, $"only {packed}");
+    }
+
+    [Theory]
+    [InlineData(127)]
+    [InlineData(16383)]
+    [InlineData(long.MaxValue - 1)]
+    public void A_count_may_take_a_byte_more_with_the_next_dot(long count)
+    {
+        Dot[] vector = [new(new Tenure(new StoreId(1), count), count), new(new Tenure(new StoreId(2), 1), 1)];
+        var (context, dot) = (CausalContext.Of(vector, []), vector[0] with { Count = count + 1 });
+        var read = Read(BytesOf(VersionSet.Of(new Write(Opened(context), new byte[] { 1 }, IsTombstone: false, WriteId: 1, TimestampMs: 1), dot)));
+        Assert.Equal((context.With(dot), dot, true), (read.Clock, read.LoneDot, read.Clock.IsPacked));
+    }
 
     [Fact]
     public void A_write_that_has_seen_all_of_a_record_makes_the_same_of_its_binary_form()
@@ -49,7 +88,7 @@ public sealed class PackedSetTests
                 }
                 foreach (var context in seen)
                 {
-                    var write = new Write(context, new byte[] { 1 }, random.Next(4) == 0, WriteId: (ulong)random.Next(3), TimestampMs: random.Next(3));
+                    var write = new Write(Opened(context), new byte[] { 1 }, random.Next(4) == 0, WriteId: (ulong)random.Next(3), TimestampMs: random.Next(3));
                     var mint = new Mint(new RecordKey(Key), write, random.Next(2) == 0 ? ConflictMode.Siblings : ConflictMode.LastWriteWins);
                     if (Replaces(mint, random.Next(2) == 0 ? held : last, tenureStart: random.Next(3))) minted++;
                 }
@@ -92,6 +131,13 @@ public sealed class PackedSetTests
         }
         VersionSet[] sets = [replicas[0], replicas[1], replicas[2]];
         return (sets, [.. clients.Select(c => c.Context), .. sets.Select(s => s.Clock)]);
+    }
+
+    // As a coordinator gets it.
+    private static CausalContext Opened(CausalContext context)
+    {
+        using var tokens = new ContextToken("secret"u8);
+        return tokens.Open(tokens.Seal(context, Key), Key);
     }
 
     private static byte[] BytesOf(VersionSet set)
