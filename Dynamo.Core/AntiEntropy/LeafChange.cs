@@ -9,10 +9,6 @@ namespace Dynamo.Core.AntiEntropy;
 public readonly record struct LeafChange(Token Token, ulong Digests)
 {
     /// <returns>Null: the write does not change the trees. Hints are in none.</returns>
-    public static LeafChange? Of(Applied applied)
-    {
-        if (applied.Key.HintFor is not null || !applied.IsChange) return null;
-        var key = applied.Key.Key;
-        return new LeafChange(key.Token, applied.DigestBefore ^ applied.After.Digest(key));
-    }
+    public static LeafChange? Of(Applied applied) =>
+        applied.IsChange && applied.Key.HintFor is null ? new LeafChange(applied.Key.Key.Token, applied.DigestBefore ^ applied.DigestAfter) : null;
 }

@@ -74,7 +74,7 @@ public sealed class PutCoordination : Coordination
     public void Named(Applied applied, bool maySpread, BucketOptions bucket, ClusterView view, Effects effects)
     {
         _mayBeElsewhere = Participants.Length > 1 || view.State.Ring.Incoming(Partition).Length > 0;
-        if (maySpread && !HasAnswered(0) && applied.Minted is { } dot) Spread(applied.After.Versions, dot, bucket, view, effects);
+        if (maySpread && !HasAnswered(0) && applied.Minted is { } dot) Spread(applied, dot, bucket, view, effects);
     }
 
     /// <summary>The own store answered.</summary>
@@ -86,18 +86,18 @@ public sealed class PutCoordination : Coordination
         if (HasAnswered(0)) return;
         if (applied.Refusal is { } refusal)
         {
-            Reply(refusal.IsCondition ? new Outcome.ConditionFailed(refusal.Reason, applied.After.Versions) : new Outcome.OperationFailed(refusal.Reason), effects);
+            Reply(refusal.IsCondition ? new Outcome.ConditionFailed(refusal.Reason, applied.Versions) : new Outcome.OperationFailed(refusal.Reason), effects);
             End(effects);
             return;
         }
         if (applied.Minted is not { } dot)
         {
-            var held = applied.After.Versions;
+            var held = applied.Versions;
             Reply(new Outcome.TooLarge(held.Siblings.Length, held.Bytes), effects);
             End(effects);
             return;
         }
-        if (Stored is null) Spread(applied.After.Versions, dot, bucket, view, effects);
+        if (Stored is null) Spread(applied, dot, bucket, view, effects);
         Quorum.Ack(0, isSynced);
         Settle(effects);
     }
@@ -158,19 +158,21 @@ public sealed class PutCoordination : Coordination
     // The own store was asked first, and may still take the write even if it is late.
     private string ReasonOf(string when) => $"{Quorum.Shortfall()}{when}{_ownFailure}; the write may still take effect";
 
-    private void Spread(VersionSet set, Dot dot, BucketOptions bucket, ClusterView view, Effects effects)
+    private void Spread(Applied applied, Dot dot, BucketOptions bucket, ClusterView view, Effects effects)
     {
-        Store(set, dot);
+        var set = Store(applied, dot);
         for (var place = 1; place < Participants.Length; place++) effects.Add(Question(place));
         Forward(bucket.Quorum.N, view, effects);
         if (set.SiblingCount > bucket.WarnSiblings) effects.Add(new Effect.WarnOfSiblings(set.SiblingCount, bucket.WarnSiblings));
     }
 
-    private void Store(VersionSet set, Dot dot)
+    private VersionSet Store(Applied applied, Dot dot)
     {
-        Stored = set;
-        _seen = set.SeenBy(_context, dot);
+        var set = Stored = applied.Versions;
+        // Almost always the write has just made the whole set: then its writer has seen all of it, and no more.
+        _seen = applied.IsChange && set.LoneDot == dot ? set.Clock : set.SeenBy(_context, dot);
         _restamping.Stamped(dot);
+        return set;
     }
 
     // Those that hold the write under its former stamp get the new one too: a later write would win over the former.
@@ -184,7 +186,7 @@ public sealed class PutCoordination : Coordination
             Settle(effects);
             return;
         }
-        Store(applied.After.Versions, dot);
+        Store(applied, dot);
         for (var place = 1; place < Participants.Length; place++)
             if (Quorum.HasAcked(place)) effects.Add(Effect.RenewalOf(place));
         foreach (var (place, _) in waiting) effects.Add(Question(place));

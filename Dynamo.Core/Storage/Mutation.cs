@@ -36,28 +36,36 @@ public sealed record Applied
     /// <param name="minted">The dot of a write that was coordinated here; null when it was refused.</param>
     public Applied(RecordKey key, Record before, Record after, Dot? minted = null)
     {
-        (Key, After, _minted) = (key, after, minted ?? default);
+        (Key, TenureStart, Versions, _minted) = (key, after.TenureStart, after.Versions, minted ?? default);
         IsChange = !ReferenceEquals(before, after);
-        if (IsChange && key.HintFor is null) DigestBefore = before.Digest(key.Key);
+        if (IsChange) (DigestBefore, DigestAfter) = (before.Digest(key.Key), after.Digest(key.Key));
     }
 
     /// <summary>The whole record was replaced.</summary>
-    internal Applied(RecordKey key, HeldRecord replaced, Record after, Dot? minted = null)
+    internal Applied(RecordKey key, HeldRecord replaced, long tenureStart, VersionSet versions, Dot minted = default)
     {
-        (Key, After, _minted) = (key, after, minted ?? default);
-        IsChange = true;
-        if (key.HintFor is null) DigestBefore = replaced.Digest;
+        (Key, TenureStart, Versions, _minted) = (key, tenureStart, versions, minted);
+        (IsChange, DigestBefore, DigestAfter) = (true, replaced.Digest, VersionCodec.Digest(key.Key, versions));
     }
 
     public RecordKey Key { get; }
 
-    /// <summary>What the store holds now.</summary>
-    public Record After { get; }
+    /// <summary>What the store holds of the key now.</summary>
+    public VersionSet Versions { get; }
+
+    /// <summary>See <see cref="Record"/>.</summary>
+    public long TenureStart { get; }
+
+    /// <summary>Both as a record. Few writes need one, so each call makes it.</summary>
+    public Record After => new(TenureStart, Versions) { KeptDigest = DigestAfter };
 
     public bool IsChange { get; }
 
-    /// <summary>The digest of the own record that was replaced; 0: there was none, or nothing changed.</summary>
+    /// <summary>The digest of the record that was replaced; 0: there was none, or nothing changed.</summary>
     public ulong DigestBefore { get; }
+
+    /// <summary>The digest of the new record; 0: there is none, or nothing changed.</summary>
+    public ulong DigestAfter { get; }
 
     /// <inheritdoc cref="Applied(RecordKey, Record, Record, Dot?)" path="/param[@name='minted']"/>
     public Dot? Minted => _minted.Count == 0 ? null : _minted;
@@ -83,7 +91,7 @@ public abstract record Mutation(RecordKey Key)
     /// <summary>The dots that the mutation has seen.</summary>
     public virtual CausalContext Seen => CausalContext.Empty;
 
-    /// <returns>The record is removed if <see cref="Applied.After"/> is <see cref="Record.None"/>.</returns>
+    /// <returns>The record is removed if <see cref="Applied.Versions"/> is empty.</returns>
     public abstract Applied Apply(Record current, MintingStore store);
 
     /// <summary>
@@ -136,7 +144,7 @@ public sealed record MergeIn(RecordKey Key, VersionSet Set, ConflictMode Conflic
     public override bool TryReplace(HeldRecord held, MintingStore store, [NotNullWhen(true)] out Applied? applied)
     {
         var replaces = Conflicts == ConflictMode.Siblings && Set.Packed is { } packed && packed.Replaces(held.Set);
-        applied = replaces ? new Applied(Key, held, new Record(held.TenureStart, Set)) : null;
+        applied = replaces ? new Applied(Key, held, held.TenureStart, Set) : null;
         return replaces;
     }
 
@@ -184,7 +192,7 @@ public sealed record Mint(
         if (Again is not null || Terms is not null || !IsNextOf(held.Set)) return false;
         var tenure = new Tenure(store.Store, held.TenureStart > 0 ? held.TenureStart : store.NextSequence());
         var dot = new Dot(tenure, Write.Context.LastOf(tenure) + 1);
-        applied = new Applied(Key, held, new Record(tenure.Start, VersionSet.Of(Write, dot)), dot);
+        applied = new Applied(Key, held, tenure.Start, VersionSet.Of(Write, dot), dot);
         return true;
     }
 

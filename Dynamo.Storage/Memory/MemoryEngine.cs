@@ -142,12 +142,12 @@ public sealed class MemoryEngine : IStorageEngine
         // Almost every write replaces the value that is here. One that stays must be a copy.
         if (KeepsLoneValue(current, applied)) applied = mutation.Apply(records!.RecordAt(place!.Value, key), _minting);
         if (!applied.IsChange) return applied;
-        if (!applied.After.Versions.IsEmpty) (records ?? Begin(mutation.Key.HintFor!.Value)).Write(key, place, applied.After);
+        if (!applied.Versions.IsEmpty) (records ?? Begin(mutation.Key.HintFor!.Value)).Write(key, place, applied.After);
         else Remove(mutation.Key);
         return applied;
     }
 
-    private static bool KeepsLoneValue(Record before, Applied applied) => before.Versions.LoneDot is { } lone && applied.After.Versions.Has(lone);
+    private static bool KeepsLoneValue(Record before, Applied applied) => before.Versions.LoneDot is { } lone && applied.Versions.Has(lone);
 
     private PackedRecords? RecordsOf(NodeId? hintFor) => hintFor is { } owner ? _hints.GetValueOrDefault(owner) : _own;
 

@@ -80,11 +80,10 @@ internal sealed class PackedRecords
         if (!mutation.TryReplace(new HeldRecord(tenureStart, block.SlotAt(place.At).Digest, held.Rest), store, out applied)) return false;
 
         // Almost always the key and the tenure stay, and the set has its binary form and fits in the place of the former one.
-        var (key, after) = (mutation.Key.Key, applied.After);
-        var set = VersionCodec.FormOf(after.Versions);
-        var mayFit = after.TenureStart == tenureStart && !set.IsEmpty && after.Versions.Bytes <= MaxPackedBytes;
-        if (mayFit && block.TryReplace(place.At, after.Digest(key), kept: content.Length - held.Left, set)) ContentBytes += set.Length - held.Left;
-        else Write(key, place, after);
+        var set = VersionCodec.FormOf(applied.Versions);
+        var mayFit = applied.TenureStart == tenureStart && !set.IsEmpty && applied.Versions.Bytes <= MaxPackedBytes;
+        if (mayFit && block.TryReplace(place.At, applied.DigestAfter, kept: content.Length - held.Left, set)) ContentBytes += set.Length - held.Left;
+        else Write(mutation.Key.Key, place, applied.After);
         return true;
     }
 

@@ -25,7 +25,7 @@ public sealed class MintTests
         var second = Mint(first.After, "b", PutCondition.IfAbsent);
         Assert.Null(second.Minted);
         Assert.Equal(new MintRefusal(true, "the key has a value"), second.Refusal);
-        Assert.Same(first.After, second.After);
+        Assert.Equal((first.After, false), (second.After, second.IsChange));
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class MintTests
         var plain = Mint(Record.None, "a");
         var refused = Update(plain.After, new DataOperation.Add(1));
         Assert.Equal(new MintRefusal(false, "the key holds a plain value, not only a counter: delete it first"), refused.Refusal);
-        Assert.Same(plain.After, refused.After);
+        Assert.Equal((plain.After, false), (refused.After, refused.IsChange));
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class MintTests
         Assert.True(buried.After.Versions.IsDeleted);
         Assert.Equal(put.After.Versions, buried.After.Versions);
         Assert.Equal(VersionCodec.Digest(Key.Key, put.After.Versions), VersionCodec.Digest(Key.Key, buried.After.Versions));
-        Assert.Same(buried.After, buried.After.Merge(put.After.Versions));
+        Assert.Same(buried.Versions, buried.After.Merge(put.Versions).Versions);
     }
 
     private Applied Mint(Record held, string? value, PutCondition condition = PutCondition.None, CausalContext? context = null, long expiresMs = 0, long nowMs = NowMs) =>
