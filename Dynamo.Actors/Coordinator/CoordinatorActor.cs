@@ -269,7 +269,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         var now = Now;
         for (var i = 0; i < named.Applied.Length; i++)
         {
-            if (named.Batch.Purposes[i] is not Purpose.Part { Request: PendingPut put } || !TryTakeUp(put)) continue;
+            if (named.Batch.Purposes[i].Asker is not PendingPut put || !TryTakeUp(put)) continue;
             put.Coordination.Named(named.Applied[i], named.Batch.Items[i].MaySpreadEarly, _checks.OptionsOf(_view, put.Request), _view, _effects);
             Run(put, now);
         }
@@ -281,8 +281,8 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         var purposes = _asks.Complete(came.Batch, came.Minted is not null);
         for (var i = 0; i < purposes.Length; i++)
         {
-            if (purposes[i] is not Purpose.Part { Request: PendingPut put } part) continue;
-            part.Answered(isFailed: came.Minted is null);
+            if (purposes[i].Asker is not PendingPut put) continue;
+            purposes[i].Answered(isFailed: came.Minted is null);
             if (!TryTakeUp(put)) continue;
             if (came.Minted is { } minted) put.Coordination.Minted(minted.Applied[i], minted.Synced, _checks.OptionsOf(_view, put.Request), _view, _effects);
             else put.Coordination.NotMinted(came.Failure!.Message, came.Failure is AskTimeoutException, _effects);
@@ -299,13 +299,13 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
 
     private void OnWrite(Purpose purpose, WriteOutcome outcome, long? keptMs, bool isLate, TimeSpan now)
     {
-        switch (purpose)
+        switch (purpose.Asker)
         {
-            case Purpose.Part { Request: PendingPut put } part:
-                part.Answered(isFailed: outcome == WriteOutcome.Refused);
+            case PendingPut put:
+                purpose.Answered(isFailed: outcome == WriteOutcome.Refused);
                 if (!TryTakeUp(put)) break;
-                if (outcome == WriteOutcome.Refused) put.Coordination.Failed(part.Place, isLate, now, _view, _effects);
-                else put.Coordination.StoredAt(part.Place, outcome == WriteOutcome.Synced, _effects, keptMs);
+                if (outcome == WriteOutcome.Refused) put.Coordination.Failed(purpose.Place, isLate, now, _view, _effects);
+                else put.Coordination.StoredAt(purpose.Place, outcome == WriteOutcome.Synced, _effects, keptMs);
                 Run(put, now);
                 break;
             case Purpose.Incoming incoming:
@@ -313,8 +313,8 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
                 incoming.Put.Coordination.IncomingAnswered(incoming.Node, isTaken: outcome != WriteOutcome.Refused, _effects);
                 Run(incoming.Put, now);
                 break;
-            case Purpose.Slice slice:
-                if (slice.Answered(outcome) is { } whole) OnWrite(slice.Of, whole, keptMs: null, isLate, now);
+            case Purpose.Slices slices:
+                if (slices.Answered(outcome) is { } whole) OnWrite(slices.Of, whole, keptMs: null, isLate, now);
                 break;
         }
     }
@@ -328,13 +328,13 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
 
     private void OnRead(Purpose purpose, ReadAnswer answer, bool isLate, TimeSpan now)
     {
-        if (purpose is not Purpose.Part { Request: PendingGet get } part) return;
-        part.Answered(answer.IsFailed);
+        if (purpose.Asker is not PendingGet get) return;
+        purpose.Answered(answer.IsFailed);
         if (!TryTakeUp(get)) return;
         if (_runner.IsOvertaken(get)) get.Coordination.Overtaken(_effects);
-        else if (answer.IsFailed) get.Coordination.Failed(part.Place, isLate, now, _view, _effects);
-        else if (answer.Set is { } set) get.Coordination.AnsweredWhole(part.Place, set, _effects);
-        else get.Coordination.AnsweredDigest(part.Place, answer.Digest, now, _view, _effects);
+        else if (answer.IsFailed) get.Coordination.Failed(purpose.Place, isLate, now, _view, _effects);
+        else if (answer.Set is { } set) get.Coordination.AnsweredWhole(purpose.Place, set, _effects);
+        else get.Coordination.AnsweredDigest(purpose.Place, answer.Digest, now, _view, _effects);
         Run(get, now);
     }
 

@@ -73,7 +73,7 @@ internal sealed class EffectRunner(
                 break;
             case Effect.Repair repair:
                 asks.TryWrite(
-                    get.Coordination.Participants[repair.Place].Node, get.Repair(checks.OptionsOf(_view, get.Request).Conflicts), Purpose.Mending.Instance);
+                    get.Coordination.Participants[repair.Place].Node, get.Repair(checks.OptionsOf(_view, get.Request).Conflicts), Purpose.Mending);
                 break;
             default: throw new NotSupportedException($"{effect} is not an effect of a get");
         }
@@ -88,7 +88,7 @@ internal sealed class EffectRunner(
             case Effect.Renew renew: Renew(put, renew.Place); break;
             case Effect.Store store: Store(put, store.Place, effects, now); break;
             case Effect.ForwardToIncoming forward: Forward(put, forward.Node, effects); break;
-            case Effect.KeepHint keep: asks.TryWrite(_view.Self, put.ItemFor(hintFor: keep.Node), Purpose.Mending.Instance); break;
+            case Effect.KeepHint keep: asks.TryWrite(_view.Self, put.ItemFor(hintFor: keep.Node), Purpose.Mending); break;
             case Effect.PassOn to: PassOn(put, to.Node, now); break;
             case Effect.WarnOfSiblings warning: Warn(put.Request.Key, warning); break;
             default: throw new NotSupportedException($"{effect} is not an effect of a put");
@@ -151,18 +151,18 @@ internal sealed class EffectRunner(
     private void Store(PendingPut put, int place, Effects effects, TimeSpan now)
     {
         var (to, part) = (put.Coordination.Participants[place], put.PartOf(place, "write"));
-        if (!asks.TryWrite(to.Node, put.ItemFor(to.FallbackFor, part.Trace), part)) put.Coordination.NoRoom(place, now, _view, effects);
+        if (!asks.TryWrite(to.Node, put.ItemFor(to.FallbackFor, put.TraceOf(part)), part)) put.Coordination.NoRoom(place, now, _view, effects);
     }
 
     private void Renew(PendingPut put, int place)
     {
         var to = put.Coordination.Participants[place];
-        asks.TryWrite(to.Node, put.ItemFor(to.FallbackFor), Purpose.Mending.Instance);
+        asks.TryWrite(to.Node, put.ItemFor(to.FallbackFor), Purpose.Mending);
     }
 
     private void Forward(PendingPut put, NodeId node, Effects effects)
     {
-        if (!asks.TryWrite(node, put.ItemFor(hintFor: null), new Purpose.Incoming(put, node))) put.Coordination.IncomingAnswered(node, isTaken: false, effects);
+        if (!asks.TryWrite(node, put.ItemFor(hintFor: null), new Purpose(new Purpose.Incoming(put, node)))) put.Coordination.IncomingAnswered(node, isTaken: false, effects);
     }
 
     private void PassOn(PendingPut put, NodeId first, TimeSpan now)

@@ -22,6 +22,8 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
     private TimeSpan? _heldSince;
     private TimeSpan? _stillSince;
 
+    public NodeId Node => node;
+
     /// <summary>Items that wait or are in flight.</summary>
     public int Count => _items.Count + _itemsUnderWay;
 
@@ -58,7 +60,7 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
     public void Drain(TimeSpan now, Action<Batch> send)
     {
         _lastSent = now;
-        while (HasWaiting) send(new Batch(this, node, _items.Take(), _purposes.Take()));
+        while (HasWaiting) send(new Batch(this, _items.Take(), _purposes.Take()));
         (IsAwaited, _heldSince) = (false, null);
     }
 
@@ -70,17 +72,16 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
         private readonly Lane<TItem> _lane;
         private bool _isCompleted;
 
-        public Batch(Lane<TItem> lane, NodeId node, ImmutableArray<TItem> items, ImmutableArray<Purpose> purposes)
+        public Batch(Lane<TItem> lane, ImmutableArray<TItem> items, ImmutableArray<Purpose> purposes)
         {
             _lane = lane;
-            Node = node;
             Purposes = purposes;
             Items = items;
             lane._itemsUnderWay += items.Length;
             lane._batchesUnderWay++;
         }
 
-        public NodeId Node { get; }
+        public NodeId Node => _lane.Node;
 
         public ImmutableArray<TItem> Items { get; }
 
@@ -116,16 +117,12 @@ internal sealed class Lanes<TItem>(LaneLimits limits, Action<Lane<TItem>.Batch> 
 {
     // A node that has stood still may do so again, a hundred times a minute.
     private static readonly TimeSpan Hurry = TimeSpan.FromSeconds(1);
-    private readonly Dictionary<NodeId, Lane<TItem>> _lanes = [];
+    private readonly NodeTable<Lane<TItem>> _lanes = new();
     private TimeSpan _hurriedUntil;
 
-    public IEnumerable<KeyValuePair<NodeId, int>> Counts => _lanes.Select(l => KeyValuePair.Create(l.Key, l.Value.Count));
+    public IEnumerable<KeyValuePair<NodeId, int>> Counts => _lanes.Values.Select(lane => KeyValuePair.Create(lane.Node, lane.Count));
 
-    public bool TryAdd(NodeId node, TItem item, int bytes, Purpose purpose)
-    {
-        if (!_lanes.TryGetValue(node, out var lane)) _lanes[node] = lane = new Lane<TItem>(node, limits);
-        return lane.TryAdd(item, bytes, purpose);
-    }
+    public bool TryAdd(NodeId node, TItem item, int bytes, Purpose purpose) => (_lanes.Find(node) ?? _lanes.Add(node, new Lane<TItem>(node, limits))).TryAdd(item, bytes, purpose);
 
     /// <summary>Sends the items of every lane that is ready, first those that clients wait for.</summary>
     /// <returns>Whether all items are sent.</returns>

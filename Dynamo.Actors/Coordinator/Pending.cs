@@ -13,7 +13,7 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Coordinator;
 
 /// <summary>A request in flight at this coordinator: its coordination, and the data needed to carry out the effects.</summary>
-internal abstract class Pending(IActorRef client, TimeSpan came) : Indexed
+internal abstract class Pending(IActorRef client, TimeSpan came) : Indexed, IAsker
 {
     public IActorRef Client { get; } = client;
 
@@ -30,6 +30,8 @@ internal abstract class Pending(IActorRef client, TimeSpan came) : Indexed
 
     public abstract Coordination Coordination { get; }
 
+    public bool IsAwaited(int place) => Coordination.IsAwaited(place);
+
     public void BeginSpan(NodeId self) => Span = NodeTraces.Coordinate(Request, self);
 
     /// <summary>The client has its answer.</summary>
@@ -39,8 +41,11 @@ internal abstract class Pending(IActorRef client, TimeSpan came) : Indexed
     }
 
     /// <param name="what">See <see cref="NodeTraces.Ask"/>.</param>
-    public Purpose.Part PartOf(int place, string what) =>
+    public Purpose PartOf(int place, string what) =>
         new(this, place, Request.Trace is null ? null : NodeTraces.Ask(TraceParent.Of(Span) ?? Request.Trace, what, Coordination.Participants[place].Node));
+
+    /// <summary>For the participant's own part of the trace.</summary>
+    public TraceParent? TraceOf(Purpose part) => TraceParent.Of(part.Span) ?? Request.Trace;
 }
 
 /// <param name="request">A get, or a conditional put: what the key holds is read before it.</param>
@@ -50,8 +55,8 @@ internal sealed class PendingGet(ClientRequest request, IActorRef client, TimeSp
 
     public override GetCoordination Coordination { get; } = coordination;
 
-    public ReadItem ItemFor(Purpose.Part part, bool digestOnly) =>
-        new(Request.Key, Coordination.Participants[part.Place].FallbackFor, digestOnly) { Trace = part.Trace };
+    public ReadItem ItemFor(Purpose part, bool digestOnly) =>
+        new(Request.Key, Coordination.Participants[part.Place].FallbackFor, digestOnly) { Trace = TraceOf(part) };
 
     /// <param name="conflicts">The bucket's current conflict mode.</param>
     public WriteItem Repair(ConflictMode conflicts) => new(Request.Key, Coordination.Merged, null, conflicts, WriteCause.ReadRepair);
@@ -69,8 +74,8 @@ internal sealed class PendingPut(
     public override PutCoordination Coordination { get; } = coordination;
 
     /// <param name="recordBytes">Record size limit, for the coordinator's copy of the key or, as a fallback, for the hint.</param>
-    public MintItem MintItem(Purpose.Part part, int recordBytes, StampAgain? again) =>
-        new(new Mint(new RecordKey(Request.Key, Coordination.Participants[0].FallbackFor), write, conflicts, recordBytes, again, terms)) { Trace = part.Trace };
+    public MintItem MintItem(Purpose part, int recordBytes, StampAgain? again) =>
+        new(new Mint(new RecordKey(Request.Key, Coordination.Participants[0].FallbackFor), write, conflicts, recordBytes, again, terms)) { Trace = TraceOf(part) };
 
     /// <summary>The version set that the node's own store made of the write.</summary>
     public WriteItem ItemFor(NodeId? hintFor, TraceParent? trace = null) => new(Request.Key, Coordination.Stored!, hintFor, conflicts, WriteCause.Put) { Trace = trace };

@@ -5,53 +5,46 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Coordinator;
 
-/// <summary>The purpose of a queued item, which determines where its answer goes.</summary>
-internal abstract class Purpose
+/// <summary>Takes the answers to queued items.</summary>
+internal interface IAsker
 {
-    private Purpose()
-    {
-    }
+    /// <summary>A client may have to wait for this participant's answer.</summary>
+    bool IsAwaited(int place);
+}
+
+/// <summary>The purpose of a queued item, which determines where its answer goes.</summary>
+/// <param name="Asker">Usually a request, of which the item is a participant's part. Null: see <see cref="Mending"/>.</param>
+/// <param name="Place">That of the participant.</param>
+/// <param name="Span">Of the participant's part; null: nobody traces it.</param>
+internal readonly record struct Purpose(IAsker? Asker, int Place = 0, Activity? Span = null)
+{
+    /// <summary>Read repair, or a hint kept beside the request: nobody waits for the answer.</summary>
+    public static Purpose Mending => default;
 
     /// <summary>A client may have to wait for the answer.</summary>
-    public virtual bool IsAwaited => false;
+    public bool IsAwaited => Asker is { } asker && asker.IsAwaited(Place);
 
-    /// <summary>A participant's part in a request.</summary>
-    /// <param name="span">Null: nobody traces it.</param>
-    public sealed class Part(Pending request, int place, Activity? span) : Purpose
+    public void Answered(bool isFailed)
     {
-        public Pending Request => request;
-
-        public int Place => place;
-
-        public override bool IsAwaited => request.Coordination.IsAwaited(place);
-
-        /// <summary>For the participant's own part of the trace.</summary>
-        public TraceParent? Trace => TraceParent.Of(span) ?? request.Request.Trace;
-
-        public void Answered(bool isFailed)
-        {
-            if (span is not null) TraceParent.End(span, isFailed ? "no answer, or a refusal" : null);
-        }
+        if (Span is not null) TraceParent.End(Span, isFailed ? "no answer, or a refusal" : null);
     }
 
     /// <summary>A copy of a put for a node that will own the partition but does not serve it yet; counts in no quorum.</summary>
-    public sealed class Incoming(PendingPut put, NodeId node) : Purpose
+    public sealed record Incoming(PendingPut Put, NodeId Node) : IAsker
     {
-        public PendingPut Put => put;
-
-        public NodeId Node => node;
+        public bool IsAwaited(int place) => false;
     }
 
-    /// <summary>One slice of a set that is too large for one message.</summary>
+    /// <summary>The slices of a set that is too large for one message.</summary>
     /// <param name="of">The purpose of the whole set.</param>
-    public sealed class Slice(Purpose of, int slices) : Purpose
+    public sealed class Slices(Purpose of, int count) : IAsker
     {
-        private int _left = slices;
+        private int _left = count;
         private WriteOutcome _outcome = WriteOutcome.Synced;
 
         public Purpose Of => of;
 
-        public override bool IsAwaited => of.IsAwaited;
+        public bool IsAwaited(int place) => of.IsAwaited;
 
         /// <returns>The outcome of the whole set, once its last slice is answered.</returns>
         public WriteOutcome? Answered(WriteOutcome outcome)
@@ -59,11 +52,5 @@ internal abstract class Purpose
             _outcome = _outcome.And(outcome);
             return --_left == 0 ? _outcome : null;
         }
-    }
-
-    /// <summary>Read repair, or a hint kept beside the request: nobody waits for the answer.</summary>
-    public sealed class Mending : Purpose
-    {
-        public static readonly Mending Instance = new();
     }
 }

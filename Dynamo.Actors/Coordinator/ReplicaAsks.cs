@@ -129,7 +129,7 @@ internal sealed class ReplicaAsks : IDisposable
     private static bool TryWriteSlices(Lanes<WriteItem> lanes, NodeId node, WriteItem item, Purpose purpose)
     {
         var slices = SetSlices.Of(item.Set, RecordSizes.SliceBytes).Select(set => item with { Set = set }).ToArray();
-        var slice = new Purpose.Slice(purpose, slices.Length);
+        var slice = new Purpose(new Purpose.Slices(purpose, slices.Length));
         // Slices that were taken before the queue was full do no harm: each is a valid set.
         return slices.All(part => lanes.TryAdd(node, part, SizeOf(part), slice));
     }

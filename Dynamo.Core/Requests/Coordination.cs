@@ -22,14 +22,11 @@ public abstract class Coordination
     {
         _n = n;
         _deadline = deadline;
-        Key = key;
         Partition = view.Ring.PartitionOf(key.Token);
         var choice = view.ParticipantsOf(Partition, n);
         First = choice.First;
         _quorum = new RequestQuorum(choice.Participants, needed.CheckedWith(choice.Participants.Length));
     }
-
-    public StorageKey Key { get; }
 
     /// <summary>The coordinator first, if it is one of them; fallbacks for participants that fail are added at the end.</summary>
     public ImmutableArray<Participant> Participants => Quorum.Participants;

@@ -13,6 +13,7 @@ namespace Dynamo.Core.Requests;
 /// </summary>
 public sealed class GetCoordination : Coordination
 {
+    private readonly StorageKey _key;
     private readonly ConflictMode _conflicts;
     private readonly List<Known> _known;
     private readonly int _first;
@@ -25,6 +26,7 @@ public sealed class GetCoordination : Coordination
     public GetCoordination(StorageKey key, QuorumRules rules, ConflictMode conflicts, TimeSpan deadline, ClusterView view)
         : base(key, rules.N, Needed.ForGet(rules), deadline, view)
     {
+        _key = key;
         _conflicts = conflicts;
         _known = new List<Known>(Participants.Length);
         _first = Participants.Length;
@@ -48,7 +50,7 @@ public sealed class GetCoordination : Coordination
     public void AnsweredWhole(int place, VersionSet set, Effects effects)
     {
         if (HasAnswered(place)) return;
-        Know(new Known(place, VersionCodec.Digest(Key, set), IsWhole: true));
+        Know(new Known(place, VersionCodec.Digest(_key, set), IsWhole: true));
         Merged = Merged.Merge(set, _conflicts);
         Count(place);
         Compare(effects);
@@ -103,7 +105,7 @@ public sealed class GetCoordination : Coordination
     private protected override void Finish(Effects effects)
     {
         if (Merged.IsEmpty) return;
-        var whole = VersionCodec.Digest(Key, Merged);
+        var whole = VersionCodec.Digest(_key, Merged);
         foreach (var known in _known)
             if (known.Digest != whole && Participants[known.Place].IsPrimary) effects.Add(Effect.RepairOf(known.Place));
     }

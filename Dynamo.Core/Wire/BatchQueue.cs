@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 
 namespace Dynamo.Core.Wire;
 
@@ -7,30 +6,39 @@ namespace Dynamo.Core.Wire;
 /// <param name="maxBytes">Bound of a batch. A larger item goes alone.</param>
 public sealed class BatchQueue<T>(long maxBytes)
 {
-    private readonly List<Sized> _items = [];
+    // Where the full batches end. The last batch takes items while it has room.
+    private readonly Queue<int> _ends = [];
+    private ByteBudget _room = new(maxBytes);
+    private T[] _items = new T[4];
+    private int _added;
     private int _taken;
 
-    public int Count => _items.Count - _taken;
+    public int Count => _added - _taken;
 
     /// <summary>The waiting items, the oldest first.</summary>
-    public T this[int index] => _items[_taken + index].Item;
+    public T this[int index] => _items.AsSpan(_taken.._added)[index];
 
-    public void Add(T item, int bytes) => _items.Add(new Sized(item, bytes));
+    public void Add(T item, int bytes)
+    {
+        while (!_room.TryTake(bytes))
+        {
+            _ends.Enqueue(_added);
+            _room = new ByteBudget(maxBytes);
+        }
+        if (_added == _items.Length) Array.Resize(ref _items, _added * 2);
+        // As a span, for the reason that Arrays gives.
+        _items.AsSpan()[_added++] = item;
+    }
 
     /// <summary>Takes as many items as fit, and at least one if there is one. Their memory is released when the queue is empty.</summary>
     public ImmutableArray<T> Take()
     {
-        var waiting = CollectionsMarshal.AsSpan(_items)[_taken..];
-        var (count, room) = (0, new ByteBudget(maxBytes));
-        while (count < waiting.Length && room.TryTake(waiting[count].Bytes)) count++;
-        var batch = Arrays.New(count, out Span<T> places);
-        for (var i = 0; i < places.Length; i++) places[i] = waiting[i].Item;
-        _taken += count;
+        var end = _ends.TryDequeue(out var full) ? full : _added;
+        var batch = ImmutableArray.Create(_items.AsSpan(_taken..end));
+        _taken = end;
         if (Count > 0) return batch;
-        _items.Clear();
-        _taken = 0;
+        _items.AsSpan(.._added).Clear();
+        (_added, _taken, _room) = (0, 0, new ByteBudget(maxBytes));
         return batch;
     }
-
-    private readonly record struct Sized(T Item, int Bytes);
 }

@@ -45,9 +45,9 @@ public sealed class LaneTests
     [Fact]
     public void What_no_client_waits_for_is_held_back_for_others()
     {
-        TryAdd("a", Purpose.Mending.Instance);
+        TryAdd("a", Purpose.Mending);
         Assert.False(_lane.IsReady(TimeSpan.Zero));
-        TryAdd("b", Purpose.Mending.Instance);
+        TryAdd("b", Purpose.Mending);
         Assert.False(_lane.IsReady(Patience - TimeSpan.FromTicks(1)));
         Assert.True(_lane.IsReady(Patience));
         Assert.True(_lane.IsReady(TimeSpan.Zero, isHurried: true));
@@ -55,7 +55,7 @@ public sealed class LaneTests
 
         // A later one that a client waits for takes the others with it.
         Complete(0);
-        TryAdd("c", Purpose.Mending.Instance);
+        TryAdd("c", Purpose.Mending);
         Assert.False(_lane.IsReady(Patience));
         TryAdd("d", Awaited);
         Assert.True(_lane.IsReady(Patience));
@@ -66,10 +66,10 @@ public sealed class LaneTests
     public void Enough_items_for_a_message_are_not_held_back_and_follow_those_that_a_client_waits_for()
     {
         var lanes = new Lanes<string>(Limits, _inFlight.Add);
-        lanes.TryAdd(Given.N2, "a", 1, Purpose.Mending.Instance);
-        lanes.TryAdd(Given.N2, "b", 1, Purpose.Mending.Instance);
+        lanes.TryAdd(Given.N2, "a", 1, Purpose.Mending);
+        lanes.TryAdd(Given.N2, "b", 1, Purpose.Mending);
         Assert.False(lanes.Flush(TimeSpan.Zero));
-        lanes.TryAdd(Given.N2, "c", 1, Purpose.Mending.Instance);
+        lanes.TryAdd(Given.N2, "c", 1, Purpose.Mending);
         lanes.TryAdd(Given.N3, "d", 1, Awaited);
         Assert.True(lanes.Flush(TimeSpan.Zero));
         Assert.Equal(["d", "abc"], _inFlight.Select(batch => string.Concat(batch.Items)));
@@ -95,14 +95,14 @@ public sealed class LaneTests
         var lanes = new Lanes<string>(Limits with { Window = 9 }, sent.Add);
         lanes.TryAdd(Given.N2, "a", 1, Awaited);
         Assert.True(lanes.Flush(TimeSpan.Zero));
-        lanes.TryAdd(Given.N3, "b", 1, Purpose.Mending.Instance);
+        lanes.TryAdd(Given.N3, "b", 1, Purpose.Mending);
         Assert.False(lanes.Flush(TimeSpan.Zero));
         Assert.True(lanes.Flush(Patience + TimeSpan.FromTicks(1)));
         sent.ForEach(batch => batch.Complete());
-        lanes.TryAdd(Given.N3, "c", 1, Purpose.Mending.Instance);
+        lanes.TryAdd(Given.N3, "c", 1, Purpose.Mending);
         Assert.True(lanes.Flush(TimeSpan.FromSeconds(0.5)));
         sent[^1].Complete();
-        lanes.TryAdd(Given.N3, "d", 1, Purpose.Mending.Instance);
+        lanes.TryAdd(Given.N3, "d", 1, Purpose.Mending);
         Assert.False(lanes.Flush(TimeSpan.FromSeconds(2)));
         Assert.Equal(["a", "b", "c"], sent.Select(batch => Assert.Single(batch.Items)));
     }
@@ -138,7 +138,7 @@ public sealed class LaneTests
     [Fact]
     public void A_batch_returns_the_purposes_of_its_items_once()
     {
-        var purposes = Enumerable.Range(0, 3).Select(_ => new Purpose.Mending()).ToArray();
+        var purposes = Enumerable.Range(0, 3).Select(place => Awaited with { Place = place }).ToArray();
         foreach (var purpose in purposes) TryAdd("a", purpose);
         Drained(TimeSpan.Zero);
         Assert.Equal<Purpose>(purposes, _inFlight[0].Complete());
@@ -148,12 +148,12 @@ public sealed class LaneTests
         Assert.False(TryAdd("a", purposes[0]));
     }
 
-    private static Purpose.Part PartOfAGet()
+    private static Purpose PartOfAGet()
     {
         var request = new GetRequest(1, Given.KeyWhere(_ => true), QuorumOverrides.None, TimeoutMs: 1000);
         var view = new ClusterView(Given.N1, Given.State(Given.Member(Given.N1, new NodeAddress("localhost", 1))).WithRing(1), []);
         var get = new GetCoordination(request.Key, new QuorumRules(1, 1, 1), ConflictMode.Siblings, MaxWait, view);
-        return new Purpose.Part(new PendingGet(request, ActorRefs.Nobody, TimeSpan.Zero, get), 0, span: null);
+        return new Purpose(new PendingGet(request, ActorRefs.Nobody, TimeSpan.Zero, get));
     }
 
     private bool TryAdd(string item, Purpose purpose) => _lane.TryAdd(item, item.Length, purpose);
