@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Settings;
@@ -57,12 +58,8 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     public void TakeCommits()
     {
         var (changes, last) = _commits.TakeAll();
-        for (var i = 0; i < changes.Count; i++)
-        {
-            if (i % ExpectedAtOnce == 0)
-                for (var next = i; next < Math.Min(i + ExpectedAtOnce, changes.Count); next++) Forest.Expect(changes[next].Change);
-            if (changes[i].Commit > _lastCommit && !Forest.TryApply(changes[i].Change) && _isScanning) _ahead.Add(changes[i]);
-        }
+        var all = CollectionsMarshal.AsSpan(changes);
+        for (var i = 0; i < all.Length; i += ExpectedAtOnce) Apply(all.Slice(i, Math.Min(ExpectedAtOnce, all.Length - i)));
         _lastCommit = Math.Max(_lastCommit, last);
     }
 
@@ -134,6 +131,14 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     {
         var (digests, leaves) = DigestsOf(asked.Partition, asked.Leaves, RecordSizes.SliceBytes);
         return new KeyDigests([.. digests.Select(d => new KeyDigest(d.Key, d.Value))], leaves);
+    }
+
+    // A method of its own, since .NET compiles well only what is called often.
+    private void Apply(ReadOnlySpan<(long Commit, LeafChange Change)> changes)
+    {
+        foreach (var (_, change) in changes) Forest.Expect(change);
+        foreach (var (commit, change) in changes)
+            if (commit > _lastCommit && !Forest.TryApply(change) && _isScanning) _ahead.Add((commit, change));
     }
 
     private List<(StorageKey Key, ulong Digest)> DigestsOf(Token first, Token last)
