@@ -35,7 +35,7 @@ public sealed partial class DynamoClient : IAsyncDisposable
     private readonly ActorSystem _system;
     private readonly bool _ownsSystem;
     private readonly IActorRef _proxy;
-    private readonly Func<ulong> _nextWriteId;
+    private readonly Random _random;
     private readonly Callers _callers;
     private volatile bool _isDisposed;
 
@@ -44,11 +44,7 @@ public sealed partial class DynamoClient : IAsyncDisposable
         _options = options;
         _system = system;
         _ownsSystem = ownsSystem;
-        var gate = new Lock();
-        _nextWriteId = () =>
-        {
-            lock (gate) return (ulong)random.NextInt64(1, long.MaxValue);
-        };
+        _random = random;
         _callers = new Callers(system.Dispatchers.DefaultGlobalDispatcher, options.ContinuesInline ? system.Dispatchers.Lookup(WireConfig.Dispatcher) : null);
         _proxy = system.ActorOf(ClientProxy.Props(options, new Random(random.Next()), _callers, looksForContacts: ownsSystem));
         _callers.Belong(_proxy);
@@ -86,7 +82,7 @@ public sealed partial class DynamoClient : IAsyncDisposable
     /// <summary>Creates a client that connects in the background. Requests wait for the connection, each no longer than its timeout.</summary>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     public static DynamoClient Create(DynamoClientOptions options) =>
-        new(options.Checked(), ClientSystem.Create(options), ownsSystem: true, new Random());
+        new(options.Checked(), ClientSystem.Create(options), ownsSystem: true, Random.Shared);
 
     /// <summary>The configuration that an actor system needs to talk to nodes, for <c>WithFallback</c>.</summary>
     public static Config ActorSystemConfig => WireConfig.Fallback;
@@ -98,9 +94,9 @@ public sealed partial class DynamoClient : IAsyncDisposable
     /// </param>
     /// <param name="options">How to find the cluster: its contacts by the addresses that the nodes have for themselves. The hostname and Akka.NET configuration are ignored: the system has its own.</param>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
-    public static DynamoClient In(ActorSystem system, DynamoClientOptions options) => In(system, options, new Random());
+    public static DynamoClient In(ActorSystem system, DynamoClientOptions options) => In(system, options, Random.Shared);
 
-    // A simulation draws write ids from its seed.
+    // A simulation draws write ids from its seed. Its source need not be thread-safe, since it has one thread.
     internal static DynamoClient In(ActorSystem system, DynamoClientOptions options, Random random) => new(options.Checked(), system, ownsSystem: false, random);
 
     internal TimeSpan Timeout => _options.Timeout;
@@ -215,13 +211,15 @@ public sealed partial class DynamoClient : IAsyncDisposable
         try
         {
             if (asked.Ttl is { } ttl && !isDelete) terms = (terms ?? new PutTerms()) with { TtlMs = Checked(ttl) };
-            return AskAsync(form, new PutRequest(0, key.Unplaced(), context.Token, value, isDelete, _nextWriteId(), asked, 0, Terms: terms), asked, cancellation);
+            return AskAsync(form, new PutRequest(0, key.Unplaced(), context.Token, value, isDelete, NextWriteId(), asked, 0, Terms: terms), asked, cancellation);
         }
         catch (Exception e)
         {
             return form.Failed(e);
         }
     }
+
+    private ulong NextWriteId() => (ulong)_random.NextInt64(1, long.MaxValue);
 
     private static long Checked(TimeSpan ttl)
     {
@@ -240,7 +238,7 @@ public sealed partial class DynamoClient : IAsyncDisposable
         // The nodes know the bucket's narrower rules; but a negative number cannot even be sent.
         if (asked.WhyNot() is { } reason) throw new DynamoBadRequestException(reason);
         var measured = MeasuredRequest.Begin(request);
-        var call = new Call<T>(measured?.Marked(request) ?? request, form, timeout, _system.Scheduler.MonotonicClock, cancellation);
+        var call = new Call<T>(measured?.Marked(request) ?? request, form, _options, timeout, _system.Scheduler.MonotonicClock, cancellation);
         _callers.Make(call);
         // The call may have been made after the proxy ended.
         if (_isDisposed) call.EndAtOnce(new ObjectDisposedException(nameof(DynamoClient)));

@@ -11,6 +11,8 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
 
     // As the nodes store it, so that no request copies it. Under the default bucket if its own has no valid name: no request is sent then.
     private readonly byte[]? _encoded;
+
+    // The bytes would tell, but a caller's thread would have to wait for their memory.
     private readonly bool _isValid;
 
     /// <summary>Creates a key of bytes in the default bucket.</summary>

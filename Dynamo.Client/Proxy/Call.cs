@@ -6,10 +6,12 @@ using Dynamo.Protocol;
 namespace Dynamo.Client.Proxy;
 
 /// <summary>A caller's request. Its time runs from when it was made, by the scheduler's clock: a busy client takes it later.</summary>
-internal abstract class Call(ClientRequest request, TimeSpan timeout, TimeSpan made, CancellationToken cancellation) : Indexed
+internal abstract class Call(ClientRequest request, DynamoClientOptions options, TimeSpan timeout, TimeSpan made, CancellationToken cancellation) : Indexed
 {
     private ClientReply? _answer;
     private Exception? _failure;
+    private CallRoute? _route;
+    private NodeId _first;
 
     public ClientRequest Request { get; } = request;
 
@@ -23,7 +25,7 @@ internal abstract class Call(ClientRequest request, TimeSpan timeout, TimeSpan m
 
     public TimeSpan Made { get; } = made;
 
-    public TimeSpan Deadline { get; } = made + timeout;
+    public TimeSpan Deadline => Made + Timeout;
 
     /// <summary>When it was first sent to a node.</summary>
     public TimeSpan Began { get; set; }
@@ -34,8 +36,8 @@ internal abstract class Call(ClientRequest request, TimeSpan timeout, TimeSpan m
     /// <summary>It was sent, and has no outcome yet.</summary>
     public bool IsInFlight { get; set; }
 
-    /// <summary>Decides which nodes the call goes to. Set when the proxy takes the call.</summary>
-    public CallRoute Route { get; set; } = null!;
+    /// <summary>Decides which nodes the call goes to. Most calls are answered by the node of <see cref="BeginAt"/>, and never need it.</summary>
+    public CallRoute Route => _route ??= NewRoute();
 
     /// <summary>The attempts that may be without an outcome yet: the last one, which leads to the others. Almost always there is one.</summary>
     public Attempt? Open { get; set; }
@@ -44,13 +46,22 @@ internal abstract class Call(ClientRequest request, TimeSpan timeout, TimeSpan m
     public int Tries { get; set; }
 
     /// <inheritdoc cref="CallRoute.MayHaveTakenEffect"/>
-    public bool MayHaveTakenEffect => Route?.MayHaveTakenEffect == true;
+    public bool MayHaveTakenEffect => Route.MayHaveTakenEffect;
 
     /// <summary>Text to append to the error when the call fails without an answer.</summary>
     public string Doubt => MayHaveTakenEffect ? "; the write may have taken effect" : "";
 
     /// <summary>The kind of failure that the call ended with; null: none.</summary>
     public string? Failure => _answer is null ? _failure?.GetType().Name : (_answer as RequestFailed)?.Kind.ToString();
+
+    /// <summary>The call has begun, and goes to a node that was chosen for it: see <see cref="Router.Sharing"/>.</summary>
+    /// <returns>The node's time limit.</returns>
+    public TimeSpan BeginAt(NodeId node)
+    {
+        // A route that was made while the call waited knows of nothing yet.
+        (_first, _route) = (node, null);
+        return CallRoute.TimeForNode(Deadline, Began);
+    }
 
     /// <summary>Sets the outcome; <see cref="Complete"/> delivers it.</summary>
     public void EndWith(ClientReply answer) => _answer = answer;
@@ -76,11 +87,20 @@ internal abstract class Call(ClientRequest request, TimeSpan timeout, TimeSpan m
     protected abstract void Take(ClientReply answer);
 
     protected abstract void Fail(Exception failure);
+
+    private CallRoute NewRoute()
+    {
+        // An update that reaches two nodes counts once: it may always be sent again.
+        var isResent = options.ResendsPuts || Request is PutRequest { Terms.Operation: not null };
+        var route = new CallRoute(Request.Key, Request is PutRequest, isResent, Deadline, options.AttemptTimeout);
+        if (_first != default) route.To(_first, Began);
+        return route;
+    }
 }
 
 /// <summary>A call and its caller's task.</summary>
-internal sealed class Call<T>(ClientRequest request, ResultForm<T> form, TimeSpan timeout, TimeSpan made, CancellationToken cancellation = default)
-    : Call(request, timeout, made, cancellation)
+internal sealed class Call<T>(ClientRequest request, ResultForm<T> form, DynamoClientOptions options, TimeSpan timeout, TimeSpan made, CancellationToken cancellation = default)
+    : Call(request, options, timeout, made, cancellation)
 {
     private readonly TaskCompletionSource<T> _result = new();
 

@@ -36,7 +36,7 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target)
             call = null;
             return false;
         }
-        isLate = now - (call.Made > openedAt ? call.Made : openedAt) > call.Timeout / 2;
+        isLate = (now - (call.Made > openedAt ? call.Made : openedAt)).Ticks > call.Timeout.Ticks / 2;
         if (!isLate && _capacity.InFlight >= _capacity.Limit) return false;
         return _waiting.TryDequeue(out call);
     }

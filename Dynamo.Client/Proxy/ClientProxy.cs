@@ -146,7 +146,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         foreach (var request in CollectionsMarshal.AsSpan(_unplaced))
         {
             Expected.TouchItem(request.Key.Encoded, 0);
-            if (request is PutRequest { Context: { IsEmpty: false } context }) Expected.Touch(in context.Span[^1]);
+            if (request is PutRequest { Context.IsEmpty: false } put) Expected.TouchBytes(put.Context);
         }
         ClientRequest.PlaceKeys(CollectionsMarshal.AsSpan(_unplaced));
         _unplaced.Clear();
@@ -169,9 +169,6 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             Refuse(call, Failures.Throttled(_refusal), now);
             return;
         }
-        // An update that reaches two nodes counts once: it may always be sent again.
-        var isResent = _options.ResendsPuts || call.Request is PutRequest { Terms.Operation: not null };
-        call.Route = new CallRoute(call.Request.Key, call.Request is PutRequest, isResent, call.Deadline, _options.AttemptTimeout);
         _calls.Add(call);
         _queue.Add(call);
     }
@@ -218,7 +215,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             return;
         }
         _queue.Began(call, now);
-        Do(call, SharingNode(call) is { } node ? call.Route.To(node, now) : call.Route.Next(_router, now));
+        if (SharingNode(call) is { } node) Send(call, node, call.BeginAt(node), isAgain: false);
+        else Do(call, call.Route.Next(_router, now));
         _late.Began(call);
         if (_late.AreOpen && !_isLateTimed) TimeLate();
     }
@@ -233,11 +231,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     {
         switch (step)
         {
-            case CallStep.Send send:
-                var attempt = _attempts[++_lastId] = call.Open = new Attempt(_lastId, send.Node, call, call.Open);
-                call.Tries++;
-                _outbox.Add(send.Node, RequestOf(attempt, send));
-                break;
+            case CallStep.Send send: Send(call, send.Node, send.Timeout, send.IsAgain); break;
             case CallStep.GiveUp end:
                 if (end.Why == CallFailure.NoAnswer) _cluster.Doubt(Now);
                 if (end.Why != CallFailure.Overloaded)
@@ -252,10 +246,12 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         }
     }
 
-    private static ClientRequest RequestOf(Attempt attempt, CallStep.Send send)
+    private void Send(Call call, NodeId node, TimeSpan timeout, bool isAgain)
     {
-        var request = attempt.Call.Request.ForSending(attempt.Id, (int)send.Timeout.TotalMilliseconds);
-        return send.IsAgain && request is PutRequest { Terms: { Operation: not null } terms } update ? update with { Terms = terms with { IsAgain = true } } : request;
+        _attempts[++_lastId] = call.Open = new Attempt(_lastId, node, call, call.Open);
+        call.Tries++;
+        var request = call.Request.ForSending(_lastId, (int)(timeout.Ticks / TimeSpan.TicksPerMillisecond));
+        _outbox.Add(node, isAgain && request is PutRequest { Terms: { Operation: not null } terms } update ? update with { Terms = terms with { IsAgain = true } } : request);
     }
 
     // False when a node has left the cluster since its requests were queued: they were queued again for others, to be sent now.

@@ -22,7 +22,7 @@ internal sealed class Outbox
     private const int BatchBytes = 512 << 10;
     private const int RequestBytes = 128;
     private const int LargeBytes = 32 << 10;
-    private readonly Dictionary<NodeId, Lane> _lanes = [];
+    private readonly NodeTable<Lane> _lanes = new();
 
     /// <summary>Number of requests not sent yet.</summary>
     public int Waiting { get; private set; }
@@ -30,7 +30,7 @@ internal sealed class Outbox
     /// <summary>What is queued for the node.</summary>
     public Backlog BacklogOf(NodeId node)
     {
-        if (!_lanes.TryGetValue(node, out var lane)) return new Backlog(Waiting: 0);
+        if (_lanes.Find(node) is not { } lane) return new Backlog(Waiting: 0);
         return lane.IsOpen && !lane.HasLarge ? new Backlog(lane.Requests.Count, lane.IsFree) : Backlog.Full;
     }
 
@@ -39,17 +39,14 @@ internal sealed class Outbox
 
     public void Add(NodeId node, ClientRequest request)
     {
-        if (!_lanes.TryGetValue(node, out var lane)) _lanes[node] = lane = new Lane();
+        var lane = _lanes.Find(node) ?? _lanes.Add(node, new Lane());
         lane.Requests.Add(request, SizeOf(request));
         lane.HasLarge |= IsLarge(request);
         Waiting++;
     }
 
     /// <summary>Notes that a request was answered, or will not be.</summary>
-    public void Answered(NodeId node, long id)
-    {
-        if (_lanes.TryGetValue(node, out var lane)) lane.Answered(id);
-    }
+    public void Answered(NodeId node, long id) => _lanes.Find(node)?.Answered(id);
 
     /// <summary>Empties the lanes that are ready into messages of bounded size.</summary>
     public IEnumerable<(NodeId Node, ClientBatch Batch)> Flush(TimeSpan now)

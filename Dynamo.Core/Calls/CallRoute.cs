@@ -12,7 +12,7 @@ namespace Dynamo.Core.Calls;
 public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeSpan deadline, TimeSpan attemptTimeout)
 {
     // A node gets a little less than the time left, so that its own answer, with how many replicas answered, is here before the client gives up.
-    private const double ShareForNode = 0.9;
+    private const int TenthsForNode = 9;
     private static readonly TimeSpan MinForNode = TimeSpan.FromMilliseconds(1);
 
     // Before the nodes are tried again when the request could be sent to none, or none serves yet. It doubles each time, up to half of the time that is left.
@@ -37,6 +37,9 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
 
     /// <summary>Another node was sent the write before the one that answers now, and may have carried it out.</summary>
     public bool MayBeDoneElsewhere => isWrite && _open > 1;
+
+    /// <summary>The time limit of a node that is sent a request now.</summary>
+    public static TimeSpan TimeForNode(TimeSpan deadline, TimeSpan now) => new(Math.Max((deadline - now).Ticks * TenthsForNode / 10, MinForNode.Ticks));
 
     /// <summary>The deadline of the request, or of the newest attempt, has passed.</summary>
     public bool IsDue(TimeSpan now) => now >= deadline || now >= _attemptDeadline;
@@ -105,11 +108,7 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
         return CallStep.Wait.Instance;
     }
 
-    private CallStep.Send Send(NodeId node, TimeSpan now)
-    {
-        var share = (deadline - now) * ShareForNode;
-        return new CallStep.Send(node, share > MinForNode ? share : MinForNode, IsAgain: isWrite && _open > 1);
-    }
+    private CallStep.Send Send(NodeId node, TimeSpan now) => new(node, TimeForNode(deadline, now), IsAgain: isWrite && _open > 1);
 
     // No node could be reached, or none of them serves yet: they have just started, say.
     private bool MayServeLater(Router router) => (Tried.Length > 0 || router.HasNoRing) && _lastRefusal is null or { Kind: RefusalKind.WrongNode };

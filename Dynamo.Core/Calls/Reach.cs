@@ -13,14 +13,14 @@ public sealed class Reach(TimeSpan timeout, TimeSpan backOff)
     /// <summary>The longest time between two probes of a node.</summary>
     public static readonly TimeSpan MaxBackOff = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<NodeId, Peer> _peers = [];
+    private readonly NodeTable<Peer> _peers = new();
     private readonly HashSet<NodeId> _wanted = [];
 
     /// <summary>Whether the node answered when it was last heard or asked.</summary>
-    public bool Answers(NodeId node) => _peers.TryGetValue(node, out var peer) && peer.Answers;
+    public bool Answers(NodeId node) => _peers.Find(node) is { Answers: true };
 
     /// <summary>Failures since the node last answered a request; 0 for a node that was never asked.</summary>
-    public int Failures(NodeId node) => _peers.TryGetValue(node, out var peer) ? peer.Failures : 0;
+    public int Failures(NodeId node) => _peers.Find(node)?.Failures ?? 0;
 
     /// <summary>A request would have gone to the node, had it answered: it is worth a probe. Nodes that nobody wants are not probed.</summary>
     public void Want(NodeId node) => _wanted.Add(node);
@@ -73,11 +73,7 @@ public sealed class Reach(TimeSpan timeout, TimeSpan backOff)
     /// <summary>Another process may be at the node's address now, or the node at another one.</summary>
     public void Forget(NodeId node) => _peers.Remove(node);
 
-    private Peer Known(NodeId node)
-    {
-        if (!_peers.TryGetValue(node, out var peer)) _peers[node] = peer = new Peer();
-        return peer;
-    }
+    private Peer Known(NodeId node) => _peers.Find(node) ?? _peers.Add(node, new Peer());
 
     private void Fail(Peer peer, TimeSpan now)
     {

@@ -24,7 +24,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     // Requests in flight from which a client counts as busy. One that is not keeps to a key's first replica, which keeps the key's clock short.
     private const int MinBusy = 4;
     private Opinion? _opinion;
-    private HashSet<NodeId> _present = [];
+    private NodeTable<Member> _present = new();
 
     /// <summary>The cluster as the client knows it; null: not known yet.</summary>
     public ClusterState? State { get; private set; }
@@ -57,7 +57,8 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
                 if (!state.Members.TryGetValue(node, out var now) || now.Address != member.Address) Reach.Forget(node);
         }
         State = state;
-        _present = [.. state.Present.Select(member => member.Id)];
+        _present = new NodeTable<Member>();
+        foreach (var member in state.Present) _present.Add(member.Id, member);
         if (isHeeded) _opinion = opinion;
         return true;
     }
@@ -170,7 +171,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     private bool IsDoubted(NodeId node) => _opinion is { Unreachable.Count: > 0 } opinion && opinion.Unreachable.Contains(node);
 
     // A removed node may still be an owner, until its partitions have moved.
-    private bool IsGone(NodeId node) => !_present.Contains(node);
+    private bool IsGone(NodeId node) => _present.Find(node) is null;
 
     /// <summary>What a node believes of the others.</summary>
     /// <param name="SeesMost">More than half of the members, itself included, are not unreachable to it.</param>

@@ -30,9 +30,19 @@ public static class Expected
     public static void TouchItem<T>(T[] array, int item)
         where T : unmanaged
     {
-        ref var first = ref MemoryMarshal.GetArrayDataReference(array);
-        Touch(in first);
-        Touch(in Unsafe.Add(ref first, item));
+        var items = Items(array, item + 1);
+        Touch(in items[0]);
+        Touch(in items[item]);
+    }
+
+    /// <summary>Fetches a few bytes that are a whole array. To ask for their span would wait for the array's header.</summary>
+    public static unsafe void TouchBytes(ReadOnlyMemory<byte> bytes)
+    {
+        if (!Sse.IsSupported) return;
+        // The first field is the array. Were it not, the processor would only fetch something else: no address makes it fail.
+        var array = (byte*)Unsafe.As<ReadOnlyMemory<byte>, nint>(ref bytes);
+        Sse.Prefetch0(array);
+        Sse.Prefetch0(array + (2 * sizeof(nint)) + bytes.Length);
     }
 
     /// <summary>An array's items, without a look at its length: that of a large array lies in another page than the item, and would be one more wait.</summary>

@@ -125,7 +125,7 @@ public sealed class CallersTests : TestKit
         Assert.False(next.Result.IsCompleted);
     }
 
-    private static Call<GetResult> New() => new(new GetRequest(1, StorageKey.Of("k"), QuorumOverrides.None, 0), ResultForm.Get, Limit, made: TimeSpan.Zero);
+    private static Call<GetResult> New() => new(new GetRequest(1, StorageKey.Of("k"), QuorumOverrides.None, 0), ResultForm.Get, new DynamoClientOptions(), Limit, made: TimeSpan.Zero);
 
     private void End(Call<GetResult> call)
     {
