@@ -118,7 +118,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 
     // ---- opening and closing exchanges
 
-    private void Wait() => Timers.StartSingleTimer("round", Due.Round, _pace.Stretch(_settings.AntiEntropy.Interval));
+    private void Wait(double walked = 0) => Timers.StartSingleTimer("round", Due.Round, _pace.PauseAfterExchange(walked, _settings.AntiEntropy.Interval));
 
     private void OnRound()
     {
@@ -162,7 +162,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         var peer = open.Exchange.Peer;
         open.Asker?.By.Tell(new Reconciled(open.Asker.Question, failure is null ? null : $"node {peer} {failure}"));
         OpenAsked();
-        if (_open is null) Wait();
+        if (_open is null) Wait(open.Exchange.Walked);
         var figures = open.Exchange.Figures;
         NodeMetrics.Exchanges.Add(1);
         if (failure is null) NodeMetrics.KeysDiffering.Add(figures.KeysDiffering);

@@ -46,6 +46,9 @@ public sealed class BackgroundPace(TimeSpan target, WorkLimits limits, Func<Idle
         return Noted(now with { P99Ms = Math.Max(now.P99Ms, peerP99Ms) }, step).PauseAfter(step, limits, pause);
     }
 
+    /// <inheritdoc cref="Pace.PauseAfterExchange"/>
+    public TimeSpan PauseAfterExchange(double walked, TimeSpan interval) => _now.PauseAfterExchange(walked, limits, interval);
+
     private Pace Noted(Pace pace, WorkStep step)
     {
         if (pace.NotablePause(step, limits) is { } pause) _warnedUntil = _second + (int)pause.TotalSeconds + WarnedLonger;

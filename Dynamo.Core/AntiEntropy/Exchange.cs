@@ -50,6 +50,9 @@ public sealed class Exchange
     /// <summary>Bytes of the values moved, in both directions.</summary>
     public long BytesMoved { get; private set; }
 
+    /// <summary>From 0, when all roots were equal, to 1 or more when as many differed as an exchange walks in vain.</summary>
+    public double Walked => (double)Figures.Partitions / ExchangeTurns.MostInVain(_roots.Length);
+
     /// <summary>No key was passed over.</summary>
     public bool IsWhole => _movesFailed == 0;
 

@@ -18,6 +18,9 @@ public sealed record Pace(double Share, double P99Ms, double Crowding = 0)
 {
     public static readonly Pace Full = new(1, 0);
 
+    // Intervals that are added after an exchange while no processor is spare.
+    private const int BusyIntervals = 4;
+
     // A step that took seconds was held up by something, and did not work all that time.
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(10);
 
@@ -32,6 +35,17 @@ public sealed record Pace(double Share, double P99Ms, double Crowding = 0)
     /// node may be what a busy cluster waits for.
     /// </summary>
     public TimeSpan PauseAfter(WorkStep step, WorkLimits limits, TimeSpan pause) => Rest(step, limits, Stretch(pause), pause / PaceController.MinShare);
+
+    /// <summary>
+    /// The pause between two exchanges of anti-entropy. While clients write, trees always differ, and each exchange walks them in vain. Without a spare processor, requests pay for that.
+    /// </summary>
+    /// <param name="walked">Of the last exchange: from 0, when all roots were equal, to 1 or more for a full walk.</param>
+    /// <param name="interval">That of the settings.</param>
+    public TimeSpan PauseAfterExchange(double walked, WorkLimits limits, TimeSpan interval)
+    {
+        var busy = P99Ms == 0 || limits.BusyPause == TimeSpan.Zero ? 0 : BusyIntervals * Crowding * Math.Min(1, walked);
+        return interval * Math.Max(1 / Share, 1 + busy);
+    }
 
     /// <summary>The rest after a step for want of a spare processor, if the operator should know of it: the few keys that anti-entropy finds every day are no reason.</summary>
     public TimeSpan? NotablePause(WorkStep step, WorkLimits limits) => BusyPause(step, limits) is var pause && pause > limits.BusyPause / 2 ? pause : null;

@@ -102,6 +102,29 @@ public class PaceControllerTests
         Assert.Equal((TimeSpan.Zero, Pause), (pace.Rest(Step(Pause), Limits), pace.PauseAfter(Step(Pause), Limits, Pause)));
     }
 
+    [Theory]
+    [InlineData(1, 0, 1, 5)]
+    [InlineData(1, 0, 16, 5)]
+    [InlineData(1, 0, 0.25, 2)]
+    [InlineData(1, 0, 0, 1)]
+    [InlineData(1, 1.25, 1, 3)]
+    [InlineData(1, 2, 1, 1)]
+    [InlineData(1000, 2, 1, 2)]
+    [InlineData(1000, 0, 1, 5)]
+    public void Exchanges_that_walk_many_trees_are_rarer_without_a_spare_processor(int requestMs, double idle, double walked, int intervals)
+    {
+        Pass(requestMs, idle);
+        Assert.Equal(intervals * Pause, _controller.Pace.PauseAfterExchange(walked, Limits, Pause));
+    }
+
+    [Fact]
+    public void Exchanges_keep_their_interval_without_requests_or_without_a_busy_pause()
+    {
+        Assert.Equal(Pause, _controller.Tick(new IdleProcessors(0, 2)).PauseAfterExchange(walked: 1, Limits, Pause));
+        Pass(requestMs: 1, idle: 0);
+        Assert.Equal(Pause, _controller.Pace.PauseAfterExchange(walked: 1, Limits with { BusyPause = TimeSpan.Zero }, Pause));
+    }
+
     [Fact]
     public void A_busy_second_counts_for_ten()
     {
