@@ -28,8 +28,9 @@ internal static class StartupHook
         };
         Listener.SetMeasurementEventCallback<long>(static (_, sent, _, to) =>
         {
+            // It is neither when a look comes while the counter is being enabled or disposed.
             if (to is Total total) total.Is(sent);
-            else ((FrameCount)to!).Add(sent);
+            else if (to is FrameCount count) count.Add(sent);
         });
         Listener.Start();
         // The product tells its counts only when it is asked.
