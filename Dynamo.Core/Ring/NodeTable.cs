@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Dynamo.Core.Ring;
 
 /// <summary>Something for each node, where every request looks for it. Not thread-safe.</summary>
-/// <remarks>A ring gives the same few names again and again. These are recognised by their references, which takes a fifth of the time of hashing and comparing them.</remarks>
+/// <remarks>A ring gives the same few names again and again. These are recognised by their references, without hashing and comparing their letters.</remarks>
 public sealed class NodeTable<T>
     where T : class
 {
