@@ -43,7 +43,7 @@ public sealed record Pace(double Share, double P99Ms, double Crowding = 0)
     /// <param name="interval">That of the settings.</param>
     public TimeSpan PauseAfterExchange(double walked, WorkLimits limits, TimeSpan interval)
     {
-        var busy = P99Ms == 0 || limits.BusyPause == TimeSpan.Zero ? 0 : BusyIntervals * Crowding * Math.Min(1, walked);
+        var busy = limits.BusyPause == TimeSpan.Zero ? 0 : BusyIntervals * Hindrance(walked);
         return interval * Math.Max(1 / Share, 1 + busy);
     }
 
@@ -51,7 +51,10 @@ public sealed record Pace(double Share, double P99Ms, double Crowding = 0)
     public TimeSpan? NotablePause(WorkStep step, WorkLimits limits) => BusyPause(step, limits) is var pause && pause > limits.BusyPause / 2 ? pause : null;
 
     // The least rest after a step for want of a spare processor.
-    private TimeSpan BusyPause(WorkStep step, WorkLimits limits) => P99Ms == 0 ? TimeSpan.Zero : limits.BusyPause * Crowding * Math.Min(1, step.Size);
+    private TimeSpan BusyPause(WorkStep step, WorkLimits limits) => limits.BusyPause * Hindrance(step.Size);
+
+    // How much work of this size is in the way of requests, from 0 to 1.
+    private double Hindrance(double size) => P99Ms == 0 ? 0 : Crowding * Math.Min(1, size);
 
     private TimeSpan Rest(WorkStep step, WorkLimits limits, TimeSpan least, TimeSpan most)
     {
