@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Event;
@@ -261,12 +262,16 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         List<ClientBatch>? unsent = null;
         foreach (var (node, batch) in _outbox.Flush(Now))
         {
-            if (_cluster.CoordinatorOf(node) is { } coordinator) coordinator.Tell(batch);
+            if (_cluster.CoordinatorOf(node) is { } coordinator) coordinator.Tell(coordinator is IActorRefScope { IsLocal: true } ? WithOwnValues(batch) : batch);
             else (unsent ??= []).Add(batch);
         }
         unsent?.ForEach(OnUnsent);
         return unsent is null;
     }
+
+    // No wire copies the values for a node in this system. It still sends them to a replica when their callers have their answers, and may use the memory again.
+    private static ClientBatch WithOwnValues(ClientBatch batch) =>
+        new(ImmutableArray.CreateRange(batch.Requests, request => request is PutRequest put ? put with { Value = put.Value.ToArray() } : request));
 
     private void OnReplies(ClientReplies replies)
     {

@@ -29,6 +29,8 @@ public sealed class FakeNode : IDisposable
 
     public NodeAddress Address { get; }
 
+    public ActorSystem System => _system;
+
     public Member Member => Given.Member(Id, Address);
 
     /// <summary>From now on the player receives what comes for the actor.</summary>
