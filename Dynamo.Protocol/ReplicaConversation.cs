@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol;
 
@@ -65,7 +67,39 @@ public readonly record struct WriteItem
 }
 
 /// <summary>The sets that gathered for one replica to merge in; answered by one <see cref="WriteAnswers"/>, in the same order.</summary>
-public sealed record WriteBatch(ImmutableArray<WriteItem> Items) : IWireMessage;
+/// <remarks>One that holds only ordinary puts arrives packed. It belongs to its receiver, who either has it stored as it is, or reads its items.</remarks>
+public sealed class WriteBatch : IWireMessage
+{
+    private readonly PackedMerges? _packed;
+
+    // Default: not unpacked.
+    private ImmutableArray<WriteItem> _items;
+
+    public WriteBatch(ImmutableArray<WriteItem> items) => (_items, Count) = (items, items.Length);
+
+    internal WriteBatch(PackedMerges puts) => (_packed, Count) = (puts, puts.Count);
+
+    public int Count { get; }
+
+    /// <exception cref="ObjectDisposedException"><see cref="TryStoreIn"/> has used the batch up.</exception>
+    public ImmutableArray<WriteItem> Items => _items.IsDefault ? _items = Unpack(_packed!) : _items;
+
+    /// <returns>False: the batch is not packed, or the engine needs its items.</returns>
+    public bool TryStoreIn(IStorageEngine engine)
+    {
+        if (!_items.IsDefault || !engine.TryMerge(_packed!)) return false;
+        _packed!.Dispose();
+        return true;
+    }
+
+    private static ImmutableArray<WriteItem> Unpack(PackedMerges puts)
+    {
+        var items = Arrays.New(puts.Count, out Span<WriteItem> places);
+        for (var i = 0; i < places.Length; i++) places[i] = new WriteItem(puts[i].CopyKey(), puts[i].CopySet(), hintFor: null, ConflictMode.Siblings, WriteCause.Put);
+        puts.Dispose();
+        return items;
+    }
+}
 
 public enum WriteOutcome : byte
 {

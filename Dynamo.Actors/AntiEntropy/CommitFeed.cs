@@ -1,4 +1,3 @@
-using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Storage;
 
 namespace Dynamo.Actors.AntiEntropy;
@@ -10,8 +9,8 @@ namespace Dynamo.Actors.AntiEntropy;
 internal sealed class CommitFeed(Action tell)
 {
     private readonly Lock _lock = new();
-    private List<(long Commit, LeafChange Change)> _waiting = [];
-    private List<(long Commit, LeafChange Change)> _taken = [];
+    private List<(long Commit, RecordChange Change)> _waiting = [];
+    private List<(long Commit, RecordChange Change)> _taken = [];
     private long _last;
 
     /// <summary>The number of the last commit.</summary>
@@ -23,15 +22,15 @@ internal sealed class CommitFeed(Action tell)
         }
     }
 
-    /// <summary>Called on the store's thread, which has just had the records in hand. What waits here is small.</summary>
+    /// <summary>Called on the store's thread.</summary>
     public void Add(Committed committed)
     {
         bool isFirst;
         lock (_lock)
         {
             var before = _waiting.Count;
-            foreach (var applied in committed.Applied)
-                if (LeafChange.Of(applied) is { } change) _waiting.Add((committed.Number, change));
+            foreach (var change in committed.Changes)
+                if (change.Digests != 0) _waiting.Add((committed.Number, change));
             _last = committed.Number;
             isFirst = before == 0 && _waiting.Count > 0;
         }
@@ -40,7 +39,7 @@ internal sealed class CommitFeed(Action tell)
 
     /// <summary>Takes all waiting changes; the next one to arrive notifies again.</summary>
     /// <returns>The changes, in order, until the next call; and the number of the last commit.</returns>
-    public (List<(long Commit, LeafChange Change)> Changes, long Last) TakeAll()
+    public (List<(long Commit, RecordChange Change)> Changes, long Last) TakeAll()
     {
         lock (_lock)
         {

@@ -30,7 +30,7 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     private long _lastCommit;
 
     // Changes ahead of the scan while its next page is on the way, which includes those up to some commit.
-    private readonly List<(long Commit, LeafChange Change)> _ahead = [];
+    private readonly List<(long Commit, RecordChange Change)> _ahead = [];
     private bool _isScanning;
 
     // The cause of the scan's failure that is logged already.
@@ -134,7 +134,7 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     }
 
     // A method of its own, since .NET compiles well only what is called often.
-    private void Apply(ReadOnlySpan<(long Commit, LeafChange Change)> changes)
+    private void Apply(ReadOnlySpan<(long Commit, RecordChange Change)> changes)
     {
         foreach (var (_, change) in changes) Forest.Expect(change);
         foreach (var (commit, change) in changes)

@@ -47,10 +47,14 @@ internal sealed class StorageReplica : UntypedActor
             case ReadBatch or SliceRequest or KeyStatesRequest or KeysRequest or ScanRequest: _reader.Forward(message); break;
             case ExplainRequest asked: _reader.Forward(new ExplainHere(asked.Key, _repairs.LastOf(asked.Key, Context.System.Scheduler.MonotonicClock))); break;
             case ViewChanged changed: _removed.Use(changed.View.State); break;
-            case WriteBatch writes when _removed.Has(Sender): Sender.Tell(StoreBatches.All(writes.Items.Length, WriteOutcome.Refused)); break;
+            case WriteBatch writes when _removed.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
+            case WriteBatch puts when puts.TryStoreIn(_engine):
+                NodeMetrics.Writes.Add(WriteCause.Put, puts.Count);
+                Sender.Tell(StoreBatches.Outcomes(_engine, puts.Count));
+                break;
             case WriteBatch writes:
                 Note(writes);
-                Write(StoreBatches.Merges(writes), applied => StoreBatches.Outcomes(_engine, writes, applied), _ => StoreBatches.All(writes.Items.Length, WriteOutcome.Refused), BatchSpans.Begin(writes, _self));
+                Write(StoreBatches.Merges(writes), applied => StoreBatches.Outcomes(_engine, writes, applied), _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, _self));
                 break;
             case MintBatch mints:
                 Write(StoreBatches.Mints(mints), applied => new Minted(applied, _engine.IsSynced), e => new Status.Failure(e), BatchSpans.Begin(mints, _self), mints.Named);

@@ -60,7 +60,7 @@ public sealed class Forest
 
     /// <summary>Updates the trees after a write.</summary>
     /// <returns>False: the key is ahead of the scan, which will find it as it is then.</returns>
-    public bool TryApply(LeafChange change)
+    public bool TryApply(RecordChange change)
     {
         if (!IsScanned(change.Token)) return false;
         TreeOf(change.Token).Change(change.Token, change.Digests);
@@ -68,7 +68,7 @@ public sealed class Forest
     }
 
     /// <inheritdoc cref="HashTree.Expect"/>
-    public void Expect(LeafChange change) => _trees[_shape.PartitionOf(change.Token)]?.Expect(change.Token);
+    public void Expect(RecordChange change) => _trees[_shape.PartitionOf(change.Token)]?.Expect(change.Token);
 
     /// <summary>Adds the next records of the scan; an empty list ends it.</summary>
     public void Scanned(IReadOnlyList<StoredRecord> records)

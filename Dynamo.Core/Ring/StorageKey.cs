@@ -93,6 +93,9 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     /// <summary>Stands for a place on the ring where a key is wanted for its place only. It is no key of any store.</summary>
     public static StorageKey At(Token place) => new([0, 0], place);
 
+    /// <summary>True when the bytes are a valid <see cref="Encoded"/>.</summary>
+    public static bool IsEncoded(ReadOnlySpan<byte> bytes) => bytes is [var nameBytes and <= MaxBucketBytes, ..] && bytes.Length >= 2 + nameBytes;
+
     /// <exception cref="Wire.MalformedBytesException">The bytes are not an encoded key.</exception>
     public static StorageKey FromEncoded(ReadOnlySpan<byte> encoded) => new(Checked(encoded));
 
@@ -125,12 +128,7 @@ public readonly struct StorageKey : IEquatable<StorageKey>
         return Encoded[0] == 0 ? text : $"{Bucket}/{text}";
     }
 
-    private static byte[] Checked(ReadOnlySpan<byte> encoded)
-    {
-        if (encoded.Length < 2 || encoded[0] > MaxBucketBytes || encoded.Length < 2 + encoded[0])
-            throw new Wire.MalformedBytesException("not an encoded key");
-        return encoded.ToArray();
-    }
+    private static byte[] Checked(ReadOnlySpan<byte> encoded) => IsEncoded(encoded) ? encoded.ToArray() : throw new Wire.MalformedBytesException("not an encoded key");
 
     private static string KeyText(ReadOnlySpan<byte> key)
     {

@@ -35,7 +35,8 @@ public readonly record struct HintCount(NodeId Owner, long Hints);
 
 /// <summary>One committed transaction.</summary>
 /// <param name="Number">Counts the store's transactions since its creation, without gaps.</param>
-public sealed record Committed(long Number, ImmutableArray<Applied> Applied);
+/// <param name="Changes">One for each write.</param>
+public sealed record Committed(long Number, ImmutableArray<RecordChange> Changes);
 
 /// <summary>
 /// One node's store: its own records, the hints it keeps for others, and a few named values. Reads may come from any thread at
@@ -86,6 +87,10 @@ public interface IStorageEngine : IDisposable
     /// commit never mints them again (docs/decisions/0034-replicas-sync-together.md). It must not block.
     /// </param>
     Task<ImmutableArray<Applied>> WriteAsync(ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null);
+
+    /// <summary>As <see cref="WriteAsync"/> with each merge unpacked, for an engine that is done at once and keeps only copies.</summary>
+    /// <returns>False: this is no such engine, and nothing was done.</returns>
+    bool TryMerge(PackedMerges merges) => false;
 
     /// <summary>The number of the last committed transaction; it survives a restart.</summary>
     long LastCommit { get; }

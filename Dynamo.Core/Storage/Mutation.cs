@@ -143,7 +143,7 @@ public sealed record MergeIn(RecordKey Key, VersionSet Set, ConflictMode Conflic
 
     public override bool TryReplace(HeldRecord held, MintingStore store, [NotNullWhen(true)] out Applied? applied)
     {
-        var replaces = Conflicts == ConflictMode.Siblings && Set.Packed is { } packed && packed.Replaces(held.Set);
+        var replaces = Conflicts == ConflictMode.Siblings && Set.IsPacked && Set.Packed.Replaces(held.Set);
         applied = replaces ? new Applied(Key, held, held.TenureStart, Set) : null;
         return replaces;
     }

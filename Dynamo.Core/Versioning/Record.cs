@@ -23,7 +23,7 @@ public sealed record Record(long TenureStart, VersionSet Versions)
 
     public static readonly Record None = new(0, VersionSet.Empty);
 
-    /// <summary><see cref="VersionCodec.Digest"/> of the set, computed once.</summary>
+    /// <summary><see cref="VersionCodec.Digest(StorageKey, VersionSet)"/> of the set, computed once.</summary>
     /// <param name="key">The record's own.</param>
     public ulong Digest(StorageKey key) => _digest != 0 ? _digest : _digest = VersionCodec.Digest(key, Versions);
 

@@ -60,30 +60,37 @@ public static class VersionCodec
 
     public static void Write(ByteWriter to, VersionSet set)
     {
-        if (set.Packed is { } packed)
+        if (set.IsPacked)
         {
-            to.Append(packed.Form);
+            var packed = set.Packed;
+            to.Append(packed.Head);
+            to.Append(packed.Value);
             return;
         }
         Write(to, set.Clock);
         to.Varint((ulong)set.Siblings.Length);
-        foreach (var s in set.Siblings) WriteSibling(to, s.Dot, s.Value, s.IsTombstone, s.WriteId, s.TimestampMs, s.ExpiresMs, s.IsTyped);
+        foreach (var s in set.Siblings)
+        {
+            WriteStart(to, s.Dot, s.IsTombstone, s.WriteId, s.TimestampMs, s.ExpiresMs, s.IsTyped);
+            if (!s.IsTombstone) to.Value(s.Value);
+        }
     }
 
     /// <summary>What <see cref="Write(ByteWriter, VersionSet)"/> writes, if the set has that at hand; otherwise empty.</summary>
-    public static ReadOnlySpan<byte> FormOf(VersionSet set) => set.Packed?.Form;
+    public static PackedSet FormOf(VersionSet set) => set.Packed;
 
-    /// <summary>A set's siblings, of which the write makes the only one.</summary>
-    internal static void WriteLone(ByteWriter to, Write write, Dot dot)
+    /// <summary>A set's siblings, of which the write makes the only one, up to the bytes of its value.</summary>
+    internal static void WriteLoneHead(ByteWriter to, Write write, Dot dot)
     {
         to.Byte(1);
-        WriteSibling(to, dot, write.Value, write.IsTombstone, write.WriteId, write.TimestampMs, write.ExpiresMs, write.IsTyped);
+        WriteStart(to, dot, isTombstone: false, write.WriteId, write.TimestampMs, write.ExpiresMs, write.IsTyped);
+        to.Count(write.Value.Length);
     }
 
     /// <summary>The set's clock, as <see cref="Write(ByteWriter, CausalContext)"/> writes it.</summary>
     public static void WriteClock(ByteWriter to, VersionSet set)
     {
-        if (set.Packed is { } packed) to.Append(packed.Clock.Form);
+        if (set.IsPacked) to.Append(set.Packed.Clock.Form);
         else Write(to, set.Clock);
     }
 
@@ -91,7 +98,7 @@ public static class VersionCodec
 
     private static VersionSet ReadVersionSet(ref ByteReader from, bool isInPlace)
     {
-        if (!isInPlace && PackedSet.TryRead(ref from) is { } packed) return new VersionSet(packed);
+        if (!isInPlace && PackedSet.TryRead(ref from, out var packed)) return new VersionSet(packed);
         var clock = ReadContext(ref from);
         var siblings = new Sibling[from.ListLength(StoreBytes)];
         for (var i = 0; i < siblings.Length; i++)
@@ -128,12 +135,22 @@ public static class VersionCodec
     /// </summary>
     public static ulong Digest(StorageKey key, VersionSet set)
     {
+        if (set.IsPacked) return Digest(key.Encoded, set.Packed);
         if (set.IsEmpty) return 0;
         var writer = Scratch();
         writer.Bytes(key.Encoded);
-        WriteClock(writer, set);
-        if (set.Packed is { } packed) packed.WriteDot(writer);
-        else foreach (var sibling in set.Siblings) Write(writer, sibling.Dot);
+        Write(writer, set.Clock);
+        foreach (var sibling in set.Siblings) Write(writer, sibling.Dot);
+        return XxHash3.HashToUInt64(writer.Written);
+    }
+
+    /// <param name="key">Encoded.</param>
+    internal static ulong Digest(ReadOnlySpan<byte> key, PackedSet set)
+    {
+        var writer = Scratch();
+        writer.Bytes(key);
+        writer.Append(set.Clock.Form);
+        set.WriteDot(writer);
         return XxHash3.HashToUInt64(writer.Written);
     }
 
@@ -169,8 +186,7 @@ public static class VersionCodec
 
     public static Dot ReadDot(ref ByteReader from) => new(new Tenure(new StoreId(from.Fixed64()), from.Count()), from.Count());
 
-    private static void WriteSibling(
-        ByteWriter to, Dot dot, ReadOnlyMemory<byte> value, bool isTombstone, ulong writeId, long timestampMs, long expiresMs, bool isTyped)
+    private static void WriteStart(ByteWriter to, Dot dot, bool isTombstone, ulong writeId, long timestampMs, long expiresMs, bool isTyped)
     {
         var flags = (isTombstone ? SiblingFlags.Tombstone : SiblingFlags.None)
             | (writeId != 0 ? SiblingFlags.HasWriteId : SiblingFlags.None)
@@ -182,32 +198,39 @@ public static class VersionCodec
         if (writeId != 0) to.Fixed64(writeId);
         if (timestampMs != 0) to.Fixed64((ulong)timestampMs);
         if (expiresMs != 0) to.Fixed64((ulong)expiresMs);
-        if (!isTombstone) to.Value(value);
     }
 
-    internal static Sibling ReadSibling(ref ByteReader from, bool isInPlace)
+    private static Sibling ReadSibling(ref ByteReader from, bool isInPlace)
     {
-        var (flags, dot, writeId, timestamp) = ReadStart(ref from);
-        var expires = flags.HasFlag(SiblingFlags.HasExpiry) ? (long)from.Fixed64() : 0;
-        var dead = flags.HasFlag(SiblingFlags.Tombstone);
-        return new Sibling(dot, dead ? default : isInPlace ? from.Bytes() : from.KeptBytes(), dead, writeId, timestamp, expires, flags.HasFlag(SiblingFlags.Typed));
+        var start = ReadStart(ref from);
+        return start.With(start.Flags.HasFlag(SiblingFlags.Tombstone) ? default : isInPlace ? from.Bytes() : from.KeptBytes());
     }
+
+    /// <summary>A sibling whose value is at hand.</summary>
+    internal static Sibling ReadSiblingWith(ref ByteReader from, ReadOnlyMemory<byte> value) => ReadStart(ref from).With(value);
 
     /// <summary>The beginning of a sibling: by whom it was written, and when.</summary>
     internal static (ulong WriteId, long TimestampMs) ReadStamps(ref ByteReader from)
     {
-        var (_, _, writeId, timestamp) = ReadStart(ref from);
-        return (writeId, timestamp);
+        var start = ReadStart(ref from);
+        return (start.WriteId, start.TimestampMs);
     }
 
-    private static (SiblingFlags Flags, Dot Dot, ulong WriteId, long TimestampMs) ReadStart(ref ByteReader from)
+    private static SiblingStart ReadStart(ref ByteReader from)
     {
         var flags = (SiblingFlags)from.Byte();
         if (flags > SiblingFlags.All) throw new MalformedBytesException($"unknown sibling flags {(byte)flags}");
-        return (flags, ReadDot(ref from), flags.HasFlag(SiblingFlags.HasWriteId) ? from.Fixed64() : 0, flags.HasFlag(SiblingFlags.HasTimestamp) ? (long)from.Fixed64() : 0);
+        return new SiblingStart(
+            flags, ReadDot(ref from), flags.HasFlag(SiblingFlags.HasWriteId) ? from.Fixed64() : 0, flags.HasFlag(SiblingFlags.HasTimestamp) ? (long)from.Fixed64() : 0,
+            flags.HasFlag(SiblingFlags.HasExpiry) ? (long)from.Fixed64() : 0);
     }
 
     /// <returns>The bytes between the dot and the value of a sibling with these flags; null: it has no value, or there are no such flags.</returns>
     internal static int? BeforeValue(byte flags) => (SiblingFlags)flags is var all && all > SiblingFlags.All || all.HasFlag(SiblingFlags.Tombstone)
         ? null : sizeof(ulong) * BitOperations.PopCount((uint)(all & (SiblingFlags.HasWriteId | SiblingFlags.HasTimestamp | SiblingFlags.HasExpiry)));
+
+    private readonly record struct SiblingStart(SiblingFlags Flags, Dot Dot, ulong WriteId, long TimestampMs, long ExpiresMs)
+    {
+        public Sibling With(ReadOnlyMemory<byte> value) => new(Dot, value, Flags.HasFlag(SiblingFlags.Tombstone), WriteId, TimestampMs, ExpiresMs, Flags.HasFlag(SiblingFlags.Typed));
+    }
 }

@@ -25,7 +25,11 @@ public sealed class VersionSet : IEquatable<VersionSet>
 
     public static readonly VersionSet Empty = new(CausalContext.Empty, []);
 
-    private readonly PackedSet _packed;
+    // The parts of Packed. A set that was read has its value in the same array as its head.
+    private readonly byte[]? _head;
+    private readonly int _headBytes;
+    private readonly int _clockBytes;
+    private readonly ReadOnlyMemory<byte> _value;
 
     // Null and default: not read from the binary form yet.
     private CausalContext? _clock;
@@ -33,7 +37,15 @@ public sealed class VersionSet : IEquatable<VersionSet>
 
     public VersionSet(CausalContext clock, ImmutableArray<Sibling> siblings) => (_clock, _siblings) = (clock, siblings);
 
-    internal VersionSet(PackedSet packed) => _packed = packed;
+    /// <param name="packed">It is copied.</param>
+    internal VersionSet(PackedSet packed)
+    {
+        (_head, _headBytes, _clockBytes) = (new byte[packed.Length], packed.Head.Length, packed.ClockBytes);
+        packed.CopyTo(_head);
+        _value = _head.AsMemory(_headBytes);
+    }
+
+    private VersionSet(PackedSet packed, ReadOnlyMemory<byte> value) => (_head, _headBytes, _clockBytes, _value) = (packed.Head.ToArray(), packed.Head.Length, packed.ClockBytes, value);
 
     /// <summary>What is left when a write replaces all that its writer has seen.</summary>
     /// <param name="dot">The write's, which a store has just minted.</param>
@@ -41,31 +53,33 @@ public sealed class VersionSet : IEquatable<VersionSet>
 
     // It has its binary form at once: it is about to be written to the store, and to each replica.
     private static VersionSet Of(CausalContext seen, Write write, Dot dot) =>
-        PackedSet.TryMake(seen, write, dot) is { } packed ? new VersionSet(packed) : new VersionSet(seen.With(dot), [write.Under(dot)]);
+        PackedSet.TryMake(seen, write, dot, out var packed) ? new VersionSet(packed, write.Value) : new VersionSet(seen.With(dot), [write.Under(dot)]);
 
     /// <summary>Every write this set has seen: its siblings' dots and all that they replaced.</summary>
-    public CausalContext Clock => _clock ??= _packed.ReadClock();
+    public CausalContext Clock => _clock ??= new CausalContext(_head.AsMemory(0, _clockBytes));
 
     /// <summary>Sorted by dot.</summary>
-    public ImmutableArray<Sibling> Siblings => _siblings.IsDefault ? _siblings = [_packed.ReadSibling()] : _siblings;
+    public ImmutableArray<Sibling> Siblings => _siblings.IsDefault ? _siblings = [Packed.ReadSibling(_value)] : _siblings;
 
-    /// <summary>The set's binary form, if it was read from that or made by one write; null: it was merged here, or is not an ordinary one.</summary>
-    internal PackedSet? Packed => _packed.Form is null ? null : _packed;
+    /// <summary>It is an ordinary set that was read from its binary form or made by one write, and keeps that as <see cref="Packed"/>.</summary>
+    internal bool IsPacked => _head is not null;
+
+    internal PackedSet Packed => new(_head.AsSpan(0, _headBytes), _clockBytes, _value.Span);
 
     /// <summary>The dot of the only sibling; null: there are more, or none.</summary>
-    public Dot? LoneDot => Packed is { } packed ? packed.Dot : Siblings is [var lone] ? lone.Dot : null;
+    public Dot? LoneDot => IsPacked ? Packed.Dot : Siblings is [var lone] ? lone.Dot : null;
 
     /// <summary>The number of <see cref="Siblings"/>, which need not be read for it.</summary>
-    public int SiblingCount => _packed.Form is null ? Siblings.Length : 1;
+    public int SiblingCount => IsPacked ? 1 : Siblings.Length;
 
-    public bool IsEmpty => _packed.Form is null && Clock.IsEmpty;
+    public bool IsEmpty => !IsPacked && Clock.IsEmpty;
 
     /// <summary>Bytes of all values together.</summary>
     public long ValueBytes
     {
         get
         {
-            if (Packed is { } packed) return packed.ValueBytes;
+            if (IsPacked) return _value.Length;
             var bytes = 0L;
             foreach (var sibling in Siblings) bytes += sibling.Value.Length;
             return bytes;
@@ -73,7 +87,7 @@ public sealed class VersionSet : IEquatable<VersionSet>
     }
 
     /// <summary>Approximate bytes of the set in its binary form, names of writes included.</summary>
-    public long Bytes => _packed.Form is null ? UnpackedBytes : _packed.ValueBytes + SiblingBytes + (DotBytes * _packed.Clock.Count);
+    public long Bytes => IsPacked ? _value.Length + SiblingBytes + (DotBytes * Packed.Clock.Count) : UnpackedBytes;
 
     private long UnpackedBytes => ValueBytes + ((long)SiblingBytes * Siblings.Length) + (DotBytes * (Clock.Vector.Length + (2L * Clock.Cloud.Length)));
 
@@ -184,7 +198,7 @@ public sealed class VersionSet : IEquatable<VersionSet>
     /// <summary>True when one of the siblings is this write.</summary>
     public bool Has(Dot dot)
     {
-        if (Packed is { } packed) return packed.Dot == dot;
+        if (IsPacked) return Packed.Dot == dot;
         foreach (var s in Siblings)
             if (s.Dot == dot) return true;
         return false;

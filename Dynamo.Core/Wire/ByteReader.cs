@@ -61,9 +61,9 @@ public ref struct ByteReader
         var other => throw NoBoolean(other),
     };
 
-    public ulong Fixed64() => BinaryPrimitives.ReadUInt64LittleEndian(Span(8));
+    public ulong Fixed64() => BinaryPrimitives.ReadUInt64LittleEndian(InPlace(8));
 
-    public uint Fixed32() => BinaryPrimitives.ReadUInt32LittleEndian(Span(4));
+    public uint Fixed32() => BinaryPrimitives.ReadUInt32LittleEndian(InPlace(4));
 
     public double Double() => BitConverter.UInt64BitsToDouble(Fixed64());
 
@@ -96,7 +96,15 @@ public ref struct ByteReader
     }
 
     /// <summary>A part of the source, never a copy: to be used before the source changes.</summary>
-    public ReadOnlySpan<byte> BytesInPlace() => Span(ListLength());
+    public ReadOnlySpan<byte> BytesInPlace() => InPlace(ListLength());
+
+    /// <summary>As <see cref="BytesInPlace"/>, for bytes whose number is known.</summary>
+    public ReadOnlySpan<byte> InPlace(int count)
+    {
+        if (count > Left) throw Truncated(count);
+        _at += count;
+        return _bytes.Slice(_at - count, count);
+    }
 
     /// <summary>A slice of the source, or a copy if that is lent.</summary>
     public ReadOnlyMemory<byte> Bytes()
@@ -104,9 +112,6 @@ public ref struct ByteReader
         var bytes = BytesInPlace();
         return _source.IsEmpty ? bytes.ToArray() : Last(bytes.Length);
     }
-
-    /// <summary>A copy of the next bytes.</summary>
-    public byte[] Copy(int count) => Span(count).ToArray();
 
     /// <summary>Bytes that are kept for longer than the rest of the source: a copy, unless they are large and most of it, and it is not lent.</summary>
     public ReadOnlyMemory<byte> KeptBytes()
@@ -136,13 +141,6 @@ public ref struct ByteReader
     }
 
     private readonly ReadOnlyMemory<byte> Last(int count) => _source.Slice(_at - count, count);
-
-    private ReadOnlySpan<byte> Span(int count)
-    {
-        if (count > Left) throw Truncated(count);
-        _at += count;
-        return _bytes.Slice(_at - count, count);
-    }
 
     // Messages are formatted apart from the reads, which would clear stack space for them at every call.
     private static MalformedBytesException NoBoolean(byte value) => new($"{value} is not a boolean");

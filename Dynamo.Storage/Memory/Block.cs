@@ -55,6 +55,13 @@ internal sealed class Block
         for (var line = 0; line < LinesExpected; line++) Expected.Touch(in bytes[Math.Min(at + (line * Line), Size - 1)]);
     }
 
+    /// <summary>A longer record is about to be overwritten: what <see cref="Expect"/> has left out comes while its beginning is compared.</summary>
+    public void ExpectRest(int at)
+    {
+        var bytes = Bytes.Slice(at, Slot.Bytes + SlotAt(at).Length);
+        for (var next = LinesExpected * Line; next < bytes.Length; next += Line) Expected.Touch(in bytes[next]);
+    }
+
     public ReadOnlyMemory<byte> ContentAt(int at) => _bytes.AsMemory(at + Slot.Bytes, SlotAt(at).Length);
 
     /// <summary>As <see cref="ContentAt"/>, and faster to read.</summary>
@@ -66,19 +73,21 @@ internal sealed class Block
         var room = RoomFor(content.Length);
         if (_isFrozen || _used + room > Size) return null;
         var at = _used;
-        Write(at, new Slot(token, digest, content.Length, room), content);
+        content.CopyTo(Begin(at, new Slot(token, digest, content.Length, room)));
         _used += room;
         _live += room;
         return at;
     }
 
-    /// <param name="kept">So many bytes of the content stay, and the rest follows them.</param>
+    /// <param name="kept">So many bytes of the content stay, and the other two parts follow them.</param>
     /// <returns>False: the new content has no room in this slot, or would leave half of it empty.</returns>
-    public bool TryReplace(int at, ulong digest, int kept, ReadOnlySpan<byte> rest)
+    public bool TryReplace(int at, ulong digest, int kept, ReadOnlySpan<byte> next, ReadOnlySpan<byte> last = default)
     {
-        var (slot, length) = (SlotAt(at), kept + rest.Length);
+        var (slot, length) = (SlotAt(at), kept + next.Length + last.Length);
         if (_isFrozen || Slot.Bytes + length > slot.Room || RoomFor(length) < slot.Room / 2) return false;
-        Write(at, slot with { Digest = digest, Length = length }, rest);
+        var content = Begin(at, slot with { Digest = digest, Length = length });
+        next.CopyTo(content[kept..]);
+        last.CopyTo(content[^last.Length..]);
         return true;
     }
 
@@ -89,10 +98,10 @@ internal sealed class Block
 
     private static int RoomFor(int contentBytes) => (Slot.Bytes + contentBytes + Spare + Step - 1) / Step * Step;
 
-    // The bytes are the last ones of the slot's content, or all.
-    private void Write(int at, Slot slot, ReadOnlySpan<byte> end)
+    // Returns the place of the slot's content.
+    private Span<byte> Begin(int at, Slot slot)
     {
         MemoryMarshal.Write(Bytes[at..], slot);
-        end.CopyTo(Bytes[(at + Slot.Bytes + slot.Length - end.Length)..]);
+        return Bytes.Slice(at + Slot.Bytes, slot.Length);
     }
 }

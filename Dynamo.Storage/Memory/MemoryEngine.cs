@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
 
 namespace Dynamo.Storage.Memory;
 
@@ -79,7 +79,7 @@ public sealed class MemoryEngine : IStorageEngine
 
     public Task<ImmutableArray<Applied>> WriteAsync(ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null)
     {
-        var applied = new Applied[mutations.Length];
+        var all = Arrays.New(mutations.Length, out Span<Applied> applied);
         Span<Token> tokens = stackalloc Token[IStorageEngine.MaxExpected];
         lock (_lock)
         {
@@ -88,9 +88,25 @@ public sealed class MemoryEngine : IStorageEngine
                 if (i % tokens.Length == 0) _own.Expect(Expected.Next(mutations, i, tokens, m => m.Key.Key.Token));
                 applied[i] = Apply(mutations[i]);
             }
-            _observer(new Committed(++_commits, ImmutableCollectionsMarshal.AsImmutableArray(applied)));
+            _observer(new Committed(++_commits, RecordChange.Of(all)));
         }
-        return Task.FromResult(ImmutableCollectionsMarshal.AsImmutableArray(applied));
+        return Task.FromResult(all);
+    }
+
+    public bool TryMerge(PackedMerges merges)
+    {
+        var all = Arrays.New(merges.Count, out Span<RecordChange> changes);
+        Span<Token> tokens = stackalloc Token[IStorageEngine.MaxExpected];
+        lock (_lock)
+        {
+            for (var i = 0; i < changes.Length; i++)
+            {
+                if (i % tokens.Length == 0) _own.Expect(merges.NextTokens(i, tokens));
+                changes[i] = _own.TryReplace(merges[i]) ?? RecordChange.Of(Apply(merges[i].Unpacked()));
+            }
+            _observer(new Committed(++_commits, all));
+        }
+        return true;
     }
 
     public IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max)

@@ -71,20 +71,20 @@ internal sealed class PackedRecords
     public bool TryReplace(Mutation mutation, Place place, MintingStore store, [NotNullWhen(true)] out Applied? applied)
     {
         applied = null;
-        var block = _blocks[place.Block];
-        var content = block.SpanAt(place.At);
-        var held = ByteReader.OfLent(content);
-        held.BytesInPlace();
-        if (held.AtEnd) return false;
-        var tenureStart = held.Count();
-        if (!mutation.TryReplace(new HeldRecord(tenureStart, block.SlotAt(place.At).Digest, held.Rest), store, out applied)) return false;
-
-        // Almost always the key and the tenure stay, and the set has its binary form and fits in the place of the former one.
+        if (!TryHold(place, out var held) || !mutation.TryReplace(held, store, out applied)) return false;
+        // Almost always the tenure stays, and the set has its binary form.
         var set = VersionCodec.FormOf(applied.Versions);
-        var mayFit = applied.TenureStart == tenureStart && !set.IsEmpty && applied.Versions.Bytes <= MaxPackedBytes;
-        if (mayFit && block.TryReplace(place.At, applied.DigestAfter, kept: content.Length - held.Left, set)) ContentBytes += set.Length - held.Left;
-        else Write(mutation.Key.Key, place, applied.After);
+        if (applied.TenureStart != held.TenureStart || set.Length == 0 || !TryReplaceSet(place, held, set, applied.DigestAfter)) Write(mutation.Key.Key, place, applied.After);
         return true;
+    }
+
+    /// <summary>Writes the set if it replaces all of its key's record, and fits in its place.</summary>
+    /// <returns>Null: nothing was done.</returns>
+    public RecordChange? TryReplace(PackedMerge merge)
+    {
+        if (_places!.Find(merge.Token.Value, merge.Key) is not { } place || !TryHold(place, out var held) || !merge.Set.Replaces(held.Set)) return null;
+        var digest = merge.Digest();
+        return TryReplaceSet(place, held, merge.Set, digest) ? new RecordChange(merge.Token, held.Digest ^ digest) : null;
     }
 
     /// <returns>Null when there is none.</returns>
@@ -157,6 +157,25 @@ internal sealed class PackedRecords
         while (count < next.Length && all.MoveNext()) next[count++] = all.Current;
         foreach (var (_, place) in next[..count]) _blocks[place.Block].Expect(place.At);
         return count;
+    }
+
+    // False: the record is a large one.
+    private bool TryHold(Place place, out HeldRecord held)
+    {
+        var block = _blocks[place.Block];
+        block.ExpectRest(place.At);
+        var content = ByteReader.OfLent(block.SpanAt(place.At));
+        content.BytesInPlace();
+        held = content.AtEnd ? default : new HeldRecord(content.Count(), block.SlotAt(place.At).Digest, content.Rest);
+        return !held.Set.IsEmpty;
+    }
+
+    private bool TryReplaceSet(Place place, HeldRecord held, PackedSet set, ulong digest)
+    {
+        var block = _blocks[place.Block];
+        if (set.Length > MaxPackedBytes || !block.TryReplace(place.At, digest, kept: block.SlotAt(place.At).Length - held.Set.Length, set.Head, set.Value)) return false;
+        ContentBytes += set.Length - held.Set.Length;
+        return true;
     }
 
     private void Move(ulong token, ReadOnlySpan<byte> key, Place from, Place to)

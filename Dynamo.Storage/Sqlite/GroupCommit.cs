@@ -142,7 +142,7 @@ internal sealed class GroupCommit : IDisposable
         _synced?.Note(_committed.Counters.Commits);
         ImmutableArray<Applied> all = jobs.Count == 1 ? jobs[0].Results : [.. jobs.SelectMany(j => j.Applied)];
         _cache.Committed(all);
-        _observer(new Committed(_committed.Counters.Commits, all));
+        _observer(new Committed(_committed.Counters.Commits, RecordChange.Of(all)));
     }
 
     // Long before its usual checkpoint, the write-ahead log may hold space that a checkpoint, which overwrites existing pages, sets free.

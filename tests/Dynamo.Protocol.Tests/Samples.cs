@@ -111,6 +111,7 @@ internal static class Samples
         ["slice"] = new SetSlice(TwoSiblings, new Dot(new Tenure(new StoreId(0xABCDEF), 2), 3)),
         ["slice, the last"] = new SetSlice(Apple, null),
         ["slice of a damaged record"] = new SetSlice(null, null),
+        ["ordinary puts"] = new WriteBatch([new WriteItem(Cart, Apple, null, ConflictMode.Siblings, WriteCause.Put), new WriteItem(Cart, Apple, null, ConflictMode.Siblings, WriteCause.Put)]),
         ["writes"] = new WriteBatch([new WriteItem(Cart, Apple, null, ConflictMode.Siblings, WriteCause.Put), new WriteItem(Cart, TwoSiblings, N2, ConflictMode.LastWriteWins, WriteCause.AntiEntropy)]),
         ["write answers"] = new WriteAnswers([WriteOutcome.Stored, WriteOutcome.Synced, WriteOutcome.Refused]),
         ["write answers, one kept another"] = new WriteAnswers([WriteOutcome.Stored, WriteOutcome.Synced], [new KeptWrite(1, 1_700_000_000_000)]),

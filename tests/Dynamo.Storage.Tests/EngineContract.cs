@@ -522,7 +522,8 @@ public abstract class EngineContract : IDisposable
             lock (heard)
             {
                 Assert.Equal(i, heard.Count);
-                Assert.Equal($"key-{i}", heard[^1].Applied.Single().Key.Key.ToString());
+                var key = StorageKey.Of($"key-{i}");
+                Assert.Equal(new RecordChange(key.Token, VersionCodec.Digest(key, Given.Value("x", 1))), Assert.Single(heard[^1].Changes));
             }
         }
         Assert.Equal([1, 2, 3, 4, 5], heard.Select(c => c.Number));
@@ -549,7 +550,7 @@ public abstract class EngineContract : IDisposable
         Assert.Equal(callers * each, _engine.Read(new RecordKey(StorageKey.Of("shared"))).Versions.Siblings.Length);
         Assert.Equal((callers * each) + 1, _engine.Figures.Keys);
         Assert.Equal(Enumerable.Range(1, heard.Count).Select(i => (long)i), heard.Select(c => c.Number));
-        Assert.Equal(callers * each * 2, heard.Sum(c => c.Applied.Length));
+        Assert.Equal(callers * each * 2, heard.Sum(c => c.Changes.Length));
         Assert.Equal(heard.Count, _engine.LastCommit);
     }
 
@@ -558,20 +559,20 @@ public abstract class EngineContract : IDisposable
     public async Task An_ordered_scan_and_the_transactions_around_it_cover_the_whole_store()
     {
         for (var i = 0; i < 200; i++) await MergeAsync($"key-{i}", Given.Value("old", 1));
-        var copy = new Dictionary<StorageKey, VersionSet>();
+        var copy = new Dictionary<Token, ulong>();
         StorageKey? scannedTo = null;
         var isOver = new TaskCompletionSource();
         _engine.Watch(committed =>
         {
             lock (copy)
-                foreach (var applied in committed.Applied)
-                    if (isOver.Task.IsCompleted || (scannedTo is { } to && StorageKey.Compare(applied.Key.Key, to) <= 0)) copy[applied.Key.Key] = applied.After.Versions;
+                foreach (var (token, digests) in committed.Changes)
+                    if (isOver.Task.IsCompleted || token.Value <= scannedTo?.Token.Value) copy[token] = copy.GetValueOrDefault(token) ^ digests;
         });
         void HandOver(IReadOnlyList<StoredRecord> records)
         {
             lock (copy)
             {
-                foreach (var (key, record) in records) copy.Add(key, record.Versions);
+                foreach (var (key, record) in records) copy.Add(key.Token, record.Digest(key));
                 if (records.Count == 0) isOver.TrySetResult();
                 else scannedTo = records[^1].Key;
             }
@@ -590,7 +591,7 @@ public abstract class EngineContract : IDisposable
 
         await MergeAsync("last", Given.Value("x", 99));
         var whole = _engine.Scan(Lowest, Highest, null, 1000);
-        lock (copy) Assert.Equal(whole.ToDictionary(r => r.Key, r => r.Record.Versions), copy);
+        lock (copy) Assert.Equal(whole.ToDictionary(r => r.Key.Token, r => r.Record.Digest(r.Key)), copy);
     }
 
     protected static StorageKey Colliding(string name, ulong token) => new(StorageKey.Of(name).Encoded, new Token(token));

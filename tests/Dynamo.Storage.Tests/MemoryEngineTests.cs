@@ -2,6 +2,8 @@ using System.Runtime.InteropServices;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
 using Dynamo.Storage.Memory;
 using Dynamo.Tests.Support;
 
@@ -63,6 +65,51 @@ public sealed class MemoryEngineTests() : EngineContract(new MemoryEngine(TheSto
         }
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Packed_merges_do_what_their_mutations_do(int seed)
+    {
+        var random = new Random(seed);
+        using var unpacked = new MemoryEngine(TheStore);
+        var (heard, expected) = (new List<Committed>(), new List<Committed>());
+        Engine.Watch(heard.Add);
+        unpacked.Watch(expected.Add);
+        // Two keys for each token.
+        var sent = Enumerable.Range(0, 40).ToDictionary(i => Colliding($"key-{i}", (ulong)i / 2), _ => new List<VersionSet>());
+        var keys = sent.Keys.ToArray();
+        var counts = new Dictionary<(StorageKey, ulong), long>();
+        (IStoreSnapshot Taken, string Content)? snapshot = null;
+        for (var step = 0; step < 150; step++)
+        {
+            var merges = Enumerable.Range(0, random.Next(1, 150)).Select(_ => Next(keys[random.Next(keys.Length)])).ToArray();
+            using var packed = Packed(merges);
+            Assert.True(Engine.TryMerge(packed));
+            await unpacked.WriteAsync([.. merges]);
+
+            Assert.Equal(Shown.Of(expected[^1]), Shown.Of(heard[^1]));
+            Assert.Equal(unpacked.Figures, Engine.Figures);
+            Assert.All(keys.Select(key => new RecordKey(key)), key => Assert.Equal((unpacked.Read(key), unpacked.Digest(key)), (Engine.Read(key), Engine.Digest(key))));
+            if (snapshot is var (taken, content)) Assert.Equal(content, string.Join('\n', Content(taken.Scan)));
+            snapshot = step % 20 == 0 ? (Engine.TakeSnapshot(), string.Join('\n', Content(Engine.Scan))) : null;
+        }
+
+        // Most writes have seen all. Some are late or repeated, and some have not seen the last write of another store.
+        MergeIn Next(StorageKey key)
+        {
+            var before = sent[key];
+            if (before.Count > 0 && random.Next(8) == 0) return new MergeIn(new RecordKey(key), before[random.Next(before.Count)], ConflictMode.Siblings);
+            var store = (ulong)random.Next(1, 4);
+            counts[(key, store)] = counts.GetValueOrDefault((key, store)) + 1;
+            var seen = new ulong[] { 1, 2, 3 }.Select(s => Given.Dot(s, 1, counts.GetValueOrDefault((key, s)) - (s == store || random.Next(8) == 0 ? 1 : 0)));
+            // A few values outgrow their place, or any block.
+            var value = $"{before.Count}:{new string('x', random.Next(20) > 0 ? 100 : (int)Math.Pow(2, random.NextDouble() * 15.9))}";
+            before.Add(VersionSet.Of(Given.Write(value, CausalContext.Of(seen, [])), Given.Dot(store, 1, counts[(key, store)])));
+            return new MergeIn(new RecordKey(key), before[^1], ConflictMode.Siblings);
+        }
+    }
+
     [Fact]
     public async Task Room_is_given_back()
     {
@@ -89,6 +136,16 @@ public sealed class MemoryEngineTests() : EngineContract(new MemoryEngine(TheSto
             after = page[^1].Key;
         }
         return met;
+    }
+
+    private static PackedMerges Packed(MergeIn[] merges)
+    {
+        var sets = new ByteWriter();
+        foreach (var merge in merges) VersionCodec.Write(sets, merge.Set);
+        var packed = new PackedMerges(merges.Length, sets.Length + merges.Sum(m => m.Key.Key.Encoded.Length));
+        var from = ByteReader.OfLent(sets.Written);
+        foreach (var merge in merges) Assert.True(packed.TryAdd(merge.Key.Key.Token, merge.Key.Key.Encoded, ref from));
+        return packed;
     }
 
     private Task ReplaceAsync(string key, string value)

@@ -113,7 +113,7 @@ public sealed class SqliteEngineTests : EngineContract
         Assert.Equal([2, 3], new[] { writes[0], writes[3] }.Select(w => w.Result[0].Minted!.Value.Tenure.Start));
         Assert.All(["c", "d", "e"], key => Assert.True(Engine.Read(new RecordKey(StorageKey.Of(key))).Versions.IsEmpty));
         Assert.Equal((3, 2), (Engine.Figures.Keys, Engine.LastCommit));
-        Assert.Equal(["b", "f"], Assert.Single(heard).Applied.Select(a => a.Key.Key.ToString()));
+        Assert.Equal([StorageKey.Of("b").Token, StorageKey.Of("f").Token], Assert.Single(heard).Changes.Select(c => c.Token));
 
         static Mint Put(string key) => new(new RecordKey(StorageKey.Of(key)), Given.Write("x"), ConflictMode.Siblings);
     }

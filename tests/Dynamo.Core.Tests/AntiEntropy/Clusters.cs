@@ -53,10 +53,10 @@ internal static class Trees
         return forest;
     }
 
-    public static LeafChange Write(Token token)
+    public static RecordChange Write(Token token)
     {
         var set = new VersionSet(CausalContext.Empty.With(new Dot(new Tenure(new StoreId(1), 1), 1)), []);
-        return LeafChange.Of(new Applied(new RecordKey(KeyAt(token)), Record.None, new Record(0, set)))!.Value;
+        return RecordChange.Of(new Applied(new RecordKey(KeyAt(token)), Record.None, new Record(0, set)));
     }
 
     private static StorageKey KeyAt(Token token) => new(StorageKey.Of("k").Encoded, token);

@@ -136,7 +136,7 @@ public sealed class SimEngine : IStorageEngine
         _disk.Committed(undo);
         ImmutableArray<Applied> all = [.. results.SelectMany(r => r)];
         _process.World.Note($"commit {_process.Name} {all.Length}");
-        _observer(new Committed(_disk.State.Commits, all));
+        _observer(new Committed(_disk.State.Commits, RecordChange.Of(all)));
         return () =>
         {
             for (var i = 0; i < jobs.Length; i++) jobs[i].Done.TrySetResult([.. results[i]]);
