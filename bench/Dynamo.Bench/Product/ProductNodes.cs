@@ -29,7 +29,15 @@ internal static class ProductNodes
         async (folder, order) =>
         {
             if (order == Empty) await EmptyAsync(folder, (await ReadAsync(folder))[Nodes - 1]);
-            await UpAsync(build, folder, order == Add ? ["--add", "1"] : []);
+            try
+            {
+                await UpAsync(build, order == Add ? ["--add", "1", "--dir", folder] : ["--dir", folder]);
+            }
+            catch (BenchException failed)
+            {
+                await EndAsync(build, folder, failed);
+                throw;
+            }
             var cluster = await ReadAsync(folder);
             var node = order == Add ? cluster[^1] : cluster[Nodes - 1];
             return (Process.GetProcessById(node.ProcessId), node.Address);
@@ -57,12 +65,13 @@ internal static class ProductNodes
         {
             try
             {
-                await UpAsync(build, folder, ["--nodes", $"{Nodes}", "--port", $"{LocalPorts.FirstOf(Nodes)}", "--engine", engine]);
+                await UpAsync(build, ["--nodes", $"{Nodes}", "--port", $"{LocalPorts.FirstOf(Nodes)}", "--engine", engine, "--dir", folder]);
                 return;
             }
-            catch (BenchException) when (attempt < Tries)
+            catch (BenchException failed)
             {
-                // The next attempt chooses other ports.
+                await EndAsync(build, folder, failed);
+                if (attempt == Tries) throw;
             }
         }
     }
@@ -83,18 +92,7 @@ internal static class ProductNodes
         File.Delete(record);
     }
 
-    private static async Task UpAsync(string build, string folder, string[] options)
-    {
-        try
-        {
-            await CommandAsync(build, ["up", "--detach", "--dir", folder, .. options]);
-        }
-        catch (BenchException failed)
-        {
-            await EndAsync(build, folder, failed);
-            throw;
-        }
-    }
+    private static Task UpAsync(string build, string[] options) => CommandAsync(build, ["up", "--detach", .. options]);
 
     /// <exception cref="BenchException">It failed.</exception>
     private static async Task CommandAsync(string build, string[] words)
