@@ -55,7 +55,7 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case WriteBatch writes when _removed.Has(Sender): Sender.Tell(StoreBatches.All(writes.Items.Length, WriteOutcome.Refused)); break;
+            case WriteBatch writes when _removed.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
             case WriteBatch writes: OnWrites(writes); break;
             case MintBatch mints: OnMints(mints); break;
             case ReportNextStored: _reports.Ask(); break;
@@ -88,7 +88,7 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
     private void OnWrites(WriteBatch writes) =>
         Store(
             StoreBatches.Merges(writes), applied => StoreBatches.Outcomes(_engine, writes, applied),
-            _ => StoreBatches.All(writes.Items.Length, WriteOutcome.Refused), BatchSpans.Begin(writes, _settings.Node.Id));
+            _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, _settings.Node.Id));
 
     private void OnMints(MintBatch mints) =>
         Store(StoreBatches.Mints(mints), applied => new Minted(applied, _engine.IsSynced), e => new Status.Failure(e), BatchSpans.Begin(mints, _settings.Node.Id));
