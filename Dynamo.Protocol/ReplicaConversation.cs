@@ -67,9 +67,10 @@ public readonly record struct WriteItem
 }
 
 /// <summary>The sets that gathered for one replica to merge in; answered by one <see cref="WriteAnswers"/>, in the same order.</summary>
-/// <remarks>One that holds only ordinary puts arrives packed. It belongs to its receiver, who either has it stored as it is, or reads its items.</remarks>
+/// <remarks>One that holds only ordinary puts arrives packed. Its receiver either has it stored as it is, or reads its items.</remarks>
 public sealed class WriteBatch : IWireMessage
 {
+    // Also the lock: should one message reach several actors, none may read the buffer when it is back in the pool.
     private readonly PackedMerges? _packed;
 
     // Default: not unpacked.
@@ -81,15 +82,27 @@ public sealed class WriteBatch : IWireMessage
 
     public int Count { get; }
 
-    /// <exception cref="ObjectDisposedException"><see cref="TryStoreIn"/> has used the batch up.</exception>
-    public ImmutableArray<WriteItem> Items => _items.IsDefault ? _items = Unpack(_packed!) : _items;
+    /// <summary>None are left when <see cref="TryStoreIn"/> has taken them.</summary>
+    public ImmutableArray<WriteItem> Items
+    {
+        get
+        {
+            if (!_items.IsDefault) return _items;
+            lock (_packed!) return _items.IsDefault ? _items = Unpack(_packed) : _items;
+        }
+    }
 
     /// <returns>False: the batch is not packed, or the engine needs its items.</returns>
     public bool TryStoreIn(IStorageEngine engine)
     {
-        if (!_items.IsDefault || !engine.TryMerge(_packed!)) return false;
-        _packed!.Dispose();
-        return true;
+        if (_packed is null) return false;
+        lock (_packed)
+        {
+            if (!_items.IsDefault || !engine.TryMerge(_packed)) return false;
+            _items = [];
+            _packed.Dispose();
+            return true;
+        }
     }
 
     private static ImmutableArray<WriteItem> Unpack(PackedMerges puts)

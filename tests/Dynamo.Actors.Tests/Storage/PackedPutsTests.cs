@@ -27,7 +27,17 @@ public sealed class PackedPutsTests(SerializerFixture fixture) : Akka.TestKit.Xu
 
         Assert.Equal([WriteOutcome.Stored, WriteOutcome.Stored], ExpectMsg<WriteAnswers>(Given.Long).Outcomes.ToArray());
         Assert.All([Apple, Pear], put => Assert.Equal(put.Set, _engine.Read(new RecordKey(put.Key)).Versions));
-        Assert.Equal(takesPacked, Xunit.Record.Exception(() => batch.Items) is ObjectDisposedException);
+        Assert.Equal(takesPacked, batch.Items.IsEmpty);
+    }
+
+    [Fact]
+    public void A_second_receiver_of_the_same_message_acknowledges_nothing()
+    {
+        var batch = Received(Apple, Pear);
+        Assert.True(batch.TryStoreIn(_engine));
+        Sys.StartReplica(new MemoryEngine(new StoreId(0xDEF))).Tell(batch, TestActor);
+
+        Assert.Empty(ExpectMsg<WriteAnswers>(Given.Long).Outcomes);
     }
 
     [Fact]
