@@ -25,30 +25,25 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
 
     private readonly SipSeal _seal = new(clusterSecret);
     private readonly Blake3Seal _formerSeal = new(clusterSecret);
-    private readonly ByteWriter _body = new();
+    private readonly ByteWriter _written = new();
 
     public byte[] Seal(CausalContext context, StorageKey key)
     {
-        _body.Clear();
-        _body.Byte(Form);
-        VersionCodec.Write(_body, context);
-        return SealBody(key);
+        if (context.IsPacked) return Seal(context.Packed.Form, key);
+        _written.Clear();
+        VersionCodec.Write(_written, context);
+        return Seal(_written.Written, key);
     }
 
     /// <summary>The context of a reader of the set: it has seen all that the set's clock has.</summary>
-    public byte[] Seal(VersionSet read, StorageKey key)
-    {
-        _body.Clear();
-        _body.Byte(Form);
-        VersionCodec.WriteClock(_body, read);
-        return SealBody(key);
-    }
+    public byte[] Seal(VersionSet read, StorageKey key) => read.IsPacked ? Seal(read.Packed.Clock.Form, key) : Seal(read.Clock, key);
 
-    private byte[] SealBody(StorageKey key)
+    private byte[] Seal(ReadOnlySpan<byte> context, StorageKey key)
     {
-        var token = new byte[_body.Length + TagBytes];
-        _body.Written.CopyTo(token);
-        _seal.Write(_body.Written, key, token.AsSpan(_body.Length));
+        var token = new byte[1 + context.Length + TagBytes];
+        token[0] = Form;
+        context.CopyTo(token.AsSpan(1));
+        _seal.Write(token.AsSpan(..^TagBytes), key, token.AsSpan(^TagBytes));
         return token;
     }
 
@@ -58,14 +53,15 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
     {
         if (token.IsEmpty) return CausalContext.Empty;
         if (token.Length <= TagBytes) throw new BadContextException($"a context of {token.Length} bytes is truncated");
-        var body = token[..^TagBytes];
+        var bytes = token.Span;
+        var body = bytes[..^TagBytes];
         Span<byte> tag = stackalloc byte[TagBytes];
-        if (FormOf(body) == Form) _seal.Write(body.Span, key, tag);
-        else _formerSeal.Write(body.Span, key, tag);
+        if (FormOf(body) == Form) _seal.Write(body, key, tag);
+        else _formerSeal.Write(body, key, tag);
         // One comparison, whose time tells nothing of the bytes.
-        if (BinaryPrimitives.ReadUInt64LittleEndian(tag) != BinaryPrimitives.ReadUInt64LittleEndian(token.Span[^TagBytes..]))
+        if (BinaryPrimitives.ReadUInt64LittleEndian(tag) != BinaryPrimitives.ReadUInt64LittleEndian(bytes[^TagBytes..]))
             throw new BadContextException("the context was not issued for this key by this cluster, or was altered");
-        return PackedClock.LengthAt(body.Span[1..]) == body.Length - 1 ? new CausalContext(body[1..]) : Read(body);
+        return PackedClock.LengthAt(body[1..]) == body.Length - 1 ? new CausalContext(token[1..body.Length]) : Read(token[..body.Length]);
     }
 
     /// <summary>What a client reads in a context that a node has just given it: without the secret it cannot check the seal.</summary>
@@ -74,12 +70,12 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
 
     public void Dispose() => _formerSeal.Dispose();
 
-    private static byte FormOf(ReadOnlyMemory<byte> body) => body.Span[0] is var form && form is Form or FormerForm
+    private static byte FormOf(ReadOnlySpan<byte> body) => body[0] is var form && form is Form or FormerForm
         ? form : throw new BadContextException($"the context has form {form}, which this version does not know: get the key again");
 
     private static CausalContext Read(ReadOnlyMemory<byte> body)
     {
-        FormOf(body);
+        FormOf(body.Span);
         var reader = new ByteReader(body[1..]);
         try
         {

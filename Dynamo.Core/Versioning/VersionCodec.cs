@@ -87,13 +87,6 @@ public static class VersionCodec
         to.Count(write.Value.Length);
     }
 
-    /// <summary>The set's clock, as <see cref="Write(ByteWriter, CausalContext)"/> writes it.</summary>
-    public static void WriteClock(ByteWriter to, VersionSet set)
-    {
-        if (set.IsPacked) to.Append(set.Packed.Clock.Form);
-        else Write(to, set.Clock);
-    }
-
     public static VersionSet ReadVersionSet(ref ByteReader from) => ReadVersionSet(ref from, isInPlace: false);
 
     private static VersionSet ReadVersionSet(ref ByteReader from, bool isInPlace)
