@@ -3,14 +3,13 @@ using Dynamo.Core.Storage;
 namespace Dynamo.Actors.AntiEntropy;
 
 /// <summary>
-/// Changes that the trees do not include yet. They come by the thousand a second and the trees need not be current, so the consumer is notified only once per
+/// Commits that the trees do not include yet. They come by the thousand a second and the trees need not be current, so the consumer is notified only once per
 /// batch and can let more accumulate.
 /// </summary>
 internal sealed class CommitFeed(Action tell)
 {
     private readonly Lock _lock = new();
-    private List<(long Commit, RecordChange Change)> _waiting = [];
-    private List<(long Commit, RecordChange Change)> _taken = [];
+    private List<Committed> _waiting = [];
     private long _last;
 
     /// <summary>The number of the last commit.</summary>
@@ -28,24 +27,23 @@ internal sealed class CommitFeed(Action tell)
         bool isFirst;
         lock (_lock)
         {
-            var before = _waiting.Count;
-            foreach (var change in committed.Changes)
-                if (change.Digests != 0) _waiting.Add((committed.Number, change));
             _last = committed.Number;
-            isFirst = before == 0 && _waiting.Count > 0;
+            if (!committed.Changes.Any(change => change.Digests != 0)) return;
+            isFirst = _waiting.Count == 0;
+            _waiting.Add(committed);
         }
         if (isFirst) tell();
     }
 
-    /// <summary>Takes all waiting changes; the next one to arrive notifies again.</summary>
-    /// <returns>The changes, in order, until the next call; and the number of the last commit.</returns>
-    public (List<(long Commit, RecordChange Change)> Changes, long Last) TakeAll()
+    /// <summary>Takes all waiting commits; the next one to arrive notifies again.</summary>
+    /// <returns>Those that changed a record, in order; and the number of the last commit.</returns>
+    public (List<Committed> Commits, long Last) TakeAll()
     {
         lock (_lock)
         {
-            (_waiting, _taken) = (_taken, _waiting);
-            _waiting.Clear();
-            return (_taken, _last);
+            var taken = _waiting;
+            _waiting = new List<Committed>(taken.Count);
+            return (taken, _last);
         }
     }
 }

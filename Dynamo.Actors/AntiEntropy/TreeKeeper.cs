@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Settings;
@@ -57,9 +56,12 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
 
     public void TakeCommits()
     {
-        var (changes, last) = _commits.TakeAll();
-        var all = CollectionsMarshal.AsSpan(changes);
-        for (var i = 0; i < all.Length; i += ExpectedAtOnce) Apply(all.Slice(i, Math.Min(ExpectedAtOnce, all.Length - i)));
+        var (commits, last) = _commits.TakeAll();
+        foreach (var (number, changes) in commits)
+        {
+            if (number <= _lastCommit) continue;
+            for (var i = 0; i < changes.Length; i += ExpectedAtOnce) Apply(number, changes.AsSpan(i, Math.Min(ExpectedAtOnce, changes.Length - i)));
+        }
         _lastCommit = Math.Max(_lastCommit, last);
     }
 
@@ -134,11 +136,11 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     }
 
     // A method of its own, since .NET compiles well only what is called often.
-    private void Apply(ReadOnlySpan<(long Commit, RecordChange Change)> changes)
+    private void Apply(long commit, ReadOnlySpan<RecordChange> changes)
     {
-        foreach (var (_, change) in changes) Forest.Expect(change);
-        foreach (var (commit, change) in changes)
-            if (commit > _lastCommit && !Forest.TryApply(change) && _isScanning) _ahead.Add((commit, change));
+        foreach (var change in changes) Forest.Expect(change);
+        foreach (var change in changes)
+            if (change.Digests != 0 && !Forest.TryApply(change) && _isScanning) _ahead.Add((commit, change));
     }
 
     private List<(StorageKey Key, ulong Digest)> DigestsOf(Token first, Token last)
