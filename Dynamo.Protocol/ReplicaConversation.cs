@@ -138,6 +138,10 @@ public sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, Immutab
     {
     }
 
+    /// <summary>Whether so many items from a place on were all stored, and all in the same way.</summary>
+    public bool AreTakenAlike(int first, int count) =>
+        Kept.IsEmpty && Outcomes[first] != WriteOutcome.Refused && !Outcomes.AsSpan(first, count).ContainsAnyExcept(Outcomes[first], comparer: null);
+
     /// <summary>The stamp of the write that was kept in the item's place; null: the item was taken, or refused.</summary>
     public long? KeptMsOf(int item)
     {

@@ -38,7 +38,8 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     private readonly Relays _relays;
     private readonly Listings _listings;
     private readonly EffectRunner _runner;
-    private readonly RecentWrites _recentWrites = new();
+    private readonly PutGathering _gathering;
+    private readonly PutGroups _groups;
     private readonly IndexedSet<Pending> _pending = new();
     private readonly Effects _effects = new();
     private readonly PaceController _foreground;
@@ -72,8 +73,12 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         _capacity = new Capacity(Math.Min(LeastInFlight, settings.Limits.InFlight), settings.Limits.InFlight, settings.Limits.InFlight, settings.Request.ReplicaTimeout);
         _relays = new Relays(settings.Node.Id, _asks, _replies, Self);
         _listings = new Listings(settings, _checks, _asks, Self, Context.System.Scheduler);
-        _admission = new RequestAdmission(_checks, _recentWrites, _replies, _capacity, _largePuts, _relays, _listings);
-        _runner = new EffectRunner(settings, Self, _checks, _asks, _replies, _relays, _recentWrites, _pending, _foreground, _capacity, _largePuts, meter, Context.GetLogger());
+        var (recentWrites, lastWrites) = (new RecentWrites(), new LastWrites());
+        _gathering = new PutGathering(_checks);
+        _groups = new PutGroups(_checks, _asks, recentWrites, lastWrites, _pending);
+        _admission = new RequestAdmission(_checks, recentWrites, _replies, _capacity, _largePuts, _relays, _listings, _gathering);
+        _runner = new EffectRunner(
+            settings, Self, _checks, _asks, _replies, _relays, recentWrites, lastWrites, _pending, _groups, _foreground, _capacity, _largePuts, meter, Context.GetLogger());
         _view = _nextView = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
     }
 
@@ -95,10 +100,10 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     // to time out: sent to another node at once, it may make that node fail too.
     protected override void PreRestart(Exception reason, object message)
     {
-        foreach (var pending in _pending.All)
-            if (pending != _inHand && !pending.Coordination.IsReplied) _replies.AddLost(pending.Client, pending.Request, isBegun: true);
+        foreach (var pending in _pending.All.Where(pending => pending != _inHand && !pending.Coordination.IsReplied))
+            foreach (var request in pending.Requests) _replies.AddLost(pending.Client, request, isBegun: true);
         if (message is ClientBatch batch)
-            foreach (var request in batch.Requests.Skip(_admitted)) _replies.AddLost(Sender, request, isBegun: false);
+            foreach (var request in _gathering.All.Concat(batch.Requests.Skip(_admitted))) _replies.AddLost(Sender, request, isBegun: false);
         foreach (var put in _admission.Waiting) _replies.AddLost(put.Client, put.Request, isBegun: false);
         _relays.Lose();
         _replies.Flush(_stateHash, Self);
@@ -131,7 +136,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
             case ViewChanged changed: OnView(changed); return;
             case DrainRequest drain:
                 _admission.IsDraining = drain.IsOn;
-                Sender.Tell(new DrainState(drain.IsOn, _pending.Count + _admission.Waiting.Count + _relays.Count + _listings.Count, HintsHeld: 0));
+                Sender.Tell(new DrainState(drain.IsOn, _pending.All.Sum(pending => pending.Count) + _admission.Waiting.Count + _relays.Count + _listings.Count, HintsHeld: 0));
                 return;
             default: Unhandled(message); return;
         }
@@ -149,6 +154,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
 
     private void OnView(ViewChanged changed)
     {
+        _groups.SplitAll(_view);
         (_view, _stateHash) = (changed.View, changed.StateHash);
         _nextView = _view with { IsReversed = true };
         _asks.Use(changed.View);
@@ -174,6 +180,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         _relays.Sweep(now);
         _asks.TimePassed(now);
         _capacity.Tick(now);
+        _groups.SplitAll(_view);
         foreach (var pending in _pending.All)
         {
             _inHand = pending;
@@ -207,7 +214,12 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         for (_admitted = 0; _admitted < batch.Requests.Length;)
         {
             var request = batch.Requests[_admitted++];
-            if (_admission.MayBegin(request, client, _view, now)) Begin(request, client, now);
+            if (_admission.MayBegin(request, client, _view, now) && !_gathering.TryAdd(request, _view)) Begin(request, client, now);
+        }
+        while (_gathering.Take() is { } puts)
+        {
+            if (puts.Length > 1 && _intake.BeginTogether(puts, client, now, _view, _effects) is { } leader) Follow(leader);
+            else foreach (var put in puts) Begin(put, client, now);
         }
     }
 
@@ -267,9 +279,9 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     private void OnNamed(MintsNamed named)
     {
         var now = Now;
-        for (var i = 0; i < named.Applied.Length; i++)
+        foreach (var (purpose, i) in _groups.TakersOf(named.Batch.Purposes, (group, first) => group.TryTake(named.Applied, first), _view))
         {
-            if (named.Batch.Purposes[i].Asker is not PendingPut put || !TryTakeUp(put)) continue;
+            if (purpose.Asker is not PendingPut put || !TryTakeUp(put)) continue;
             put.Coordination.Named(named.Applied[i], named.Batch.Items[i].MaySpreadEarly, _checks.OptionsOf(_view, put.Request), _view, _effects);
             Run(put, now);
         }
@@ -279,10 +291,10 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     {
         var now = Now;
         var purposes = _asks.Complete(came.Batch, came.Minted is not null);
-        for (var i = 0; i < purposes.Length; i++)
+        foreach (var (purpose, i) in _groups.TakersOf(purposes, (group, first) => came.Minted is { } all && group.TryTake(all.Applied, first), _view))
         {
-            if (purposes[i].Asker is not PendingPut put) continue;
-            purposes[i].Answered(isFailed: came.Minted is null);
+            if (purpose.Asker is not PendingPut put) continue;
+            purpose.Answered(isFailed: came.Minted is null);
             if (!TryTakeUp(put)) continue;
             if (came.Minted is { } minted) put.Coordination.Minted(minted.Applied[i], minted.Synced, _checks.OptionsOf(_view, put.Request), _view, _effects);
             else put.Coordination.NotMinted(came.Failure!.Message, came.Failure is AskTimeoutException, _effects);
@@ -294,7 +306,8 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     {
         var now = Now;
         var purposes = _asks.Complete(came.Batch, came.Answers is not null);
-        for (var i = 0; i < purposes.Length; i++) OnWrite(purposes[i], came.Answers?.Outcomes[i] ?? WriteOutcome.Refused, came.Answers?.KeptMsOf(i), came.IsLate, now);
+        foreach (var (purpose, i) in _groups.TakersOf(purposes, (group, first) => came.Answers?.AreTakenAlike(first, group.Requests.Length) == true, _view))
+            OnWrite(purpose, came.Answers?.Outcomes[i] ?? WriteOutcome.Refused, came.Answers?.KeptMsOf(i), came.IsLate, now);
     }
 
     private void OnWrite(Purpose purpose, WriteOutcome outcome, long? keptMs, bool isLate, TimeSpan now)

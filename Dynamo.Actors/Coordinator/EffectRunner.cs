@@ -16,10 +16,9 @@ namespace Dynamo.Actors.Coordinator;
 /// <param name="coordinator">Is told what the key of a conditional put holds.</param>
 /// <param name="pending">All requests in flight.</param>
 internal sealed class EffectRunner(
-    DynamoSettings settings, IActorRef coordinator, RequestChecks checks, ReplicaAsks asks, Replies replies, Relays relays, RecentWrites recentWrites, IndexedSet<Pending> pending,
-    PaceController pace, Capacity capacity, LargePuts largePuts, RequestMeter meter, ILoggingAdapter log)
+    DynamoSettings settings, IActorRef coordinator, RequestChecks checks, ReplicaAsks asks, Replies replies, Relays relays, RecentWrites recentWrites, LastWrites lastWrites,
+    IndexedSet<Pending> pending, PutGroups groups, PaceController pace, Capacity capacity, LargePuts largePuts, RequestMeter meter, ILoggingAdapter log)
 {
-    private readonly LastWrites _lastWrites = new();
     private ClusterView _view = new(settings.Node.Id, ClusterState.Empty, []);
 
     public void Use(ClusterView view) => _view = view;
@@ -28,18 +27,18 @@ internal sealed class EffectRunner(
     public void Expect(PutRequest put)
     {
         recentWrites.Expect(put.WriteId);
-        _lastWrites.Expect(put.Key);
+        lastWrites.Expect(put.Key);
     }
 
     /// <summary>The client has its answer, and the key was written since the get began: the replicas that still answer have the write, and seem to differ.</summary>
-    public bool IsOvertaken(PendingGet get) => get.Coordination.IsReplied && _lastWrites.MayBeSince(get.Request.Key, get.Began);
+    public bool IsOvertaken(PendingGet get) => get.Coordination.IsReplied && lastWrites.MayBeSince(get.Request.Key, get.Began);
 
     /// <summary>Follows a request, whose first effects are given, until it is over.</summary>
     public void Begin(Pending request, Effects effects, TimeSpan now)
     {
         pending.Add(request);
         request.Began = now;
-        capacity.Began(now);
+        for (var left = request.Count; left > 0; left--) capacity.Began(now);
         if (request.Request is PutRequest { IsLarge: true } put) largePuts.Began(request.Client, put.Value.Length, now);
         request.BeginSpan(_view.Self);
         Run(request, effects, now);
@@ -55,10 +54,25 @@ internal sealed class EffectRunner(
                 case Effect.Reply reply: Reply(request, reply.Outcome, now); break;
                 case Effect.Done: End(request, now); break;
                 case var effect when request is PendingGet get: Run(get, effect, effects, now); break;
+                case var effect when request is PendingPut { Whole: { } group } leader:
+                    if (!groups.TryRun(leader, group, effect, now)) RunApart(leader, effects, i, now);
+                    break;
                 case var effect: Run((PendingPut)request, effect, effects, now); break;
             }
         }
         effects.Clear();
+    }
+
+    // Each put carries out on its own what is left of its leader's effects.
+    private void RunApart(PendingPut leader, Effects effects, int from, TimeSpan now)
+    {
+        var left = effects.Skip(from).ToArray();
+        effects.Clear();
+        foreach (var member in groups.Split(leader, _view))
+        {
+            foreach (var effect in left) effects.Add(effect);
+            Run(member, effects, now);
+        }
     }
 
     private void Run(PendingGet get, Effect effect, Effects effects, TimeSpan now)
@@ -99,7 +113,7 @@ internal sealed class EffectRunner(
     {
         request.EndSpan(outcome);
         Ended(request, outcome, now);
-        if (outcome.IsMeasured) pace.Record(now - request.Began);
+        if (outcome.IsMeasured) pace.Record(now - request.Began, request.Count);
         if (request is PendingGet { Request: PutRequest } check)
         {
             ReplyToCheck(check, outcome);
@@ -122,7 +136,7 @@ internal sealed class EffectRunner(
 
     private void Ended(Pending request, Outcome? outcome, TimeSpan now)
     {
-        capacity.Ended(request.Began, isAnswered: outcome is { IsRefusal: false });
+        for (var left = request.Count; left > 0; left--) capacity.Ended(request.Began, isAnswered: outcome is { IsRefusal: false });
         if (request.Request is PutRequest { IsLarge: true }) largePuts.Ended(now);
         else if (outcome is not Outcome.Found { Merged.ValueBytes: >= LargePuts.LeastBytes }) largePuts.AnsweredSmall(request.Client, now);
     }
@@ -142,7 +156,7 @@ internal sealed class EffectRunner(
 
     private void Mint(PendingPut put, Effects effects, TimeSpan now, StampAgain? again = null)
     {
-        _lastWrites.Wrote(put.Request.Key, now);
+        lastWrites.Wrote(put.Request.Key, now);
         var part = put.PartOf(0, "mint");
         if (asks.TryMint(put.MintItem(part, settings.Limits.RecordBytes, again), part)) recentWrites.Begun(put.Request.WriteId);
         else put.Coordination.NoRoomToMint(effects);

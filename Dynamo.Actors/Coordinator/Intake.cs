@@ -1,10 +1,12 @@
 using Akka.Actor;
 using Dynamo.Actors.Settings;
+using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Coordinator;
@@ -26,6 +28,26 @@ internal sealed class Intake(DynamoSettings settings, RequestChecks checks, Turn
             return BeginGet(request, client, came, bucket, view, effects);
         pending.Coordination.Begun(put.IsForwarded, isConditional, view, effects);
         return pending;
+    }
+
+    /// <param name="puts">More than one, from <see cref="PutGathering"/>.</param>
+    /// <returns>The leader of their group; null: one of them is to be refused, and nothing was begun.</returns>
+    public PendingPut? BeginTogether(PutRequest[] puts, IActorRef client, TimeSpan came, ClusterView view, Effects effects)
+    {
+        var (bucket, nowMs) = (checks.OptionsOf(view, puts[0]), clock.NowMs);
+        try
+        {
+            var mints = Arrays.New(puts.Length, out Span<MintItem> places);
+            for (var i = 0; i < places.Length; i++)
+                places[i] = new MintItem(new Mint(new RecordKey(puts[i].Key), checks.WriteOf(puts[i], nowMs, bucket), bucket.Conflicts, settings.Limits.RecordBytes));
+            var leader = PutOf(puts[0], client, came, mints[0].Mint.Write, nowMs, bucket, view, check: null, new PutGroup(puts, mints, bucket));
+            leader.Coordination.Begun(isForwarded: false, isConditional: false, view, effects);
+            return leader;
+        }
+        catch (Exception e) when (e is BadQuorumException or BadContextException)
+        {
+            return null;
+        }
     }
 
     /// <summary>What the key of a conditional put holds was read.</summary>
@@ -58,10 +80,10 @@ internal sealed class Intake(DynamoSettings settings, RequestChecks checks, Turn
     }
 
     private PendingPut PutOf(
-        PutRequest put, IActorRef client, TimeSpan came, Write write, long nowMs, BucketOptions bucket, ClusterView view, ConditionCheck? check)
+        PutRequest put, IActorRef client, TimeSpan came, Write write, long nowMs, BucketOptions bucket, ClusterView view, ConditionCheck? check, PutGroup? group = null)
     {
         var coordination = new PutCoordination(put.Key, put.Quorum.Over(bucket.Quorum), write.Context, checks.DeadlineOf(put, came), view);
         var terms = put.Terms is { } asked ? new MintTerms(nowMs, asked.Condition, asked.Operation, settings.Limits.Requests.MaxValueBytes, asked.IsAgain) : null;
-        return new PendingPut(put, client, came, coordination, write, bucket.Conflicts, terms) { Check = check };
+        return new PendingPut(put, client, came, coordination, write, bucket.Conflicts, terms) { Check = check, Group = group };
     }
 }

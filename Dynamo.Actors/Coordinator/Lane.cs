@@ -11,7 +11,7 @@ namespace Dynamo.Actors.Coordinator;
 /// </summary>
 internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
 {
-    // A purpose has the size of its item, so both queues end their batches at the same places.
+    // A purpose has the size of its items, so both queues end their batches at the same places.
     private readonly BatchQueue<TItem> _items = new(limits.BatchBytes);
     private readonly BatchQueue<Purpose> _purposes = new(limits.BatchBytes);
     private int _itemsUnderWay;
@@ -38,6 +38,17 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
         if (Count >= limits.Items) return false;
         _items.Add(item, bytes);
         _purposes.Add(purpose, bytes);
+        IsAwaited = IsAwaited || purpose.IsAwaited;
+        return true;
+    }
+
+    /// <param name="purpose">Of all the items. They go in one batch.</param>
+    /// <returns>False when the lane or a batch has no room for all: none was taken.</returns>
+    public bool TryAdd(Bundle<TItem> bundle, Purpose purpose)
+    {
+        if (Count + bundle.Items.Length > limits.Items || bundle.Bytes > limits.BatchBytes) return false;
+        _items.Add(bundle.Items, (int)bundle.Bytes);
+        _purposes.Add(purpose with { Others = bundle.Items.Length - 1 }, (int)bundle.Bytes);
         IsAwaited = IsAwaited || purpose.IsAwaited;
         return true;
     }
@@ -85,11 +96,11 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
 
         public ImmutableArray<TItem> Items { get; }
 
-        /// <summary>The purpose of each item.</summary>
+        /// <summary>The purposes of the items, in their order: see <see cref="Purpose.Others"/>.</summary>
         public ImmutableArray<Purpose> Purposes { get; }
 
         /// <summary>Frees the room of the batch: it was answered, or will not be.</summary>
-        /// <returns>The purpose of each item.</returns>
+        /// <returns><see cref="Purposes"/>.</returns>
         /// <exception cref="InvalidOperationException">The batch was already completed.</exception>
         public ImmutableArray<Purpose> Complete()
         {
@@ -102,6 +113,10 @@ internal sealed class Lane<TItem>(NodeId node, LaneLimits limits)
         }
     }
 }
+
+/// <summary>Items with one purpose.</summary>
+/// <param name="Bytes">Their approximate size together.</param>
+internal readonly record struct Bundle<TItem>(ImmutableArray<TItem> Items, long Bytes);
 
 /// <param name="Items">Items waiting for one node or in flight to it.</param>
 /// <param name="BatchBytes">Size from which a batch takes no more items.</param>
@@ -122,7 +137,9 @@ internal sealed class Lanes<TItem>(LaneLimits limits, Action<Lane<TItem>.Batch> 
 
     public IEnumerable<KeyValuePair<NodeId, int>> Counts => _lanes.Values.Select(lane => KeyValuePair.Create(lane.Node, lane.Count));
 
-    public bool TryAdd(NodeId node, TItem item, int bytes, Purpose purpose) => (_lanes.Find(node) ?? _lanes.Add(node, new Lane<TItem>(node, limits))).TryAdd(item, bytes, purpose);
+    public bool TryAdd(NodeId node, TItem item, int bytes, Purpose purpose) => LaneOf(node).TryAdd(item, bytes, purpose);
+
+    public bool TryAdd(NodeId node, Bundle<TItem> bundle, Purpose purpose) => LaneOf(node).TryAdd(bundle, purpose);
 
     /// <summary>Sends the items of every lane that is ready, first those that clients wait for.</summary>
     /// <returns>Whether all items are sent.</returns>
@@ -142,4 +159,6 @@ internal sealed class Lanes<TItem>(LaneLimits limits, Action<Lane<TItem>.Batch> 
         }
         return isEmpty;
     }
+
+    private Lane<TItem> LaneOf(NodeId node) => _lanes.Find(node) ?? _lanes.Add(node, new Lane<TItem>(node, limits));
 }

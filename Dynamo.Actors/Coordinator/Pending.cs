@@ -30,6 +30,12 @@ internal abstract class Pending(IActorRef client, TimeSpan came) : Indexed, IAsk
 
     public abstract Coordination Coordination { get; }
 
+    /// <summary>The requests that its coordination serves: more than one while it leads a <see cref="PutGroup"/>.</summary>
+    public virtual int Count => 1;
+
+    /// <inheritdoc cref="Count"/>
+    public virtual IEnumerable<ClientRequest> Requests => [Request];
+
     public bool IsAwaited(int place) => Coordination.IsAwaited(place);
 
     public void BeginSpan(NodeId self) => Span = NodeTraces.Coordinate(Request, self);
@@ -72,6 +78,16 @@ internal sealed class PendingPut(
     public override PutRequest Request { get; } = request;
 
     public override PutCoordination Coordination { get; } = coordination;
+
+    /// <summary>The group that it leads, or led until that was split; null: none.</summary>
+    public PutGroup? Group { get; init; }
+
+    /// <summary>The group that it leads now; null: none.</summary>
+    public PutGroup? Whole => Group is { Members: null } ? Group : null;
+
+    public override int Count => Whole?.Requests.Length ?? 1;
+
+    public override IEnumerable<ClientRequest> Requests => Whole?.Requests ?? base.Requests;
 
     /// <param name="recordBytes">Record size limit, for the coordinator's copy of the key or, as a fallback, for the hint.</param>
     public MintItem MintItem(Purpose part, int recordBytes, StampAgain? again) =>

@@ -21,8 +21,17 @@ internal readonly record struct Purpose(IAsker? Asker, int Place = 0, Activity? 
     /// <summary>Read repair, or a hint kept beside the request: nobody waits for the answer.</summary>
     public static Purpose Mending => default;
 
+    /// <summary>The items after the first that it stands for: those of the others in a <see cref="PutGroup"/>.</summary>
+    public int Others { get; init; }
+
+    /// <summary>For a purpose with <see cref="Others"/>: the leader.</summary>
+    public PendingPut Leader => Asker as PendingPut ?? ((Incoming)Asker!).Put;
+
     /// <summary>A client may have to wait for the answer.</summary>
     public bool IsAwaited => Asker is { } asker && asker.IsAwaited(Place);
+
+    /// <summary>The same purpose for one put of the group.</summary>
+    public Purpose For(PendingPut member) => new(Asker is Incoming incoming ? incoming with { Put = member } : member, Place);
 
     public void Answered(bool isFailed)
     {

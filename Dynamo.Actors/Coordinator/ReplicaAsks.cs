@@ -88,6 +88,10 @@ internal sealed class ReplicaAsks : IDisposable
         return bytes <= RecordSizes.SliceBytes ? lanes.TryAdd(node, item, bytes, purpose) : TryWriteSlices(lanes, node, item, purpose);
     }
 
+    /// <param name="items">No hints.</param>
+    /// <returns>False: they cannot go together, and none was taken.</returns>
+    public bool TryWrite(NodeId node, Bundle<WriteItem> items, Purpose purpose) => items.Bytes <= RecordSizes.SliceBytes && _writes.TryAdd(node, items, purpose);
+
     /// <summary>Reads a set that did not fit its batch's answer; it comes as a <see cref="SetCame"/>.</summary>
     public void ReadInSlices(NodeId node, ReadItem item, Purpose purpose)
     {
@@ -100,6 +104,9 @@ internal sealed class ReplicaAsks : IDisposable
 
     /// <inheritdoc cref="TryRead"/>
     public bool TryMint(MintItem item, Purpose purpose) => (item.Mint.Key.HintFor is null ? _mints : _hintMints).TryAdd(_self, item, SizeOf(item), purpose);
+
+    /// <inheritdoc cref="TryWrite(NodeId, Bundle{WriteItem}, Purpose)"/>
+    public bool TryMint(Bundle<MintItem> items, Purpose purpose) => _mints.TryAdd(_self, items, purpose);
 
     /// <returns>Whether all items are sent.</returns>
     public bool Flush(TimeSpan now) => _mints.Flush(now) & _hintMints.Flush(now) & _writes.Flush(now) & _hints.Flush(now) & _reads.Flush(now);
@@ -125,6 +132,20 @@ internal sealed class ReplicaAsks : IDisposable
     public IActorRef? CoordinatorOf(NodeId node) => ActorOf(node, NodePaths.Coordinator);
 
     public IActorRef? ReplicaOf(NodeId node) => node == _self ? _ownReplica : ActorOf(node, NodePaths.Replica);
+
+    public static Bundle<WriteItem> Bundle(ImmutableArray<WriteItem> items)
+    {
+        var bytes = 0L;
+        foreach (var item in items) bytes += SizeOf(item);
+        return new Bundle<WriteItem>(items, bytes);
+    }
+
+    public static Bundle<MintItem> Bundle(ImmutableArray<MintItem> items)
+    {
+        var bytes = 0L;
+        foreach (var item in items) bytes += SizeOf(item);
+        return new Bundle<MintItem>(items, bytes);
+    }
 
     private static bool TryWriteSlices(Lanes<WriteItem> lanes, NodeId node, WriteItem item, Purpose purpose)
     {

@@ -16,6 +16,7 @@ namespace Dynamo.Actors.Coordinator;
 /// <summary>The replies queued for each client until the next flush.</summary>
 internal sealed class Replies(DynamoSettings settings, ContextToken contexts, TurnClock clock, RequestMeter meter)
 {
+    private const int ReplyBytes = 64;
     private readonly NodeId _self = settings.Node.Id;
 
     // By reference: the hash of an actor's path takes longer than all else here. A client that comes as two references gets two messages.
@@ -28,21 +29,21 @@ internal sealed class Replies(DynamoSettings settings, ContextToken contexts, Tu
     public void Add(IActorRef client, ClientReply reply)
     {
         if (reply is RequestFailed failed) NodeMetrics.RequestFailures.Add(failed.Kind);
-        if (!_waiting.TryGetValue(client, out var replies))
-        {
-            _waiting[client] = replies = _spare ?? new BatchQueue<ClientReply>(settings.Limits.BatchBytes);
-            _spare = null;
-        }
-        replies.Add(reply, SizeOf(reply));
+        QueueOf(client).Add(reply, SizeOf(reply));
     }
 
-    /// <summary>The outcome of a request: each one that was coordinated comes here once.</summary>
+    /// <summary>The outcome of a coordination: each request that was coordinated comes here once.</summary>
     public void Add(Pending pending, Outcome outcome)
     {
-        meter.Answered(pending.Request, outcome, clock.Now - pending.Came);
-        var reply = Of(pending, outcome);
-        if (reply is not GetReply got || SizeOf(got) <= RecordSizes.SliceBytes) Add(pending.Client, reply);
-        else foreach (var part in PartsOf(got)) Add(pending.Client, part);
+        meter.Answered(pending.Request, outcome, clock.Now - pending.Came, pending.Count);
+        switch (outcome)
+        {
+            case Outcome.Found found: AddGot(pending.Client, Got(pending.Request, found, clock.NowMs)); break;
+            case Outcome.Stored stored: AddDone((PendingPut)pending, stored); break;
+            default:
+                foreach (var request in pending.Requests) Add(pending.Client, Failed(request.Id, request.Key, outcome));
+                break;
+        }
     }
 
     /// <summary>Answers a request lost in a failure. A begun put may be stored, so it must not be resent as a new write; others may be retried.</summary>
@@ -62,22 +63,43 @@ internal sealed class Replies(DynamoSettings settings, ContextToken contexts, Tu
         _spare = emptied;
     }
 
-    private ClientReply Of(Pending pending, Outcome outcome) => outcome switch
+    private BatchQueue<ClientReply> QueueOf(IActorRef client)
     {
-        Outcome.Found found => Got(pending.Request, found, clock.NowMs),
-        Outcome.Stored stored => Done((PendingPut)pending, stored),
-        _ => Failed(pending.Request.Id, pending.Request.Key, outcome),
-    };
+        if (_waiting.TryGetValue(client, out var replies)) return replies;
+        _waiting[client] = replies = _spare ?? new BatchQueue<ClientReply>(settings.Limits.BatchBytes);
+        _spare = null;
+        return replies;
+    }
+
+    private void AddGot(IActorRef client, GetReply got)
+    {
+        if (SizeOf(got) <= RecordSizes.SliceBytes) Add(client, got);
+        else foreach (var part in PartsOf(got)) Add(client, part);
+    }
 
     private GetReply Got(ClientRequest request, Outcome.Found found, long nowMs) =>
         new(request.Id, found.Values(nowMs), SealOf(found.Merged, request.Key), found.Answered) { Data = found.Data(nowMs) };
 
-    private PutReply Done(PendingPut put, Outcome.Stored stored) =>
-        new(put.Request.Id, contexts.Seal(stored.Seen, put.Request.Key), stored.Needed, ReceiptOf(stored))
+    private void AddDone(PendingPut put, Outcome.Stored stored)
+    {
+        var receipt = ReceiptOf(stored);
+        if (put.Whole is not { } group)
         {
-            Check = put.Check,
-            Counter = put.Request.Terms?.Operation is DataOperation.Add ? CounterOf(put.Coordination.Stored!) : null,
-        };
+            var counter = put.Request.Terms?.Operation is DataOperation.Add ? CounterOf(put.Coordination.Stored!) : null;
+            Add(put.Client, new PutReply(put.Request.Id, contexts.Seal(put.Coordination.Seen, put.Request.Key), stored.Needed, receipt) { Check = put.Check, Counter = counter });
+            return;
+        }
+        var replies = Arrays.New(group.Requests.Length, out Span<ClientReply> places);
+        var bytes = places.Length * (ReplyBytes + SizeOf(receipt.AsSpan()));
+        for (var i = 0; i < places.Length; i++)
+        {
+            var context = contexts.Seal(group.SeenBy(i), group.Requests[i].Key);
+            places[i] = new PutReply(group.Requests[i].Id, context, stored.Needed, receipt);
+            bytes += context.Length;
+        }
+        if (bytes <= settings.Limits.BatchBytes) QueueOf(put.Client).Add(replies, bytes);
+        else foreach (var reply in replies) Add(put.Client, reply);
+    }
 
     // Writes that are answered together were mostly stored by the same nodes.
     private ImmutableArray<ReceiptLine> ReceiptOf(Outcome.Stored stored)
@@ -119,7 +141,7 @@ internal sealed class Replies(DynamoSettings settings, ContextToken contexts, Tu
         if (!whole.Data.IsEmpty) yield return whole with { Values = [] };
     }
 
-    private static int SizeOf(ClientReply reply) => 64 + reply switch
+    private static int SizeOf(ClientReply reply) => ReplyBytes + reply switch
     {
         GetReply get => get.Context.Length + SizeOf(get.Values.AsSpan()) + (get.Data.IsEmpty ? 0 : (int)get.Data.Sum(d => d.Bytes)),
         PutReply put => put.Context.Length + SizeOf(put.Took.AsSpan()),

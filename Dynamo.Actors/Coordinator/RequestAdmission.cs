@@ -11,7 +11,8 @@ namespace Dynamo.Actors.Coordinator;
 internal sealed record WaitingPut(PutRequest Request, IActorRef Client, TimeSpan Came, TimeSpan Deadline);
 
 /// <summary>Decides which requests the node takes, and when: it refuses what it cannot take now, drops repeats, and lets puts with large values take turns.</summary>
-internal sealed class RequestAdmission(RequestChecks checks, RecentWrites recentWrites, Replies replies, Capacity capacity, LargePuts largePuts, Relays relays, Listings listings)
+internal sealed class RequestAdmission(
+    RequestChecks checks, RecentWrites recentWrites, Replies replies, Capacity capacity, LargePuts largePuts, Relays relays, Listings listings, PutGathering gathering)
 {
     private readonly Queue<WaitingPut> _waiting = [];
 
@@ -20,7 +21,7 @@ internal sealed class RequestAdmission(RequestChecks checks, RecentWrites recent
     /// <summary>Puts that have not begun.</summary>
     public IReadOnlyCollection<WaitingPut> Waiting => _waiting;
 
-    public int InFlight => capacity.InFlight + _waiting.Count + relays.Count + listings.Count;
+    public int InFlight => capacity.InFlight + gathering.Count + _waiting.Count + relays.Count + listings.Count;
 
     /// <summary>Takes the request, or refuses it. One that does not begin at once is left to <see cref="TryTakeWaiting"/>.</summary>
     /// <returns>Whether to begin it now.</returns>

@@ -29,16 +29,18 @@ public sealed class RequestMeter
     }
 
     /// <summary>A client is told the outcome of its request.</summary>
-    public void Answered(ClientRequest request, Outcome outcome, TimeSpan latency)
+    /// <param name="count">So many requests of the same kind and bucket had this outcome together.</param>
+    public void Answered(ClientRequest request, Outcome outcome, TimeSpan latency, int count = 1)
     {
         // The client asks another node.
         if (outcome.IsRefusal) return;
-        Count(ref request is PutRequest ? ref _puts : ref _gets);
-        if (outcome.IsFailure) Count(ref _failed);
-        Count(ref _latencies[LatencyClasses.Of(latency)]);
+        Count(ref request is PutRequest ? ref _puts : ref _gets, count);
+        if (outcome.IsFailure) Count(ref _failed, count);
+        Count(ref _latencies[LatencyClasses.Of(latency)], count);
         if (!NodeMetrics.RequestDuration.Enabled) return;
         var bucket = BucketTag(request.Key.Bucket);
-        NodeMetrics.RequestDuration.Record(latency.TotalSeconds, new("operation", request.Operation), bucket, new("outcome", WordOf(outcome)));
+        ReadOnlySpan<KeyValuePair<string, object?>> tags = [new("operation", request.Operation), bucket, new("outcome", WordOf(outcome))];
+        for (var i = 0; i < count; i++) NodeMetrics.RequestDuration.Record(latency.TotalSeconds, tags);
         if (outcome is Outcome.Found found && request is GetRequest) NodeMetrics.Siblings.Record(found.Merged.Siblings.Length, bucket);
     }
 
@@ -54,5 +56,5 @@ public sealed class RequestMeter
         _ => "rejected",
     };
 
-    private static void Count(ref long counter) => Volatile.Write(ref counter, counter + 1);
+    private static void Count(ref long counter, int more) => Volatile.Write(ref counter, counter + more);
 }

@@ -21,7 +21,7 @@ public sealed class PaceController(TimeSpan target)
     /// <summary>The pace since the last tick.</summary>
     public Pace Pace { get; private set; } = Pace.Full;
 
-    public void Record(TimeSpan latency) => _now[LatencyClasses.Of(latency)]++;
+    public void Record(TimeSpan latency, int requests = 1) => _now[LatencyClasses.Of(latency)] += requests;
 
     /// <summary>Call once a second.</summary>
     /// <param name="processors">In that second.</param>

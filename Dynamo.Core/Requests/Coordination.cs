@@ -28,6 +28,10 @@ public abstract class Coordination
         _quorum = new RequestQuorum(choice.Participants, needed.CheckedWith(choice.Participants.Length));
     }
 
+    /// <summary>That of another key with the same participants, as far as this one is.</summary>
+    private protected Coordination(Coordination original, StorageKey key, TimeSpan deadline, ClusterView view)
+        : this(key, original._n, original.Quorum.Needed, deadline, view) => (_quorum, IsReplied, IsOver) = (original._quorum, original.IsReplied, original.IsOver);
+
     /// <summary>The coordinator first, if it is one of them; fallbacks for participants that fail are added at the end.</summary>
     public ImmutableArray<Participant> Participants => Quorum.Participants;
 

@@ -51,10 +51,9 @@ public abstract record Outcome
             Merged.Siblings.Any(s => s.IsTyped) ? [.. TypedSiblings.Of(Merged, nowMs).Values.Select(v => v.View)] : [];
     }
 
-    /// <param name="Seen">The writer's context from now on.</param>
     /// <param name="Needed">W.</param>
     /// <param name="By">All nodes that have stored the write so far.</param>
-    public sealed record Stored(CausalContext Seen, int Needed, Acks By) : Outcome
+    public sealed record Stored(int Needed, Acks By) : Outcome
     {
         public override bool IsMeasured => true;
 

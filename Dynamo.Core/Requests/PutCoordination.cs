@@ -14,8 +14,12 @@ namespace Dynamo.Core.Requests;
 public sealed class PutCoordination : Coordination
 {
     private readonly CausalContext _context;
-    private Restamping _restamping;
-    private CausalContext _seen = CausalContext.Empty;
+
+    // Null until the own store has taken the write.
+    private Applied? _applied;
+
+    // Null until a participant keeps another write.
+    private Restamping? _restamping;
 
     // The own store has told of the write before it had it on disk: the others may have got it, or a later one of the same key that contains it.
     private bool _mayBeElsewhere;
@@ -31,11 +35,24 @@ public sealed class PutCoordination : Coordination
         _context = context;
     }
 
+    private PutCoordination(PutCoordination shared, StorageKey key, CausalContext context, Applied? applied, TimeSpan deadline, ClusterView view)
+        : base(shared, key, deadline, view)
+    {
+        (_context, _applied, _mayBeElsewhere, _ownFailure) = (context, applied, shared._mayBeElsewhere, shared._ownFailure);
+    }
+
     /// <summary>The coordinator's set after its store took the write; null before that.</summary>
-    public VersionSet? Stored { get; private set; }
+    public VersionSet? Stored => _applied?.Versions;
+
+    /// <summary>The writer's context once the write is stored.</summary>
+    public CausalContext Seen => _applied?.SeenBy(_context) ?? _context;
 
     // Even after the reply: the hint brings the write to an owner that failed.
     private protected override bool WantsFallback => true;
+
+    /// <summary>The coordination of a put that has shared this one so far: see <see cref="SharedCoordination"/>.</summary>
+    /// <param name="applied">What the own store made of that put; null if and only if <see cref="Stored"/> is.</param>
+    public PutCoordination CopyFor(StorageKey key, CausalContext context, Applied? applied, TimeSpan deadline, ClusterView view) => new(this, key, context, applied, deadline, view);
 
     /// <param name="isForwarded">Another node passed the write on; it is not passed on a second time.</param>
     /// <param name="isConditional">
@@ -59,9 +76,9 @@ public sealed class PutCoordination : Coordination
     /// <summary>The own store was not asked, since too many writes wait for it already.</summary>
     public void NoRoomToMint(Effects effects)
     {
-        if (_restamping.IsUnderWay)
+        if (_restamping is { IsUnderWay: true })
         {
-            NotRestamped(effects);
+            NotRestamped(_restamping, effects);
             return;
         }
         Reply(Outcome.NoRoom.Instance, effects);
@@ -74,7 +91,7 @@ public sealed class PutCoordination : Coordination
     public void Named(Applied applied, bool maySpread, BucketOptions bucket, ClusterView view, Effects effects)
     {
         _mayBeElsewhere = Participants.Length > 1 || view.State.Ring.Incoming(Partition).Length > 0;
-        if (maySpread && !HasAnswered(0) && applied.Minted is { } dot) Spread(applied, dot, bucket, view, effects);
+        if (maySpread && !HasAnswered(0) && applied.Minted is not null) Spread(applied, bucket, view, effects);
     }
 
     /// <summary>The own store answered.</summary>
@@ -82,7 +99,7 @@ public sealed class PutCoordination : Coordination
     /// <param name="bucket">The current options of the key's bucket.</param>
     public void Minted(Applied applied, bool isSynced, BucketOptions bucket, ClusterView view, Effects effects)
     {
-        if (_restamping.IsUnderWay) Restamped(applied, bucket, view, effects);
+        if (_restamping is { IsUnderWay: true }) Restamped(_restamping, applied, bucket, view, effects);
         if (HasAnswered(0)) return;
         if (applied.Refusal is { } refusal)
         {
@@ -90,14 +107,14 @@ public sealed class PutCoordination : Coordination
             End(effects);
             return;
         }
-        if (applied.Minted is not { } dot)
+        if (applied.Minted is null)
         {
             var held = applied.Versions;
             Reply(new Outcome.TooLarge(held.Siblings.Length, held.Bytes), effects);
             End(effects);
             return;
         }
-        if (Stored is null) Spread(applied, dot, bucket, view, effects);
+        if (Stored is null) Spread(applied, bucket, view, effects);
         Quorum.Ack(0, isSynced);
         Settle(effects);
     }
@@ -106,7 +123,7 @@ public sealed class PutCoordination : Coordination
     /// <param name="isLate">The store did not answer in time, and may still take the write.</param>
     public void NotMinted(string reason, bool isLate, Effects effects)
     {
-        if (_restamping.IsUnderWay) NotRestamped(effects);
+        if (_restamping is { IsUnderWay: true }) NotRestamped(_restamping, effects);
         if (HasAnswered(0)) return;
         if (_mayBeElsewhere && !isLate) _ownFailure = $"; node {Participants[0].Node} could not store the write: {reason}";
         if (Stored is not null && _mayBeElsewhere)
@@ -124,7 +141,8 @@ public sealed class PutCoordination : Coordination
     public void StoredAt(int place, bool isSynced, Effects effects, long? keptMs = null)
     {
         if (HasAnswered(place)) return;
-        switch (_restamping.Answered(place, isSynced, keptMs))
+        if (keptMs is not null) _restamping ??= new Restamping(_applied!.Minted!.Value);
+        switch (_restamping?.Answered(place, isSynced, keptMs))
         {
             case Restamping.Next.Send: effects.Add(Question(place)); return;
             case Restamping.Next.Wait: return;
@@ -144,11 +162,11 @@ public sealed class PutCoordination : Coordination
 
     private protected override Effect Question(int place)
     {
-        _restamping.Sent(place);
+        _restamping?.Sent(place);
         return Effect.StoreAt(place);
     }
 
-    private protected override Outcome Success() => new Outcome.Stored(_seen, Quorum.Needed.Answers, Quorum.Acks);
+    private protected override Outcome Success() => new Outcome.Stored(Quorum.Needed.Answers, Quorum.Acks);
 
     private protected override Outcome NotMet(string when) => new Outcome.NotMet(ReasonOf(when), Quorum.Needed.Answers, Quorum.AckCount);
 
@@ -158,27 +176,18 @@ public sealed class PutCoordination : Coordination
     // The own store was asked first, and may still take the write even if it is late.
     private string ReasonOf(string when) => $"{Quorum.Shortfall()}{when}{_ownFailure}; the write may still take effect";
 
-    private void Spread(Applied applied, Dot dot, BucketOptions bucket, ClusterView view, Effects effects)
+    private void Spread(Applied applied, BucketOptions bucket, ClusterView view, Effects effects)
     {
-        var set = Store(applied, dot);
+        _applied = applied;
         for (var place = 1; place < Participants.Length; place++) effects.Add(Question(place));
         Forward(bucket.Quorum.N, view, effects);
-        if (set.SiblingCount > bucket.WarnSiblings) effects.Add(new Effect.WarnOfSiblings(set.SiblingCount, bucket.WarnSiblings));
-    }
-
-    private VersionSet Store(Applied applied, Dot dot)
-    {
-        var set = Stored = applied.Versions;
-        // Almost always the write has just made the whole set: then its writer has seen all of it, and no more.
-        _seen = applied.IsChange && set.LoneDot == dot ? set.Clock : set.SeenBy(_context, dot);
-        _restamping.Stamped(dot);
-        return set;
+        if (applied.Versions.SiblingCount > bucket.WarnSiblings) effects.Add(new Effect.WarnOfSiblings(applied.Versions.SiblingCount, bucket.WarnSiblings));
     }
 
     // Those that hold the write under its former stamp get the new one too: a later write would win over the former.
-    private void Restamped(Applied applied, BucketOptions bucket, ClusterView view, Effects effects)
+    private void Restamped(Restamping restamping, Applied applied, BucketOptions bucket, ClusterView view, Effects effects)
     {
-        var waiting = _restamping.End();
+        var waiting = restamping.End();
         if (applied.Minted is not { } dot)
         {
             // A later write has come to the own store meanwhile. It replaced this one everywhere, as any later write does.
@@ -186,7 +195,8 @@ public sealed class PutCoordination : Coordination
             Settle(effects);
             return;
         }
-        Store(applied, dot);
+        _applied = applied;
+        restamping.Stamped(dot);
         for (var place = 1; place < Participants.Length; place++)
             if (Quorum.HasAcked(place)) effects.Add(Effect.RenewalOf(place));
         foreach (var (place, _) in waiting) effects.Add(Question(place));
@@ -194,9 +204,9 @@ public sealed class PutCoordination : Coordination
     }
 
     // A participant that keeps another write has not stored this one.
-    private void NotRestamped(Effects effects)
+    private void NotRestamped(Restamping restamping, Effects effects)
     {
-        foreach (var (place, _) in _restamping.End()) Quorum.Fail(place);
+        foreach (var (place, _) in restamping.End()) Quorum.Fail(place);
         Settle(effects);
     }
 

@@ -7,15 +7,16 @@ namespace Dynamo.Core.Requests;
 /// The stamps of one put in a last-write-wins bucket (docs/decisions/0020-clock-skew.md). A participant that keeps another write, because that one has a
 /// later stamp and has not seen this one, is a lost put unless the write is stamped again above it and sent again.
 /// </summary>
-internal struct Restamping
+/// <param name="first">The write under its first stamp, which all participants so far were sent.</param>
+internal sealed class Restamping(Dot first)
 {
     // Concurrent writers of one key, each of which has to overtake the other, must come to an end.
     private const int Max = 3;
     private List<(int Place, bool IsSynced)>? _waiting;
-    private Dot _dot;
+    private Dot _dot = first;
     private long? _aboveMs;
     private int _count;
-    private ulong _current;
+    private ulong _current = ulong.MaxValue;
 
     /// <summary>What follows from a participant's answer.</summary>
     internal enum Next

@@ -103,6 +103,9 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     /// <inheritdoc cref="FromEncoded(ReadOnlySpan{byte})"/>
     public static StorageKey FromEncoded(ReadOnlySpan<byte> encoded, Token token) => new(Checked(encoded), token);
 
+    /// <summary>Whether both keys have the same <see cref="Bucket"/>, without the text of either.</summary>
+    public bool SharesBucket(StorageKey other) => Encoded[0] == other.Encoded[0] && (Encoded[0] == 0 || other.Encoded.AsSpan().StartsWith(Encoded.AsSpan(0, 1 + Encoded[0])));
+
     /// <summary>The order of a store's scan: by token, then by bytes.</summary>
     public static int Compare(StorageKey a, StorageKey b)
     {

@@ -77,6 +77,10 @@ public sealed record Applied
     /// The stamp of the write that a last-write-wins record kept in the place of the merged one; null: it took the write, or holds one that has seen it.
     /// </summary>
     public long? KeptMs { get => _remark as long?; init => _remark = value ?? _remark; }
+
+    /// <summary>The context of the writer from now on, for a write that got a dot. Almost always it has just made the whole set: then its writer has seen all of it, and no more.</summary>
+    /// <param name="context">That of the write.</param>
+    public CausalContext SeenBy(CausalContext context) => IsChange && Versions.LoneDot == _minted ? Versions.Clock : Versions.SeenBy(context, _minted);
 }
 
 /// <param name="IsCondition">The write's condition did not hold; otherwise its operation does not fit what the key holds.</param>

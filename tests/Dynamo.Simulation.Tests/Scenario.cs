@@ -16,6 +16,7 @@ public sealed record Scenario
         ["resends-puts"] = new() { ResendsPuts = true },
         ["clock-bucket"] = new() { HasClockBucket = true },
         ["reaps-and-changes-ring"] = new() { Reaps = true, ChangesRing = true },
+        ["bursts"] = new() { WritesInBursts = true, ChangesRing = true },
         ["everything"] = new() { IsEverything = true, ChangesRing = true, HasClockBucket = true },
     };
 
@@ -45,6 +46,9 @@ public sealed record Scenario
     public bool ChangesRing { get; init; }
 
     public bool ResendsPuts { get; init; }
+
+    /// <summary>Clients make several writes at once, which share their messages and their coordination.</summary>
+    public bool WritesInBursts { get; init; }
 
     /// <summary>
     /// Many deletes, a short grace, and chaos that alternates with calm: tombstones are reaped during chaos and after it, until none is left. Requests are
@@ -76,7 +80,7 @@ public sealed record Scenario
 
     public int Keys => IsCrowded ? 2 : IsEverything ? 12 : Reaps ? 20 : HasClockBucket ? 3 : 6;
 
-    public int RequestsPerClient => IsEverything ? (Reaps ? 40 : 80) : Reaps ? 50 : ChangesRing ? 120 : 60;
+    public int RequestsPerClient => IsEverything ? (Reaps ? 40 : 80) : Reaps || WritesInBursts ? 50 : ChangesRing ? 120 : 60;
 
-    public TimeSpan MaxPause => TimeSpan.FromMilliseconds(IsEverything ? (Reaps ? 1000 : 300) : Reaps ? 1500 : HasClockBucket ? 60 : 200);
+    public TimeSpan MaxPause => TimeSpan.FromMilliseconds(IsEverything ? (Reaps ? 1000 : 300) : Reaps ? 1500 : WritesInBursts ? 500 : HasClockBucket ? 60 : 200);
 }

@@ -59,8 +59,12 @@ public sealed class Workload(SimWorld world, DynamoClient client, History histor
             }
             history.JudgeGet(key, known, seen, began);
         }
-        await WriteAsync(key, context, seen);
+        await (scenario.WritesInBursts ? BurstAsync(key, context, seen) : WriteAsync(key, context, seen));
     }
+
+    // Some with the key's context, and blind ones of any keys.
+    private Task BurstAsync(StorageKey key, DynamoContext context, IReadOnlyList<int> seen) =>
+        Task.WhenAll([.. Enumerable.Range(0, random.Next(2, 7)).Select(i => i % 2 == 0 ? WriteAsync(key, context, seen) : WriteAsync(NextKey(), DynamoContext.None, []))]);
 
     private async Task WriteAsync(StorageKey key, DynamoContext context, IReadOnlyList<int> seen)
     {

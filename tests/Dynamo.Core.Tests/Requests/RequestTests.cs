@@ -36,7 +36,8 @@ public sealed class RequestTests
             isSynced: true, BucketOptions.Default, around.View, effects);
 
         Assert.Same(stored, put.Stored);
-        var seen = Assert.IsType<Outcome.Stored>(Assert.IsType<Effect.Reply>(effects[^1]).Outcome).Seen;
+        Assert.IsType<Outcome.Stored>(Assert.IsType<Effect.Reply>(effects[^1]).Outcome);
+        var seen = put.Seen;
         Assert.True(seen.Covers(Notation.Set("plum").Siblings[0].Dot));
         Assert.True(seen.Covers(apple.Clock));
         Assert.False(seen.Covers(pear.Siblings[0].Dot));
@@ -66,7 +67,7 @@ public sealed class RequestTests
     [Fact]
     public void Only_outcomes_that_the_replicas_decided_are_measured()
     {
-        Outcome[] measured = [new Outcome.Found(VersionSet.Empty, 1), new Outcome.Stored(CausalContext.Empty, 1, default), new Outcome.NotMet("", 1, 0)];
+        Outcome[] measured = [new Outcome.Found(VersionSet.Empty, 1), new Outcome.Stored(1, default), new Outcome.NotMet("", 1, 0)];
         Assert.All(measured, o => Assert.True(o is { IsMeasured: true, IsRefusal: false }));
         Outcome[] refusals = [Outcome.NoRoom.Instance, Outcome.NoReplica.Instance];
         Assert.All(refusals, o => Assert.True(o is { IsMeasured: false, IsRefusal: true }));
