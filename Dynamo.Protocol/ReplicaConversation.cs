@@ -138,7 +138,7 @@ public sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, Immutab
     {
     }
 
-    /// <summary>Whether so many items from a place on were all stored, and all in the same way.</summary>
+    /// <summary>Whether so many items from a place on were all stored, and all in the same way. False too if any item of the batch is <see cref="Kept"/>.</summary>
     public bool AreTakenAlike(int first, int count) =>
         Kept.IsEmpty && Outcomes[first] != WriteOutcome.Refused && !Outcomes.AsSpan(first, count).ContainsAnyExcept(Outcomes[first], comparer: null);
 

@@ -154,7 +154,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
 
     private void OnView(ViewChanged changed)
     {
-        _groups.SplitAll(_view);
+        _groups.SplitAll();
         (_view, _stateHash) = (changed.View, changed.StateHash);
         _nextView = _view with { IsReversed = true };
         _asks.Use(changed.View);
@@ -180,7 +180,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         _relays.Sweep(now);
         _asks.TimePassed(now);
         _capacity.Tick(now);
-        _groups.SplitAll(_view);
+        _groups.SplitAll();
         foreach (var pending in _pending.All)
         {
             _inHand = pending;
@@ -279,7 +279,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     private void OnNamed(MintsNamed named)
     {
         var now = Now;
-        foreach (var (purpose, i) in _groups.TakersOf(named.Batch.Purposes, (group, first) => group.TryTake(named.Applied, first), _view))
+        foreach (var (purpose, i) in _groups.TakersOf(named.Batch.Purposes, (group, first) => group.TryTake(named.Applied, first)))
         {
             if (purpose.Asker is not PendingPut put || !TryTakeUp(put)) continue;
             put.Coordination.Named(named.Applied[i], named.Batch.Items[i].MaySpreadEarly, _checks.OptionsOf(_view, put.Request), _view, _effects);
@@ -291,7 +291,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     {
         var now = Now;
         var purposes = _asks.Complete(came.Batch, came.Minted is not null);
-        foreach (var (purpose, i) in _groups.TakersOf(purposes, (group, first) => came.Minted is { } all && group.TryTake(all.Applied, first), _view))
+        foreach (var (purpose, i) in _groups.TakersOf(purposes, (group, first) => came.Minted is { } all && group.TryTake(all.Applied, first)))
         {
             if (purpose.Asker is not PendingPut put) continue;
             purpose.Answered(isFailed: came.Minted is null);
@@ -306,7 +306,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     {
         var now = Now;
         var purposes = _asks.Complete(came.Batch, came.Answers is not null);
-        foreach (var (purpose, i) in _groups.TakersOf(purposes, (group, first) => came.Answers?.AreTakenAlike(first, group.Requests.Length) == true, _view))
+        foreach (var (purpose, i) in _groups.TakersOf(purposes, (group, first) => came.Answers?.AreTakenAlike(first, group.Requests.Length) == true))
             OnWrite(purpose, came.Answers?.Outcomes[i] ?? WriteOutcome.Refused, came.Answers?.KeptMsOf(i), came.IsLate, now);
     }
 

@@ -68,7 +68,7 @@ internal sealed class EffectRunner(
     {
         var left = effects.Skip(from).ToArray();
         effects.Clear();
-        foreach (var member in groups.Split(leader, _view))
+        foreach (var member in groups.Split(leader))
         {
             foreach (var effect in left) effects.Add(effect);
             Run(member, effects, now);

@@ -40,7 +40,7 @@ internal sealed class Intake(DynamoSettings settings, RequestChecks checks, Turn
             var mints = Arrays.New(puts.Length, out Span<MintItem> places);
             for (var i = 0; i < places.Length; i++)
                 places[i] = new MintItem(new Mint(new RecordKey(puts[i].Key), checks.WriteOf(puts[i], nowMs, bucket), bucket.Conflicts, settings.Limits.RecordBytes));
-            var leader = PutOf(puts[0], client, came, mints[0].Mint.Write, nowMs, bucket, view, check: null, new PutGroup(puts, mints, bucket));
+            var leader = PutOf(puts[0], client, came, mints[0].Mint.Write, nowMs, bucket, view, check: null, new PutGroup(puts, mints, bucket, view));
             leader.Coordination.Begun(isForwarded: false, isConditional: false, view, effects);
             return leader;
         }

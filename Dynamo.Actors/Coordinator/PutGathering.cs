@@ -11,6 +11,7 @@ internal sealed class PutGathering(RequestChecks checks)
     // Each put is compared with all ways. In a large cluster there are as many as puts, and nothing is gained.
     private const int MaxWays = 8;
     private readonly Way[] _ways = [.. Enumerable.Range(0, MaxWays).Select(_ => new Way())];
+    private readonly List<ulong> _writeIds = [];
     private int _used;
     private int _taken;
 
@@ -20,11 +21,15 @@ internal sealed class PutGathering(RequestChecks checks)
     /// <inheritdoc cref="Count"/>
     public IEnumerable<PutRequest> All => _ways[_taken.._used].SelectMany(way => way.Puts);
 
+    /// <summary>Whether a put of this write was added: see <see cref="RecentWrites"/>, which knows of it only once it has begun.</summary>
+    public bool Has(ulong writeId) => writeId != 0 && _writeIds.Contains(writeId);
+
     /// <returns>False: the request has to be coordinated alone.</returns>
     public bool TryAdd(ClientRequest request, ClusterView view)
     {
         if (request is not PutRequest { IsDelete: false, Terms: null, Trace: null, IsLarge: false, Quorum.IsNone: true } put || WayOf(put, view) is not { } way) return false;
         way.Puts.Add(put);
+        _writeIds.Add(put.WriteId);
         Count++;
         return true;
     }
@@ -36,6 +41,7 @@ internal sealed class PutGathering(RequestChecks checks)
         if (_taken == _used)
         {
             (_used, _taken) = (0, 0);
+            _writeIds.Clear();
             return null;
         }
         var way = _ways[_taken++];

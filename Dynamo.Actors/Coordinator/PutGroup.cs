@@ -15,7 +15,8 @@ namespace Dynamo.Actors.Coordinator;
 /// hears of the answers that all got alike. Anything else splits the group.
 /// </summary>
 /// <param name="mints">One for each request.</param>
-internal sealed class PutGroup(PutRequest[] requests, ImmutableArray<MintItem> mints, BucketOptions bucket)
+/// <param name="view">That in which the puts began. An answer may split them when the coordinator has another one, or none after a restart.</param>
+internal sealed class PutGroup(PutRequest[] requests, ImmutableArray<MintItem> mints, BucketOptions bucket, ClusterView view)
 {
     // Empty until the own store has answered.
     private ReadOnlyMemory<Applied> _applied;
@@ -46,7 +47,7 @@ internal sealed class PutGroup(PutRequest[] requests, ImmutableArray<MintItem> m
     public CausalContext SeenBy(int member) => _applied.Span[member].SeenBy(mints[member].Mint.Write.Context);
 
     /// <summary>Gives each put a coordination of its own, which is as far as the leader's.</summary>
-    public PendingPut[] Split(PendingPut leader, RequestChecks checks, ClusterView view)
+    public PendingPut[] Split(PendingPut leader, RequestChecks checks)
     {
         var members = new PendingPut[requests.Length];
         members[0] = leader;

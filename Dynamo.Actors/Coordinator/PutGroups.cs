@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 
 namespace Dynamo.Actors.Coordinator;
@@ -20,7 +19,7 @@ internal sealed class PutGroups(RequestChecks checks, ReplicaAsks asks, RecentWr
 
     /// <summary>Who takes the answers to a batch, each with the place of its item. A leader stands for its group if that got the same answers.</summary>
     /// <param name="areAlike">Given a group that is not split, and the place of its first item.</param>
-    public IEnumerable<(Purpose Purpose, int Item)> TakersOf(ImmutableArray<Purpose> purposes, Func<PutGroup, int, bool> areAlike, ClusterView view)
+    public IEnumerable<(Purpose Purpose, int Item)> TakersOf(ImmutableArray<Purpose> purposes, Func<PutGroup, int, bool> areAlike)
     {
         var item = 0;
         foreach (var purpose in purposes)
@@ -31,26 +30,26 @@ internal sealed class PutGroups(RequestChecks checks, ReplicaAsks asks, RecentWr
                 item += 1 + purpose.Others;
                 continue;
             }
-            foreach (var member in Split(purpose.Leader, view)) yield return (purpose.For(member), item++);
+            foreach (var member in Split(purpose.Leader)) yield return (purpose.For(member), item++);
         }
     }
 
     /// <returns>All puts of the leader's group, which may have been split before.</returns>
-    public PendingPut[] Split(PendingPut leader, ClusterView view)
+    public PendingPut[] Split(PendingPut leader)
     {
         if (leader.Group!.Members is { } before) return before;
-        var members = leader.Group.Split(leader, checks, view);
-        // A coming owner may answer when the puts are over.
+        var members = leader.Group.Split(leader, checks);
+        // Answers may come when the puts are over, or were lost in a restart.
         if (!pending.Contains(leader)) return members;
         foreach (var member in members.AsSpan(1)) pending.Add(member);
         return members;
     }
 
     /// <summary>Call before time passes or the view changes: both may mean something else for each put.</summary>
-    public void SplitAll(ClusterView view)
+    public void SplitAll()
     {
         foreach (var request in pending.All)
-            if (request is PendingPut { Whole: not null } leader) Split(leader, view);
+            if (request is PendingPut { Whole: not null } leader) Split(leader);
     }
 
     private bool TryMint(PendingPut leader, PutGroup group, TimeSpan now)

@@ -27,7 +27,7 @@ internal sealed class RequestAdmission(
     /// <returns>Whether to begin it now.</returns>
     public bool MayBegin(ClientRequest request, IActorRef client, ClusterView view, TimeSpan now)
     {
-        if (request is PutRequest again && recentWrites.IsRepeated(again.WriteId, again.Id)) return false;
+        if (request is PutRequest again && (recentWrites.IsRepeated(again.WriteId, again.Id) || gathering.Has(again.WriteId))) return false;
         if (checks.Check(request, view) is { } bad)
         {
             replies.Add(client, bad);

@@ -9,7 +9,7 @@ namespace Dynamo.Core.Quorum;
 /// answers it needs. A fallback that replaces a failed participant is added at the end. Answers are sets, not counters: a repeated answer
 /// counts once, and a late one does not undo a failure that was counted.
 /// </summary>
-/// <remarks>It changes in place, as a part of its request: do not copy it.</remarks>
+/// <remarks>It changes in place, as a part of its request: a copy is the quorum of another one.</remarks>
 public struct RequestQuorum
 {
     public const int MaxParticipants = 64;

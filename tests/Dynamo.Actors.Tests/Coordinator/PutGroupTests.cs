@@ -46,7 +46,7 @@ public sealed class PutGroupTests(Peers peers) : CoordinatorTest(peers)
         Answer(n3, Synced, Synced, Stored);
 
         Assert.Equal((keys[1], minted.Applied[1].Versions, Given.N2), (hint.Key, hint.Set, hint.HintFor));
-        Assert.Equal(["n1 n2 n3", "n1 n3 n4", "n1 n2 n3?"], Replies<PutReply>(3).Select(r => string.Join(' ', r.Took.Select(t => t.Node + (t.Synced ? "" : "?")))));
+        Assert.Equal(["n1 n2 n3", "n1 n3 n4", "n1 n2 n3?"], Replies<PutReply>(3).Select(r => string.Join(' ', r.Took.Select(t => t.Node + (t.Synced ? "" : "?")).Order(StringComparer.Ordinal))));
         Assert.Equal(0, InFlight());
     }
 
@@ -200,6 +200,49 @@ public sealed class PutGroupTests(Peers peers) : CoordinatorTest(peers)
         Ask([.. keys.Select(key => Put(key, "pear")), Get(keys[0]) with { Quorum = null! }]);
 
         Assert.Equal([FailureKind.QuorumNotMet, FailureKind.QuorumNotMet, FailureKind.WrongNode, FailureKind.WrongNode], Replies<RequestFailed>(4).Select(r => r.Kind));
+    }
+
+    [Fact]
+    public void A_failure_of_puts_from_before_a_restart_is_ignored()
+    {
+        Start();
+        var keys = Keys(2);
+        Ask([.. keys.Select(key => Put(key, "apple"))]);
+        Replica.ExpectMsg<MintBatch>(Given.Long);
+        Ask(Get(keys[0]) with { Quorum = null! });
+        Replies<RequestFailed>(2);
+
+        // The restarted coordinator has no view. Another restart would end the drain.
+        Coordinator.Tell(new DrainRequest(IsOn: true), Hints);
+        Replica.Reply(new Status.Failure(new IOException("the disk is full")));
+        Ask(Get(keys[0]));
+        Assert.Contains("is being drained", Replies<RequestFailed>(1)[0].Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_write_that_is_twice_in_a_message_is_begun_once()
+    {
+        Start(hocon: "dynamo.limits.in-flight = 2");
+        var puts = Keys(2).Select(key => Put(key, "apple")).ToArray();
+        Ask(puts[0], puts[0] with { Id = 9 }, puts[1], puts[1]);
+
+        Assert.Equal(puts.Select(put => put.Key), ExpectMints(2).Applied.Select(applied => applied.Key.Key));
+        ExpectNoMoreReplies();
+    }
+
+    [Fact]
+    public void Ordinary_puts_are_gathered_by_their_bucket_and_their_participants()
+    {
+        Start(nodes: 5);
+        using var contexts = NewContexts();
+        var (gathering, keys) = (new PutGathering(new RequestChecks(Settings, contexts)), Keys(2));
+        var ofBucket = Enumerable.Range(0, 255).Select(i => StorageKey.Of("other", [(byte)i])).First(key => Ring.PartitionOf(key.Token) == Ring.PartitionOf(keys[0].Token));
+        PutRequest[] puts = [Put(keys[0], "1"), Put(KeyOf(new NodeId("n5")), "2"), Put(ofBucket, "3"), Put(keys[1], "4"), Put(ofBucket, "5")];
+        ClientRequest[] others = [Get(keys[0]), puts[0] with { IsDelete = true }, puts[0] with { Terms = new PutTerms(TtlMs: 1) }, Put(KeyOf(Given.N2), "passed on")];
+
+        Assert.All(puts, put => Assert.True(gathering.TryAdd(put, View)));
+        Assert.All(others, other => Assert.False(gathering.TryAdd(other, View)));
+        Assert.Equal([[puts[0], puts[3]], [puts[1]], [puts[2], puts[4]], null], Enumerable.Range(0, 4).Select(_ => gathering.Take()).ToArray());
     }
 
     // All have the same preference list, which begins at n1.
