@@ -9,8 +9,11 @@ internal sealed class Polling
     /// <summary>Tries in one poll. Each takes a microsecond of CPU or a few, and lets other threads run first.</summary>
     public const int Tries = 50;
 
-    // Where polls find nothing, one wait in so many finds out whether that is still so.
-    private const int MostSkipped = 63;
+    // A thread that sleeps answers later, so that the polls of its peers find nothing, and they sleep too. So a few polls in vain must not end polling.
+    private const int MissesForgiven = 6;
+
+    // Where polls find nothing, one wait in two to this power finds out whether that is still so.
+    private const int MostDoublings = 6;
 
     // Stalls may take one part in so many of the time.
     private const int StallShare = 30;
@@ -19,9 +22,11 @@ internal sealed class Polling
     private static readonly TimeSpan Stall = TimeSpan.FromMilliseconds(1);
 
     // A few stalls in a row are forgiven, and no single one, such as that of a suspended machine, ends polling for long.
-    private static readonly TimeSpan Forgiven = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan StallsForgiven = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan LongestStall = TimeSpan.FromMilliseconds(50);
-    private int _skipped;
+
+    // Polls in vain, less those that found something since.
+    private int _misses;
     private int _skipsLeft;
     private TimeSpan _madeUpAt;
 
@@ -29,7 +34,7 @@ internal sealed class Polling
     /// <returns>True: poll, and call <see cref="Ended"/>. False: sleep at once.</returns>
     public bool Begins(TimeSpan now)
     {
-        if (_madeUpAt - now > Forgiven) return false;
+        if (_madeUpAt - now > StallsForgiven) return false;
         if (_skipsLeft == 0) return true;
         _skipsLeft--;
         return false;
@@ -38,8 +43,8 @@ internal sealed class Polling
     /// <param name="hasFound">A socket was ready before the tries were used up.</param>
     public void Ended(bool hasFound, TimeSpan began, TimeSpan now)
     {
-        if (hasFound) _skipped /= 2;
-        else (_skipsLeft, _skipped) = (_skipped, Math.Min((2 * _skipped) + 1, MostSkipped));
+        _misses = Math.Clamp(_misses + (hasFound ? -1 : 1), 0, MissesForgiven + MostDoublings);
+        if (!hasFound && _misses > MissesForgiven) _skipsLeft = (1 << (_misses - MissesForgiven)) - 1;
         var took = now - began;
         if (took >= Stall) _madeUpAt = (_madeUpAt > now ? _madeUpAt : now) + ((took < LongestStall ? took : LongestStall) * StallShare);
     }

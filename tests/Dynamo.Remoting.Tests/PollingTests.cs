@@ -13,10 +13,9 @@ public sealed class PollingTests
     public void A_thread_polls_before_each_wait_while_that_finds_messages() => Assert.Equal(1000, PollsOf(waits: 1000, finds: true, Short));
 
     [Fact]
-    public void One_poll_in_vain_changes_nothing()
+    public void A_few_polls_in_vain_now_and_then_change_nothing()
     {
-        PollsOf(waits: 1, finds: false, Short);
-        Assert.Equal(10, PollsOf(waits: 10, finds: true, Short));
+        for (var i = 0; i < 100; i++) Assert.Equal((6, 6), (PollsOf(waits: 6, finds: false, Short), PollsOf(waits: 6, finds: true, Short)));
     }
 
     [Fact]
