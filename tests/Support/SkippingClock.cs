@@ -12,6 +12,7 @@ public sealed class SkippingClock(Config config, ILoggingAdapter log) : ISchedul
 {
     private readonly IScheduler _usual = new HashedWheelTimerScheduler(config, log);
     private long _skippedTicks;
+    private volatile bool _isWithoutPeriodic;
 
     public static Config Config { get; } = $"akka.scheduler.implementation = \"{typeof(SkippingClock).AssemblyQualifiedName}\"";
 
@@ -26,6 +27,10 @@ public sealed class SkippingClock(Config config, ILoggingAdapter log) : ISchedul
     /// <param name="system">Made with <see cref="Config"/>.</param>
     public static void Skip(ActorSystem system, TimeSpan time) => Interlocked.Add(ref ((SkippingClock)system.Scheduler)._skippedTicks, time.Ticks);
 
+    /// <summary>Periodic timers that actors start from now on never fire: the test sends their messages when it wants them.</summary>
+    /// <inheritdoc cref="Skip"/>
+    public static void StopPeriodicTimers(ActorSystem system) => ((SkippingClock)system.Scheduler)._isWithoutPeriodic = true;
+
     public void ScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender) => _usual.ScheduleTellOnce(delay, receiver, message, sender);
 
     public void ScheduleTellOnce(TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
@@ -34,8 +39,10 @@ public sealed class SkippingClock(Config config, ILoggingAdapter log) : ISchedul
     public void ScheduleTellRepeatedly(TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender) =>
         _usual.ScheduleTellRepeatedly(initialDelay, interval, receiver, message, sender);
 
-    public void ScheduleTellRepeatedly(TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
-        _usual.ScheduleTellRepeatedly(initialDelay, interval, receiver, message, sender, cancelable);
+    public void ScheduleTellRepeatedly(TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable)
+    {
+        if (!_isWithoutPeriodic) _usual.ScheduleTellRepeatedly(initialDelay, interval, receiver, message, sender, cancelable);
+    }
 
     public void Dispose() => ((IDisposable)_usual).Dispose();
 }

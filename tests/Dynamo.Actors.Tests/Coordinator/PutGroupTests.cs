@@ -13,8 +13,12 @@ using static Dynamo.Protocol.WriteOutcome;
 namespace Dynamo.Actors.Tests.Coordinator;
 
 /// <summary>Puts of one message share a coordination. Each must end as it would on its own.</summary>
-public sealed class PutGroupTests(Peers peers) : CoordinatorTest(peers)
+public sealed class PutGroupTests : CoordinatorTest
 {
+    // A sweep splits all groups. At a moment of its own, it would leave the tests nothing to show.
+    public PutGroupTests(Peers peers)
+        : base(peers) => SkippingClock.StopPeriodicTimers(Sys);
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -59,6 +63,7 @@ public sealed class PutGroupTests(Peers peers) : CoordinatorTest(peers)
         ExpectMints(2);
         n2.ExpectMsg<WriteBatch>(Given.Long);
         SkippingClock.Skip(Sys, TimeSpan.FromSeconds(10));
+        Coordinator.Tell(Sweep.Instance);
 
         Assert.Equal(2, ExpectFailure(FailureKind.QuorumNotMet).Id);
         n2.Reply(StoreBatches.All(2, Synced));
