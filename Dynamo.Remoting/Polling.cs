@@ -6,8 +6,11 @@ namespace Dynamo.Remoting;
 /// </summary>
 internal sealed class Polling
 {
-    /// <summary>Tries in one poll. Each takes a microsecond of CPU or a few, and lets other threads run first.</summary>
-    public const int Tries = 50;
+    private const int MostTries = 150;
+    private const int LeastTries = 30;
+
+    // The mean is that of about so many turns.
+    private const int TurnsInMean = 16;
 
     // A thread that sleeps answers later, so that the polls of its peers find nothing, and they sleep too. So a few polls in vain must not end polling.
     private const int MissesForgiven = 6;
@@ -17,6 +20,12 @@ internal sealed class Polling
 
     // Stalls may take one part in so many of the time.
     private const int StallShare = 30;
+
+    // Up to this length, turns are those of lone requests: the time to wake would be a large part of theirs. Beside longer turns it counts less, and polls only cost CPU.
+    private static readonly TimeSpan ShortTurn = TimeSpan.FromMicroseconds(20);
+
+    // A turn that takes longer counts as this one: it may be the only one.
+    private static readonly TimeSpan LongestTurn = ShortTurn * 10;
 
     // A poll that takes so long has lost its processor to a thread that keeps it. One that sleeps gets it back much sooner.
     private static readonly TimeSpan Stall = TimeSpan.FromMilliseconds(1);
@@ -29,6 +38,13 @@ internal sealed class Polling
     private int _misses;
     private int _skipsLeft;
     private TimeSpan _madeUpAt;
+    private TimeSpan _meanTurn = LongestTurn;
+
+    /// <summary>Tries in the next poll: fewer, the longer the turns are. Each takes a microsecond of CPU or a few, and lets other threads run first.</summary>
+    public int Tries => (int)Math.Clamp(MostTries * (ShortTurn / _meanTurn), LeastTries, MostTries);
+
+    /// <param name="turn">The time that the thread took for what a wait had found.</param>
+    public void Worked(TimeSpan turn) => _meanTurn += ((turn < LongestTurn ? turn : LongestTurn) - _meanTurn) / TurnsInMean;
 
     /// <summary>Call before each wait.</summary>
     /// <returns>True: poll, and call <see cref="Ended"/>. False: sleep at once.</returns>

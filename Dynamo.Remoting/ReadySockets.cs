@@ -101,9 +101,11 @@ internal sealed partial class ReadySockets
             var count = Poll(events);
             if (count <= 0) count = Wait(_epoll, ref MemoryMarshal.GetReference(events), MostAtOnce, timeout: -1);
             if (count <= 0) continue;
+            var began = Now;
             Burst.TryBegin();
             Report(events[..(count * EventBytes)]);
             Burst.End();
+            _polling?.Worked(Now - began);
         }
     }
 
@@ -113,7 +115,7 @@ internal sealed partial class ReadySockets
         var began = Now;
         if (!_polling.Begins(began)) return 0;
         var count = 0;
-        for (var i = 0; i < Polling.Tries && count <= 0; i++)
+        for (var left = _polling.Tries; left > 0 && count <= 0; left--)
         {
             // What this thread has sent may have woken another one on its processor.
             Thread.Yield();

@@ -59,6 +59,30 @@ public sealed class PollingTests
         Assert.True(_polling.Begins(_now + TimeSpan.FromSeconds(2)));
     }
 
+    [Theory]
+    [InlineData(0, 150, 150)]
+    [InlineData(15, 150, 150)]
+    [InlineData(50, 58, 62)]
+    [InlineData(5000, 30, 30)]
+    public void The_longer_its_turns_the_shorter_a_thread_polls(int microseconds, int least, int most)
+    {
+        Work(turns: 200, TimeSpan.FromMicroseconds(microseconds));
+        Assert.InRange(_polling.Tries, least, most);
+    }
+
+    [Fact]
+    public void One_long_turn_among_lone_requests_leaves_polls_long()
+    {
+        Work(turns: 200, TimeSpan.FromMicroseconds(10));
+        Work(turns: 1, TimeSpan.FromSeconds(1));
+        Assert.InRange(_polling.Tries, 120, 150);
+    }
+
+    private void Work(int turns, TimeSpan each)
+    {
+        for (var i = 0; i < turns; i++) _polling.Worked(each);
+    }
+
     private int PollsOf(int waits, bool finds, TimeSpan aPollTakes)
     {
         var polls = 0;
