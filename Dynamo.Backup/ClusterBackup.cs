@@ -18,7 +18,7 @@ public sealed record BackupReport(string Name, Manifest Backup, int NewParts, lo
 
 /// <summary>
 /// Backs up a cluster while it serves. Hints are read first, and then all nodes fix what their stores hold: a write that moves from a fallback to its owner meanwhile
-/// is met at one of them. What replicas hold equally is read and kept once (docs/decisions/0027-backups.md).
+/// is met at one of them. What replicas hold equally is read and kept once (docs/decisions/backups.md).
 /// </summary>
 /// <param name="contact">The node to ask for the members.</param>
 /// <param name="timeout">How long to wait for each answer; each question is asked three times.</param>

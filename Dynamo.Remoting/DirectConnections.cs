@@ -5,7 +5,7 @@ namespace Dynamo.Remoting;
 
 /// <summary>
 /// The connections that Akka.Remote writes to, by the address of the system at the other end. Two systems that dial each other at once have two, and each writes to its own. TCP then
-/// acknowledges with packets of their own what an answer would acknowledge. So one of the systems leads, and the other one writes to the leader's connection too (docs/decisions/0042).
+/// acknowledges with packets of their own what an answer would acknowledge. So one of the systems leads, and the other one writes to the leader's connection too (docs/decisions/transport.md).
 /// </summary>
 internal sealed class DirectConnections(IActorRefProvider provider)
 {

@@ -11,7 +11,7 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Coordinator;
 
 /// <summary>
-/// Puts of one message that share the coordination of the first one, their leader (docs/decisions/0044-puts-share-a-coordination.md). Its effects are carried out for all, and it
+/// Puts of one message that share the coordination of the first one, their leader (docs/decisions/requests.md). Its effects are carried out for all, and it
 /// hears of the answers that all got alike. Anything else splits the group.
 /// </summary>
 /// <param name="mints">One for each request.</param>

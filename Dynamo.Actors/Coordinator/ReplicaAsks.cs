@@ -22,7 +22,7 @@ internal sealed class ReplicaAsks : IDisposable
     /// </summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(5);
 
-    // Batches in flight to a peer from which the next one waits. Fewer add only delay, more save no messages (docs/decisions/0004).
+    // Batches in flight to a peer from which the next one waits. Fewer add only delay, more save no messages (docs/decisions/flow-control.md).
     private const int PeerWindow = 4;
 
     // So many items go at once, though no client waits for them. Held back, they would join the next batch that a client does wait for, and delay it.

@@ -11,7 +11,7 @@ namespace Dynamo.Actors.Gossip;
 
 /// <summary>
 /// Decides for the gossiper whose messages it handles: passes them to the rules (<see cref="Admission"/>, <see cref="NameGuard"/>), refuses the others with a
-/// reason, and keeps the warnings for the operator (docs/decisions/0019-who-may-gossip.md).
+/// reason, and keeps the warnings for the operator (docs/decisions/admission.md).
 /// </summary>
 internal sealed class PeerAdmission
 {

@@ -37,7 +37,7 @@ namespace Dynamo.Actors.Node;
 /// /system/receptionist      the entry point for clients
 /// </code>
 /// A failed actor is restarted. An actor that cannot start, keeps failing, or stops ends the node with one log line
-/// (docs/decisions/0018-supervision-and-dispatchers.md).
+/// (docs/decisions/akka.md).
 /// </summary>
 public sealed class NodeActor : UntypedActor, IWithTimers
 {

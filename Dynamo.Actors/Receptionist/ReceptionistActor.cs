@@ -12,7 +12,7 @@ namespace Dynamo.Actors.Receptionist;
 /// <summary>
 /// Serves Akka.Cluster.Tools' stock ClusterClient at /system/receptionist. The stock receptionist needs Akka.Cluster's membership, so this
 /// one speaks the same protocol over the project's own: the contacts are the members believed up, and a client's question for the directory
-/// goes to this node's actor at the path that it names (docs/decisions/0002-own-receptionist.md). <see cref="Reception"/> starts it.
+/// goes to this node's actor at the path that it names (docs/decisions/akka.md). <see cref="Reception"/> starts it.
 /// </summary>
 public sealed class ReceptionistActor : UntypedActor
 {

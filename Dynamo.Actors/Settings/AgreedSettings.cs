@@ -6,7 +6,7 @@ using Dynamo.Core.Membership;
 
 namespace Dynamo.Actors.Settings;
 
-/// <summary>The settings that a node compares with those of its peers (docs/decisions/0019-who-may-gossip.md).</summary>
+/// <summary>The settings that a node compares with those of its peers (docs/decisions/admission.md).</summary>
 internal static class AgreedSettings
 {
     internal const string FrameSize = "akka.remote.dot-netty.tcp.maximum-frame-size";

@@ -11,7 +11,7 @@ namespace Dynamo.Client.Proxy;
 /// </summary>
 internal sealed class Outbox
 {
-    // Batches in flight to a node from which the next one waits. Fewer add only delay, more save no messages (docs/decisions/0004).
+    // Batches in flight to a node from which the next one waits. Fewer add only delay, more save no messages (docs/decisions/flow-control.md).
     private const int Window = 4;
 
     // A free node gets the next batch too, but only so many times. Then a key chooses the node, so all coordinate their share over time. Each such change slows some batches.

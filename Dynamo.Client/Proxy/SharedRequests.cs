@@ -15,7 +15,7 @@ internal static class SharedRequests
         {
             GetRequest => true,
             PutRequest { IsDelete: false, Terms: null or { Condition: PutCondition.None, Operation: null } } put =>
-                // Stamps of one clock need no second round (docs/decisions/0020-clock-skew.md).
+                // Stamps of one clock need no second round (docs/decisions/clocks.md).
                 bucket.Conflicts == ConflictMode.Siblings && !Outbox.IsLarge(put),
             _ => false,
         };

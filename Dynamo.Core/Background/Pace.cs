@@ -5,7 +5,7 @@ namespace Dynamo.Core.Background;
 /// <param name="Size">From 0, when nothing was moved, to 1 or more for a full step.</param>
 public readonly record struct WorkStep(TimeSpan Took, double Size);
 
-/// <summary>What such work may take while there are requests (docs/decisions/0043).</summary>
+/// <summary>What such work may take while there are requests (docs/decisions/background-work.md).</summary>
 /// <param name="Share">The share of the time that is work, up to 1.</param>
 /// <param name="BusyPause">The least pause after a full step while no processor is spare.</param>
 public sealed record WorkLimits(double Share, TimeSpan BusyPause);

@@ -105,7 +105,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     }
 
     /// <summary>
-    /// The replica for a request that any replica can coordinate (docs/decisions/0004). A message costs more than a request in it, so this is one that other requests are about to
+    /// The replica for a request that any replica can coordinate (docs/decisions/flow-control.md). A message costs more than a request in it, so this is one that other requests are about to
     /// go to. Otherwise a busy client begins a new message, if possible to a replica that is free. Null: the request goes to <see cref="Next"/>.
     /// </summary>
     /// <param name="n">The key's N.</param>

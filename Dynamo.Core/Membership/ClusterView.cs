@@ -22,7 +22,7 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
 
     /// <summary>
     /// Requests ask their other replicas in the order of the names, or in reverse. The order is the same for all keys, so that the answers which requests of one moment wait for
-    /// come from few nodes, in few messages (docs/decisions/0004).
+    /// come from few nodes, in few messages (docs/decisions/flow-control.md).
     /// </summary>
     public bool IsReversed { get; init; }
 

@@ -4,7 +4,7 @@ using Dynamo.Core.Versioning;
 namespace Dynamo.Core.Requests;
 
 /// <summary>
-/// The stamps of one put in a last-write-wins bucket (docs/decisions/0020-clock-skew.md). A participant that keeps another write, because that one has a
+/// The stamps of one put in a last-write-wins bucket (docs/decisions/clocks.md). A participant that keeps another write, because that one has a
 /// later stamp and has not seen this one, is a lost put unless the write is stamped again above it and sent again.
 /// </summary>
 /// <param name="first">The write under its first stamp, which all participants so far were sent.</param>

@@ -5,7 +5,7 @@ using Dynamo.Core.Storage;
 namespace Dynamo.Core.Requests;
 
 /// <summary>
-/// Which puts can share one <see cref="PutCoordination"/>: those for which it would decide the same (docs/decisions/0044-puts-share-a-coordination.md). When that ends, each goes on
+/// Which puts can share one <see cref="PutCoordination"/>: those for which it would decide the same (docs/decisions/requests.md). When that ends, each goes on
 /// with <see cref="PutCoordination.CopyFor"/>.
 /// </summary>
 public static class SharedCoordination

@@ -6,11 +6,11 @@ namespace Dynamo.Layout.Tests;
 internal static class ConfigurationPage
 {
     private const string Head = """
-        # Configuration
+        # Settings
 
-        Every setting of a node, with its default. A node's own file ([node.conf](../hocon/node.conf)) overrides them; a key under `dynamo` that is not here is
-        refused, with its file and line. `dynamo-host --config FILE --check` checks a file and starts nothing. This page is made from
-        [reference.conf](../hocon/reference.conf).
+        Every node setting and its default, generated from [reference.conf](../hocon/reference.conf). Override them in
+        the node's own file ([example](../hocon/node.conf)). Unknown keys under `dynamo` are rejected.
+        `dynamo-host --config FILE --check` validates a file without starting the node.
 
         Durations: `500ms`, `2s`, `1m`. Sizes: `1KiB`, `128KiB`, `1MiB`, or plain bytes.
 
@@ -43,7 +43,7 @@ internal static class ConfigurationPage
 
         void Row()
         {
-            if (shown != Section()) page.AppendLine().AppendLine("| setting | |").AppendLine("|---|---|");
+            if (shown != Section()) page.AppendLine().AppendLine("| Setting | Meaning |").AppendLine("|---|---|");
             shown = string.Join('.', path.Reverse());
             page.AppendLine($"| {string.Join("<br>", settings.Select(s => $"`{s}`"))} | {Text()} |");
             settings.Clear();

@@ -34,17 +34,28 @@ public sealed partial class DocsTests
     public void The_tests_that_documents_name_are_there()
     {
         var tests = Directory.EnumerateFiles(Repository.At("tests"), "*Tests.cs", SearchOption.AllDirectories).Select(Path.GetFileNameWithoutExtension).ToHashSet();
-        var named = TestClass().Matches(File.ReadAllText(Repository.At("docs/testing.md"))).Select(m => m.Value);
-        Assert.DoesNotContain(named, name => !tests.Contains(name));
+        Assert.DoesNotContain(Repository.Pages.SelectMany(TestsNamedIn), name => !tests.Contains(name));
     }
 
     [Fact]
-    public void The_index_names_every_document()
+    public void Pages_for_users_name_no_test_classes()
     {
-        var index = File.ReadAllText(Repository.At("docs/README.md"));
-        var pages = Directory.EnumerateFiles(Repository.At("docs"), "*.md").Select(Path.GetFileName).Where(page => page != "README.md");
-        Assert.DoesNotContain(pages, page => !index.Contains($"({page})", StringComparison.Ordinal));
+        string[] internals = ["CONTRIBUTING.md", "architecture.md", "protocol.md", "storage-format.md", "testing.md"];
+        var pages = Repository.Pages.Where(page =>
+            !internals.Contains(Path.GetFileName(page)) && !page.Contains("decisions", StringComparison.Ordinal));
+        Assert.All(pages, page => Assert.Empty(TestsNamedIn(page)));
     }
+
+    [Fact]
+    public void The_readme_links_to_every_page()
+    {
+        var index = File.ReadAllText(Repository.At("README.md"));
+        var pages = Directory.EnumerateFiles(Repository.At("docs"), "*.md").Select(Path.GetFileName);
+        Assert.DoesNotContain(pages, page => !index.Contains($"(docs/{page})", StringComparison.Ordinal));
+    }
+
+    private static IEnumerable<string> TestsNamedIn(string page) =>
+        TestClass().Matches(File.ReadAllText(Repository.At(page))).Select(m => m.Value);
 
     // As GitHub makes them.
     private static string AnchorOf(string heading) =>

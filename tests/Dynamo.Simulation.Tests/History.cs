@@ -15,7 +15,7 @@ public sealed record WriteNote(StorageKey Key, int Value, bool IsDelete, Immutab
 {
     public bool IsAcked { get; set; }
 
-    /// <summary>Its client resends puts, so that it may come back, or be there twice (docs/decisions/0011).</summary>
+    /// <summary>Its client resends puts, so that it may come back, or be there twice (docs/decisions/requests.md).</summary>
     public bool MayReturn { get; set; }
 
     /// <summary>Its condition did not hold: nothing was done.</summary>

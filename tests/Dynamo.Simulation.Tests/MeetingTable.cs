@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Dynamo.Simulation.Tests;
 
-/// <summary>The table in docs/testing.md: how often each fault struck a node during each kind of work, over many runs.</summary>
+/// <summary>Fault coverage: how often each fault struck a node during each kind of work, over many runs.</summary>
 public static class MeetingTable
 {
     public static string Of(IEnumerable<SimulationRun> runs)
