@@ -6,8 +6,8 @@ BatchScheduling.Enable();
 FileRights.DenyOthers();
 
 var config = new Option<FileInfo>("--config", "-c") { Description = "The node's HOCON file; see hocon/node.conf. '-': standard input.", Required = true };
-var check = new Option<bool>("--check") { Description = "Only check the configuration and name the node that it makes; exits 2 if it is invalid." };
-var log = new Option<FileInfo?>("--log") { Description = "Write to this file instead of the terminal, and keep running when the terminal closes. SIGHUP opens it again." };
+var check = new Option<bool>("--check") { Description = "Validate the configuration without starting the node; exits 2 if it is invalid." };
+var log = new Option<FileInfo?>("--log") { Description = "Log to this file and keep running when the terminal closes. SIGHUP reopens the file." };
 var command = new RootCommand("Runs one node of an AkkaDynamo cluster until Ctrl-C or SIGTERM.") { config, check, log };
 command.SetAction(async (parsed, _) =>
 {

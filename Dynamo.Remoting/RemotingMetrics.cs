@@ -30,7 +30,7 @@ internal sealed class RemotingMetrics : IDisposable
         Count("frames.received", () => Volatile.Read(ref _framesReceived), "{frame}", "Whole frames received.");
         Count("bytes.received", () => Volatile.Read(ref _bytesReceived), "By", "Bytes received, frame lengths included.");
         Count("receives", () => Volatile.Read(ref _receives), "{receive}", "Receive operations.");
-        Count("writes.refused", () => Volatile.Read(ref _writesRefused), "{write}", "Writes refused because too much waited to be sent.");
+        Count("writes.refused", () => Volatile.Read(ref _writesRefused), "{write}", "Writes dropped because the send buffer was full.");
         Count("frames.refused", () => Volatile.Read(ref _framesRefused), "{frame}", "Frames above maximum-frame-size or of invalid length.");
         _meter.CreateObservableUpDownCounter("dynamo.remoting.connections", () => Interlocked.Read(ref _connections), "{connection}", "Open connections.");
         _meter.CreateObservableGauge(

@@ -14,22 +14,22 @@ internal sealed class NodeGauges : IDisposable
 
     public NodeGauges(IStorageEngine engine, RequestMeter requests)
     {
-        Show("dynamo.store.keys", "{key}", "Keys in the node's store, tombstones included.", () => engine.Figures.Keys);
+        Show("dynamo.store.keys", "{key}", "Keys in the node's store, including tombstones.", () => engine.Figures.Keys);
         Show("dynamo.store.size", "By", "Bytes of keys and records in the node's store.", () => engine.Figures.Bytes);
-        Show("dynamo.store.refusing", "{store}", "1: the disk takes no writes (full, or broken); 0: it does.", now => now.Status.StoreFailure.Length > 0 ? 1 : 0);
-        Show("dynamo.hints.held", "{hint}", "Writes that the node keeps for others.", () => engine.Figures.Hints);
-        Show("dynamo.hints.size", "By", "Bytes of keys and records that the node keeps for others.", () => engine.Figures.HintBytes);
+        Show("dynamo.store.refusing", "{store}", "1 while the store rejects writes (full or failing disk), otherwise 0.", now => now.Status.StoreFailure.Length > 0 ? 1 : 0);
+        Show("dynamo.hints.held", "{hint}", "Hints stored for other nodes.", () => engine.Figures.Hints);
+        Show("dynamo.hints.size", "By", "Size of the stored hints.", () => engine.Figures.HintBytes);
         _meter.CreateObservableGauge(
-            "dynamo.hints.owed", () => engine.HintCounts().Select(h => Of("owner", h.Owner, h.Hints)), "{hint}", "Writes that the node keeps for each other node.");
-        Show("dynamo.coordinator.in_flight", "{request}", "Requests that the node coordinates now.", () => requests.Load.InFlight);
-        Show("dynamo.coordinator.in_flight_limit", "{request}", "Requests that the node coordinates at a time: fewer than dynamo.limits.in-flight while they take long.", () => requests.Load.Limit);
+            "dynamo.hints.owed", () => engine.HintCounts().Select(h => Of("owner", h.Owner, h.Hints)), "{hint}", "Stored hints, by owner.");
+        Show("dynamo.coordinator.in_flight", "{request}", "Requests being coordinated.", () => requests.Load.InFlight);
+        Show("dynamo.coordinator.in_flight_limit", "{request}", "Adaptive concurrency limit; below dynamo.limits.in-flight under overload.", () => requests.Load.Limit);
         _meter.CreateObservableGauge(
             "dynamo.coordinator.queue", () => requests.Load.Queues.Select(q => Of("replica", q.Key, q.Value)), "{item}",
-            "Reads and writes that wait for each node, or are under way to it.");
-        Show("dynamo.background.share", "1", "Speed of background work, from 1/8 to 1: it yields when the foreground is slow.", now => now.Status.BackgroundShare);
-        Show("dynamo.clock.lead", "s", "How far the node's wall clock is ahead of the median of all nodes' clocks; negative: behind.", now => now.Status.ClockLeadMs / 1000.0);
-        Show("dynamo.members", "{node}", "Members that the node knows, without those that are gone.", now => now.View.State.Members.Keys.Count(n => !now.View.State.IsGone(n)));
-        Show("dynamo.members.unreachable", "{node}", "Members that the node believes down.", now => now.Status.Unreachable.Length);
+            "Reads and writes queued or in flight, by replica.");
+        Show("dynamo.background.share", "1", "Background work throttle, from 0.125 to 1 (full speed).", now => now.Status.BackgroundShare);
+        Show("dynamo.clock.lead", "s", "Wall clock offset from the cluster median; negative if behind.", now => now.Status.ClockLeadMs / 1000.0);
+        Show("dynamo.members", "{node}", "Current cluster members.", now => now.View.State.Members.Keys.Count(n => !now.View.State.IsGone(n)));
+        Show("dynamo.members.unreachable", "{node}", "Members that this node considers down.", now => now.Status.Unreachable.Length);
         Show("dynamo.ring.epoch", "{epoch}", "Epoch of the ring that the node uses; 0: none yet.", now => now.Status.RingEpoch);
         Show("dynamo.transfers.waiting", "{partition}", "Partitions that the node is still to receive.", now => Incoming(now.View));
     }

@@ -18,16 +18,16 @@ public static class NodeMetrics
 
     /// <summary>Time from a request's arrival at its coordinator to the answer, by operation, bucket and outcome.</summary>
     public static readonly Histogram<double> RequestDuration = Meter.CreateHistogram(
-        "dynamo.request.duration", "s", "Time from the arrival of a get or put at its coordinator to the answer.",
+        "dynamo.request.duration", "s", "Request latency at the coordinator.",
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5] });
 
     /// <summary>Values that a get found, by bucket.</summary>
     public static readonly Histogram<int> Siblings = Meter.CreateHistogram(
-        "dynamo.get.siblings", "{sibling}", "Siblings that a get found, deleted ones included.", advice: new InstrumentAdvice<int> { HistogramBucketBoundaries = [0, 1, 2, 5, 10, 20, 50, 100] });
+        "dynamo.get.siblings", "{sibling}", "Siblings per get, including tombstones.", advice: new InstrumentAdvice<int> { HistogramBucketBoundaries = [0, 1, 2, 5, 10, 20, 50, 100] });
 
     /// <summary>Requests that were answered with a failure, by its kind.</summary>
     public static readonly EventCounter<FailureKind> RequestFailures =
-        new(Meter, "dynamo.request.failures", "{request}", "Requests answered with a failure, those refused at once included.", "reason");
+        new(Meter, "dynamo.request.failures", "{request}", "Failed or rejected requests.", "reason");
 
     /// <summary>Writes that left a key with more siblings than its bucket's `warn-siblings`, by bucket.</summary>
     public static readonly Counter<long> SiblingWarnings = Meter.CreateCounter<long>(
@@ -37,9 +37,9 @@ public static class NodeMetrics
     public static readonly EventCounter<WriteCause> Writes =
         new(Meter, "dynamo.replica.writes", "{write}", "Writes that came to this node's store from coordinators and other replicas.", "cause");
 
-    public static readonly EventCounter DamagedRecords = new(Meter, "dynamo.store.damaged", "{record}", "Damaged records that the node has met in its store, each counted once.");
+    public static readonly EventCounter DamagedRecords = new(Meter, "dynamo.store.damaged", "{record}", "Distinct corrupt records found in the store.");
 
-    public static readonly EventCounter Exchanges = new(Meter, "dynamo.anti_entropy.exchanges", "{exchange}", "Exchanges with other owners, failed ones included.");
+    public static readonly EventCounter Exchanges = new(Meter, "dynamo.anti_entropy.exchanges", "{exchange}", "Anti-entropy exchanges, including failed ones.");
 
     public static readonly EventCounter FailedExchanges = new(Meter, "dynamo.anti_entropy.failures", "{exchange}", "Exchanges that failed.");
 
@@ -50,12 +50,12 @@ public static class NodeMetrics
     public static readonly EventCounter BytesReceived = new(Meter, "dynamo.transfers.io", "By", "Bytes of keys and values that came in transfers of partitions.");
 
     /// <summary>See <see cref="Core.FailureDetection.LocalHealth"/>.</summary>
-    public static readonly Gauge<int> HealthScore = Meter.CreateGauge<int>("dynamo.health.score", "{point}", "0: in time; 8: so slow that the node's timeouts are nine times the usual.");
+    public static readonly Gauge<int> HealthScore = Meter.CreateGauge<int>("dynamo.health.score", "{point}", "Local health score: 0 is healthy; at 8, failure detection timeouts are nine times longer.");
 
     /// <summary>Gossip messages that were refused, by reason.</summary>
     public static readonly EventCounter<Refusal> GossipRefused =
-        new(Meter, "dynamo.gossip.refused", "{message}", "Gossip messages of nodes that this one does not gossip with.", "reason");
+        new(Meter, "dynamo.gossip.refused", "{message}", "Rejected gossip messages.", "reason");
 
     /// <summary>Second live nodes with a member's name, by name.</summary>
-    public static readonly Counter<long> NameConflicts = Meter.CreateCounter<long>("dynamo.members.name_conflicts", "{node}", "Live nodes that were found to have the name of another one.");
+    public static readonly Counter<long> NameConflicts = Meter.CreateCounter<long>("dynamo.members.name_conflicts", "{node}", "Live nodes found with a duplicate name.");
 }

@@ -15,9 +15,9 @@ internal static class BenchCommand
     {
         var cluster = new ClusterOptions();
         var options = new BenchOptions();
-        var command = new Command("bench", "Measures a cluster: operations a second, their latency, and the CPU, memory and messages that they take. docs/benchmarking.md says how to read it.");
+        var command = new Command("bench", "Measures throughput, latency and cost per operation. See docs/benchmarking.md.");
         options.AddTo(command);
-        var start = CommandLine.Number("--start", $"Start a cluster of this many nodes, 1 to {LocalStart.MaxNodes}; afterwards stop it and remove its data.");
+        var start = CommandLine.Number("--start", $"Run against a temporary local cluster of this many nodes, 1 to {LocalStart.MaxNodes}.");
         var engine = new Option<string?>("--engine") { Description = "With --start: sqlite (default) or memory." };
         engine.AcceptOnlyFromAmong("sqlite", "memory");
         command.Options.Add(start);

@@ -19,28 +19,28 @@ internal sealed class BenchOptions
 
     private readonly Option<string?> _distribution = new("--distribution")
     {
-        Description = "How keys are chosen: uniform, zipfian (few keys get most operations, as in YCSB), latest (those written last). Default: uniform for put, get and mix, latest for d, otherwise zipfian.",
+        Description = "Key distribution: uniform, zipfian or latest. Default: uniform for put, get and mix, latest for d, otherwise zipfian.",
     };
 
     private readonly Option<int> _keys = Number("--keys", 10_000, 1, 10_000_000, "Number of keys.");
-    private readonly Option<int> _valueSize = Number("--value-size", 100, 0, 8 << 20, "Bytes of a value.");
+    private readonly Option<int> _valueSize = Number("--value-size", 100, 0, 8 << 20, "Value size in bytes.");
     private readonly Option<int> _clients = Number("--clients", 1, 1, 100, "Client instances, each with its own connections.");
 
     private readonly Option<int?> _inFlight = Checked(new Option<int?>("--in-flight")
     {
-        Description = $"Operations under way at a time, 1 to 100000. Default {UsualInFlight}: each begins when one before it has ended. With --rate they are the most, default {UsualInFlightAtRate}.",
+        Description = $"Maximum concurrent operations, 1 to 100000. Default {UsualInFlight}, or {UsualInFlightAtRate} with --rate.",
     }, 1, 100_000);
 
     private readonly Option<int?> _rate = Checked(new Option<int?>("--rate")
     {
-        Description = "Begin so many operations a second, 1 to 1000000, whether or not earlier ones have ended. Latency counts from the time when an operation was due, so that a stall of the cluster "
-            + "counts for all who wait meanwhile (no coordinated omission).",
+        Description = "Open-loop load in operations per second, 1 to 1000000. Latency is measured from the scheduled start "
+            + "(no coordinated omission).",
     }, 1, 1_000_000);
 
     private readonly Option<int> _seconds = Number("--seconds", 10, 1, 86_400, "Seconds to measure.");
-    private readonly Option<int> _warmup = Number("--warm-up", 3, 0, 3600, "Seconds before measuring begins. A node that has just started needs 20 to be at full speed.");
+    private readonly Option<int> _warmup = Number("--warm-up", 3, 0, 3600, "Warm-up seconds. A newly started node needs about 20.");
     private readonly Option<string?> _prefix = new("--prefix") { Description = "Prefix of the keys. Default: unique to this run." };
-    private readonly Option<bool> _noFill = CommandLine.Flag("--no-fill", "Do not write all keys first: a run with the same --prefix and --keys has done it. Only put does without them.");
+    private readonly Option<bool> _noFill = CommandLine.Flag("--no-fill", "Skip loading the keys. Except for put, needs an earlier run with the same --prefix and --keys.");
 
     public BenchOptions()
     {

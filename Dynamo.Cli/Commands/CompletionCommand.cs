@@ -19,7 +19,7 @@ internal static class CompletionCommand
 
     public static Command Create()
     {
-        var command = new Command("completion", "Prints a script that completes commands and options in bash: source <(dynamo completion).");
+        var command = new Command("completion", "Prints a bash completion script. Usage: source <(dynamo completion).");
         command.SetAction(_ =>
         {
             Console.Out.WriteLine(Bash);

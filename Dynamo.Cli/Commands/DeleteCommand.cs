@@ -12,7 +12,7 @@ internal static class DeleteCommand
     {
         var key = new KeyOptions();
         var write = new WriteOptions();
-        var command = write.AddTo(key.AddTo(new Command("delete", "Deletes a key's values; a value written concurrently stays.")));
+        var command = write.AddTo(key.AddTo(new Command("delete", "Deletes a key. A concurrent write survives.")));
         command.SetAction(async (parsed, cancellation) =>
         {
             var dynamo = await Connections.ClientAsync(write.Over(parsed, await key.ClientAsync(parsed, cancellation)), cancellation);

@@ -11,7 +11,7 @@ internal static class DownCommand
     public static Command Create()
     {
         var dir = CommandLine.Dir();
-        var command = new Command("down", "Stops the cluster in --dir; its data stays.") { dir };
+        var command = new Command("down", "Stops the cluster in --dir and keeps its data.") { dir };
         command.SetAction(async (parsed, _) =>
         {
             var folder = new ClusterFolder(parsed.GetValue(dir)!);

@@ -17,7 +17,7 @@ internal static class ExplainCommand
         var key = new Argument<string>("key") { Description = "The key, as text." };
         var bucket = CommandLine.Bucket();
         var cluster = new ClusterOptions();
-        var command = cluster.AddTo(new Command("explain", "Shows where a key lives, what each replica holds, and what a get would answer and why.") { key, bucket });
+        var command = cluster.AddTo(new Command("explain", "Shows a key's replicas, what each holds, and what a get would return.") { key, bucket });
         command.SetAction(async (parsed, cancellation) =>
         {
             var admin = Connections.Admin(cluster.Client(parsed));

@@ -9,7 +9,7 @@ namespace Dynamo.Cli.Commands;
 internal sealed class KeyOptions
 {
     private readonly Argument<string> _key = new("key") { Description = "The key, as text (or as hex with --hex)." };
-    private readonly Option<bool> _hex = CommandLine.Flag("--hex", "The key is given in hex, for keys that are not text.");
+    private readonly Option<bool> _hex = CommandLine.Flag("--hex", "Parse the key as hex, for binary keys.");
     private readonly Option<string?> _bucket = CommandLine.Bucket();
     private readonly Option<string> _dir = CommandLine.Dir();
     private readonly Option<string[]> _contact = CommandLine.Contact();

@@ -18,11 +18,11 @@ internal static class ListCommand
         var bucket = CommandLine.Bucket();
         var prefix = new Option<string?>("--prefix") { Description = "Only keys that begin with this text." };
         var buckets = CommandLine.Flag("--buckets", "List the names of all buckets instead.");
-        var after = new Option<string?>("--after") { Description = "Go on after the page that ended with this token." };
-        var limit = CommandLine.Number("--limit", "Print about this many keys, and then a token for --after on standard error.");
-        var r = CommandLine.Number("--r", "Replicas of each partition that must answer.");
+        var after = new Option<string?>("--after") { Description = "Resume from this page token." };
+        var limit = CommandLine.Number("--limit", "Print about this many keys, then a token for --after on stderr.");
+        var r = CommandLine.Number("--r", "Read quorum for each partition.");
         var cluster = new ClusterOptions();
-        var command = cluster.AddTo(new Command("list", "Lists the keys of a bucket, one on a line, in the order of the ring.") { bucket, prefix, buckets, after, limit, r });
+        var command = cluster.AddTo(new Command("list", "Lists the keys of a bucket, one per line, in hash order.") { bucket, prefix, buckets, after, limit, r });
         command.SetAction(async (parsed, cancellation) =>
         {
             if (parsed.GetValue(buckets) && (parsed.GetValue(bucket) ?? parsed.GetValue(prefix) ?? parsed.GetValue(after)) is not null)

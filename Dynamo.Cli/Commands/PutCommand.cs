@@ -20,9 +20,9 @@ internal static class PutCommand
         var value = new Argument<string?>("value") { Description = "The value, as text.", Arity = ArgumentArity.ZeroOrOne };
         var file = new Option<string?>("--value-file") { Description = "Read the value from a file; '-' is standard input." };
         var write = new WriteOptions();
-        var ttl = CommandLine.Ttl("How long the value lives: a number with ms, s, m, h or d, or never. Default: as the bucket says.");
-        var ifAbsent = CommandLine.Flag("--if-absent", "Store it only if the key has no value. No lock: see docs/conditional-puts.md.");
-        var command = write.AddTo(key.AddTo(new Command("put", "Stores a value, replacing what is there.") { value, file, ttl, ifAbsent }));
+        var ttl = CommandLine.Ttl("Time to live: a number with ms, s, m, h or d, or never. Default: the bucket's TTL.");
+        var ifAbsent = CommandLine.Flag("--if-absent", "Write only if the key has no value. Not a lock: see docs/conditional-puts.md.");
+        var command = write.AddTo(key.AddTo(new Command("put", "Stores a value, replacing the current one.") { value, file, ttl, ifAbsent }));
         command.SetAction(async (parsed, cancellation) =>
         {
             var bytes = await ValueAsync(parsed.GetValue(value), parsed.GetValue(file), cancellation);

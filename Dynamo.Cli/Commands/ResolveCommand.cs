@@ -14,9 +14,9 @@ internal static class ResolveCommand
     public static Command Create()
     {
         var key = new KeyOptions();
-        var number = new Argument<int?>("number") { Description = "Which of the siblings stays. Without it they are shown, and the number is asked for.", Arity = ArgumentArity.ZeroOrOne };
-        var ttl = CommandLine.Ttl("How long the value lives from now on: a number with ms, s, m, h or d, or never. Default: as the bucket says, and not as it was written.");
-        var command = key.AddTo(new Command("resolve", "Chooses one of a key's siblings, which then replaces the others.") { number, ttl });
+        var number = new Argument<int?>("number") { Description = "The number of the sibling to keep. If omitted, lists them and prompts.", Arity = ArgumentArity.ZeroOrOne };
+        var ttl = CommandLine.Ttl("New time to live: a number with ms, s, m, h or d, or never. Default: the bucket's TTL, not the sibling's.");
+        var command = key.AddTo(new Command("resolve", "Keeps one of a key's siblings and discards the others.") { number, ttl });
         command.SetAction(async (parsed, cancellation) =>
         {
             var dynamo = await Connections.ClientAsync(await key.ClientAsync(parsed, cancellation), cancellation);

@@ -16,9 +16,9 @@ internal static class ShellCommand
         var dir = CommandLine.Dir();
         var contact = CommandLine.Contact();
         var bucket = CommandLine.Bucket();
-        var timeout = new Option<string?>("--timeout") { Description = "Time limit for each request: 500ms, 3s, 1m. Default 3s." };
+        var timeout = new Option<string?>("--timeout") { Description = "Timeout for each request: 500ms, 3s, 1m. Default 3s." };
         var json = CommandLine.Json();
-        var command = new Command(ShellLines.Command, "Runs commands line by line over one connection. Reads standard input when that is no terminal.") { bucket, timeout, contact, dir, json };
+        var command = new Command(ShellLines.Command, "Runs commands over one connection, interactively or from piped stdin.") { bucket, timeout, contact, dir, json };
         command.SetAction(async (parsed, cancellation) =>
         {
             var given = new List<(string, string?)> { ("--dir", parsed.GetValue(dir)) };

@@ -16,21 +16,21 @@ internal static class UpCommand
 
     public static Command Create()
     {
-        var nodes = CommandLine.Number("--nodes", "Nodes of a new cluster, 1 to 50. Default 5.");
+        var nodes = CommandLine.Number("--nodes", "Number of nodes in a new cluster, 1 to 50. Default 5.");
         var port = CommandLine.Number("--port", "The first node's port on 127.0.0.1; the others follow. Default 7100.");
-        var httpPort = CommandLine.Number("--http-port", "The first node's HTTP port on 127.0.0.1; the others follow. Default: 8100, or 1000 above --port, and those that are free from there on.");
+        var httpPort = CommandLine.Number("--http-port", "The first node's HTTP port on 127.0.0.1; the others follow. Default: the first free ports from --port + 1000.");
         var engine = new Option<string?>("--engine") { Description = "Storage engine of a new cluster: sqlite (default, durable) or memory." };
         engine.AcceptOnlyFromAmong("sqlite", "memory");
-        var add = CommandLine.Number("--add", "Start this many more nodes for the cluster in --dir; 'dynamo admin join' stages their join.");
+        var add = CommandLine.Number("--add", "Start this many additional nodes, to be joined with 'dynamo admin join'.");
         var set = new Option<string[]>("--set")
         {
             Description = "KEY=VALUE: a setting for all nodes, such as dynamo.limits.value-bytes=8MiB; repeatable. It is kept in the folder's cluster.json "
                 + "for later starts, and a node's own NAME.conf overrides it. All settings: hocon/reference.conf.",
         };
-        var unset = new Option<string[]>("--unset") { Description = "KEY: forget a setting that --set gave; repeatable." };
-        var detach = CommandLine.Flag("--detach", "Return and leave the cluster running; 'dynamo down' stops it.", "-d");
+        var unset = new Option<string[]>("--unset") { Description = "KEY: remove a setting made with --set; repeatable." };
+        var detach = CommandLine.Flag("--detach", "Run the cluster in the background; stop it with 'dynamo down'.", "-d");
         var dir = CommandLine.Dir();
-        var command = new Command("up", "Starts a cluster on this machine, or the stopped nodes of the one in --dir, with their data.") { nodes, port, httpPort, engine, add, set, unset, detach, dir };
+        var command = new Command("up", "Starts a local cluster, or restarts the stopped nodes of the one in --dir.") { nodes, port, httpPort, engine, add, set, unset, detach, dir };
         command.SetAction(async (parsed, cancellation) =>
         {
             var folder = new ClusterFolder(parsed.GetValue(dir)!);

@@ -8,15 +8,15 @@ namespace Dynamo.Cli.Commands;
 /// <summary>Options of put and delete: the source of the write's context (read first, given, or none), and resending.</summary>
 internal sealed class WriteOptions
 {
-    private readonly Option<string?> _context = new("--context") { Description = "The context of a get or put of this key: the write replaces what it has seen. Default: read first." };
-    private readonly Option<bool> _blind = CommandLine.Flag("--blind", "Replace nothing: keep the write beside existing values.");
+    private readonly Option<string?> _context = new("--context") { Description = "Replace the versions in this context, from an earlier get or put. Default: read the key first." };
+    private readonly Option<bool> _blind = CommandLine.Flag("--blind", "Write without a context; existing values remain as siblings.");
     private readonly Option<bool> _ifUnchanged = CommandLine.Flag(
-        "--if-unchanged", "Refuse the write if the key holds something that its context has not seen, instead of making a sibling. No lock: see docs/conditional-puts.md.");
+        "--if-unchanged", "Write only if the key is unchanged since the context was read. Not a lock: see docs/conditional-puts.md.");
 
     private readonly Option<bool> _resend = CommandLine.Flag(
         "--resend",
-        "When a node does not answer, send the write to the next one too. "
-        + "If the first had been stored and replaced already, its value reappears as a sibling.");
+        "If a node does not respond, resend the write to another replica. "
+        + "If the first attempt was stored and already replaced, its value reappears as a sibling.");
 
     public Command AddTo(Command command)
     {

@@ -38,7 +38,7 @@ internal static partial class CommandLine
     {
         var hostname = new Option<string?>("--hostname")
         {
-            Description = "The name by which nodes' logs show this client. Nodes never dial it. Default: 127.0.0.1.",
+            Description = "This client's name in node logs. Nodes never connect to it. Default: 127.0.0.1.",
         };
         hostname.Validators.Add(result =>
         {
@@ -50,7 +50,7 @@ internal static partial class CommandLine
 
     public static Option<TimeSpan?> Timeout() => new("--timeout")
     {
-        Description = "Time limit for a request: 500ms, 3s, 1m. Default 3s.",
+        Description = "Request timeout: 500ms, 3s, 1m. Default 3s.",
         CustomParser = argument => ParseDuration(argument, "--timeout"),
     };
 

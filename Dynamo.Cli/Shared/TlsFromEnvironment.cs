@@ -6,7 +6,7 @@ namespace Dynamo.Cli.Shared;
 internal static class TlsFromEnvironment
 {
     /// <summary>For the program's help.</summary>
-    public const string Help = "With TLS: DYNAMO_TLS_CERTIFICATE (a PKCS#12 file), DYNAMO_TLS_PASSWORD and DYNAMO_TLS_AUTHORITIES (a PEM file) in the environment.";
+    public const string Help = "For TLS, set DYNAMO_TLS_CERTIFICATE (PKCS#12 file), DYNAMO_TLS_PASSWORD and DYNAMO_TLS_AUTHORITIES (PEM file).";
 
     /// <summary>Null: no TLS.</summary>
     /// <exception cref="UsageException">There are other variables, and no certificate: without it, all would go in the clear.</exception>

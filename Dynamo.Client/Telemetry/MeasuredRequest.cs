@@ -17,11 +17,11 @@ internal sealed class MeasuredRequest
     private static readonly Meter Meter = new(Name, Version);
 
     private static readonly Histogram<double> Duration = Meter.CreateHistogram(
-        "dynamo.client.request.duration", "s", "Time of a request from the call to its answer, tries at several nodes included.",
+        "dynamo.client.request.duration", "s", "Client request latency, including retries.",
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5] });
 
     private static readonly Counter<long> Retries = Meter.CreateCounter<long>(
-        "dynamo.client.retries", "{try}", "Tries of requests beyond the first: a node refused the request, or did not answer.");
+        "dynamo.client.retries", "{try}", "Attempts after the first, following a rejection or timeout.");
 
     private readonly string _operation;
     private readonly long _began = Stopwatch.GetTimestamp();

@@ -22,15 +22,15 @@ internal sealed class AdminOrders(NodeAccess node)
     public IEnumerable<Route> All =>
     [
         Of("join", "Stages the join of a running node", typeof(StagedDocument), JoinAsync) with { Body = new(typeof(JoinOrder), Address, "The node's address.") },
-        Of("leave", "Stages a node's leaving", typeof(StagedDocument), LeaveAsync) with { Body = new(typeof(LeaveOrder), Node, "The node's name.") },
-        Of("plan", "Shows what a commit of the staged changes would do", typeof(PlanDocument), PlanAsync),
+        Of("leave", "Stages the graceful removal of a node", typeof(StagedDocument), LeaveAsync) with { Body = new(typeof(LeaveOrder), Node, "The node's name.") },
+        Of("plan", "Previews the staged changes", typeof(PlanDocument), PlanAsync),
         Of("commit", "Commits the staged changes", typeof(CommitDocument), CommitAsync)
-            with { Body = new(typeof(CommitOrder), PlanId, "The id that the plan showed: that plan is committed or none.", IsRequired: false) },
-        Of("clear", "Takes the staged changes back", typeof(StagedDocument), ClearAsync),
-        Of("drain", "Prepares a node for a restart, or ends that", typeof(DrainDocument), DrainAsync) with
+            with { Body = new(typeof(CommitOrder), PlanId, "Commit only if the plan still has this id.", IsRequired: false) },
+        Of("clear", "Discards the staged changes", typeof(StagedDocument), ClearAsync),
+        Of("drain", "Starts or cancels draining a node", typeof(DrainDocument), DrainAsync) with
         {
-            Description = "A drained node takes no new requests and hands over its hints. Ask again until it is done.",
-            Body = new(typeof(DrainOrder), On, "Which node (default: the one that answers), and whether its drain begins or ends.", IsRequired: false),
+            Description = "A draining node rejects new requests and hands off its hints. Poll until it is done.",
+            Body = new(typeof(DrainOrder), On, "The node (default: this one), and whether to start or cancel the drain.", IsRequired: false),
         },
     ];
 
@@ -39,9 +39,9 @@ internal sealed class AdminOrders(NodeAccess node)
         Parameters = RequestOptions.Timeout,
         Answers =
         [
-            new(200, "Done.", type, MediaTypes.Json), Failures.Problem(400, "A parameter or the body is wrong."), Failures.Problem(404, "There is no such node."),
+            new(200, "Done.", type, MediaTypes.Json), Failures.Problem(400, "Invalid parameter or body."), Failures.Problem(404, "There is no such node."),
             Failures.Problem(409, "The cluster's state does not allow it."), Failures.TooLarge, Failures.Problem(415, "The body is not application/json."),
-            Failures.Problem(504, "A node did not answer in time."),
+            Failures.Problem(504, "A node timed out."),
         ],
     };
 

@@ -16,15 +16,15 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
         Of("/admin/status", "getStatus", "Every member: state, share, keys, hints, background work, warnings", typeof(StatusDocument), StatusAsync),
         Of("/admin/ring", "getRing", "The current and future owners of each partition", typeof(RingDocument), RingAsync),
         Of("/admin/transfers", "getTransfers", "Partitions in transfer, and what each waits for", typeof(TransfersDocument), TransfersAsync),
-        Of("/admin/hints", "getHints", "How many hints each node keeps for each other one", typeof(HintsDocument), HintsAsync),
-        Of("/admin/explain/{bucket}/{key}", "explainKey", "Where a key lives, and what a get of it would answer", typeof(ExplanationDocument), ExplainAsync)
+        Of("/admin/hints", "getHints", "Pending hints by holder and owner", typeof(HintsDocument), HintsAsync),
+        Of("/admin/explain/{bucket}/{key}", "explainKey", "A key's replicas, and what a get would return", typeof(ExplanationDocument), ExplainAsync)
             with { Parameters = [.. Names.Key, .. RequestOptions.Timeout] },
     ];
 
     private static Route Of(string pattern, string name, string summary, Type type, RequestDelegate handler) => new("GET", pattern, name, "admin", summary, handler)
     {
         Parameters = RequestOptions.Timeout,
-        Answers = [new(200, "The answer.", type, MediaTypes.Json), Failures.Problem(400, "A name or parameter is wrong."), Failures.Problem(504, "The node did not answer in time.")],
+        Answers = [new(200, "Success.", type, MediaTypes.Json), Failures.Problem(400, "Invalid name or parameter."), Failures.Problem(504, "The node timed out.")],
     };
 
     private async Task StatusAsync(HttpContext http)

@@ -9,17 +9,17 @@ namespace Dynamo.Http.Answers;
 /// <summary>The failures that many routes answer with.</summary>
 internal static class Failures
 {
-    public static readonly RouteAnswer Condition = Problem(412, "The condition does not hold; the context of what the key holds is in the header.");
+    public static readonly RouteAnswer Condition = Problem(412, "The condition failed; the key's current context is in the header.");
     public static readonly RouteAnswer TooLarge = Problem(413, "The body is longer than the limit.");
-    public static readonly RouteAnswer OtherType = Problem(409, "The key holds something else.");
+    public static readonly RouteAnswer OtherType = Problem(409, "The request conflicts with the key's current value.");
 
     /// <summary>Of each request to the cluster.</summary>
     public static readonly ImmutableArray<RouteAnswer> Request =
     [
-        Problem(400, "A name, parameter, header or context is wrong; the problem names it and its limit."),
-        Problem(429, "The nodes have as many requests in flight as they may (dynamo.limits.in-flight). Nothing was done."),
-        Problem(503, "Too few replicas answered (needed, had), or none can serve now. A write may still take effect."),
-        Problem(504, "No node answered in time. A write may have taken effect."),
+        Problem(400, "Invalid name, parameter, header or context; the problem names the field and its limit."),
+        Problem(429, "Overloaded (dynamo.limits.in-flight). The request had no effect."),
+        Problem(503, "Quorum not met (needed, had), or no node is available. A write may still take effect."),
+        Problem(504, "Timeout. A write may have taken effect."),
     ];
 
     public static RouteAnswer Problem(int status, string description) => new(status, description, typeof(Problem), MediaTypes.Problem);

@@ -15,16 +15,16 @@ internal sealed class HealthRoutes(NodeAccess node, string name)
 
     public IEnumerable<Route> All =>
     [
-        new("GET", "/health/live", "getLive", "health", "The process serves HTTP", LiveAsync)
+        new("GET", "/health/live", "getLive", "health", "Liveness check", LiveAsync)
         {
             HasHead = true,
-            Answers = [new(200, "It does.", typeof(HealthDocument), MediaTypes.Json)],
+            Answers = [new(200, "The process serves HTTP.", typeof(HealthDocument), MediaTypes.Json)],
         },
-        new("GET", "/health/ready", "getReady", "health", "The node takes requests", ReadyAsync)
+        new("GET", "/health/ready", "getReady", "health", "Readiness check", ReadyAsync)
         {
-            Description = "It answers within a second, has a ring, is not drained, and its store takes writes.",
+            Description = "The node responds within a second, has a ring, is not drained, and its store accepts writes.",
             HasHead = true,
-            Answers = [new(200, "It does.", typeof(HealthDocument), MediaTypes.Json), Failures.Problem(503, "It does not; the problem says why.")],
+            Answers = [new(200, "The process serves HTTP.", typeof(HealthDocument), MediaTypes.Json), Failures.Problem(503, "Not ready; the problem gives the reason.")],
         },
     ];
 

@@ -21,20 +21,20 @@ internal sealed class ListingRoutes(NodeAccess node)
 
     public IEnumerable<Route> All =>
     [
-        new("GET", "/buckets", "listBuckets", "listing", "Lists the names of all buckets with a key", BucketsAsync)
+        new("GET", "/buckets", "listBuckets", "listing", "Lists all non-empty buckets", BucketsAsync)
         {
-            Description = "In no order, each once. All keys of the cluster are looked at, so this is for an administrator.",
+            Description = "Unordered. Scans all keys of the cluster, so use it only for administration.",
             Parameters = [R, .. RequestOptions.Timeout],
             Answers = [new(200, "The names, or a line for each.", typeof(BucketsDocument), MediaTypes.Json, MediaTypes.Lines), .. Failures.Request],
         },
         new("GET", "/buckets/{bucket}/keys", "listKeys", "listing", "Lists the keys of a bucket", KeysAsync)
         {
-            Description = "In the order of their hashes, each once. As JSON: one page, and the token of the next one. As application/x-ndjson: all keys, a line each.",
+            Description = "In hash order. JSON: one page and the next page's token. application/x-ndjson: all keys, one per line.",
             Parameters =
             [
-                Names.Bucket, new("prefix", ParameterPlace.Query, typeof(string), "The first bytes of the keys wanted, percent-encoded. Default: all keys."),
-                new("after", ParameterPlace.Query, typeof(string), "The token `next` of the page before. Default: from the start."),
-                new("limit", ParameterPlace.Query, typeof(int), $"At most so many keys in a page, 1 to {KeysPerPage}; a page may have fewer, or none, before the end. Default {KeysPerPage}."),
+                Names.Bucket, new("prefix", ParameterPlace.Query, typeof(string), "Key prefix, percent-encoded. Default: all keys."),
+                new("after", ParameterPlace.Query, typeof(string), "The `next` token of the previous page. Default: from the start."),
+                new("limit", ParameterPlace.Query, typeof(int), $"Maximum keys per page, 1 to {KeysPerPage}. Any page may be short or empty. Default {KeysPerPage}."),
                 R, .. RequestOptions.Timeout,
             ],
             Answers = [new(200, "A page, or a line for each key.", typeof(KeysDocument), MediaTypes.Json, MediaTypes.Lines), .. Failures.Request],

@@ -13,8 +13,8 @@ internal sealed class LiveRoutes(ClusterWatch watch, CancellationToken stopping)
     [
         new("GET", "/admin/events", "watchCluster", "admin", "The status, transfers and hints of the cluster, once a second", EventsAsync)
         {
-            Description = "Server-sent events. Each has the answers of /admin/status, /admin/transfers and /admin/hints in one document. A slow reader misses some.",
-            Answers = [new(200, "An event a second, until the reader or the node ends it.", typeof(LiveDocument), MediaTypes.Events)],
+            Description = "Server-sent events, each combining /admin/status, /admin/transfers and /admin/hints. Slow readers skip events.",
+            Answers = [new(200, "One event per second, until either side disconnects.", typeof(LiveDocument), MediaTypes.Events)],
         },
     ];
 

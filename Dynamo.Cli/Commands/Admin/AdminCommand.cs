@@ -5,7 +5,7 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin`: the commands of an administrator.</summary>
 internal static class AdminCommand
 {
-    public static Command Create() => new("admin", "Shows the state of a cluster, changes its members, ring and buckets, and backs it up.")
+    public static Command Create() => new("admin", "Inspects the cluster, changes membership and buckets, and runs backups.")
     {
         PingCommand.Create(), StatusCommand.Create(), RingCommand.Create(), TransfersCommand.Create(), HintsCommand.Create(), VerifyCommand.Create(),
         BucketCommand.Create(), JoinCommand.Create(), LeaveCommand.Create(), ReplaceCommand.Create(), ForceRemoveCommand.Create(), PlanCommand.Create(),

@@ -14,11 +14,11 @@ internal static class BucketCommand
     {
         var name = new Argument<string>("bucket") { Description = "The bucket's name." };
         var quorum = new QuorumFlags();
-        var conflicts = new Option<string?>("--conflicts") { Description = "siblings, or last-write-wins: the latest timestamp wins, the others are lost." };
+        var conflicts = new Option<string?>("--conflicts") { Description = "siblings (keep concurrent writes) or last-write-wins (keep only the latest)." };
         conflicts.AcceptOnlyFromAmong([.. ConflictWords.All.Select(known => known.Word)]);
         var warn = CommandLine.Number("--warn-siblings", "Log a key with more siblings than this.");
-        var ttl = CommandLine.Ttl("How long a value lives after its put, for puts that do not say: a number with ms, s, m, h or d, or never.");
-        var command = new Command("bucket", "Sets a bucket's options; those not given stay as they are. Shows them when none is given.") { name };
+        var ttl = CommandLine.Ttl("Default TTL: a number with ms, s, m, h or d, or never.");
+        var command = new Command("bucket", "Sets the given options of a bucket, or shows them if none are given.") { name };
         foreach (var option in (Option[])[.. quorum.All, conflicts, warn, ttl]) command.Options.Add(option);
         return AdminCall.Make(command, async call =>
         {

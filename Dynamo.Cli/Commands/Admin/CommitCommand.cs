@@ -15,9 +15,9 @@ internal static class CommitCommand
 
     public static Command Create()
     {
-        var id = new Argument<string?>("plan") { Description = "The id that 'dynamo admin plan' showed: commit that plan or none.", Arity = ArgumentArity.ZeroOrOne };
-        var wait = CommandLine.Flag("--wait", "Return when all partitions have moved.");
-        return AdminCall.Make(new Command("commit", "Commits the staged changes; exits 3 if a node that must know of them does not answer, or another operator's plan won.") { id, wait }, async call =>
+        var id = new Argument<string?>("plan") { Description = "Commit only if the plan still has this id, from 'dynamo admin plan'.", Arity = ArgumentArity.ZeroOrOne };
+        var wait = CommandLine.Flag("--wait", "Wait until all partitions have moved.");
+        return AdminCall.Make(new Command("commit", "Commits the staged changes; exits 3 if a required node is unreachable or a concurrent plan wins.") { id, wait }, async call =>
         {
             var (found, cluster) = await call.FindAsync();
             var contact = InRing(cluster, found);

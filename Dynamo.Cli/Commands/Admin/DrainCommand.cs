@@ -18,7 +18,7 @@ internal static class DrainCommand
         var node = new Argument<string>("node") { Description = "The node's name." };
         var off = CommandLine.Flag("--off", "End the drain: the node coordinates requests again.");
         var limit = new Option<TimeSpan?>("--for") { Description = "How long to wait for the drain: 500ms, 3s, 1m. Default 60s.", CustomParser = argument => CommandLine.ParseDuration(argument, "--for") };
-        return AdminCall.Make(new Command("drain", "Prepares a node for a restart: it takes no new requests and hands over its hints. Exits 3 if it is not done in time.") { node, off, limit }, async call =>
+        return AdminCall.Make(new Command("drain", "Prepares a node for a restart: it rejects new requests and hands off its hints. Exits 3 on timeout.") { node, off, limit }, async call =>
         {
             var member = AdminCall.Members(await call.ClusterAsync(), [call.Get(node)!])[0];
             var isOn = !call.Get(off);

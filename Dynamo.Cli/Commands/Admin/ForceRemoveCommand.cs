@@ -11,9 +11,9 @@ internal static class ForceRemoveCommand
 {
     public static Command Create()
     {
-        var node = new Argument<string>("node") { Description = "The name of a node that is lost for good." };
-        var yes = CommandLine.Flag("--yes", "Remove it even if it answers.");
-        return AdminCall.Make(new Command("force-remove", "Stages the removal of a lost node without waiting for it: data that only it held is lost.") { node, yes }, async call =>
+        var node = new Argument<string>("node") { Description = "The name of a permanently lost node." };
+        var yes = CommandLine.Flag("--yes", "Remove the node even if it is alive.");
+        return AdminCall.Make(new Command("force-remove", "Stages the removal of a node without handoff. Data held only by that node is lost.") { node, yes }, async call =>
         {
             var (contact, cluster) = await call.FindAsync();
             var lost = new NodeId(call.Get(node)!);

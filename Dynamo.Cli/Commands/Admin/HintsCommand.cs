@@ -11,7 +11,7 @@ namespace Dynamo.Cli.Commands.Admin;
 internal static class HintsCommand
 {
     public static Command Create() =>
-        AdminCall.Make(new Command("hints", "Shows how many hints each node keeps for each other node."), async call =>
+        AdminCall.Make(new Command("hints", "Shows pending hints by holder and owner."), async call =>
         {
             var members = AdminCall.Members(await call.ClusterAsync(), []);
             var held = await Task.WhenAll(members.Select(async m => (m.Id, await TryHintsAsync(call, m))));

@@ -11,8 +11,8 @@ internal static class PingCommand
 {
     public static Command Create()
     {
-        var nodes = new Argument<string[]>("nodes") { Description = "Names of nodes; all when none is given.", Arity = ArgumentArity.ZeroOrMore };
-        return AdminCall.Make(new Command("ping", "Measures the round trip to each node; exits 3 if any does not answer.") { nodes }, async call =>
+        var nodes = new Argument<string[]>("nodes") { Description = "Node names. Default: all.", Arity = ArgumentArity.ZeroOrMore };
+        return AdminCall.Make(new Command("ping", "Measures the round-trip time to each node; exits 3 if any is unreachable.") { nodes }, async call =>
         {
             var asked = await TargetsAsync(call, call.Get(nodes) ?? []);
             // The first round trip opens the connection. The second is measured, one node at a time; a node that did not answer the first has none.

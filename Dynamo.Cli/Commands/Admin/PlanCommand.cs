@@ -15,7 +15,7 @@ internal static class PlanCommand
     public static Command Create()
     {
         var owners = CommandLine.Flag("--owners", "Show current and future owners of each partition whose owners change. JSON always includes them.");
-        return AdminCall.Make(new Command("plan", "Shows what a commit of the staged changes would do: shares, moves, risks, time.") { owners }, async call =>
+        return AdminCall.Make(new Command("plan", "Previews the staged changes: ring shares, data to move, risks and estimated time.") { owners }, async call =>
         {
             var (contact, cluster) = await call.FindAsync();
             var plan = await call.Admin.PlanAsync(contact, call.Timeout, call.Cancellation);

@@ -11,7 +11,7 @@ internal static class ReplaceCommand
 {
     public static Command Create()
     {
-        var old = new Argument<string>("old") { Description = "The name of the node to replace, running or lost." };
+        var old = new Argument<string>("old") { Description = "The name of the node to replace, live or dead." };
         var successor = new Argument<string>("new") { Description = "The name or host:port of a running node that has not joined." };
         return AdminCall.Make(new Command("replace", "Stages a replacement: a new node takes over exactly the partitions of another one.") { old, successor }, async call =>
         {

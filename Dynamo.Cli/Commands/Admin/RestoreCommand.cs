@@ -14,8 +14,8 @@ internal static class RestoreCommand
     {
         var target = BackupCommand.Target();
         var name = BackupCommand.Name("The backup's name. Default: the newest.");
-        var merge = CommandLine.Flag("--merge", "Merge the backup into a cluster that has data. Keys that were deleted since the backup come back.");
-        return AdminCall.Make(new Command("restore", "Restores a backup into a running cluster, of any number of nodes.") { target, name, merge }, async call =>
+        var merge = CommandLine.Flag("--merge", "Merge into a non-empty cluster. Keys deleted since the backup may reappear.");
+        return AdminCall.Make(new Command("restore", "Restores a backup into a running cluster of any size.") { target, name, merge }, async call =>
         {
             using var files = BackupTargets.Open(call.Get(target)!);
             var backup = await BackupCommand.FindAsync(call, new BackupCatalog(files), call.Get(name));

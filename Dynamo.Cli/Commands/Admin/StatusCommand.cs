@@ -11,9 +11,9 @@ internal static class StatusCommand
 {
     public static Command Create()
     {
-        var nodes = new Argument<string[]>("nodes") { Description = "Names of nodes; all when none is given.", Arity = ArgumentArity.ZeroOrMore };
+        var nodes = new Argument<string[]>("nodes") { Description = "Node names. Default: all.", Arity = ArgumentArity.ZeroOrMore };
         var watch = Watch.Option();
-        return AdminCall.Make(new Command("status", "Shows every member: how the others see it, its share, keys, hints and background work.") { nodes, watch }, call =>
+        return AdminCall.Make(new Command("status", "Shows each member's state, ring share, keys, hints and warnings.") { nodes, watch }, call =>
             Watch.RunAsync(call.Get(watch), call.Cancellation, async () =>
             {
                 var picture = await LookAsync(call);

@@ -6,10 +6,10 @@ namespace Dynamo.Cli.Commands.Data;
 /// <summary>`dynamo flag`.</summary>
 internal static class FlagCommand
 {
-    public static Command Create() => new("flag", "Keeps a flag: of concurrent changes, on wins.")
+    public static Command Create() => new("flag", "A boolean flag. If it is set and cleared concurrently, it stays set.")
     {
-        DataCall.Update(new Command("on", "Switches the flag on."), _ => DynamoUpdate.Switch(true)),
-        DataCall.Update(new Command("off", "Switches the flag off."), _ => DynamoUpdate.Switch(false)),
+        DataCall.Update(new Command("on", "Sets the flag."), _ => DynamoUpdate.Switch(true)),
+        DataCall.Update(new Command("off", "Clears the flag."), _ => DynamoUpdate.Switch(false)),
         DataCall.Get<FlagData>("flag"),
     };
 }

@@ -14,11 +14,11 @@ internal static class MapCommand
         var add = Many("--add", "FIELD=ELEMENT: adds to a set.");
         var drop = Many("--drop", "FIELD=ELEMENT: removes from a set.");
         var assign = Many("--assign", "FIELD=VALUE: writes a register.");
-        var on = Many("--on", "FIELD: switches a flag on.");
-        var off = Many("--off", "FIELD: switches a flag off.");
+        var on = Many("--on", "FIELD: sets a flag.");
+        var off = Many("--off", "FIELD: clears a flag.");
         var remove = Many("--remove", "TYPE:FIELD: removes a field (counter, set, register or flag).");
-        var update = new Command("update", "Updates fields of the map, all at once.") { incr, add, drop, assign, on, off, remove };
-        return new Command("map", "Keeps named fields of the other types.")
+        var update = new Command("update", "Updates fields of the map atomically.") { incr, add, drop, assign, on, off, remove };
+        return new Command("map", "A map of named counters, sets, registers and flags.")
         {
             DataCall.Update(update, parsed =>
             {

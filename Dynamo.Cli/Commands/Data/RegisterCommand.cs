@@ -9,7 +9,7 @@ internal static class RegisterCommand
     public static Command Create()
     {
         var value = new Argument<string>("value") { Description = "The value, as text." };
-        return new Command("register", "Keeps one value: of concurrent writes, the latest stays.")
+        return new Command("register", "A single value. The latest of concurrent writes wins.")
         {
             DataCall.Update(new Command("set", "Writes the value.") { value }, parsed => DynamoUpdate.Assign(parsed.GetValue(value)!)),
             DataCall.Get<RegisterData>("register"),

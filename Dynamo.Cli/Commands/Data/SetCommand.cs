@@ -6,7 +6,7 @@ namespace Dynamo.Cli.Commands.Data;
 /// <summary>`dynamo set`.</summary>
 internal static class SetCommand
 {
-    public static Command Create() => new("set", "Keeps a set: of a concurrent add and remove of an element, the add wins.")
+    public static Command Create() => new("set", "A set. If an element is added and removed concurrently, the add wins.")
     {
         Change("add", "Adds elements.", elements => DynamoUpdate.Add(elements)),
         Change("remove", "Removes elements.", elements => DynamoUpdate.Remove(elements)),
