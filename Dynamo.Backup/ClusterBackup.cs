@@ -57,7 +57,7 @@ public sealed class ClusterBackup(
         // What a node has handed over to a newcomer by now is with that one only.
         var now = await admin.DirectoryAsync(contact, timeout, cancellation);
         if (Coverage.Holders(now.State).Except(Coverage.Holders(stores.Cluster.State)).ToArray() is [var newcomer, ..])
-            throw new BackupException($"node {newcomer} joined while the backup began: make it again");
+            throw new BackupException($"node {newcomer} joined as the backup started: run it again");
         var shares = new ConcurrentDictionary<NodeId, double>();
         var copies = await stores.AskAllAsync(async store => new StoreCopy(store, await store.ReadyAsync(share =>
         {
@@ -73,7 +73,7 @@ public sealed class ClusterBackup(
         var coverage = stores.Coverage;
         if (coverage.IsWhole || isPartial) return;
         var lost = string.Join(", ", stores.Lost.OrderBy(l => l.Key).Select(l => $"{l.Key} ({l.Value})"));
-        var why = coverage.Unread.Count > 0 ? $"{coverage.Unread.Count} partitions have no other owner" : "they may be the only ones with some acknowledged writes";
+        var why = coverage.Unread.Count > 0 ? $"{coverage.Unread.Count} partitions have no other owner" : "they may hold the only copies of some acknowledged writes";
         throw new BackupException($"no backup was made without {lost}: {why}. Start them, or accept that with --partial");
     }
 }

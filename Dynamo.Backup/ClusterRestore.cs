@@ -72,12 +72,12 @@ public sealed class ClusterRestore(
             var found = bucket.Length == 0 ? cluster.Defaults : cluster.State.Buckets.GetValueOrDefault(bucket)?.Options;
             if (found is null || found.Conflicts == wanted.Conflicts) continue;
             var where = bucket.Length == 0 ? "by default (dynamo.bucket.conflicts)" : $"in the bucket {bucket}";
-            throw new BackupException($"conflicts = {ConflictWords.Of(wanted.Conflicts)} in the backup and {ConflictWords.Of(found.Conflicts)} in this cluster, {where}: make them equal first, for siblings would be lost");
+            throw new BackupException($"conflicts = {ConflictWords.Of(wanted.Conflicts)} in the backup and {ConflictWords.Of(found.Conflicts)} in this cluster, {where}: make them match first, or siblings would be lost");
         }
         var (_, statuses) = await admin.Nodes.StatusesAsync(cluster, timeout, cancellation);
         var keys = statuses.Max(s => s?.Keys ?? 0);
         if (keys > 0 && !merges)
-            throw new BackupException($"the cluster {cluster.ClusterName} has data ({keys} keys on one node): --merge goes on with a restore that was stopped, or merges the backup into that data; keys that were deleted since the backup then come back");
+            throw new BackupException($"the cluster {cluster.ClusterName} has data ({keys} keys on one node): use --merge to resume a restore or merge into it; keys deleted since the backup may reappear");
     }
 
     // A bucket that the cluster has options for keeps them.

@@ -51,5 +51,5 @@ internal static class ClientSystem
     private static string Checked(string hostname) =>
         hostname.Length <= MaxHostname && Uri.CheckHostName(hostname) != UriHostNameType.Unknown
             ? hostname
-            : throw new ArgumentException($"the hostname '{hostname}' is no host name or IP address", nameof(DynamoClientOptions.Hostname));
+            : throw new ArgumentException($"the hostname '{hostname}' is not a host name or IP address", nameof(DynamoClientOptions.Hostname));
 }

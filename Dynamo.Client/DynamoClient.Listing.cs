@@ -48,7 +48,7 @@ public sealed partial class DynamoClient
         string bucket, ReadOnlyMemory<byte> prefix, string token, int max = KeysPerPage, RequestSettings? settings = null, CancellationToken cancellation = default)
     {
         if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new DynamoBadRequestException(reason);
-        if (max is < 1 or > KeysPerPage) throw new DynamoBadRequestException($"a page has from 1 to {KeysPerPage} keys, not {max}");
+        if (max is < 1 or > KeysPerPage) throw new DynamoBadRequestException($"the page size must be between 1 and {KeysPerPage} (got {max})");
         var (keys, began) = (new List<DynamoKey>(), Stopwatch.GetTimestamp());
         ListPlace? place = PlaceOf(token);
         do

@@ -39,7 +39,7 @@ public sealed class DynamoConditionException(string message, DynamoContext conte
 }
 
 /// <summary>A key has siblings, and its bucket's resolver refuses to choose.</summary>
-public sealed class DynamoConflictException(int siblings) : DynamoException($"the key has {siblings} siblings, and nothing resolves them")
+public sealed class DynamoConflictException(int siblings) : DynamoException($"the key has {siblings} siblings and no conflict resolver")
 {
     /// <summary>How many siblings there are.</summary>
     public int Siblings { get; } = siblings;

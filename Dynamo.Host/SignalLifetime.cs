@@ -47,6 +47,6 @@ internal sealed partial class SignalLifetime(IHostApplicationLifetime applicatio
         }
     }
 
-    [LoggerMessage(1, LogLevel.Error, "the log cannot be opened again, and goes on in the file that it has: {Reason}")]
+    [LoggerMessage(1, LogLevel.Error, "cannot reopen the log; continuing in the current file: {Reason}")]
     private partial void IsNotReopened(string reason);
 }

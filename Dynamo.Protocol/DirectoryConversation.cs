@@ -24,7 +24,7 @@ public sealed record RequestLimits(int MaxKeyBytes, int MaxValueBytes)
     /// <returns>The reason why the request is refused, or null.</returns>
     public string? Check(StorageKey key, int valueBytes)
     {
-        if (key.Key.Length == 0) return "the key is empty: 1 byte is the least";
+        if (key.Key.Length == 0) return "the key is empty: it must have at least 1 byte";
         if (key.Key.Length > MaxKeyBytes) return $"the key has {key.Key.Length} bytes: {MaxKeyBytes} is the limit (dynamo.limits.key-bytes)";
         if (valueBytes > MaxValueBytes) return $"the value has {valueBytes} bytes: {MaxValueBytes} is the limit (dynamo.limits.value-bytes)";
         return null;

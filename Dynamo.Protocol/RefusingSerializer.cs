@@ -22,5 +22,5 @@ public sealed class RefusingSerializer : Serializer
 
     public override byte[] ToBinary(object obj) => throw new SerializationException($"{obj.GetType()} is not a message of the wire protocol");
 
-    public override object FromBinary(byte[] bytes, Type type) => throw new SerializationException("JSON is refused: it could make an object of any type");
+    public override object FromBinary(byte[] bytes, Type type) => throw new SerializationException("JSON is refused: it could instantiate arbitrary types");
 }

@@ -83,7 +83,7 @@ internal static class ReplicaCodec
         DigestRead => new ReadAnswer(null, from.Fixed64()),
         WholeRead => new ReadAnswer(VersionCodec.ReadVersionSet(ref from), 0),
         FailedRead => ReadAnswer.Failed,
-        var form => throw new MalformedBytesException($"unknown form of an answer {form}"),
+        var form => throw new MalformedBytesException($"unknown response format {form}"),
     };
 
     public static void Write(ByteWriter to, SliceRequest asked)

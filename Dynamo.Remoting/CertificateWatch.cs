@@ -30,6 +30,6 @@ internal sealed class CertificateWatch(Func<X509Certificate2> own, ILoggingAdapt
     {
         var certificate = own();
         if (LeftOf(certificate) <= Notice)
-            log.Warning("The certificate of this node expires on {0:yyyy-MM-dd HH:mm} UTC. A new file in the place of ssl.certificate.path is read without a restart", certificate.NotAfter.ToUniversalTime());
+            log.Warning("The certificate of this node expires on {0:yyyy-MM-dd HH:mm} UTC. Replace the file at ssl.certificate.path; no restart is needed", certificate.NotAfter.ToUniversalTime());
     }
 }

@@ -110,7 +110,7 @@ internal sealed class FrameReader(Wire wire, SocketTransportSettings settings, R
     private void Refuse(int length)
     {
         metrics.RefusedFrame();
-        if (IsTls()) throw new FrameRefusedException("it speaks TLS, and this side does not (enable-ssl)");
+        if (IsTls()) throw new FrameRefusedException("the peer uses TLS, but this side does not (enable-ssl)");
         throw new FrameRefusedException(length < 0
             ? $"it announced a frame of {length} bytes, which is not a valid length"
             : length > settings.MaximumFrameSize ? $"it announced a frame of {length} bytes, maximum-frame-size is {settings.MaximumFrameSize}"

@@ -61,17 +61,17 @@ public static class OwnAddress
             await wire.Send(Frame(Handshake.Associate(new Address("akka.tcp", $"question-{id:x16}", "127.0.0.1", 1), (ulong)id), bigEndian));
             var header = await ReceiveAsync(wire, FrameFormat.HeaderSize);
             var length = FrameFormat.ReadLength(header, bigEndian);
-            if (length is < 1 or > MaxAnswer) return (null, "it answers, but not as a node does");
+            if (length is < 1 or > MaxAnswer) return (null, "not an AkkaDynamo node port. Is it the HTTP port?");
             var answer = await ReceiveAsync(wire, length);
             // As a system that ends in order: the other side need not wonder.
             await wire.Send(Frame(Handshake.ShuttingDown(), bigEndian));
-            return Handshake.OriginOf(answer) is { Port: { } ownPort } own ? ((own.Host, ownPort), null) : (null, "it answers, but not as a node does");
+            return Handshake.OriginOf(answer) is { Port: { } ownPort } own ? ((own.Host, ownPort), null) : (null, "not an AkkaDynamo node port. Is it the HTTP port?");
         }
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException or OperationCanceledException)
         {
             // A node says nothing to those whom it refuses.
             return (null, cancellation.IsCancellationRequested ? null
-                : wire is TlsWire ? "it closed the connection: its log says why it refuses this certificate" : "it closed the connection: does it speak TLS?");
+                : wire is TlsWire ? "it closed the connection: see its log for why it rejected this certificate" : "it closed the connection: does it require TLS?");
         }
         finally
         {

@@ -35,7 +35,7 @@ internal readonly record struct Purpose(IAsker? Asker, int Place = 0, Activity? 
 
     public void Answered(bool isFailed)
     {
-        if (Span is not null) TraceParent.End(Span, isFailed ? "no answer, or a refusal" : null);
+        if (Span is not null) TraceParent.End(Span, isFailed ? "timed out or rejected" : null);
     }
 
     /// <summary>A copy of a put for a node that will own the partition but does not serve it yet; counts in no quorum.</summary>

@@ -120,7 +120,7 @@ internal sealed class Replies(DynamoSettings settings, ContextToken contexts, Tu
             $"the key has {held.Siblings} siblings of {held.Bytes} bytes together, and this value beside them is over the limit of {settings.Limits.RecordBytes} (dynamo.limits.record-bytes): a put with the context of a get replaces them"),
         Outcome.NoRoom => new RequestFailed(
             request, FailureKind.Overloaded,
-            $"node {_self} has {settings.Limits.ReplicaQueue} writes waiting for its store: that is the limit (dynamo.limits.replica-queue)"),
+            $"node {_self} has {settings.Limits.ReplicaQueue} writes waiting for its store: the queue is full (dynamo.limits.replica-queue)"),
         Outcome.NoReplica => new RequestFailed(request, FailureKind.WrongNode, $"node {_self} is no replica of the key"),
         _ => throw new NotSupportedException($"{outcome} has no reply"),
     };

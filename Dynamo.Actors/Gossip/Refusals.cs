@@ -21,8 +21,8 @@ internal sealed class Refusals(string cluster, ILoggingAdapter log, WarningBoard
     public string ReasonOf(Refusal kind, Origin from, NodeAddress? at, Member self, ClusterState state) => kind switch
     {
         Refusal.Gone => ReasonOf(state.Members[from.Node]),
-        Refusal.OtherSecret => "its secret is not this node's (dynamo.cluster.secret)",
-        Refusal.OtherProtocol => $"it speaks version {from.Protocol} of the protocol between nodes, and {NodeProtocol.Oldest} is the oldest that this node speaks: upgrade it",
+        Refusal.OtherSecret => "its secret differs (dynamo.cluster.secret)",
+        Refusal.OtherProtocol => $"it uses protocol version {from.Protocol}, but this node requires at least {NodeProtocol.Oldest}: upgrade it",
         Refusal.OutOfReach => ReasonOf(self, from.Node, at!.Value),
         _ => $"its cluster is '{cluster}', not '{from.Cluster}'",
     };
@@ -63,7 +63,7 @@ internal sealed class Refusals(string cluster, ILoggingAdapter log, WarningBoard
             warnings.Clear($"settings {from}");
             return;
         }
-        var text = $"{differences}: give all nodes the same";
+        var text = $"{differences}: use the same value on all nodes";
         LogOnce(text);
         warnings.Raise($"settings {from}", text, nowMs + DifferenceShownMs);
     }
@@ -87,12 +87,12 @@ internal sealed class Refusals(string cluster, ILoggingAdapter log, WarningBoard
     }
 
     private string ReasonOf(Member gone) => gone.Status == MemberStatus.Left
-        ? $"node {gone.Id} has left cluster '{cluster}'; it joins again only under another name, with an empty store"
-        : $"node {gone.Id} was removed from cluster '{cluster}'; it joins again only under another name, with an empty store";
+        ? $"node {gone.Id} has left cluster '{cluster}'; rejoin with a new name and an empty store"
+        : $"node {gone.Id} was removed from cluster '{cluster}'; rejoin with a new name and an empty store";
 
     private static string ReasonOf(Member self, NodeId from, NodeAddress at)
     {
         var (whose, hidden) = HostReach.Of(at.Host) is AddressReach.Loopback or AddressReach.Any ? (from, at) : (self.Id, self.Address);
-        return $"the address of node {whose}, {hidden}, leads to it only on its own machine (akka.remote.dot-netty.tcp.hostname, public-hostname)";
+        return $"the address of node {whose}, {hidden}, is reachable only from its own machine (akka.remote.dot-netty.tcp.hostname, public-hostname)";
     }
 }

@@ -20,14 +20,14 @@ internal sealed class ActorFailures(NodeId node)
         {
             Fate.Restart => null,
             Fate.CannotStart => Words(actor, $"cannot start: {ReasonOf(cause)}"),
-            Fate.FailsTooOften => Words(actor, $"failed {RestartRecord.MaxRestarts + 1} times within {RestartRecord.Window.TotalSeconds} s, now with {ReasonOf(cause)}"),
-            _ => Words(actor, $"cannot go on: {ReasonOf(cause)}"),
+            Fate.FailsTooOften => Words(actor, $"failed {RestartRecord.MaxRestarts + 1} times within {RestartRecord.Window.TotalSeconds} s, last with {ReasonOf(cause)}"),
+            _ => Words(actor, $"cannot continue: {ReasonOf(cause)}"),
         };
     }
 
     public string Stopped(IActorRef actor) => Words(actor, "stopped");
 
-    public string Broke(IActorRef actor, Exception cause) => Words(actor, $"cannot go on: {ReasonOf(cause)}");
+    public string Broke(IActorRef actor, Exception cause) => Words(actor, $"cannot continue: {ReasonOf(cause)}");
 
     private static string ReasonOf(Exception cause)
     {

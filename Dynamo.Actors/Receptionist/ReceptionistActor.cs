@@ -98,6 +98,6 @@ public sealed class ReceptionistActor : UntypedActor
             return;
         }
         _log.Warning("refused a client's {0} from {1} to {2}: only the directory is open to clients here", message.GetType().Name, Sender.Path.Address, path);
-        Sender.Tell(new AdminRefused($"{message.GetType().Name} to {path}: through the receptionist only the question for the directory passes"));
+        Sender.Tell(new AdminRefused($"{message.GetType().Name} to {path}: the receptionist forwards only directory requests"));
     }
 }

@@ -46,7 +46,7 @@ internal sealed class SettingsReader(Config config, string path)
         throw Refused(key, string.Join(" or ", choices.Select(c => c.Name)));
     }
 
-    public SettingsException Refused(string key, string allowed) => new($"{path}.{key} = {Shown(key)}: {allowed} is wanted".ReplaceLineEndings("\\n"));
+    public SettingsException Refused(string key, string allowed) => new($"{path}.{key} = {Shown(key)}: expected {allowed}".ReplaceLineEndings("\\n"));
 
     /// <summary>Fails on the first key that the reference does not have: a typo must not silently leave the default in place.</summary>
     /// <param name="known">References of one section, which complete each other.</param>
@@ -61,14 +61,14 @@ internal sealed class SettingsReader(Config config, string path)
             if (references.Length == 0) throw new SettingsException($"{here} is not a setting: {Suggest(key, known.SelectMany(k => k.Items.Keys).Distinct())}");
             var sections = references.Where(r => r.IsObject()).Select(r => r.GetObject()).ToArray();
             if (sections.Length > 0 && value.IsObject()) RefuseUnknown(value.GetObject(), sections, here, free);
-            else if (sections.Length > 0) throw new SettingsException($"{here} is a section: {here} {{ … }} is wanted");
+            else if (sections.Length > 0) throw new SettingsException($"{here} is a section: expected {here} {{ … }}");
         }
     }
 
     private static string Suggest(string key, IEnumerable<string> known)
     {
         var nearest = known.MinBy(k => Distance(k, key));
-        return nearest is not null && Distance(nearest, key) <= 3 ? $"did you mean '{nearest}'?" : $"there are {string.Join(", ", known.Order())}";
+        return nearest is not null && Distance(nearest, key) <= 3 ? $"did you mean '{nearest}'?" : $"expected one of {string.Join(", ", known.Order())}";
     }
 
     private T Checked<T>(string key, Func<T> read, Func<T, bool> isAllowed, string allowed)

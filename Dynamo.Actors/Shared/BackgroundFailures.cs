@@ -16,7 +16,7 @@ internal sealed class BackgroundFailures(ILoggingAdapter log)
     public bool Note(string work, string? cause, string example = "")
     {
         if (cause is null) _told.RemoveWhere(t => t.Work == work);
-        else if (_told.Count < MaxTold && _told.Add((work, cause))) log.Warning("{0} failed: {1}{2}. It is tried again; this is logged once", work, cause, example);
+        else if (_told.Count < MaxTold && _told.Add((work, cause))) log.Warning("{0} failed: {1}{2}. Retrying; this is logged once", work, cause, example);
         return cause is null;
     }
 

@@ -18,7 +18,7 @@ internal sealed class PeerFailures(ILoggingAdapter log, string work)
         if (!_troubles.TryGetValue(peer, out var trouble)) _troubles[peer] = trouble = new Trouble();
         trouble.Unlogged++;
         if (now < trouble.SilentUntil) return;
-        log.Warning("{0} node {1} failed{2}: {3}. It is tried again", work, peer, trouble.Unlogged == 1 ? "" : $" {trouble.Unlogged} times", cause.ReplaceLineEndings(" "));
+        log.Warning("{0} node {1} failed{2}: {3}. Retrying", work, peer, trouble.Unlogged == 1 ? "" : $" {trouble.Unlogged} times", cause.ReplaceLineEndings(" "));
         (trouble.Unlogged, trouble.SilentUntil, trouble.IsLogged) = (0, now + Pause, true);
     }
 

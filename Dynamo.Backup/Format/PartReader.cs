@@ -40,7 +40,7 @@ internal static class PartReader
                 var read = await ReadAsync(pipe, cancellation);
                 var left = read.Buffer;
                 while (TryTake(ref left) is { } item) yield return BackupItem.Read(item);
-                if (read.IsCompleted && !left.IsEmpty) throw new MalformedBytesException("a part ends within a record");
+                if (read.IsCompleted && !left.IsEmpty) throw new MalformedBytesException("the part is truncated");
                 if (read.IsCompleted) break;
                 pipe.AdvanceTo(left.Start, left.End);
             }
@@ -80,7 +80,7 @@ internal static class PartReader
         {
             if (!reader.TryRead(out var next)) return null;
             length |= (long)(next & 0x7f) << shift;
-            if (length > MaxItemBytes || shift > 28) throw new MalformedBytesException($"a record of an impossible length: none has more than {MaxItemBytes} bytes");
+            if (length > MaxItemBytes || shift > 28) throw new MalformedBytesException($"invalid record length (max {MaxItemBytes} bytes)");
             if (next < 0x80) break;
         }
         if (reader.Remaining < length) return null;

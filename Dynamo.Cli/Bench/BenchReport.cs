@@ -13,7 +13,7 @@ internal static class BenchReport
 
     public static void PrintTables(BenchPlan plan, BenchResult result)
     {
-        var rate = plan.Rate is { } perSecond ? $"{perSecond:n0} operations/s due, at most " : "";
+        var rate = plan.Rate is { } perSecond ? $"target {perSecond:n0} operations/s, at most " : "";
         Console.Out.WriteLine(
             $"{plan.Workload.Name}: {plan.Keys:n0} keys, {NameOf(plan.Distribution)}, {plan.ValueBytes} B values, {rate}{plan.InFlight} in flight from {plan.Clients} client{(plan.Clients == 1 ? "" : "s")}, {plan.Duration.TotalSeconds:0} s");
         var times = Tables.New(("", false), ("operations/s", true), ("mean", true), ("p50", true), ("p99", true), ("p99.9", true), ("max", true), ("errors", true));
@@ -25,12 +25,12 @@ internal static class BenchReport
         }
         Tables.Print(times);
 
-        var usage = Tables.New(("an operation takes", false), ("CPU", true), ("allocated", true), ("messages sent", true), ("bytes sent", true));
-        Add(usage, "of the nodes", result.Nodes);
-        Add(usage, "of the client", result.Client);
+        var usage = Tables.New(("cost per operation", false), ("CPU", true), ("allocated", true), ("messages sent", true), ("bytes sent", true));
+        Add(usage, "nodes", result.Nodes);
+        Add(usage, "client", result.Client);
         Tables.Print(usage);
         if (result.FirstError is { } reason) Console.Out.WriteLine($"the first error: {reason}");
-        if (plan.Rate * KeptUp > result.All.PerSecond) Console.Out.WriteLine($"the cluster or this client did not keep up with {plan.Rate:n0} operations/s: the latency grows for as long as that lasts");
+        if (plan.Rate * KeptUp > result.All.PerSecond) Console.Out.WriteLine($"the cluster or this client did not keep up with {plan.Rate:n0} operations/s: latency includes a growing backlog");
     }
 
     public static void PrintJson(BenchPlan plan, BenchResult result) => JsonLine.Print(json =>

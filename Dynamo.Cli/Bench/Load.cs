@@ -38,7 +38,7 @@ internal sealed class Load
         await Parallel.ForAsync(0, _plan.Keys, options, async (key, _) =>
         {
             for (var tries = 1; await _requests.SendAsync(ClientOf(key), Operation.Update, key) is { } reason; tries++)
-                if (tries == FillTries) throw new FailedException($"the keys cannot be filled: {reason}");
+                if (tries == FillTries) throw new FailedException($"could not load the keys: {reason}");
             Interlocked.Increment(ref _done);
         });
         // After the last answer, the code still runs on the thread that received it, which must not be blocked (DynamoClientOptions.ContinuesInline).

@@ -26,9 +26,9 @@ internal static class BenchCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var nodes = parsed.GetValue(start);
-            if (nodes is < 1 or > LocalStart.MaxNodes) throw new UsageException($"--start {nodes} is not from 1 to {LocalStart.MaxNodes}");
-            if (nodes is not null && cluster.IsNamed(parsed)) throw new UsageException("--start measures a cluster of its own: leave --contact and --dir out");
-            if (nodes is null && parsed.GetValue(engine) is not null) throw new UsageException("--engine is for the cluster of --start: a running one has its engine");
+            if (nodes is < 1 or > LocalStart.MaxNodes) throw new UsageException($"--start must be between 1 and {LocalStart.MaxNodes} (got {nodes})");
+            if (nodes is not null && cluster.IsNamed(parsed)) throw new UsageException("--start cannot be combined with --contact or --dir");
+            if (nodes is null && parsed.GetValue(engine) is not null) throw new UsageException("--engine requires --start");
             var plan = options.Of(parsed, isClusterNew: nodes is not null);
             var client = cluster.Client(parsed) with { Timeout = cluster.Timeout(parsed) };
             var result = nodes is { } count

@@ -59,7 +59,7 @@ internal sealed class BenchOptions
     {
         var workload = Workload.All.Single(w => w.Name == parsed.GetValue(_workload));
         var (prefix, noFill, rate) = (parsed.GetValue(_prefix), parsed.GetValue(_noFill), parsed.GetValue(_rate));
-        if (noFill && (isClusterNew || prefix is null)) throw new UsageException("--no-fill needs --prefix of an earlier run on the same cluster: only then the keys are there");
+        if (noFill && (isClusterNew || prefix is null)) throw new UsageException("--no-fill needs --prefix of an earlier run on the same cluster");
         return new BenchPlan(
             workload, parsed.GetValue(_distribution) is { } distribution ? Enum.Parse<Distribution>(distribution, ignoreCase: true) : workload.Distribution,
             parsed.GetValue(_keys), prefix ?? $"bench-{Guid.NewGuid():n}"[..14], IsPrefixNew: isClusterNew || prefix is null, workload.NeedsKeys && !noFill,
@@ -75,7 +75,7 @@ internal sealed class BenchOptions
         option.Validators.Add(result =>
         {
             if (result.Tokens.Count == 1 && int.TryParse(result.Tokens[0].Value, out var value) && (value < min || value > max))
-                result.AddError($"{option.Name} {value} is not from {min} to {max}.");
+                result.AddError($"{option.Name} must be between {min} and {max} (got {value}).");
         });
         return option;
     }

@@ -47,7 +47,7 @@ internal static class GetCommand
 
     private static void PrintRaw(GetResult got)
     {
-        if (got.Data.Count > 0) throw new FailedException("the key holds a value of a data type, which has no bytes of its own: see it without --raw");
+        if (got.Data.Count > 0) throw new FailedException("the key holds a data type, which --raw cannot print");
         if (got.Values.Count > 1) throw new FailedException($"the key has {got.Values.Count} siblings: see them without --raw");
         using var output = Console.OpenStandardOutput();
         output.Write(got.Values[0].Span);

@@ -26,8 +26,8 @@ internal static class ListCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             if (parsed.GetValue(buckets) && (parsed.GetValue(bucket) ?? parsed.GetValue(prefix) ?? parsed.GetValue(after)) is not null)
-                throw new UsageException("--buckets excludes --bucket, --prefix and --after");
-            if (parsed.GetValue(limit) < 1) throw new UsageException($"--limit {parsed.GetValue(limit)} is less than 1");
+                throw new UsageException("--buckets cannot be combined with --bucket, --prefix or --after");
+            if (parsed.GetValue(limit) < 1) throw new UsageException($"--limit must be at least 1 (got {parsed.GetValue(limit)})");
             var options = cluster.Client(parsed) with { Contacts = [.. await cluster.ContactsAsync(parsed, cancellation)], Timeout = cluster.Timeout(parsed) };
             var dynamo = await Connections.ClientAsync(options, cancellation);
             var settings = new RequestSettings(R: parsed.GetValue(r));

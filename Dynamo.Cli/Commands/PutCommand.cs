@@ -28,7 +28,7 @@ internal static class PutCommand
             var bytes = await ValueAsync(parsed.GetValue(value), parsed.GetValue(file), cancellation);
             var dynamo = await Connections.ClientAsync(write.Over(parsed, await key.ClientAsync(parsed, cancellation)), cancellation);
             var settings = key.Settings(parsed) with { Ttl = parsed.GetValue(ttl) };
-            if (parsed.GetValue(ifAbsent) && write.IsAny(parsed)) throw new UsageException("--if-absent excludes --context, --blind and --if-unchanged");
+            if (parsed.GetValue(ifAbsent) && write.IsAny(parsed)) throw new UsageException("--if-absent cannot be combined with --context, --blind or --if-unchanged");
             var context = parsed.GetValue(ifAbsent) ? DynamoContext.None : await write.ContextAsync(parsed, dynamo, key.Key(parsed), settings, cancellation);
             var putting = parsed.GetValue(ifAbsent) ? dynamo.PutIfAbsentAsync(key.Key(parsed), bytes, settings, cancellation)
                 : write.IsIfUnchanged(parsed) ? dynamo.PutIfUnchangedAsync(key.Key(parsed), bytes, context, settings, cancellation)
@@ -41,7 +41,7 @@ internal static class PutCommand
 
     private static async Task<byte[]> ValueAsync(string? text, string? file, CancellationToken cancellation)
     {
-        if ((text is null) == (file is null)) throw new UsageException("one value is wanted: as an argument, or with --value-file");
+        if ((text is null) == (file is null)) throw new UsageException("expected one value, as an argument or with --value-file");
         if (text is not null) return Encoding.UTF8.GetBytes(text);
         if (file!.Length == 0) throw new UsageException("--value-file is empty: name a file, or - for standard input");
         if (file == "-" && Connections.AreKept && !ShellLines.IsTerminal) throw new UsageException("--value-file -: this shell reads its commands from standard input");
@@ -65,7 +65,7 @@ internal static class PutCommand
         while (await Task.Run(() => input.Read(buffer), cancellation).WaitAsync(cancellation) is var read and > 0)
         {
             bytes.Write(buffer, 0, read);
-            if (bytes.Length > MaxBytes) throw new UsageException($"--value-file {name} has more than {MaxBytes} bytes, the most that any cluster accepts (dynamo.limits.value-bytes)");
+            if (bytes.Length > MaxBytes) throw new UsageException($"--value-file {name} has more than {MaxBytes} bytes, the maximum value size (dynamo.limits.value-bytes)");
         }
         return bytes.ToArray();
     }

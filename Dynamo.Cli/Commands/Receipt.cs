@@ -43,7 +43,7 @@ internal static class Receipt
 
     private static string InWords(ConditionReceipt condition) =>
         $"checked by {condition.By} against {condition.Answered} replica{(condition.Answered == 1 ? "" : "s")}; "
-        + (condition.IsFirst ? "it is the key's first replica that is up, so others like it were excluded" : "it is not the key's first replica that is up, so another put like it may have been stored too");
+        + (condition.IsFirst ? "it is the key's first live replica, which serializes conditional puts" : "it is not the key's first live replica, so a competing put may also have succeeded");
 
     private static string Role(WriteReceipt line) => line.FallbackFor is { } primary ? $"fallback for {primary}" : "primary";
 

@@ -40,7 +40,7 @@ internal static class ResolveCommand
     /// <param name="ttl">Null: as the bucket says.</param>
     public static async Task PutAsync(DynamoClient dynamo, KeyOptions key, ParseResult parsed, GetResult got, int chosen, TimeSpan? ttl, CancellationToken cancellation)
     {
-        if (chosen < 1 || chosen > got.Values.Count) throw new UsageException($"{chosen} is not from 1 to {got.Values.Count}");
+        if (chosen < 1 || chosen > got.Values.Count) throw new UsageException($"the sibling number must be between 1 and {got.Values.Count} (got {chosen})");
         var put = await dynamo.PutAsync(key.Key(parsed), got.Values[chosen - 1], got.Context, key.Settings(parsed) with { Ttl = ttl }, cancellation);
         Receipt.Print(key.KeyText(parsed), put, "resolved", parsed.GetValue(key.Json));
     }
@@ -56,7 +56,7 @@ internal static class ResolveCommand
     /// <exception cref="UsageException">The answer is no number.</exception>
     public static int? Ask(int count)
     {
-        var question = $"Which one stays (1 to {count}, or nothing for all)? ";
+        var question = $"Keep which sibling (1 to {count}, or Enter to keep all)? ";
         string? answer;
         // Nothing else could interrupt a question at a terminal.
         if (ShellLines.IsTerminal) answer = new LineEditor(question, [], _ => []) { EndsByInterrupt = true }.Read()?.Trim();
@@ -66,6 +66,6 @@ internal static class ResolveCommand
             answer = Console.In.ReadLine()?.Trim();
         }
         if (string.IsNullOrEmpty(answer)) return null;
-        return int.TryParse(answer, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw new UsageException($"'{answer}' is not from 1 to {count}");
+        return int.TryParse(answer, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw new UsageException($"the sibling number must be between 1 and {count} (got '{answer}')");
     }
 }

@@ -54,7 +54,7 @@ internal static class ShellCommand
             if (words[0] == "help") words = [.. words[1..], "--help"];
             if (words[0] == ShellLines.Command)
             {
-                Console.Error.WriteLine("dynamo: this is a shell already");
+                Console.Error.WriteLine("dynamo: already in a shell");
                 status = ExitCodes.BadUsage;
                 continue;
             }

@@ -37,8 +37,8 @@ internal sealed class WriteOptions
     public async Task<DynamoContext> ContextAsync(ParseResult parsed, DynamoClient dynamo, DynamoKey key, RequestSettings settings, CancellationToken cancellation)
     {
         var given = parsed.GetValue(_context);
-        if (given is not null && parsed.GetValue(_blind)) throw new UsageException("--context and --blind exclude each other");
-        if (parsed.GetValue(_blind) && parsed.GetValue(_ifUnchanged)) throw new UsageException("--blind and --if-unchanged exclude each other");
+        if (given is not null && parsed.GetValue(_blind)) throw new UsageException("--context and --blind cannot be combined");
+        if (parsed.GetValue(_blind) && parsed.GetValue(_ifUnchanged)) throw new UsageException("--blind and --if-unchanged cannot be combined");
         if (parsed.GetValue(_blind)) return DynamoContext.None;
         if (given is not null) return DynamoContext.Parse(given);
         try

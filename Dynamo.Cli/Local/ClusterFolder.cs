@@ -91,7 +91,7 @@ internal sealed partial class ClusterFolder(string path)
         foreach (var node in cluster.Nodes)
         {
             // Files are named after it.
-            if (!NodeName().IsMatch(node.Name)) throw new FormatException($"'{node.Name}' is no name of a node");
+            if (!NodeName().IsMatch(node.Name)) throw new FormatException($"'{node.Name}' is not a valid node name");
             NodeAddress.Parse(node.Address);
         }
         return cluster;

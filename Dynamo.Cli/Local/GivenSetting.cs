@@ -35,10 +35,10 @@ internal static partial class GivenSetting
     public static (string Key, string Value) Parse(string text)
     {
         var sign = text.IndexOf('=');
-        if (sign < 1) throw new UsageException($"--set {text}: KEY=VALUE is wanted, such as dynamo.limits.value-bytes=8MiB");
+        if (sign < 1) throw new UsageException($"--set {text}: expected KEY=VALUE, such as dynamo.limits.value-bytes=8MiB");
         var (key, value) = (CheckedKey("--set", text[..sign].Trim()), text[(sign + 1)..].Trim());
         if (value.Any(char.IsControl)) throw new UsageException($"--set {key}: the value is not one line of text");
-        if (value.StartsWith('{')) throw new UsageException($"--set {key}: one value is wanted, not a section; --set may be given several times");
+        if (value.StartsWith('{')) throw new UsageException($"--set {key}: expected one value, not a section; repeat --set for each setting");
         return (key, value);
     }
 
@@ -49,7 +49,7 @@ internal static partial class GivenSetting
         if (Decided.TryGetValue(key, out var why)) throw new UsageException($"{option} {key}: {why}");
         // The node's program knows the keys under dynamo, and leaves those of the runtime to Akka.NET, which ignores what it does not know.
         if (key.StartsWith("akka.", StringComparison.Ordinal) && !key.StartsWith(OwnDispatchers, StringComparison.Ordinal) && !Runtime.Value.HasPath(key))
-            throw new UsageException($"{option} {key}: neither Akka.NET nor the product has such a setting");
+            throw new UsageException($"{option} {key}: unknown setting");
         return key;
     }
 

@@ -16,7 +16,7 @@ internal static class HttpPorts
     {
         if (first is { } port)
         {
-            if (port < 1 || port + starting.Count - 1 > 65535) throw new UsageException($"--http-port {port} with {starting.Count} nodes is not from 1 to {65536 - starting.Count}");
+            if (port < 1 || port + starting.Count - 1 > 65535) throw new UsageException($"--http-port must be between 1 and {65536 - starting.Count} for {starting.Count} nodes (got {port})");
             return cluster.With(starting.Select((n, i) => n with { HttpPort = port + i }));
         }
         var bare = starting.Where(n => n.HttpPort is null).ToArray();

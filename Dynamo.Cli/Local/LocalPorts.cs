@@ -19,7 +19,7 @@ internal static class LocalPorts
             var first = Random.Shared.Next(10_000, 31_000);
             if (Enumerable.Range(first, count).All(IsFree)) return first;
         }
-        throw new FailedException($"no {count} free ports in a row were found");
+        throw new FailedException($"could not find {count} consecutive free ports");
     }
 
     /// <summary>Free ports from <paramref name="first"/> on, where those of <paramref name="taken"/> count as in use.</summary>
@@ -27,7 +27,7 @@ internal static class LocalPorts
     public static IReadOnlyList<int> From(int first, int count, IReadOnlySet<int> taken)
     {
         int[] free = [.. Enumerable.Range(first, 65536 - first).Where(p => !taken.Contains(p) && IsFree(p)).Take(count)];
-        return free.Length == count ? free : throw new FailedException($"no {count} free ports from {first} on were found");
+        return free.Length == count ? free : throw new FailedException($"could not find {count} free ports starting at {first}");
     }
 
     public static bool IsFree(int port)

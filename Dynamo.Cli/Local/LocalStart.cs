@@ -85,7 +85,7 @@ internal static class LocalStart
         var known = folder.Load();
         if (asked.Unset.FirstOrDefault(key => known?.GivenSettings.ContainsKey(key) != true) is { } unknown)
         {
-            var there = known?.GivenSettings.Count > 0 ? $": there are {string.Join(", ", known.GivenSettings.Keys.Order())}" : "";
+            var there = known?.GivenSettings.Count > 0 ? $": it has {string.Join(", ", known.GivenSettings.Keys.Order())}" : "";
             throw new UsageException($"--unset {unknown}: the cluster in {folder.Path} has no such setting{there}");
         }
         return Plan(folder, known, asked).With(asked.Set, asked.Unset);
@@ -101,11 +101,11 @@ internal static class LocalStart
             throw new UsageException($"the cluster in {folder.Path} keeps its data in {known.Engine}, not {engine}: leave --engine out, or name another folder with --dir");
         var running = known.Present.Count(NodeProcesses.IsRunning);
         if (running > 0 && asked.ChangesSettings)
-            throw new UsageException($"the cluster in {folder.Path} is running, or part of it, and a node reads its settings when it starts: run 'dynamo down --dir {folder.Path}' first");
+            throw new UsageException($"the cluster in {folder.Path} is running, and settings are read at startup: run 'dynamo down --dir {folder.Path}' first");
         if (running > 0 && asked.Port is not null)
-            throw new UsageException($"the cluster in {folder.Path} is running, or part of it: leave --port out");
+            throw new UsageException($"the cluster in {folder.Path} is running: omit --port");
         if (running > 0 && asked is { HttpPort: not null, Add: null })
-            throw new UsageException($"the cluster in {folder.Path} is running, or part of it: leave --http-port out");
+            throw new UsageException($"the cluster in {folder.Path} is running: omit --http-port");
         if (asked.Add is { } add) return More(known, add);
         if (running == known.Present.Count)
             throw new UsageException($"the cluster in {folder.Path} is running: 'dynamo down --dir {folder.Path}' stops it");
@@ -115,7 +115,7 @@ internal static class LocalStart
     // Names are never reused, nor are the ports of nodes that have left: they may still be running.
     private static LocalCluster More(LocalCluster known, int add)
     {
-        if (add < 1 || known.Present.Count + add > MaxNodes) throw new UsageException($"--add {add} is not from 1 to {MaxNodes - known.Present.Count}");
+        if (add < 1 || known.Present.Count + add > MaxNodes) throw new UsageException($"--add must be between 1 and {MaxNodes - known.Present.Count} (got {add})");
         var last = known.Nodes.Max(n => NodeAddress.Parse(n.Address).Port);
         var ports = LocalPorts.From(last + 1, add, known.Nodes.Select(n => n.HttpPort ?? 0).ToHashSet());
         var more = ports.Select((port, i) => new LocalNode($"n{known.Nodes.Count + i + 1}", $"127.0.0.1:{port}", 0, 0));
@@ -125,8 +125,8 @@ internal static class LocalStart
     private static LocalCluster New(UpRequest asked)
     {
         var (nodes, port) = (asked.Nodes ?? 5, asked.Port ?? 7100);
-        if (nodes is < 1 or > MaxNodes) throw new UsageException($"--nodes {nodes} is not from 1 to {MaxNodes}");
-        if (port < 1 || port + nodes - 1 > 65535) throw new UsageException($"--port {port} with {nodes} nodes is not from 1 to {65536 - nodes}");
+        if (nodes is < 1 or > MaxNodes) throw new UsageException($"--nodes must be between 1 and {MaxNodes} (got {nodes})");
+        if (port < 1 || port + nodes - 1 > 65535) throw new UsageException($"--port must be between 1 and {65536 - nodes} for {nodes} nodes (got {port})");
         // A unique name: nodes of two local clusters that meet at a port must not accept each other as members.
         return new LocalCluster($"local-{Random.Shared.Next(1 << 24):x6}", asked.Engine ?? "sqlite", [.. Enumerable.Range(0, nodes).Select(i => new LocalNode($"n{i + 1}", $"127.0.0.1:{port + i}", 0, 0))]);
     }

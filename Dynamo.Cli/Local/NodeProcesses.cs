@@ -36,7 +36,7 @@ internal static partial class NodeProcesses
         }
         catch (Win32Exception e)
         {
-            throw new FailedException($"node {node.Name}: {info.FileName} does not start: {e.Message}");
+            throw new FailedException($"node {node.Name}: could not start {info.FileName}: {e.Message}");
         }
     }
 
@@ -48,7 +48,7 @@ internal static partial class NodeProcesses
         if (Directory.Exists(folder)) info.WorkingDirectory = folder;
         try
         {
-            using var process = Process.Start(info) ?? throw new FailedException($"{info.FileName} does not start");
+            using var process = Process.Start(info) ?? throw new FailedException($"could not start {info.FileName}");
             var (said, refused) = (process.StandardOutput.ReadToEndAsync(cancellation), process.StandardError.ReadToEndAsync(cancellation));
             await process.StandardInput.WriteAsync(text.AsMemory(), cancellation);
             process.StandardInput.Close();
@@ -57,7 +57,7 @@ internal static partial class NodeProcesses
         }
         catch (Win32Exception e)
         {
-            throw new FailedException($"{info.FileName} does not start: {e.Message}");
+            throw new FailedException($"could not start {info.FileName}: {e.Message}");
         }
     }
 

@@ -43,7 +43,7 @@ internal static partial class CommandLine
         hostname.Validators.Add(result =>
         {
             if (result.Tokens is [{ Value: var name }] && Uri.CheckHostName(name) == UriHostNameType.Unknown)
-                result.AddError($"--hostname {name} is no host name or IP address.");
+                result.AddError($"--hostname {name} is not a host name or IP address.");
         });
         return hostname;
     }
@@ -83,7 +83,7 @@ internal static partial class CommandLine
 
     /// <summary>Describes a word that is not text, but for the sign that replaces its bytes: two such keys, or values, would be one. Null: there is none.</summary>
     public static string? NoText(IEnumerable<string> words) =>
-        words.Any(w => w.Contains('\uFFFD')) ? "a word is not UTF-8: give such a key in hex, with --hex, and such a value in a file, with --value-file." : null;
+        words.Any(w => w.Contains('\uFFFD')) ? "an argument is not UTF-8: use --hex for binary keys and --value-file for binary values." : null;
 
     /// <summary>Describes the error in a command line; for an unknown command, lists the known ones.</summary>
     public static string Mistake(ParseResult parsed)
@@ -91,7 +91,7 @@ internal static partial class CommandLine
         var commands = parsed.CommandResult.Command.Subcommands;
         if (commands.Count == 0) return WithoutTypes(parsed.Errors[0].Message);
         var known = string.Join(", ", commands.Select(c => c.Name));
-        return parsed.UnmatchedTokens.Count > 0 ? $"'{parsed.UnmatchedTokens[0].ReplaceLineEndings(" ")}' is not a command: there are {known}." : $"a command is wanted: {known}.";
+        return parsed.UnmatchedTokens.Count > 0 ? $"'{parsed.UnmatchedTokens[0].ReplaceLineEndings(" ")}' is not a command: expected one of {known}." : $"expected a command: {known}.";
     }
 
     /// <summary>Describes a word that was meant as an option but is none; null: there is no such word. The parser takes it as a key or a value.</summary>
@@ -113,7 +113,7 @@ internal static partial class CommandLine
     {
         var line = string.Join(' ', message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
         var number = NoNumber().Match(line);
-        if (number.Success) return $"{number.Groups["word"].Value} is not a whole number of {number.Groups["bits"].Value} bits, for {number.Groups["name"].Value}.";
+        if (number.Success) return $"{number.Groups["word"].Value} is not a {number.Groups["bits"].Value}-bit integer, for {number.Groups["name"].Value}.";
         var type = line.IndexOf(" as expected type", StringComparison.Ordinal);
         return $"{(type < 0 ? line : line[..type]).TrimEnd('.')}.";
     }
@@ -150,7 +150,7 @@ internal static partial class CommandLine
         double? scale = text[digits.Length..] switch { "ms" => 1, "s" => 1000, "m" => 60_000, "h" => 3_600_000, "d" => 86_400_000, _ => null };
         if (scale is { } unit && double.TryParse(digits, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
             && number * unit is >= BucketOptions.MinTtlMs and <= BucketOptions.MaxTtlMs) return TimeSpan.FromMilliseconds(number * unit);
-        argument.AddError($"--ttl {text} is not a time from 1s to 36500d, with ms, s, m, h or d, or never.");
+        argument.AddError($"--ttl {text} is not a duration from 1s to 36500d (units: ms, s, m, h, d) or never.");
         return null;
     }
 

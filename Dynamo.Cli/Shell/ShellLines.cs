@@ -21,7 +21,7 @@ internal sealed class ShellLines
         _editor = new LineEditor("dynamo> ", _history, text => root.Parse(text).GetCompletions(text.Length).Select(c => c.Label));
         LoadHistory();
         Console.CancelKeyPress += OnInterrupt;
-        Console.Out.WriteLine("Commands are those of 'dynamo'; 'help' lists them, Tab completes, 'exit' ends.");
+        Console.Out.WriteLine("Enter commands without 'dynamo'. 'help' lists them, Tab completes, 'exit' quits.");
     }
 
     public static bool IsTerminal => !Console.IsInputRedirected && !Console.IsOutputRedirected;

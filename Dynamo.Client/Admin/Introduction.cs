@@ -51,7 +51,7 @@ internal sealed class Introduction(NodeQuestions nodes, NodeAddress contact, Nod
         if (cut.Length > 0)
         {
             throw new DynamoBadRequestException(
-                $"node {node.Id} is not reached at {node.Address} from {string.Join(", ", cut)}: check the network between them, and its address "
+                $"node {node.Id} is unreachable at {node.Address} from {string.Join(", ", cut)}: check the network between them, and its address "
                 + "(akka.remote.dot-netty.tcp.hostname, public-hostname, public-port)");
         }
     }

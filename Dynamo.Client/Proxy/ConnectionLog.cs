@@ -34,9 +34,9 @@ internal sealed partial class ConnectionLog(ILogger logger)
     [LoggerMessage(2, LogLevel.Information, "The ring has changed: epoch {Epoch}")]
     private partial void RingChanged(long epoch);
 
-    [LoggerMessage(3, LogLevel.Warning, "Node {Node} at {Address} does not answer or serve: requests go to other nodes")]
+    [LoggerMessage(3, LogLevel.Warning, "Node {Node} at {Address} is unavailable: requests go to other nodes")]
     private partial void Silent(NodeId node, string address);
 
-    [LoggerMessage(4, LogLevel.Information, "Node {Node} answers again")]
+    [LoggerMessage(4, LogLevel.Information, "Node {Node} is available again")]
     private partial void Back(NodeId node);
 }

@@ -64,11 +64,11 @@ public static class DynamoCodec
         {
             try
             {
-                return JsonSerializer.Deserialize(bytes.Span, type) ?? throw new FormatException($"the value is null, not JSON of {typeof(T).Name}");
+                return JsonSerializer.Deserialize(bytes.Span, type) ?? throw new FormatException($"the value is null: expected JSON for {typeof(T).Name}");
             }
             catch (JsonException e)
             {
-                throw new FormatException($"the value is not JSON of {typeof(T).Name}: {e.Message}", e);
+                throw new FormatException($"the value is not valid JSON for {typeof(T).Name}: {e.Message}", e);
             }
         }
     }

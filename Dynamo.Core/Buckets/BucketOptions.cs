@@ -18,7 +18,7 @@ public sealed record BucketOptions(QuorumRules Quorum, ConflictMode Conflicts, i
     /// <summary>The reason why a value cannot live so long; null: it can.</summary>
     /// <param name="ttlMs">0: for ever.</param>
     public static string? WhyNotTtl(long ttlMs) =>
-        ttlMs is 0 or (>= MinTtlMs and <= MaxTtlMs) ? null : $"ttl = {ttlMs} ms is not from 1 s to 100 years (0: values do not expire)";
+        ttlMs is 0 or (>= MinTtlMs and <= MaxTtlMs) ? null : $"ttl must be between 1 s and 100 years, or 0 for no expiry (got {ttlMs} ms)";
 
     /// <summary>The reason why a bucket of this name cannot have these options; null: it can.</summary>
     public string? WhyNot(string bucket)

@@ -89,7 +89,7 @@ internal sealed class CounterContent : DataContent
         Forget(recent, isAgain: false, MaxFirst, others);
         Forget(recent, isAgain: true, MaxAgain, others);
         var after = IsInRange(sum) ? new CounterContent(others.Add(new Part(write.Dot, (long)sum, [.. recent])).Sort((a, b) => a.Dot.CompareTo(b.Dot))) : null;
-        return after is not null && IsInRange(after.Total) ? after : throw new BadOperationException("the counter would leave the range of a signed 64-bit number");
+        return after is not null && IsInRange(after.Total) ? after : throw new BadOperationException("the counter would overflow a signed 64-bit integer");
     }
 
     private static bool IsInRange(Int128 value) => value >= long.MinValue && value <= long.MaxValue;

@@ -16,7 +16,7 @@ public static class BucketChange
         if (self.IsGone) return (state, $"node {self.Id} has left the cluster or was removed");
         if (options.WhyNot(bucket) is { } reason) return (state, reason);
         if (!state.Buckets.ContainsKey(bucket) && state.Buckets.Count >= MaxBuckets)
-            return (state, $"bucket {bucket}: {MaxBuckets} buckets have options of their own, which is the limit");
+            return (state, $"bucket {bucket}: the limit of {MaxBuckets} buckets with custom options is reached");
         var version = (state.Buckets.TryGetValue(bucket, out var entry) ? entry.Version : 0) + 1;
         return (state.With(bucket, new BucketEntry(version, options)), null);
     }

@@ -17,14 +17,14 @@ public static class HostReach
     /// <summary>The reason why a node cannot be known by a host with these seeds; null: it can, as far as the texts say.</summary>
     public static string? WhyNot(string host, IEnumerable<NodeAddress> seeds)
     {
-        if (Of(host) == AddressReach.Any) return "means all addresses of this machine, and other nodes reach it by none of that name";
+        if (Of(host) == AddressReach.Any) return "is a wildcard address, which other nodes cannot connect to";
         foreach (var seed in seeds)
         {
-            if (Of(seed.Host) == AddressReach.Any) return $"cannot work with the seed {seed}: that means all addresses of a machine, and nobody reaches it by that";
+            if (Of(seed.Host) == AddressReach.Any) return $"cannot use the seed {seed}, which is a wildcard address";
             if (IsMutual(host, seed.Host)) continue;
             return Of(host) == AddressReach.Loopback
-                ? $"is reached only from this machine, and the seed {seed} is another one"
-                : $"is this machine's for others, and the seed {seed} is reached only from its own machine";
+                ? $"is a loopback address, but the seed {seed} is remote"
+                : $"is an external address, but the seed {seed} is a loopback address";
         }
         return null;
     }

@@ -27,14 +27,14 @@ public sealed record RingPlan(
         var ring = state.Ring;
         if (ring.To.IsNone) throw new PlanException("there is no ring yet");
         var staged = state.Staged.ToDictionary();
-        if (staged.Count == 0 && !ring.IsSettled) throw new PlanException($"nothing is staged; the plan of epoch {ring.Epoch} is under way");
+        if (staged.Count == 0 && !ring.IsSettled) throw new PlanException($"nothing is staged; the plan of epoch {ring.Epoch} is in progress");
         var claimants = ClaimantsOf(state, staged);
         if (claimants.IsEmpty) throw new PlanException("no node would be left: the last one cannot leave");
         var replacements = staged.Where(s => s.Value is { Kind: ChangeKind.Replace, By: not null }).ToDictionary(s => s.Key, s => s.Value.By!.Value);
         var replicas = Math.Min(QuorumRules.MaxN, state.MaxReplicas(fallback));
         var owners = Claim.Assign(ring.Serving.Owners, claimants, replicas, replacements);
         var target = new HashRing(ring.Epoch + 1, owners);
-        if (staged.Count == 0 && target.HasOwnersOf(ring.Serving)) throw new PlanException("nothing is staged, and the ring is as it should be");
+        if (staged.Count == 0 && target.HasOwnersOf(ring.Serving)) throw new PlanException("nothing is staged, and the ring needs no rebalancing");
         ImmutableArray<NodeId> removed =
         [
             .. staged.Where(s => s.Value.Kind == ChangeKind.ForceRemove || (s.Value.Kind == ChangeKind.Replace && !isReachable(s.Key))).Select(s => s.Key).Order(),
@@ -56,13 +56,13 @@ public sealed record RingPlan(
         if (!ring.IsSettled && Removed.IsEmpty)
         {
             var left = Enumerable.Range(0, ring.To.PartitionCount).Count(p => !ring.IsMoved(p));
-            throw new PlanException($"the change of epoch {ring.Epoch} is under way: {left} of {ring.To.PartitionCount} partitions still have to move. Wait for it, or force-remove the node that holds it up");
+            throw new PlanException($"the change of epoch {ring.Epoch} is in progress: {left} of {ring.To.PartitionCount} partitions still have to move. Wait for it, or force-remove the node that blocks it");
         }
         var standings = StandingsAfter(state, staged);
         foreach (var (node, status) in standings)
             // A node that this one has not met (a founder that never came, or any node if this one's store is new) counts as silent too.
             if (status is MemberStatus.Up or MemberStatus.Leaving && !(state.Members.TryGetValue(node, out var member) && member.IsGone) && !isReachable(node))
-                throw new PlanException($"node {node} does not answer, and every node that stays or hands over must know of a plan before anything moves. Bring it back, replace it, or force-remove it");
+                throw new PlanException($"node {node} does not answer, and every remaining or leaving node must acknowledge a plan. Restart, replace or force-remove it");
         return state.With(new RingVersion(ring.Serving, Target, Id, standings).KnownBy(self));
     }
 

@@ -45,12 +45,12 @@ public static class Staging
         var (state, epoch) = (view.State, view.State.Ring.Epoch);
         // Nobody waits until a node outside the ring knows of a plan. A plan that only such a node has could win when another one has long been carried out.
         if (state.Members.TryGetValue(view.Self, out var self) && self.Status == MemberStatus.Joining)
-            throw new PlanException($"node {view.Self} waits to join: commit through a node of the ring");
+            throw new PlanException($"node {view.Self} has not joined yet: commit through a ring member");
         if (epoch != baseEpoch) throw new PlanException($"the ring is at epoch {epoch} now, but the plan was made for epoch {baseEpoch}: plan again");
         var plan = RingPlan.Of(state, fallback, IsReachable);
         return plan.Id == planId
             ? plan.Commit(state, view.Self, IsReachable)
-            : throw new PlanException("the staged changes, or the replaced nodes that answer, are not those of the plan: look at the plan again");
+            : throw new PlanException("the staged changes, or the reachability of a replaced node, changed since the plan: plan again");
 
         bool IsReachable(NodeId node) => node == view.Self || view.IsHealthy(node);
     }
@@ -60,12 +60,12 @@ public static class Staging
         if (old.IsGone) throw new PlanException($"node {old.Id} is {Word(old)} already");
         if (by is not { } successor) throw new PlanException($"no node is named to replace {old.Id}");
         var member = Known(state, successor);
-        if (member.Status != MemberStatus.Joining) throw new PlanException($"node {successor} is {Word(member)}: a replacement is a node that waits to join");
+        if (member.Status != MemberStatus.Joining) throw new PlanException($"node {successor} is {Word(member)}: a replacement must not have joined yet");
         if (state.Staged.Any(s => s.Key != old.Id && s.Value.By == successor)) throw new PlanException($"node {successor} is staged to replace another node");
     }
 
     private static Member Known(ClusterState state, NodeId node) => state.Members.TryGetValue(node, out var member)
-        ? member : throw new PlanException($"there is no node {node}: there are {string.Join(", ", state.Members.Keys)}");
+        ? member : throw new PlanException($"there is no node {node}: members are {string.Join(", ", state.Members.Keys)}");
 
     private static string Word(Member member) => member.Status.ToString().ToLowerInvariant();
 }

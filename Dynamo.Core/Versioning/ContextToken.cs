@@ -71,7 +71,7 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
     public void Dispose() => _formerSeal.Dispose();
 
     private static byte FormOf(ReadOnlySpan<byte> body) => body[0] is var form && form is Form or FormerForm
-        ? form : throw new BadContextException($"the context has form {form}, which this version does not know: get the key again");
+        ? form : throw new BadContextException($"the context has unsupported format {form}: get the key again");
 
     private static CausalContext Read(ReadOnlyMemory<byte> body)
     {

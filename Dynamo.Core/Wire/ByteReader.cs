@@ -147,7 +147,7 @@ public ref struct ByteReader
 
     private readonly MalformedBytesException TooMany(ulong items) => new($"a list of {items} items in {Left} bytes");
 
-    private readonly MalformedBytesException LeftOver() => new($"{Left} bytes too many");
+    private readonly MalformedBytesException LeftOver() => new($"{Left} trailing bytes");
 
-    private readonly MalformedBytesException Truncated(int wanted) => new($"truncated: {wanted} bytes wanted, {Left} left");
+    private readonly MalformedBytesException Truncated(int wanted) => new($"truncated: expected {wanted} bytes, {Left} left");
 }

@@ -58,9 +58,9 @@ internal sealed class HoconCheck
         while (true)
         {
             _at.SkipBlanks();
-            if (_at.IsAtEnd && open is { } start) throw new HoconSyntaxException("the '{' that is opened here is never closed", start);
+            if (_at.IsAtEnd && open is { } start) throw new HoconSyntaxException("unclosed '{'", start);
             if (_at.IsAtEnd || _at.Next == '}') return;
-            if (_at.Next == ',') throw Refused("nothing comes before this ','");
+            if (_at.Next == ',') throw Refused("unexpected ','");
             if (IsInclude()) Include();
             else Member();
         }
@@ -85,14 +85,14 @@ internal sealed class HoconCheck
     {
         var start = _at.Position;
         _at.Take("include".Length);
-        if (_at.Next == '"') throw Refused("a blank is missing between include and the file's name");
+        if (_at.Next == '"') throw Refused("expected a space between include and the file name");
         _at.SkipWithinLine();
         var name = _at.Position;
-        if (_at.Next != '"' || _at.IsNext("\"\"\"")) throw Refused("an include is written: include \"file\"");
+        if (_at.Next != '"' || _at.IsNext("\"\"\"")) throw Refused("expected include \"file\"");
         _at.SkipQuoted();
         _includes.Add(new HoconMention(_at.Since(name)[1..^1], start));
         _at.SkipWithinLine();
-        if (_at.Next == ',') throw Refused("no ',' is read after an include: begin a new line instead");
+        if (_at.Next == ',') throw Refused("',' is not supported after an include: use a new line");
     }
 
     private void Member()
@@ -117,10 +117,10 @@ internal sealed class HoconCheck
                     Braces();
                     _depth = outside;
                     _at.SkipWithinLine();
-                    if (_at.Next == ',') throw Refused($"no ',' is read after '{name} {{ … }}': begin a new line instead, or write '{name} = {{ … }},'");
+                    if (_at.Next == ',') throw Refused($"',' is not supported after '{name} {{ … }}': use a new line, or write '{name} = {{ … }},'");
                     return;
                 case '=' when name.EndsWith('+'):
-                    throw new HoconSyntaxException("'+=' is not read: write the whole list", end - 1);
+                    throw new HoconSyntaxException("'+=' is not supported: write the whole list", end - 1);
                 case '=' or ':':
                     _at.Take();
                     Value(name, _at.Position - 1);
@@ -138,7 +138,7 @@ internal sealed class HoconCheck
         if (_at.Next == '"' && !_at.IsNext("\"\"\"")) _at.SkipQuoted();
         else if (_at.IsText && _at.Next != '.')
             while (_at.IsKey) _at.Take();
-        else throw Refused($"a key is wanted, which {Shown()} cannot begin");
+        else throw Refused($"expected a key, found {Shown()}");
     }
 
     private void Value(string name, int sign)
@@ -156,7 +156,7 @@ internal sealed class HoconCheck
         {
             var kind = _at.Next is '{' or '[' or '$' ? _at.Next : 't';
             if (first != '\0' && kind != first && (kind is '{' || first is '{' || (kind is 't' && first is '[') || (kind is '[' && first is 't')))
-                throw Refused("a value is text, or lists, or objects: what is of another kind begins on a new line");
+                throw Refused("cannot concatenate values of different types (string, list, object)");
             if (first is '\0' || kind is not '$') first = kind;
             switch (kind)
             {
@@ -166,7 +166,7 @@ internal sealed class HoconCheck
                 default:
                     if (_at.Next == '"') _at.SkipQuoted();
                     else if (_at.IsText) _at.SkipText();
-                    else throw Refused($"a value is wanted, which {Shown()} cannot begin: text with such a character is put in quotes");
+                    else throw Refused($"expected a value, found {Shown()}: quote strings that contain this character");
                     break;
             }
             while (_at.Next is ' ' or '\t') _at.Take();
@@ -184,8 +184,8 @@ internal sealed class HoconCheck
         if (_at.Next == ']' && _at.Position > inside) _emptyLists.Add(inside.._at.Position);
         while (_at.Next != ']')
         {
-            if (_at.IsAtEnd || _at.Next == '}') throw new HoconSyntaxException("the '[' that is opened here is never closed", open);
-            if (_at.Next == ',') throw Refused("nothing comes before this ','");
+            if (_at.IsAtEnd || _at.Next == '}') throw new HoconSyntaxException("unclosed '['", open);
+            if (_at.Next == ',') throw Refused("unexpected ','");
             Parts();
             EndOfValue(isList: true);
             _at.SkipBlanks();
@@ -199,19 +199,19 @@ internal sealed class HoconCheck
         _at.SkipWithinLine();
         if (_at.Next == ',') _at.Take();
         else if (_at.IsAtEnd || _at.Next == '\n' || _at.Next == '}' || (isList && _at.Next == ']')) return;
-        else if (_at.Next is '=' or ':') throw Refused($"a value with '{_at.Next}' is put in quotes, and another key begins on a new line");
-        else throw Refused($"{Shown()} cannot stand in a value: it is put in quotes");
+        else if (_at.Next is '=' or ':') throw Refused($"unexpected '{_at.Next}': quote the value, or start the next key on a new line");
+        else throw Refused($"{Shown()} is not allowed in an unquoted value");
     }
 
     private void Reference()
     {
         var start = _at.Position;
-        if (_at.IsNext("${?")) throw Refused("'${?…}' is not read: name what is set, as '${…}'");
-        if (!_at.IsNext("${")) throw Refused("'$' cannot stand in a value: it is put in quotes");
+        if (_at.IsNext("${?")) throw Refused("'${?…}' is not supported: use '${…}' with a defined setting");
+        if (!_at.IsNext("${")) throw Refused("'$' is not allowed in an unquoted value");
         _at.Take(2);
         _at.SkipText();
         var name = _at.Since(start)[2..];
-        if (_at.Next != '}' || name.Length == 0) throw new HoconSyntaxException("a reference is written ${path}, without blanks and quotes", start);
+        if (_at.Next != '}' || name.Length == 0) throw new HoconSyntaxException("expected ${path}, without spaces or quotes", start);
         _at.Take();
         _references.Add(new HoconMention(name, start));
     }
@@ -221,7 +221,7 @@ internal sealed class HoconCheck
         if (++_depth > MaxDepth) throw Refused($"nested more than {MaxDepth} deep");
     }
 
-    private static HoconSyntaxException NoValue(string key, int position) => new($"'{key}' has no value: '= …' or '{{ … }}' is wanted", position);
+    private static HoconSyntaxException NoValue(string key, int position) => new($"'{key}' has no value: expected '= …' or '{{ … }}'", position);
 
     private string Shown() => _at.IsAtEnd ? "the end of the text" : char.IsWhiteSpace(_at.Next) ? "a blank" : $"'{_at.Next}'";
 

@@ -45,7 +45,7 @@ internal sealed class HoconReader
     private static string Why(Exception e) => e switch
     {
         FileNotFoundException or DirectoryNotFoundException => "there is no such file",
-        UnauthorizedAccessException => "it is a folder, or may not be read",
+        UnauthorizedAccessException => "it is a folder, or permission is denied",
         _ => e.Message.ReplaceLineEndings(" "),
     };
 

@@ -67,14 +67,14 @@ internal sealed class HoconTokens(string text)
         if (IsNext("\"\"\""))
         {
             var end = text.IndexOf("\"\"\"", start + 3, StringComparison.Ordinal);
-            if (end < 0) throw new HoconSyntaxException("the text that begins with \"\"\" here is never closed", start);
+            if (end < 0) throw new HoconSyntaxException("unterminated \"\"\" string", start);
             Position = end + 3;
             return;
         }
         Take();
         while (Next != '"')
         {
-            if (IsAtEnd || Next == '\n') throw new HoconSyntaxException("the quote that is opened here is not closed on its line", start);
+            if (IsAtEnd || Next == '\n') throw new HoconSyntaxException("unterminated string", start);
             if (Next == '\\') SkipEscape();
             else Take();
         }
@@ -86,7 +86,7 @@ internal sealed class HoconTokens(string text)
         var escaped = Position + 1 < text.Length ? text[Position + 1] : '\n';
         if (escaped == 'u' && Position + 6 <= text.Length && text.AsSpan(Position + 2, 4).IndexOfAnyExcept(HexDigits) < 0) Take(6);
         else if (Escapes.Contains(escaped, StringComparison.Ordinal)) Take(2);
-        else if (escaped == 'u') throw new HoconSyntaxException("\\u is followed by four hexadecimal digits", Position);
-        else throw new HoconSyntaxException($"there is no escape '\\{(escaped == '\n' ? "" : escaped)}': a backslash is written '\\\\', and a path may have '/' instead", Position);
+        else if (escaped == 'u') throw new HoconSyntaxException("expected four hexadecimal digits after \\u", Position);
+        else throw new HoconSyntaxException($"invalid escape '\\{(escaped == '\n' ? "" : escaped)}': write a backslash as '\\\\', or use '/' in paths", Position);
     }
 }

@@ -66,7 +66,7 @@ internal sealed class AdminOrders(NodeAccess node)
     {
         var timeout = TimeoutOf(http);
         var asked = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.LeaveOrder, Node);
-        var member = await MemberAsync(http, asked.Node ?? throw new ProblemException(400, $"node: is missing: {Node} is wanted", "node", Node), timeout);
+        var member = await MemberAsync(http, asked.Node ?? throw new ProblemException(400, $"node: is missing: expected {Node}", "node", Node), timeout);
         await DoAsync(node.Admin.LeaveAsync(node.Self, member.Id, timeout, http.RequestAborted));
         await StagedAsync(http, timeout);
     }
@@ -82,9 +82,9 @@ internal sealed class AdminOrders(NodeAccess node)
         if (asked.Plan is { } wanted && !wanted.Equals(plan.Id, StringComparison.OrdinalIgnoreCase))
             throw new ProblemException(409, $"plan: the plan is now {plan.Id}, not {wanted}: review it with POST /admin/plan", "plan");
         if (asked.Plan is null && plan.RemovedAlive is { Count: > 0 } alive)
-            throw new ProblemException(409, $"plan: is missing, and the plan {plan.Id} removes {string.Join(", ", alive)}, which {(alive.Count == 1 ? "is" : "are")} alive: name it, or take it back with POST /admin/clear", "plan");
+            throw new ProblemException(409, $"plan: is missing, and the plan {plan.Id} removes {string.Join(", ", alive)}, which {(alive.Count == 1 ? "is" : "are")} alive: pass its id, or cancel with POST /admin/clear", "plan");
         if (!await DoAsync(node.Admin.CommitAsync(node.Self, plan, timeout, http.RequestAborted)))
-            throw new ProblemException(409, "another operator's plan won: nothing of this one was done; see GET /admin/status, then stage and plan again");
+            throw new ProblemException(409, "another operator's plan won: this one was not applied; see GET /admin/status, then stage and plan again");
         await Answer.JsonAsync(http, new CommitDocument(plan.Id, plan.Epoch, plan.Moves), HttpJson.Plain.CommitDocument);
     }
 
@@ -115,7 +115,7 @@ internal sealed class AdminOrders(NodeAccess node)
     {
         var members = (await node.Admin.ClusterAsync(node.Self, timeout, http.RequestAborted)).Present.ToArray();
         return Array.Find(members, m => m.Id.Name == name)
-            ?? throw new ProblemException(404, $"node: there is no '{name}': there are {string.Join(", ", members.Select(m => m.Id.Name))}", "node");
+            ?? throw new ProblemException(404, $"node: there is no '{name}': members are {string.Join(", ", members.Select(m => m.Id.Name))}", "node");
     }
 
     // The request is right, but the cluster's state does not allow it.

@@ -32,16 +32,16 @@ internal static class UpdateText
         { By: null, Value: { } value, Add: null, Remove: null, On: null } => DynamoUpdate.Assign(value.Bytes),
         { By: null, Value: null, Add: null, Remove: null, On: { } isOn } => DynamoUpdate.Switch(isOn),
         { By: null, Value: null, On: null } when (asked.Add?.Count ?? 0) + (asked.Remove?.Count ?? 0) > 0 => Change(asked.Add, asked.Remove),
-        _ => throw new ProblemException(400, $"update.{name}: one type's members are wanted: by, or add and remove, or value, or on", $"update.{name}", Map),
+        _ => throw new ProblemException(400, $"update.{name}: expected the fields of one type: by, add and remove, value, or on", $"update.{name}", Map),
     };
 
     private static DynamoField NameOf(FieldName? asked) =>
         asked is { Field: { } field, Type: { } type } && Enum.GetValues<DynamoFieldType>().FirstOrDefault(t => t.ToString().Equals(type, StringComparison.OrdinalIgnoreCase)) is var found && Enum.IsDefined(found)
             ? new DynamoField(field, found)
-            : throw new ProblemException(400, "remove: a field and its type (counter, set, register or flag) are wanted", "remove", """{"field":"old","type":"set"}""");
+            : throw new ProblemException(400, "remove: expected a field and its type (counter, set, register or flag)", "remove", """{"field":"old","type":"set"}""");
 
     private static DynamoUpdate Change(IReadOnlyList<ByteText>? adds, IReadOnlyList<ByteText>? removes) =>
         DynamoUpdate.Change((adds ?? []).Select(e => e.Bytes), (removes ?? []).Select(e => e.Bytes));
 
-    private static ProblemException Missing(string field, string example) => new(400, $"{field}: is missing: {example} is wanted", field, example);
+    private static ProblemException Missing(string field, string example) => new(400, $"{field}: is missing: expected {example}", field, example);
 }

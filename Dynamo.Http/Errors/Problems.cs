@@ -22,7 +22,7 @@ internal static partial class Problems
         DynamoUnavailableException => Problem.Of(503, e.Message),
         ObjectDisposedException => Problem.Of(503, "the node is stopping"),
         // Kestrel's own: a body that ends early, a malformed chunk.
-        BadHttpRequestException { StatusCode: StatusCodes.Status408RequestTimeout } => Problem.Of(408, "the body comes too slowly: at least 240 bytes a second are wanted, after the first 5 seconds", "body", "240 bytes a second"),
+        BadHttpRequestException { StatusCode: StatusCodes.Status408RequestTimeout } => Problem.Of(408, "the body arrived too slowly: the minimum is 240 bytes per second after the first 5 seconds", "body", "240 bytes a second"),
         BadHttpRequestException bad => Problem.Of(bad.StatusCode, bad.Message.TrimEnd('.')),
         _ => null,
     };

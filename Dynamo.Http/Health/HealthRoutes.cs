@@ -32,9 +32,9 @@ internal sealed class HealthRoutes(NodeAccess node, string name)
     public static string? WhyNot(string node, NodeStatus? status) => status switch
     {
         null => $"node {node} did not answer within {Limit.TotalSeconds:0}s",
-        { RingEpoch: 0 } => $"node {node} has no ring yet, or asks whether it is still a member",
+        { RingEpoch: 0 } => $"node {node} has no ring yet, or is confirming its membership",
         { IsDraining: true } => $"node {node} is drained",
-        { StoreFailure: { Length: > 0 } why } => $"the store of node {node} takes no writes: {why}",
+        { StoreFailure: { Length: > 0 } why } => $"the store of node {node} rejects writes: {why}",
         _ => null,
     };
 

@@ -15,7 +15,7 @@ internal static class BrowserGuard
     public static string? WhyNot(string host, string origin, bool isLoopback)
     {
         if (origin.Length > 0 && (!Uri.TryCreate(origin, UriKind.Absolute, out var from) || !from.Authority.Equals(host, StringComparison.OrdinalIgnoreCase)))
-            return $"Origin: a page of '{origin}' may not use this node";
+            return $"Origin: cross-origin requests from '{origin}' are not allowed";
         return isLoopback && !IsLoopback(new HostString(host).Host) ? $"Host: '{host}' is not a loopback address, and the node listens on one (dynamo.http.hostname)" : null;
     }
 

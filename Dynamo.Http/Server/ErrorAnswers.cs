@@ -25,7 +25,7 @@ internal sealed partial class ErrorAnswers(RequestDelegate next, ILogger<ErrorAn
             var problem = Problems.Of(e);
             if (problem is null) Failed(logger, e, http.Request.Method, http.Request.Path);
             if (http.Response.HasStarted) http.Abort();
-            else await Answer.ProblemAsync(http, problem ?? Problem.Of(500, "the node failed to answer: its log says why"));
+            else await Answer.ProblemAsync(http, problem ?? Problem.Of(500, "internal error: see the node's log"));
         }
     }
 

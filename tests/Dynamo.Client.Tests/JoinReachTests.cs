@@ -36,7 +36,7 @@ public sealed class JoinReachTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<
         Play(Given.N3, reaches: false);
         Play(Given.N4, reaches: true);
         var refused = await Assert.ThrowsAsync<DynamoBadRequestException>(IntroduceAsync);
-        Assert.StartsWith($"node n4 is not reached at {_peers[Given.N4].Address} from n3: ", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"node n4 is unreachable at {_peers[Given.N4].Address} from n3: ", refused.Message, StringComparison.Ordinal);
         Assert.Contains("akka.remote.dot-netty.tcp.hostname", refused.Message, StringComparison.Ordinal);
     }
 

@@ -30,6 +30,6 @@ public sealed class SameAddressTests(Peers peers) : ClientTest(peers)
     public async Task A_hostname_that_is_none_is_refused(string hostname)
     {
         var refused = await Assert.ThrowsAsync<ArgumentException>(() => ConnectAloneAsync(o => o with { Hostname = hostname }));
-        Assert.Contains($"'{hostname}' is no host name or IP address", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"'{hostname}' is not a host name or IP address", refused.Message, StringComparison.Ordinal);
     }
 }

@@ -26,7 +26,7 @@ public sealed class ServicesTests(Peers peers) : ClientTest(peers)
         var report = await health.CheckHealthAsync();
         Assert.Equal(HealthStatus.Unhealthy, report.Status);
         Assert.StartsWith("no answer from", report.Entries["dynamo"].Description, StringComparison.Ordinal);
-        AwaitCondition(() => log.Text.Any(line => line.EndsWith("does not answer or serve: requests go to other nodes", StringComparison.Ordinal)), Given.Long, Given.Often);
+        AwaitCondition(() => log.Text.Any(line => line.EndsWith("is unavailable: requests go to other nodes", StringComparison.Ordinal)), Given.Long, Given.Often);
     }
 
     private sealed class Lines : ILoggerProvider, ILogger

@@ -13,11 +13,11 @@ public sealed class AddressTests : IDisposable
     public void Dispose() => _host.Dispose();
 
     [Theory]
-    [InlineData("akka.remote.dot-netty.tcp.hostname = \"0.0.0.0\"", "akka.remote.dot-netty.tcp.hostname = '0.0.0.0' means all addresses of this machine")]
-    [InlineData("akka.remote.dot-netty.tcp.hostname = \"::\"", "akka.remote.dot-netty.tcp.hostname = '::' means all addresses")]
-    [InlineData("akka.remote.dot-netty.tcp.public-hostname = \"0.0.0.0\"", "akka.remote.dot-netty.tcp.public-hostname = '0.0.0.0' means all addresses")]
-    [InlineData("dynamo.cluster.seeds = [\"10.0.0.1:7100\"]", "hostname = '127.0.0.1' is reached only from this machine, and the seed 10.0.0.1:7100 is another one")]
-    [InlineData("dynamo.cluster.seeds = [\"zzz\"]", "dynamo.cluster.seeds = ['zzz']: host:port, which 'zzz' is not, is wanted")]
+    [InlineData("akka.remote.dot-netty.tcp.hostname = \"0.0.0.0\"", "akka.remote.dot-netty.tcp.hostname = '0.0.0.0' is a wildcard address")]
+    [InlineData("akka.remote.dot-netty.tcp.hostname = \"::\"", "akka.remote.dot-netty.tcp.hostname = '::' is a wildcard address")]
+    [InlineData("akka.remote.dot-netty.tcp.public-hostname = \"0.0.0.0\"", "akka.remote.dot-netty.tcp.public-hostname = '0.0.0.0' is a wildcard address")]
+    [InlineData("dynamo.cluster.seeds = [\"10.0.0.1:7100\"]", "hostname = '127.0.0.1' is a loopback address, but the seed 10.0.0.1:7100 is remote")]
+    [InlineData("dynamo.cluster.seeds = [\"zzz\"]", "dynamo.cluster.seeds = ['zzz']: expected host:port, which 'zzz' is not,")]
     [InlineData("dynamo.cluster.founders = [n1, \"n 2\"]", "dynamo.cluster.founders = ['n1', 'n 2']")]
     [InlineData("akka.remote.dot-netty.tcp.public-port = x", "akka.remote.dot-netty.tcp.public-port = 'x'")]
     public async Task An_address_that_leads_nowhere_is_refused_at_the_start_in_one_line(string hocon, string said)
@@ -31,7 +31,7 @@ public sealed class AddressTests : IDisposable
     public async Task A_node_that_listens_on_all_addresses_is_known_by_its_public_hostname_and_warns_that_it_is_open()
     {
         await _host.StartAsync("akka.remote.dot-netty.tcp { hostname = \"0.0.0.0\", public-hostname = \"127.0.0.1\" }");
-        await _host.AwaitLineAsync("whoever reaches the port can read, write and administer the cluster");
+        await _host.AwaitLineAsync("anyone who can reach the port can read, write and administer the cluster");
         await using var dynamo = await _host.ConnectAsync();
         await dynamo.PutAsync("key", "value"u8.ToArray(), DynamoContext.None);
         Assert.True((await dynamo.GetAsync("key")).IsFound);

@@ -113,7 +113,7 @@ public sealed class AdminTests(AdminTests.ThreeNodes cluster) : IClassFixture<Ad
     public async Task No_hints_and_no_differences_are_reported()
     {
         await DoneAsync("put", "k", "v");
-        Assert.Equal("0 hints in all\n", await DoneAsync("admin", "hints"));
+        Assert.Equal("0 hints in total\n", await DoneAsync("admin", "hints"));
         Assert.Contains("0 differ", await DoneAsync("admin", "verify"));
     }
 
@@ -126,7 +126,7 @@ public sealed class AdminTests(AdminTests.ThreeNodes cluster) : IClassFixture<Ad
         Assert.Equal(0, plan.RootElement.GetProperty("moves").GetInt32());
         Assert.Equal(256, plan.RootElement.GetProperty("risks").GetArrayLength());
         Assert.Contains("at risk afterwards", await DoneAsync("admin", "plan"));
-        Assert.Contains("taken back: n3 leaves", await DoneAsync("admin", "clear"));
+        Assert.Contains("cleared: n3 leaves", await DoneAsync("admin", "clear"));
         AssertRefused(await _dynamo.RunAsync("admin", "commit"), 2, "nothing is staged");
         Assert.Contains("0 of 256 partitions still to move", await DoneAsync("admin", "transfers"));
     }
@@ -145,12 +145,12 @@ public sealed class AdminTests(AdminTests.ThreeNodes cluster) : IClassFixture<Ad
     }
 
     [Theory]
-    [InlineData(2, "there are ping, status, ring", "admin", "frob")]
-    [InlineData(2, "no node 'n9': there are n1, n2, n3", "admin", "status", "n9")]
-    [InlineData(2, "no node 'n9': there are n1, n2, n3", "admin", "ring", "n9")]
-    [InlineData(2, "no node 'n9': there are n1, n2, n3", "admin", "leave", "n9")]
-    [InlineData(2, "no node 'n9': there are n1, n2, n3", "admin", "replace", "n1", "n9")]
-    [InlineData(2, "no node 'n9': there are n1, n2, n3", "admin", "drain", "n9")]
+    [InlineData(2, "expected one of ping, status, ring", "admin", "frob")]
+    [InlineData(2, "no node 'n9': members are n1, n2, n3", "admin", "status", "n9")]
+    [InlineData(2, "no node 'n9': members are n1, n2, n3", "admin", "ring", "n9")]
+    [InlineData(2, "no node 'n9': members are n1, n2, n3", "admin", "leave", "n9")]
+    [InlineData(2, "no node 'n9': members are n1, n2, n3", "admin", "replace", "n1", "n9")]
+    [InlineData(2, "no node 'n9': members are n1, n2, n3", "admin", "drain", "n9")]
     [InlineData(2, "'nowhere' is not an address", "admin", "join", "nowhere")]
     [InlineData(2, "n2 is alive", "admin", "force-remove", "n2")]
     [InlineData(2, "--watch soon is not a duration", "admin", "status", "--watch", "soon")]

@@ -54,7 +54,7 @@ public sealed class ClientAddressTests : IDisposable
     public async Task A_hostname_that_is_none_is_named()
     {
         var outcome = await _dynamo.RunAsync("get", "k", "--contact", "127.0.0.1:1", "--hostname", "two words");
-        Assert.Equal((2, "dynamo: --hostname two words is no host name or IP address. See 'dynamo get --help'.\n"), (outcome.Status, outcome.Errors));
+        Assert.Equal((2, "dynamo: --hostname two words is not a host name or IP address. See 'dynamo get --help'.\n"), (outcome.Status, outcome.Errors));
     }
 
     private async Task<string> DoneAsync(params string[] arguments)

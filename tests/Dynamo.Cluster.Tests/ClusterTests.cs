@@ -84,16 +84,16 @@ public sealed class ClusterTests : IDisposable
 
     [Theory]
     [InlineData(2, "not a command", "frob")]
-    [InlineData(2, "--nodes 99 is not from 1 to 50", "up", "--nodes", "99")]
+    [InlineData(2, "--nodes must be between 1 and 50 (got 99)", "up", "--nodes", "99")]
     [InlineData(2, "there is no cluster", "get", "k")]
     [InlineData(2, "is not an address", "get", "k", "--contact", "nowhere")]
     [InlineData(2, "is not a duration", "get", "k", "--timeout", "soon")]
-    [InlineData(2, "one value is wanted", "put", "k")]
+    [InlineData(2, "expected one value", "put", "k")]
     [InlineData(2, "there is no cluster", "put", "@k", "@v")]
     [InlineData(2, "'abc'", "put", "k", "v", "--w", "abc")]
     [InlineData(2, "not UTF-8", "put", "k", "caf\uFFFD")]
     [InlineData(2, "--dir is empty", "up", "--dir", "")]
-    [InlineData(2, "--start 0 is not from 1 to 50", "bench", "put", "--start", "0")]
+    [InlineData(2, "--start must be between 1 and 50 (got 0)", "bench", "put", "--start", "0")]
     public async Task Wrong_use_is_answered_with_one_line_that_names_it(int status, string said, params string[] arguments) =>
         AssertRefused(await _dynamo.RunAsync(arguments), status, said);
 

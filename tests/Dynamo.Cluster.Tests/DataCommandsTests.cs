@@ -55,7 +55,7 @@ public sealed class DataCommandsTests(ThreeNodes nodes) : IClassFixture<ThreeNod
     public async Task Conditions_are_checked_and_the_answer_says_how()
     {
         var stored = await DoneAsync("put", "lock", "a", "--if-absent");
-        Assert.Matches("^stored: .*\ncondition: checked by n[1-3] against [23] replicas; it is the key's first replica that is up, so others like it were excluded\n$", stored);
+        Assert.Matches("^stored: .*\ncondition: checked by n[1-3] against [23] replicas; it is the key's first live replica, which serializes conditional puts\n$", stored);
         await RefusedAsync(4, "dynamo: nothing was written: the key has a value\n", "put", "lock", "b", "--if-absent");
         using var got = JsonDocument.Parse(await DoneAsync("get", "lock", "--json"));
         var context = got.RootElement.GetProperty("context").GetString()!;
@@ -129,20 +129,20 @@ public sealed class DataCommandsTests(ThreeNodes nodes) : IClassFixture<ThreeNod
     }
 
     [Theory]
-    [InlineData("--ttl 5 is not a time from 1s to 36500d", "put", "k", "v", "--ttl", "5")]
-    [InlineData("--ttl 10ms is not a time", "put", "k", "v", "--ttl", "10ms")]
-    [InlineData("--if-absent excludes", "put", "k", "v", "--if-absent", "--blind")]
-    [InlineData("--blind and --if-unchanged exclude each other", "put", "k", "v", "--if-unchanged", "--blind")]
+    [InlineData("--ttl 5 is not a duration from 1s to 36500d", "put", "k", "v", "--ttl", "5")]
+    [InlineData("--ttl 10ms is not a duration", "put", "k", "v", "--ttl", "10ms")]
+    [InlineData("--if-absent cannot be combined", "put", "k", "v", "--if-absent", "--blind")]
+    [InlineData("--blind and --if-unchanged cannot be combined", "put", "k", "v", "--if-unchanged", "--blind")]
     [InlineData("the map's update is empty", "map", "update", "k")]
-    [InlineData("--incr a=b: b is not a whole number", "map", "update", "k", "--incr", "a=b")]
+    [InlineData("--incr a=b: b is not a 64-bit integer", "map", "update", "k", "--incr", "a=b")]
     [InlineData("--add nothing is not FIELD=VALUE", "map", "update", "k", "--add", "nothing")]
     [InlineData("--remove owner is not TYPE:FIELD", "map", "update", "k", "--remove", "owner")]
     [InlineData("the field a is updated twice as a register", "map", "update", "k", "--assign", "a=1", "--assign", "a=2")]
     [InlineData("is not the token of a listing", "list", "--after", "x")]
-    [InlineData("--limit 0 is less than 1", "list", "--limit", "0")]
-    [InlineData("--buckets excludes", "list", "--buckets", "--prefix", "a")]
-    [InlineData("'x' is not a whole number of 64 bits, for incr", "counter", "incr", "k", "x")]
-    [InlineData("'x' is not a whole number of 32 bits, for --w", "put", "k", "v", "--w", "x")]
+    [InlineData("--limit must be at least 1 (got 0)", "list", "--limit", "0")]
+    [InlineData("--buckets cannot be combined", "list", "--buckets", "--prefix", "a")]
+    [InlineData("'x' is not a 64-bit integer, for incr", "counter", "incr", "k", "x")]
+    [InlineData("'x' is not a 32-bit integer, for --w", "put", "k", "v", "--w", "x")]
     [InlineData("Must be one of: 'siblings' 'last-write-wins'.", "admin", "bucket", "b", "--conflicts", "none")]
     [InlineData("a bucket's name has 1 to 64 bytes, not 0\n", "get", "k", "--bucket", "")]
     [InlineData("--value-file is empty", "put", "k", "--value-file", "")]

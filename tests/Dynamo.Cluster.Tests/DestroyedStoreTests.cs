@@ -38,7 +38,7 @@ public sealed class DestroyedStoreTests : IDisposable
         var outcome = await ended;
         Assert.Equal(4, outcome.Status);
         var line = Assert.Single(outcome.Errors.Trim().Split('\n'));
-        Assert.Matches("^dynamo-host: node n1 ended: its actor [a-z-]+-n1 (failed 6 times within 60 s, now with|cannot start:) StoreException: the store ", line);
+        Assert.Matches("^dynamo-host: node n1 ended: its actor [a-z-]+-n1 (failed 6 times within 60 s, last with|cannot start:) StoreException: the store ", line);
         Assert.Contains(_host.Store, line, StringComparison.Ordinal);
         Assert.Contains("failed and is restarted: StoreException: the store ", outcome.Output, StringComparison.Ordinal);
     }

@@ -21,7 +21,7 @@ public sealed class FirstGossipTests : IDisposable
     // ---- settings that must agree
 
     [Theory]
-    [InlineData("dynamo.cluster.secret", "first-secret", "second-secret", "its secret is not this node's (dynamo.cluster.secret)")]
+    [InlineData("dynamo.cluster.secret", "first-secret", "second-secret", "its secret differs (dynamo.cluster.secret)")]
     [InlineData("dynamo.ring.partitions", "256", "64", "dynamo.ring.partitions is 256 on n1 and 64 on n2")]
     [InlineData("dynamo.bucket.n", "1", "2", "dynamo.bucket.n is 1 on n1 and 2 on n2")]
     [InlineData("dynamo.bucket.conflicts", "siblings", "last-write-wins", "dynamo.bucket.conflicts is siblings on n1 and last-write-wins on n2")]
@@ -52,7 +52,7 @@ public sealed class FirstGossipTests : IDisposable
         await _second.StartAsync($"dynamo.node.name = n2\n{Joins(_first)}\n{key} = {there}");
         var join = await _dynamo.RunAsync("admin", "join", _second.Address, "--contact", _first.Address);
         Assert.True(join.Status == 0, join.Errors);
-        await WarnedAsync(_first, $"{key} is {here} on n1 and {there} on n2: give all nodes the same");
+        await WarnedAsync(_first, $"{key} is {here} on n1 and {there} on n2: use the same value on all nodes");
         Assert.Contains($"warning: {key} is", (await _dynamo.RunAsync("admin", "status", "--contact", _first.Address)).Output, StringComparison.Ordinal);
         _second.Kill();
         await _second.StartAsync($"dynamo.node.name = n2\n{Joins(_first)}");

@@ -34,7 +34,7 @@ public sealed class LogRotationTests : IDisposable
         File.Move(Log, Moved);
         Directory.CreateDirectory(Log);
         HangUp();
-        await Waiting.UntilAsync(async () => (await File.ReadAllTextAsync(Moved)).Contains("the log cannot be opened again", StringComparison.Ordinal), Limit);
+        await Waiting.UntilAsync(async () => (await File.ReadAllTextAsync(Moved)).Contains("cannot reopen the log", StringComparison.Ordinal), Limit);
         Directory.Delete(Log);
         HangUp();
         await Waiting.UntilAsync(() => Task.FromResult(File.Exists(Log)), Limit);

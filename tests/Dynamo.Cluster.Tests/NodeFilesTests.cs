@@ -51,7 +51,7 @@ public sealed class NodeFilesTests : IDisposable
 
     [Theory]
     [InlineData("\ndynamo.limits.value-bites = 8B\n", "n1.conf: dynamo.limits.value-bites is not a setting: did you mean 'value-bytes'?")]
-    [InlineData("\n\ndynamo { limits {\n", "n1.conf:7:17: the '{' that is opened here is never closed")]
+    [InlineData("\n\ndynamo { limits {\n", "n1.conf:7:17: unclosed '{'")]
     [InlineData("\nakka.remote.dot-netty.tcp.port = 1\n", "--port chooses ports")]
     [InlineData("\ndynamo.node.name = n7\n", "n1.conf makes it 'node n7 of cluster ")]
     public async Task A_mistake_in_a_nodes_file_is_named_before_anything_starts(string edit, string said)
@@ -66,19 +66,19 @@ public sealed class NodeFilesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("value-bytes", "--set value-bytes: KEY=VALUE is wanted")]
+    [InlineData("value-bytes", "--set value-bytes: expected KEY=VALUE")]
     [InlineData("limits.value-bytes=8B", "--set limits.value-bytes: a setting's key begins with dynamo. or akka.")]
     [InlineData("dynamo.limits.value-bites=8B", "--set: dynamo.limits.value-bites is not a setting: did you mean 'value-bytes'?")]
-    [InlineData("dynamo.limits.value-bytes=80GiB", "--set: dynamo.limits.value-bytes = '80GiB': a size from 0 to 8388608 bytes is wanted")]
+    [InlineData("dynamo.limits.value-bytes=80GiB", "--set: dynamo.limits.value-bytes = '80GiB': expected a size from 0 to 8388608 bytes")]
     [InlineData("dynamo.limits.value-bytes=", "--set: dynamo.limits.value-bytes = ''")]
-    [InlineData("dynamo.limits={ value-bytes = 1 }", "--set dynamo.limits: one value is wanted, not a section")]
+    [InlineData("dynamo.limits={ value-bytes = 1 }", "--set dynamo.limits: expected one value, not a section")]
     [InlineData("dynamo.limits=8B", "--set: dynamo.limits is a section")]
     [InlineData("dynamo.limits.key-bytes=[", "--set")]
     [InlineData("dynamo.limits.key-bytes=1B\ndynamo.node.name = n9", "the value is not one line of text")]
     [InlineData("dynamo.node.name=n9", "--set dynamo.node.name: each node has its own")]
     [InlineData("akka.remote.dot-netty.tcp.port=1", "--port sets the first")]
     [InlineData("dynamo.storage.engine=memory", "--engine sets it")]
-    [InlineData("akka.loglevl=DEBUG", "--set akka.loglevl: neither Akka.NET nor the product has such a setting")]
+    [InlineData("akka.loglevl=DEBUG", "--set akka.loglevl: unknown setting")]
     public async Task A_bad_setting_is_one_line_and_nothing_is_started_or_written(string setting, string said)
     {
         AssertRefused(await _dynamo.RunAsync("up", "--detach", "--set", setting), 2, said);

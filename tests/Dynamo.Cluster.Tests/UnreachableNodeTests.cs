@@ -27,7 +27,7 @@ public sealed class UnreachableNodeTests : IDisposable
         using var door = await StartBehindDoorAsync(handshake => !IsOfMember(handshake));
         var refused = await AdminAsync([command, .. nodes.Select(n => n.Replace("port", $"{door.Port}", StringComparison.Ordinal))]);
         Assert.Equal((2, ""), (refused.Status, refused.Output));
-        Assert.StartsWith($"dynamo: node n2 is not reached at 127.0.0.1:{door.Port} from n1: ", Assert.Single(refused.Errors.Trim().Split('\n')), StringComparison.Ordinal);
+        Assert.StartsWith($"dynamo: node n2 is unreachable at 127.0.0.1:{door.Port} from n1: ", Assert.Single(refused.Errors.Trim().Split('\n')), StringComparison.Ordinal);
         Assert.InRange(door.Refused, 1, int.MaxValue);
         Assert.Contains("nothing is staged", (await AdminAsync("plan")).Errors, StringComparison.Ordinal);
     }

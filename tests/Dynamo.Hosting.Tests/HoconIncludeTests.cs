@@ -36,7 +36,7 @@ public sealed class HoconIncludeTests : IDisposable
     public void An_error_in_an_include_names_the_included_file()
     {
         var inner = _folder.Write("inner/x.conf", "a = 1\nb = [");
-        AssertRefused(_folder.Write("node.conf", "include \"inner/x.conf\""), $"{inner}:2:5: the '[' that is opened here is never closed");
+        AssertRefused(_folder.Write("node.conf", "include \"inner/x.conf\""), $"{inner}:2:5: unclosed '['");
     }
 
     [Fact]
@@ -59,8 +59,8 @@ public sealed class HoconIncludeTests : IDisposable
     }
 
     [Theory]
-    [InlineData("include file(\"x\")", "1:9: an include is written: include \"file\"")]
-    [InlineData("include\"x\"", "1:8: a blank is missing between include and the file's name")]
+    [InlineData("include file(\"x\")", "1:9: expected include \"file\"")]
+    [InlineData("include\"x\"", "1:8: expected a space between include and the file name")]
     public void Other_forms_of_include_are_refused(string text, string said)
     {
         var file = _folder.Write("node.conf", text);

@@ -158,7 +158,7 @@ public sealed class NodeInHostTests : IDisposable
         await host.WaitForShutdownAsync().WaitAsync(Limit);
         var running = host.Services.GetRequiredService<RunningNode>();
         Assert.Null(running.Gone);
-        const string words = "node n1 ended: its actor reaper-n1 cannot go on: ActorKilledException: Kill";
+        const string words = "node n1 ended: its actor reaper-n1 cannot continue: ActorKilledException: Kill";
         Assert.Equal(words, running.Failed?.Words);
         Assert.Contains($"Dynamo.Hosting.NodeService Critical {words}", lines.All);
     }

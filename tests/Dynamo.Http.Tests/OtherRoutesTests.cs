@@ -114,7 +114,7 @@ public sealed class OtherRoutesTests(HttpNode node) : IClassFixture<HttpNode>
     {
         HttpNode.AssertProblem(await node.PostAsync("/admin/plan"), 409, "staged");
         HttpNode.AssertProblem(await node.PostAsync("/admin/commit"), 409, "staged");
-        HttpNode.AssertProblem(await node.PostAsync("/admin/leave", """{"node":"n9"}"""), 404, "there are n1");
+        HttpNode.AssertProblem(await node.PostAsync("/admin/leave", """{"node":"n9"}"""), 404, "members are n1");
         HttpNode.AssertProblem(await node.PostAsync("/admin/join", """{"address":"x"}"""), 400, "host:port");
         Assert.Equal(0, (await node.PostAsync("/admin/clear")).Json.GetProperty("staged").GetArrayLength());
     }

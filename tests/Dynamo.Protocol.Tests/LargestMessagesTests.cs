@@ -44,7 +44,7 @@ public sealed class LargestMessagesTests
         var state = State();
         var (after, refused) = BucketChange.Set(state, state.Members[Names[0]], "one-more", BucketOptions.Default);
         Assert.Same(state, after);
-        Assert.Equal("bucket one-more: 10000 buckets have options of their own, which is the limit", refused);
+        Assert.Equal("bucket one-more: the limit of 10000 buckets with custom options is reached", refused);
         Assert.Null(BucketChange.Set(state, state.Members[Names[0]], BucketName(0), BucketOptions.Default).Refused);
     }
 

@@ -95,7 +95,7 @@ public sealed class TlsTests(TestCertificate certificate) : TransportTest, IClas
     {
         var b = await Start();
         var a = await Start(certificate.Hocon());
-        await EventFilter.Warning(contains: "it speaks TLS, and this side does not").ExpectOneAsync(Given.Long, async () =>
+        await EventFilter.Warning(contains: "the peer uses TLS, but this side does not").ExpectOneAsync(Given.Long, async () =>
         {
             var dialling = a.Transport.Associate(b.Address).WaitAsync(Given.Long);
             Node.Listen(await b.Inbound());

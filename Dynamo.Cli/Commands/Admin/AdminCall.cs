@@ -67,7 +67,7 @@ internal sealed class AdminCall(ParseResult parsed, ClusterOptions cluster, Dyna
 
     private static UsageException Unknown(ClusterInfo cluster, string name, MemberInfo[] present)
     {
-        var there = $"there are {string.Join(", ", present.Select(m => m.Id))}";
+        var there = $"members are {string.Join(", ", present.Select(m => m.Id))}";
         return cluster.Find(new NodeId(name)) is { } gone
             ? new UsageException($"node '{name}' {(gone.Status == MemberState.Left ? "has left" : "was removed")}: {there}")
             : new UsageException($"no node '{name}': {there}");

@@ -39,7 +39,7 @@ internal static class BucketCommand
             if (call.IsJson) PrintJson(bucket, version, options);
             else Print(bucket, version, options);
             if (options.Quorum.N > former.Quorum.N && !call.IsJson)
-                Console.Out.WriteLine($"the replicas that are new are filled in the background: until 'dynamo admin verify' finds no difference, read with --r {options.Quorum.N}, or values may seem to be missing");
+                Console.Out.WriteLine($"new replicas are filled in the background: until 'dynamo admin verify' finds no difference, read with --r {options.Quorum.N}, or gets may miss values");
             return ExitCodes.Done;
         });
     }

@@ -8,7 +8,7 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>Describes staged changes, and prints the answer of the commands that stage them.</summary>
 internal static class Changes
 {
-    public const string Next = "'dynamo admin plan' shows the effect, 'dynamo admin commit' carries it out";
+    public const string Next = "'dynamo admin plan' shows the effect, 'dynamo admin commit' applies it";
 
     public static string Sentence(StagedInfo staged) => staged.Change switch
     {

@@ -14,7 +14,7 @@ internal static class ClearCommand
         await call.Admin.SpreadAsync(contact, call.Timeout, call.Cancellation);
         var staged = Changes.All(cluster);
         if (call.IsJson) JsonLine.Print(json => json.WriteNumber("cleared", cluster.Staged.Count));
-        else Console.Out.WriteLine(staged.Length == 0 ? "nothing was staged" : $"taken back: {staged}");
+        else Console.Out.WriteLine(staged.Length == 0 ? "nothing was staged" : $"cleared: {staged}");
         return ExitCodes.Done;
     });
 }

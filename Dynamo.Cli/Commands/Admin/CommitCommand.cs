@@ -25,9 +25,9 @@ internal static class CommitCommand
             if (call.Get(id) is { } wanted && !string.Equals(wanted, plan.Id, StringComparison.OrdinalIgnoreCase))
                 throw new UsageException($"the plan is now {plan.Id}, not {wanted}: review it with 'dynamo admin plan'");
             if (call.Get(id) is null && plan.RemovedAlive is { Count: > 0 } alive)
-                throw new UsageException($"the plan removes {string.Join(", ", alive)}, which {(alive.Count == 1 ? "is" : "are")} alive: 'dynamo admin commit {plan.Id}' does so and loses data that nobody else has, 'dynamo admin clear' takes it back");
+                throw new UsageException($"the plan removes {string.Join(", ", alive)}, which {(alive.Count == 1 ? "is" : "are")} alive: 'dynamo admin commit {plan.Id}' confirms and loses data held nowhere else, 'dynamo admin clear' cancels");
             if (!await CommitAsync(call, contact, plan))
-                throw new FailedException("another operator's plan won: nothing of this one was done. See 'dynamo admin status', then stage and plan again");
+                throw new FailedException("another operator's plan won: this one was not applied. See 'dynamo admin status', then stage and plan again");
             if (call.Get(wait)) await UntilMovedAsync(call, plan);
             Say(call, plan);
             return ExitCodes.Done;
@@ -54,7 +54,7 @@ internal static class CommitCommand
         }
         catch (DynamoUnavailableException e) when (e.IsTimeout)
         {
-            throw new FailedException($"{e.Message}. The node may have committed the plan, which then begins when it is back: 'dynamo admin clear' takes it back");
+            throw new FailedException($"{e.Message}. The node may have committed the plan, which would start when it returns: 'dynamo admin clear' cancels it");
         }
     }
 

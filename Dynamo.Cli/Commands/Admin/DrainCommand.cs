@@ -40,7 +40,7 @@ internal static class DrainCommand
         if (!state.IsOn) return $"{node} coordinates requests";
         return state.IsDone
             ? $"{node} is drained and can be restarted; a restart or --off ends the drain"
-            : $"{node} coordinates no new requests, but has {state.InFlight} in flight and keeps {state.HintsHeld} hints for nodes that do not take them; hints survive a restart";
+            : $"{node} is still draining: {state.InFlight} requests in flight, {state.HintsHeld} undelivered hints; hints survive a restart";
     }
 
     private static void PrintJson(string node, DrainState state) => JsonLine.Print(json =>

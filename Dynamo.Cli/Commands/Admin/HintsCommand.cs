@@ -45,7 +45,7 @@ internal static class HintsCommand
         }
         var silent = held.Where(h => h.Hints is null).Select(h => h.Holder).ToArray();
         if (silent.Length > 0) Console.Out.WriteLine($"no answer from {string.Join(", ", silent)}: their hints are not counted");
-        Console.Out.WriteLine($"{Sum(held)} hints in all");
+        Console.Out.WriteLine($"{Sum(held)} hints in total");
     }
 
     private static void PrintJson((NodeId Holder, IReadOnlyList<HintCount>? Hints)[] held) => JsonLine.Print(json =>

@@ -42,12 +42,12 @@ internal static class PlanCommand
         Tables.Print(table);
         Console.Out.WriteLine(
             $"{plan.Moves} replicas of {plan.PartitionsMoved} partitions move: about {Human.Bytes(plan.Bytes)} "
-            + $"(minimum for these shares: {Human.Bytes(plan.MinBytes)}), about {Human.Duration(plan.ExpectedTime)} without requests");
+            + $"(minimum for these shares: {Human.Bytes(plan.MinBytes)}), about {Human.Duration(plan.ExpectedTime)} without client load");
         if (plan.Risks.Count > 0) Console.Out.WriteLine(Risks(plan));
         if (plan.Lost.Count > 0) Console.Out.WriteLine($"no owner left, so their data is lost: {plan.Lost.Count} partitions: {Some(plan.Lost)}");
-        if (plan.Removed.Count > 0) Console.Out.WriteLine($"hand nothing over, so data that only they hold is lost: {Removed(plan)}");
+        if (plan.Removed.Count > 0) Console.Out.WriteLine($"no handoff, so data that only they hold is lost: {Removed(plan)}");
         if (plan.Silent.Count > 0) Console.Out.WriteLine($"no answer from {string.Join(", ", plan.Silent)}: data that only they hold is not transferred");
-        Console.Out.WriteLine($"plan {plan.Id} on epoch {plan.BaseEpoch}: 'dynamo admin commit{(plan.RemovedAlive.Count > 0 ? $" {plan.Id}" : "")}' carries it out, 'dynamo admin clear' takes it back");
+        Console.Out.WriteLine($"plan {plan.Id} on epoch {plan.BaseEpoch}: 'dynamo admin commit{(plan.RemovedAlive.Count > 0 ? $" {plan.Id}" : "")}' applies it, 'dynamo admin clear' discards it");
     }
 
     private static string Risks(PlanReport plan)

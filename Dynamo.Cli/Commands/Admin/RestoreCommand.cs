@@ -31,7 +31,7 @@ internal static class RestoreCommand
 
     private static void Print(RestoreReport report)
     {
-        if (report.Behind.Count > 0) Console.Out.WriteLine($"did not store everything: {string.Join(", ", report.Behind)}; anti-entropy brings them the rest");
+        if (report.Behind.Count > 0) Console.Out.WriteLine($"incomplete on {string.Join(", ", report.Behind)}; anti-entropy will repair them");
         if (report.Backup.MayLackWrites) Console.Out.WriteLine($"the backup was made without {string.Join(", ", report.Backup.Missing)}: it may lack acknowledged writes");
         Console.Out.WriteLine($"restored {report.Records} keys of the cluster {report.Backup.Cluster} from the backup {report.Name}");
     }

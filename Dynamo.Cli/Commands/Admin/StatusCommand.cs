@@ -77,7 +77,7 @@ internal static class StatusCommand
 
     private static IEnumerable<string> Troubles(NodeStatus? status)
     {
-        if (status is { StoreFailure.Length: > 0 }) yield return $"its store takes no writes: {status.StoreFailure}";
+        if (status is { StoreFailure.Length: > 0 }) yield return $"its store rejects writes: {status.StoreFailure}";
         if (status?.IsClockOff != true) yield break;
         var lead = $"{Math.Abs(status.ClockLead.TotalSeconds):0.000} s {(status.ClockLead < TimeSpan.Zero ? "behind" : "ahead of")}";
         yield return $"its clock is {lead} the median of the nodes' clocks (dynamo.clock.max-skew)";

@@ -58,7 +58,7 @@ internal static class MapCommand
     }
 
     private static long Number(string field, string text) => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
-        ? number : throw new UsageException($"--incr {field}={text}: {text} is not a whole number of 64 bits");
+        ? number : throw new UsageException($"--incr {field}={text}: {text} is not a 64-bit integer");
 
     private static ReadOnlyMemory<byte> Bytes(string text) => System.Text.Encoding.UTF8.GetBytes(text);
 

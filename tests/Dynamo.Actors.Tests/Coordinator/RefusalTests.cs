@@ -98,7 +98,7 @@ public sealed class RefusalTests(Peers peers) : CoordinatorTest(peers)
         Start(hocon: "dynamo.limits.replica-queue = 1");
         var second = Put(KeyOf(Given.N1), "2", new QuorumOverrides(N: 1));
         Ask(Put(KeyOf(Given.N1), "1", new QuorumOverrides(N: 1)), second);
-        Assert.EndsWith("waiting for its store: that is the limit (dynamo.limits.replica-queue)", ExpectFailure(FailureKind.Overloaded).Reason, StringComparison.Ordinal);
+        Assert.EndsWith("waiting for its store: the queue is full (dynamo.limits.replica-queue)", ExpectFailure(FailureKind.Overloaded).Reason, StringComparison.Ordinal);
         ExpectMint();
         ExpectReply<PutReply>();
         Ask(second with { Id = second.Id + 100, WriteId = second.WriteId + 100 });

@@ -33,12 +33,12 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
         var gossiper = Start("cluster.secret = ours");
         gossiper.Tell(Syn(Given.Origin(Given.N2, secret: "theirs")), _peer);
         var refused = _peer.ExpectMsg<GossipRefused>(Given.Long);
-        Assert.Equal((Refusal.OtherSecret, "its secret is not this node's (dynamo.cluster.secret)"), (refused.Kind, refused.Reason));
-        Logged("refused gossip from node n2: its secret is not this node's (dynamo.cluster.secret)");
-        Assert.Contains("node n2 is refused: its secret is not this node's (dynamo.cluster.secret)", Warnings());
+        Assert.Equal((Refusal.OtherSecret, "its secret differs (dynamo.cluster.secret)"), (refused.Kind, refused.Reason));
+        Logged("refused gossip from node n2: its secret differs (dynamo.cluster.secret)");
+        Assert.Contains("node n2 is refused: its secret differs (dynamo.cluster.secret)", Warnings());
 
         gossiper.Tell(refused with { From = Given.N3 }, _peer);
-        Logged("node n3 refuses to gossip with this one: its secret is not this node's (dynamo.cluster.secret)");
+        Logged("node n3 refuses to gossip with this one: its secret differs (dynamo.cluster.secret)");
         Assert.Contains(Warnings(), w => w.StartsWith("node n3 refuses node n1: its secret", StringComparison.Ordinal));
     }
 
@@ -58,7 +58,7 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
     public void A_node_of_an_older_protocol_is_told_to_upgrade()
     {
         Start().Tell(Syn(Given.Origin(Given.N2, protocol: NodeProtocol.Unsealed)), _peer);
-        Assert.Contains("version 1 of the protocol", _peer.ExpectMsg<GossipRefused>(Given.Long).Reason, StringComparison.Ordinal);
+        Assert.Contains("protocol version 1", _peer.ExpectMsg<GossipRefused>(Given.Long).Reason, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -88,7 +88,7 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
     public void A_setting_that_is_changed_node_by_node_is_warned_of_once_and_shown_until_it_agrees(string key, string here, string there)
     {
         var gossiper = Start();
-        var text = $"dynamo.{key} is {here} on n1 and {there} on n2: give all nodes the same";
+        var text = $"dynamo.{key} is {here} on n1 and {there} on n2: use the same value on all nodes";
         for (var i = 0; i < 3; i++)
         {
             gossiper.Tell(Syn(Given.Origin(Given.N2), new AgreedSetting($"dynamo.{key}", there)), _peer);
@@ -127,7 +127,7 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
         peer.Send(gossiper, Syn(Given.Origin(Given.N2)));
         var refused = _peer.FishForMessage<GossipRefused>(_ => true, Given.Long);
         Assert.Equal(Refusal.OutOfReach, refused.Kind);
-        Assert.Contains($"the address of node n2, {peer.Address}, leads to it only on its own machine (akka.remote.dot-netty.tcp.hostname, public-hostname)", refused.Reason, StringComparison.Ordinal);
+        Assert.Contains($"the address of node n2, {peer.Address}, is reachable only from its own machine (akka.remote.dot-netty.tcp.hostname, public-hostname)", refused.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

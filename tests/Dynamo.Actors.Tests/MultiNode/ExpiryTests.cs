@@ -73,6 +73,6 @@ public sealed class ExpiryTests : MultiNodeTest
         await using var dynamo = DynamoClient.Create(new DynamoClientOptions { Contacts = [new("127.0.0.1", 1)] });
         var refused = await Assert.ThrowsAsync<DynamoBadRequestException>(
             () => dynamo.PutAsync("key", "v"u8.ToArray(), DynamoContext.None, new RequestSettings(Ttl: TimeSpan.FromSeconds(seconds))));
-        Assert.EndsWith("ms is not from 1 s to 100 years (0: values do not expire)", refused.Message);
+        Assert.Contains("ttl must be between 1 s and 100 years, or 0 for no expiry", refused.Message);
     }
 }

@@ -62,7 +62,7 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
         Start();
         _engine.FailReads(NoDisk);
         for (var i = 0; i <= RestartRecord.MaxRestarts; i++) Actor(NodePaths.Replica).Tell(Read(), TestActor);
-        AwaitEnd("node n1 ended: its actor reader-n1 failed 6 times within 60 s, now with StoreException: the disk does not answer");
+        AwaitEnd("node n1 ended: its actor reader-n1 failed 6 times within 60 s, last with StoreException: the disk does not answer");
     }
 
     [Theory]
@@ -102,7 +102,7 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
     {
         Start();
         for (var i = 0; i <= RestartRecord.MaxRestarts; i++) Receptionist.Tell(new Send(null!, ""), TestActor);
-        AwaitEnd("node n1 ended: its actor receptionist failed 6 times within 60 s, now with NullReferenceException: Object reference not set to an instance of an object.");
+        AwaitEnd("node n1 ended: its actor receptionist failed 6 times within 60 s, last with NullReferenceException: Object reference not set to an instance of an object.");
     }
 
     [Fact]
@@ -110,7 +110,7 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
     {
         Start();
         _node.Tell(new ViewChanged(null!, 0), TestActor);
-        AwaitEnd("node n1 ended: its actor dynamo cannot go on: NullReferenceException: Object reference not set to an instance of an object.");
+        AwaitEnd("node n1 ended: its actor dynamo cannot continue: NullReferenceException: Object reference not set to an instance of an object.");
     }
 
     // ---- failures that the node survives

@@ -149,14 +149,14 @@ public class DynamoSettingsTests
     [Theory]
     [InlineData("dynamo.storage.engin = sqlite", "dynamo.storage.engin is not a setting: did you mean 'engine'?")]
     [InlineData("dynamo.Storage.engine = sqlite", "dynamo.Storage is not a setting: did you mean 'storage'?")]
-    [InlineData("dynamo.storage.path = x", "dynamo.storage.path is not a setting: there are commit-bytes, commit-writes, data-dir, durability, engine, queue-bytes, queue-writes, recent-bytes")]
+    [InlineData("dynamo.storage.path = x", "dynamo.storage.path is not a setting: expected one of commit-bytes, commit-writes, data-dir, durability, engine, queue-bytes, queue-writes, recent-bytes")]
     [InlineData("dynamo.limits.key_bytes = 1", "dynamo.limits.key_bytes is not a setting: did you mean 'key-bytes'?")]
-    [InlineData("dynamo.quorum { n = 3 }", "dynamo.quorum is not a setting: there are anti-entropy, b")]
-    [InlineData("dynamo.storage = sqlite", "dynamo.storage is a section: dynamo.storage { … } is wanted")]
+    [InlineData("dynamo.quorum { n = 3 }", "dynamo.quorum is not a setting: expected one of anti-entropy, b")]
+    [InlineData("dynamo.storage = sqlite", "dynamo.storage is a section: expected dynamo.storage { … }")]
     [InlineData("akka.remote.dot-netty.tcp.enable-sll = on", "akka.remote.dot-netty.tcp.enable-sll is not a setting: did you mean 'enable-ssl'?")]
     [InlineData("akka.remote.dot-netty.tcp.ssl { revokd = x }", "akka.remote.dot-netty.tcp.ssl.revokd is not a setting: did you mean 'revoked'?")]
     [InlineData("akka.remote.dot-netty.tcp.ssl.certificate.pasword = x", "akka.remote.dot-netty.tcp.ssl.certificate.pasword is not a setting: did you mean 'password'?")]
-    [InlineData("akka.loglevel = INF", "akka.loglevel = 'INF': OFF or ERROR or WARNING or INFO or DEBUG is wanted")]
+    [InlineData("akka.loglevel = INF", "akka.loglevel = 'INF': expected OFF or ERROR or WARNING or INFO or DEBUG")]
     public void An_unknown_key_is_refused_and_the_nearest_setting_named(string line, string message)
     {
         var refusal = Assert.Throws<SettingsException>(() => Given.Settings(line));

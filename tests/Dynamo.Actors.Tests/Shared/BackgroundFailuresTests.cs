@@ -17,7 +17,7 @@ public sealed class BackgroundFailuresTests : Akka.TestKit.Xunit2.TestKit
             Assert.False(failures.Note("the scan", new IOException("two\nlines")));
             Assert.False(failures.Note("the hand-off", "the disk is full"));
         }
-        ExpectLine("the scan failed: the disk is full. It is tried again; this is logged once");
+        ExpectLine("the scan failed: the disk is full. Retrying; this is logged once");
         ExpectLine("the scan failed: two lines.");
         ExpectLine("the hand-off failed: the disk is full.");
 

@@ -21,8 +21,8 @@ public sealed class PeerFailuresTests : Akka.TestKit.Xunit2.TestKit
     {
         Succeed(0);
         foreach (var seconds in new[] { 0, 1, 59.9, 60, 61 }) Fail(seconds);
-        ExpectLine<Warning>("the hand-over of hints for node n2 failed: no answer. It is tried again");
-        ExpectLine<Warning>("the hand-over of hints for node n2 failed 3 times: no answer. It is tried again");
+        ExpectLine<Warning>("the hand-over of hints for node n2 failed: no answer. Retrying");
+        ExpectLine<Warning>("the hand-over of hints for node n2 failed 3 times: no answer. Retrying");
         Succeed(62);
         Succeed(63);
         ExpectLine<Info>("the hand-over of hints for node n2 succeeds again");

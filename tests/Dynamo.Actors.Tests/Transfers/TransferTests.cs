@@ -100,7 +100,7 @@ public sealed class TransferTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
             Stored(WriteOutcome.Refused);
         }
         Source(out _).Reply(new TransferChunk([], IsLast: true));
-        foreach (var line in new[] { " failed: some of its records could not be stored here. It is tried again", " succeeds again" })
+        foreach (var line in new[] { " failed: some of its records could not be stored here. Retrying", " succeeds again" })
         {
             var next = log.FishForMessage<LogEvent>(e => e.Message.ToString()!.StartsWith("receiving a partition from node n", StringComparison.Ordinal), Given.Long);
             Assert.EndsWith(line, next.Message.ToString(), StringComparison.Ordinal);

@@ -221,7 +221,7 @@ public sealed class GossiperRulesTests
         var view = new ClusterView(A, founded.Stage(B, ChangeKind.Leave), []);
         var plan = RingPlan.Of(view.State, BucketOptions.Default, _ => true);
         Assert.Contains("the plan was made for epoch", Refused(() => Staging.Commit(view, BucketOptions.Default, plan.BaseEpoch + 1, plan.Id)), StringComparison.Ordinal);
-        Assert.Contains("look at the plan again", Refused(() => Staging.Commit(view, BucketOptions.Default, plan.BaseEpoch, plan.Id + 1)), StringComparison.Ordinal);
+        Assert.Contains("changed since the plan", Refused(() => Staging.Commit(view, BucketOptions.Default, plan.BaseEpoch, plan.Id + 1)), StringComparison.Ordinal);
         Assert.Equal(2, Staging.Commit(view, BucketOptions.Default, plan.BaseEpoch, plan.Id).Ring.Epoch);
     }
 
@@ -231,7 +231,7 @@ public sealed class GossiperRulesTests
         var founded = Two.With(RingVersion.Founding(HashRing.Founding([A], 8, 3)));
         var view = new ClusterView(B, founded.Stage(B, ChangeKind.Join), []);
         var plan = RingPlan.Of(view.State, BucketOptions.Default, _ => true);
-        Assert.Contains("b waits to join", Refused(() => Staging.Commit(view, BucketOptions.Default, plan.BaseEpoch, plan.Id)), StringComparison.Ordinal);
+        Assert.Contains("b has not joined yet", Refused(() => Staging.Commit(view, BucketOptions.Default, plan.BaseEpoch, plan.Id)), StringComparison.Ordinal);
         Assert.Equal(2, Staging.Commit(view with { Self = A }, BucketOptions.Default, plan.BaseEpoch, plan.Id).Ring.Epoch);
     }
 

@@ -6,17 +6,17 @@ namespace Dynamo.Core.Tests.Membership;
 public sealed class HostReachTests
 {
     [Theory]
-    [InlineData("0.0.0.0", "", "means all addresses")]
-    [InlineData("::", "", "means all addresses")]
-    [InlineData("[::]", "10.0.0.1:7100", "means all addresses")]
-    [InlineData("::ffff:0.0.0.0", "", "means all addresses")]
+    [InlineData("0.0.0.0", "", "is a wildcard address")]
+    [InlineData("::", "", "is a wildcard address")]
+    [InlineData("[::]", "10.0.0.1:7100", "is a wildcard address")]
+    [InlineData("::ffff:0.0.0.0", "", "is a wildcard address")]
     [InlineData("127.0.0.1", "", null)]
     [InlineData("127.0.0.1", "127.0.0.1:7100 localhost:7101 [::1]:7102", null)]
-    [InlineData("127.0.0.1", "127.0.0.1:7100 10.0.0.2:7100", "is reached only from this machine, and the seed 10.0.0.2:7100 is another one")]
-    [InlineData("localhost", "10.0.0.2:7100", "is reached only from this machine")]
+    [InlineData("127.0.0.1", "127.0.0.1:7100 10.0.0.2:7100", "is a loopback address, but the seed 10.0.0.2:7100 is remote")]
+    [InlineData("localhost", "10.0.0.2:7100", "is a loopback address")]
     [InlineData("10.0.0.1", "10.0.0.2:7100 node-3:7100", null)]
-    [InlineData("10.0.0.1", "127.0.0.1:7100", "is this machine's for others, and the seed 127.0.0.1:7100 is reached only from its own machine")]
-    [InlineData("10.0.0.1", "0.0.0.0:7100", "cannot work with the seed 0.0.0.0:7100")]
+    [InlineData("10.0.0.1", "127.0.0.1:7100", "is an external address, but the seed 127.0.0.1:7100 is a loopback address")]
+    [InlineData("10.0.0.1", "0.0.0.0:7100", "cannot use the seed 0.0.0.0:7100")]
     [InlineData("node-1", "127.0.0.1:7100", null)] // A name may lead anywhere.
     [InlineData("127.0.0.1", "node-2:7100", null)]
     public void A_host_that_others_cannot_reach_is_refused_with_the_reason(string host, string seeds, string? reason)

@@ -206,7 +206,7 @@ public sealed class RingPlanTests
         var join = Staging.Stage(Three, D, ChangeKind.Join, null);
         var under = Plan(join).Commit(join, A, _ => true);
         var leave = Staging.Stage(under, A, ChangeKind.Leave, null);
-        Assert.Contains("under way", Refused(() => Plan(leave).Commit(leave, D, _ => true)), StringComparison.Ordinal);
+        Assert.Contains("in progress", Refused(() => Plan(leave).Commit(leave, D, _ => true)), StringComparison.Ordinal);
         var remove = Staging.Stage(under, A, ChangeKind.ForceRemove, null);
         Assert.Equal(3, Plan(remove).Commit(remove, D, n => n != A).Ring.Epoch);
     }
@@ -214,9 +214,9 @@ public sealed class RingPlanTests
     [Fact]
     public void A_change_that_cannot_be_staged_says_why()
     {
-        Assert.Contains("there are a, b, c, d", Refused(() => Staging.Stage(Three, new NodeId("x"), ChangeKind.Leave, null)), StringComparison.Ordinal);
+        Assert.Contains("members are a, b, c, d", Refused(() => Staging.Stage(Three, new NodeId("x"), ChangeKind.Leave, null)), StringComparison.Ordinal);
         Assert.Contains("up already", Refused(() => Staging.Stage(Three, A, ChangeKind.Join, null)), StringComparison.Ordinal);
-        Assert.Contains("waits to join", Refused(() => Staging.Stage(Three, A, ChangeKind.Replace, new NodeId("b"))), StringComparison.Ordinal);
+        Assert.Contains("must not have joined yet", Refused(() => Staging.Stage(Three, A, ChangeKind.Replace, new NodeId("b"))), StringComparison.Ordinal);
         Assert.Contains("only one that is up", Refused(() => Staging.Stage(Three, D, ChangeKind.Leave, null)), StringComparison.Ordinal);
         Assert.Contains("nothing is staged", Refused(() => Plan(Three)), StringComparison.Ordinal);
         Assert.Contains("nothing is staged", Refused(() => Plan(Staging.Clear(new ClusterView(A, Staging.Stage(Three, A, ChangeKind.Leave, null), [])))), StringComparison.Ordinal);

@@ -29,7 +29,7 @@ public sealed class ContextTokenTests
     public void A_context_of_form_1_is_refused()
     {
         var refusal = Assert.Throws<BadContextException>(() => _tokens.Open(Convert.FromHexString("01010300000000000000010101040000000000000002070098d96fb1087bb69f"), Key));
-        Assert.Equal("the context has form 1, which this version does not know: get the key again", refusal.Message);
+        Assert.Equal("the context has unsupported format 1: get the key again", refusal.Message);
     }
 
     [Fact]
