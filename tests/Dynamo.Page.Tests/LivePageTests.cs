@@ -31,7 +31,7 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
         await Expect(page.Locator("#headline")).ToHaveTextAsync("n4 is down");
         await Expect(page.Locator("#nodes [data-node=n4]")).ToContainTextAsync("down");
         await Expect(page.Locator("#dial .down[data-node=n4]")).ToHaveCountAsync(1);
-        await Expect(served.Locator("#headline")).ToHaveTextAsync("n4, which serves this page, does not answer");
+        await Expect(served.Locator("#headline")).ToHaveTextAsync("n4, which serves this page, is unreachable");
         await served.Locator("#elsewhere").GetByText("n1").ClickAsync();
         await Expect(served.Locator("#headline")).ToHaveTextAsync("n4 is down");
         Assert.Empty(_errors);

@@ -45,9 +45,9 @@ public sealed class PictureTests : IAsyncLifetime
         await _cluster.DoAsync("admin", "join", _cluster.AddressOf("n6"));
         await _cluster.DoAsync("admin", "commit");
         await Expect(page.Locator("#dial .coming").First).ToBeVisibleAsync();
-        await Expect(page.Locator("#transfers table")).ToContainTextAsync("receives");
+        await Expect(page.Locator("#transfers table")).ToContainTextAsync("receiving");
         await TakeAsync(page, "live-page-joining");
-        await Expect(page.Locator("#transfers")).ToContainTextAsync("Each partition is where it belongs.");
+        await Expect(page.Locator("#transfers")).ToContainTextAsync("No transfers in progress.");
 
         _cluster.Kill("n4");
         await Expect(dark.Locator("#headline")).ToHaveTextAsync("n4 is down");

@@ -18,7 +18,7 @@ export function charts(points, names, width, moment) {
   const all = (name, style, of) => ({ name, style, of: point => of(point.all) });
   return [
     chart('Requests per second, by node', [...names.map(name => node(name, now => now?.perSecond)), all('failed', 'failed', now => now.failedPerSecond)], stacked, count),
-    chart('Latency of the cluster', [all('p50', 'p50', now => now.p50Ms), all('p99', 'p99', now => now.p99Ms), all('p99.9', 'p999', now => now.p999Ms)], logarithmic, ms),
+    chart('Cluster latency', [all('p50', 'p50', now => now.p50Ms), all('p99', 'p99', now => now.p99Ms), all('p99.9', 'p999', now => now.p999Ms)], logarithmic, ms),
     chart('p99 by node', names.map(name => node(name, now => now?.p99Ms)), logarithmic, ms),
   ];
 

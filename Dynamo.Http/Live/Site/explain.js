@@ -14,7 +14,7 @@ export function explainOn(form, answer, found) {
     const { bucket, key } = Object.fromEntries(new FormData(form));
     const turn = ++asked;
     // The answer to another key must not stand below this one: a silent replica costs seconds.
-    update(answer, el('p', { class: 'calm' }, 'Asking the replicas…'));
+    update(answer, el('p', { class: 'calm' }, 'Querying replicas…'));
     found(null);
     const { said, partition } = await ask(bucket, key);
     if (turn !== asked) return;
@@ -30,10 +30,10 @@ async function ask(bucket, key) {
   try {
     const response = await fetch(`admin/explain/${encodeURIComponent(bucket)}/${encodeURIComponent(key)}`);
     const document = await response.json().catch(() => null);
-    if (!response.ok || !document) return failed(document?.detail ?? `The node refuses the question (HTTP ${response.status}).`);
+    if (!response.ok || !document) return failed(document?.detail ?? `The request failed (HTTP ${response.status}).`);
     return { said: explained(document), partition: document.partition };
   } catch {
-    return failed('The node that serves this page does not answer.');
+    return failed('The node that serves this page is unreachable.');
   }
 }
 
@@ -41,13 +41,13 @@ const explained = ({ key, partition, token, n, r, replicas, words }) => [
   el('ul', { class: 'words' }, words.map(sentence => el('li', {}, sentence))),
   el('p', { class: 'calm' }, `${key.length > MaxShown ? `${key.slice(0, MaxShown)}…` : key} is in partition ${partition} (token ${token}), on ${plural(n, 'node')}; a get needs ${r}.`),
   el('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': 'Replicas' },
-    table('Replicas of the key', ['Node', 'Role', 'Holds', 'Has seen', 'Keeps hints for', 'Last repair'], replicas.map(replica => [
+    table('Replicas of the key', ['Node', 'Role', 'Holds', 'Clock', 'Hints for', 'Last repair'], replicas.map(replica => [
       nodeName(replica.node), replica.primary ? 'primary' : 'fallback', holds(replica), el('code', {}, replica.clock ?? ''), list(replica.hintsFor ?? []),
       replica.lastRepairMs === undefined ? '' : `${replica.lastRepair}, ${duration(replica.lastRepairMs)} ago`,
     ]))),
 ];
 
 function holds({ answers, siblings, tombstones }) {
-  if (!answers) return 'no answer';
+  if (!answers) return 'unreachable';
   return siblings + tombstones === 0 ? 'nothing' : list([siblings && plural(siblings, 'value'), tombstones && plural(tombstones, 'tombstone')].filter(Boolean));
 }

@@ -58,7 +58,7 @@ function showRing() {
   drawRing(byId('dial'), ring, live.status.nodes, explained);
   showHub();
   if (byId('partitions').open)
-    update(byId('partitions'), el('summary', {}, 'Partitions as a table'), table('Owners of each partition, the first one first', ['Partition', 'Owners', 'To come'],
+    update(byId('partitions'), el('summary', {}, 'Partitions as a table'), table('Owners of each partition, in preference order', ['Partition', 'Owners', 'Future owners'],
       ring.table.map(({ partition, owners, toCome }) => [`${partition}`, owners.join(', '), toCome.join(', ')])));
 }
 
@@ -78,12 +78,12 @@ async function heard(news) {
 
 function silent(since) {
   const seconds = Math.round((Date.now() - since) / 1000);
-  say('lost', `${live ? `${live.node}, which serves this page,` : 'The node'} does not answer`, [`Connecting again. What you see is ${seconds} s old.`]);
-  document.title = '⚠ no answer';
+  say('lost', `${live ? `${live.node}, which serves this page,` : 'The node'} is unreachable`, [`Reconnecting. This data is ${seconds} s old.`]);
+  document.title = '⚠ disconnected';
   const others = (live?.status.nodes ?? []).filter(node => node.node !== live.node && node.report?.http);
   if (others.length === 0) return;
   byId('elsewhere').hidden = false;
-  update(byId('elsewhere'), 'The same page at other nodes: ', others.flatMap((node, i) => [i ? ', ' : '', el('a', { href: node.report.http }, node.node)]));
+  update(byId('elsewhere'), 'Open this page on another node: ', others.flatMap((node, i) => [i ? ', ' : '', el('a', { href: node.report.http }, node.node)]));
 }
 
 onChosen(showHub);

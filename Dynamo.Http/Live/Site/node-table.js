@@ -3,7 +3,7 @@ import { hue, stateOf } from './nodes.js';
 import { bytes, count, duration, ms, share } from './words.js';
 
 // What an operator looks for first is what a phone shows.
-const heads = ['Node', 'State', ...['Requests/s', 'p99', 'Hints held', 'Warnings', 'Keys', 'Data', 'Partitions', 'Share', 'Up for'].map(number => ({ number })), 'Address'];
+const heads = ['Node', 'State', ...['Requests/s', 'p99', 'Hints held', 'Warnings', 'Keys', 'Data', 'Partitions', 'Share', 'Uptime'].map(number => ({ number })), 'Address'];
 
 export const nodeName = name => el('span', { class: 'node', hue: hue(name) }, name);
 

@@ -10,7 +10,7 @@ export function judge({ status, transfers }, ring) {
   const [down, suspect] = [of('down'), of('suspect')];
   const answering = nodes.filter(node => node.answers).length;
   const said = [...nodes.flatMap(node => troubles(node, answering)), ...thin(ring, nodes), ...warnings(nodes)];
-  if (down.length > 0) said.push(`Start ${down.length === 1 ? 'it' : 'them'} again: missed writes follow. If lost for good: dynamo admin replace.`);
+  if (down.length > 0) said.push(`Restart ${down.length === 1 ? 'it' : 'them'} to catch up on missed writes. If permanently lost: dynamo admin replace.`);
   const news = [];
   if (status.staged.length > 0)
     news.push(`Staged: ${list(status.staged.map(({ node, change, by }) => `${change} ${node}${by ? ` by ${by}` : ''}`))}. Nothing moves before a commit (dynamo admin plan, dynamo admin commit).`);
@@ -18,18 +18,18 @@ export function judge({ status, transfers }, ring) {
   const level = down.length > 0 || nodes.some(node => node.report?.storeFailure) ? 'bad' : said.length > 0 ? 'warn' : news.length > 0 ? 'busy' : 'good';
   const headline = down.length > 0 ? `${list(down)} ${down.length === 1 ? 'is' : 'are'} down`
     : suspect.length > 0 ? `${list(suspect)} may be down`
-    : level === 'bad' || level === 'warn' ? 'The nodes are up, but need a look'
-    : `${nodes.length === 1 ? 'The only node is' : `All ${nodes.length} nodes are`} up${transfers.left > 0 ? ', and the ring changes' : ''}`;
+    : level === 'bad' || level === 'warn' ? 'All nodes are up, with warnings'
+    : `${nodes.length === 1 ? 'The only node is' : `All ${nodes.length} nodes are`} up${transfers.left > 0 ? '; ring change in progress' : ''}`;
   return { level, headline, sentences: [...said, ...news] };
 }
 
 function troubles({ node, answers, unseenBy, report }, answering) {
   const said = [];
-  if (!answers) said.push(`${node} does not answer${unseenBy.length === 0 ? '' : `, and ${unseenBy.length === answering ? 'no other node reaches it' : `${list(unseenBy)} cannot reach it`}`}.`);
-  else if (unseenBy.length > 0) said.push(`${node} answers here, but ${list(unseenBy)} cannot reach it.`);
-  if (report?.storeFailure) said.push(`${node} takes no writes: ${report.storeFailure}`);
+  if (!answers) said.push(`${node} is not responding${unseenBy.length === 0 ? '' : `, and ${unseenBy.length === answering ? 'no other node reaches it' : `${list(unseenBy)} cannot reach it`}`}.`);
+  else if (unseenBy.length > 0) said.push(`${node} responds to this node, but ${list(unseenBy)} cannot reach it.`);
+  if (report?.storeFailure) said.push(`${node} rejects writes: ${report.storeFailure}`);
   if (report?.clockOff) said.push(`The clock of ${node} is ${duration(Math.abs(report.clockLeadMs))} ${report.clockLeadMs < 0 ? 'behind' : 'ahead of'} the others (dynamo.clock.max-skew).`);
-  if (report?.draining) said.push(`${node} is drained: it takes no new requests.`);
+  if (report?.draining) said.push(`${node} is drained: it accepts no new requests.`);
   return said;
 }
 

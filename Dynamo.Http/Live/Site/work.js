@@ -14,34 +14,34 @@ export function transfers({ transfers, status }) {
     ]),
     // Hundreds may wait for the same thing.
     ...Object.values(Object.groupBy(transfers.transfers.filter(one => one.waiting), one => `${one.kind} ${one.waiting}`)).map(alike =>
-      [el('span', { class: 'names' }, [...new Set(alike.map(one => one.node))].map(nodeName)), `${does(alike[0])} ${plural(alike.length, 'partition')}`, 'waits', '', el('span', { class: 'wrap' }, alike[0].waiting)]),
+      [el('span', { class: 'names' }, [...new Set(alike.map(one => one.node))].map(nodeName)), `${does(alike[0])} ${plural(alike.length, 'partition')}`, 'waiting', '', el('span', { class: 'wrap' }, alike[0].waiting)]),
   ];
   return [
     el('h3', {}, 'Transfers'),
-    left === 0 ? null : el('p', {}, el('progress', { value: status.partitions - left, max: status.partitions, 'aria-label': 'the ring change' }), ` ${status.partitions - left} of ${status.partitions} partitions are where they belong`),
-    rows.length > 0 ? scrolling('Transfers', ['Node', 'Does', 'Progress', { number: 'Rate' }, 'Waits for'], rows)
-      : left === 0 ? el('p', { class: 'calm' }, 'Each partition is where it belongs.') : null,
-    silent.length > 0 ? el('p', { class: 'calm' }, `No answer from ${list(silent)}.`) : null,
+    left === 0 ? null : el('p', {}, el('progress', { value: status.partitions - left, max: status.partitions, 'aria-label': 'the ring change' }), ` ${status.partitions - left} of ${status.partitions} partitions in place`),
+    rows.length > 0 ? scrolling('Transfers', ['Node', 'Task', 'Progress', { number: 'Rate' }, 'Waiting for'], rows)
+      : left === 0 ? el('p', { class: 'calm' }, 'No transfers in progress.') : null,
+    silent.length > 0 ? el('p', { class: 'calm' }, `No response from ${list(silent)}.`) : null,
   ];
 }
 
 /** Many nodes and transfers must not push the rest off the screen. */
 const scrolling = (caption, heads, rows) => el('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': caption }, table(caption, heads, rows));
 
-const does = ({ kind }) => kind === 'receive' ? 'receives' : 'hands off';
+const does = ({ kind }) => kind === 'receive' ? 'receiving' : 'handing off';
 
 export function hints({ hints }) {
   const rows = hints.nodes.flatMap(({ node, for: held }) => Object.entries(held).map(([owner, number]) => [nodeName(node), nodeName(owner), { number: count(number) }]));
   return [
     el('h3', {}, 'Hints'),
-    rows.length > 0 ? scrolling('Hints by the node that keeps them', ['Kept by', 'For', { number: 'Writes' }], rows) : el('p', { class: 'calm' }, 'No node keeps a write for another one.'),
+    rows.length > 0 ? scrolling('Pending hints', ['Holder', 'Owner', { number: 'Writes' }], rows) : el('p', { class: 'calm' }, 'No pending hints.'),
   ];
 }
 
 export function antiEntropy({ antiEntropy }) {
   return [
     el('h3', {}, 'Anti-entropy'),
-    scrolling('What the anti-entropy of each node does', ['Node', 'Compares with', { number: 'Keys differed' }], antiEntropy.map(({ node, with: peer, building, keysDiffering }) =>
-      [nodeName(node), building ? 'builds its hash trees' : peer ? nodeName(peer) : 'rests', { number: count(keysDiffering) }])),
+    scrolling('Anti-entropy by node', ['Node', 'Current peer', { number: 'Differences found' }], antiEntropy.map(({ node, with: peer, building, keysDiffering }) =>
+      [nodeName(node), building ? 'Building hash trees' : peer ? nodeName(peer) : 'Idle', { number: count(keysDiffering) }])),
   ];
 }
