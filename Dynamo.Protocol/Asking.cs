@@ -17,9 +17,10 @@ public static class Asking
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
         var provider = ((IInternalActorRef)target).Provider;
         var answer = new TaskCompletionSource<T>();
-        var asker = provider.CreateFutureRef(answer);
+        var system = provider.Guardian.Underlying.System;
+        var asker = new FutureActorRef<T>(answer, ReplyAddresses.Of(system).NextPath(), provider);
         provider.RegisterTempActor(asker, asker.Path);
-        var timer = provider.Guardian.Underlying.System.Scheduler.Advanced.ScheduleOnceCancelable(
+        var timer = system.Scheduler.Advanced.ScheduleOnceCancelable(
             timeout, () => answer.TrySetException(NoAnswer(target, timeout)));
         var canceling = cancellation.CanBeCanceled ? cancellation.Register(() => answer.TrySetCanceled(cancellation)) : default;
         answer.Task.ContinueWith(

@@ -71,7 +71,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         _meter = meter;
         _foreground = new PaceController(pace.Target);
         _capacity = new Capacity(Math.Min(LeastInFlight, settings.Limits.InFlight), settings.Limits.InFlight, settings.Limits.InFlight, settings.Request.ReplicaTimeout);
-        _relays = new Relays(settings.Node.Id, _asks, _replies, Self);
+        _relays = new Relays(settings.Node.Id, _asks, _replies, Self, ReplyAddresses.Of(Context.System));
         _listings = new Listings(settings, _checks, _asks, Self, Context.System.Scheduler);
         var (recentWrites, lastWrites) = (new RecentWrites(), new LastWrites());
         _gathering = new PutGathering(_checks);

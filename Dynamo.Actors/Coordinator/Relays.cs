@@ -9,14 +9,14 @@ namespace Dynamo.Actors.Coordinator;
 /// reaches no replica, and nodes do not dial clients. A replica that refuses did nothing, so the next one gets the write.
 /// </summary>
 /// <param name="self">The coordinator, to which the replicas answer.</param>
-internal sealed class Relays(NodeId node, ReplicaAsks asks, Replies replies, IActorRef self)
+internal sealed class Relays(NodeId node, ReplicaAsks asks, Replies replies, IActorRef self, ReplyAddresses addresses)
 {
     // For an answer that the replica sends just in time.
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
     private readonly Dictionary<long, Relay> _underWay = [];
 
     // Replicas tell repeated deliveries of a write by their numbers, so those of different nodes, and of clients, must differ.
-    private long _lastId = (long)(StorageKey.Of(node.Name).Token.Value >> 2);
+    private long _lastId = addresses.NextCounterStart();
 
     public int Count => _underWay.Count;
 

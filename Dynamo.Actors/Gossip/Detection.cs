@@ -28,7 +28,8 @@ internal sealed class Detection
     {
         (_node, _traffic, _system, _log) = (node, traffic, system, log);
         _rules = new DetectionRules(settings.HeartbeatInterval, settings.ProbeTimeout, settings.Watchers, settings.ProbePeers, settings.SuspicionPeers);
-        _detector = new FailureDetector(_rules, new PeerMonitor(settings), self, random, MonotonicMs);
+        _detector = new FailureDetector(
+            _rules, new PeerMonitor(settings), self, random, MonotonicMs, ReplyAddresses.Of(system).NextCounterStart());
     }
 
     /// <summary>The gossiper as failure detection sees it. Its state may change while effects are carried out.</summary>

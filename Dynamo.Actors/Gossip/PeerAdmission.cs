@@ -48,11 +48,11 @@ internal sealed class PeerAdmission
         _seal = new ClusterSeal(settings.Cluster.Secret);
         _admission = new Admission(_cluster, _seal, Settings);
         _timeToAnswerMs = (long)settings.Gossip.ProbeTimeout.TotalMilliseconds * ProbesToAnswer;
-        _names = new NameGuard(_timeToAnswerMs);
+        _names = new NameGuard(_timeToAnswerMs, ReplyAddresses.Of(_system).NextCounterStart());
         _readmission = AskOthers(isMember: past is { IsGone: false }, stoodStill: false);
         _warnings = new WarningBoard(all => _parent.Tell(new NodeWarnings(all)));
         _refusals = new Refusals(_cluster, log, _warnings);
-        _reach = new ReachChecks(Ping, Dial);
+        _reach = new ReachChecks(Ping, Dial, ReplyAddresses.Of(_system).NextCounterStart());
         if (past is null || past.IsGone) return;
         // A node whose store knows it at another address may be a copy of one that runs there.
         IsHeld = _names.Judge(past, node.Self.Address, node.NowMs, _effects) == NameVerdict.Hold;

@@ -11,16 +11,14 @@ namespace Dynamo.Actors.Gossip;
 /// </summary>
 /// <param name="ping">Pings the node at an address.</param>
 /// <param name="dial">Dials the address; the outcome goes to <see cref="Dialled"/>.</param>
-internal sealed class ReachChecks(Action<NodeAddress, long> ping, Action<NodeAddress, long> dial)
+internal sealed class ReachChecks(Action<NodeAddress, long> ping, Action<NodeAddress, long> dial, long counterStart)
 {
-    // Apart from the numbers of other pings.
-    private const long FirstNumber = 1L << 41;
     private const int Max = 1000;
 
     // A connection that failed is not dialled again at once.
     private const long AgainMs = 500;
     private readonly Dictionary<long, Check> _checks = [];
-    private long _lastNumber = FirstNumber;
+    private long _lastNumber = counterStart;
 
     public void Begin(ReachRequest request, IActorRef asker, long nowMs)
     {

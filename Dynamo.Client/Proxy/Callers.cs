@@ -43,9 +43,6 @@ internal sealed class Callers
     /// <summary>Sets the proxy, before the first call.</summary>
     public void Belong(IActorRef proxy) => _proxy = proxy;
 
-    /// <summary>The number of the last request that a proxy sent. One that is restarted goes on from there: late answers to the former one's requests belong to none of its own.</summary>
-    public long LastId { get; set; }
-
     /// <summary>Completes when the proxy knows the cluster.</summary>
     public Task WhenConnected => _connected.Task;
 

@@ -50,7 +50,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private readonly Random _random;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private string _refusal = "";
-    private long _lastId;
+    private long _lastId = ReplyAddresses.Of(Context.System).NextCounterStart();
     private bool _isFlushQueued;
     private bool _isLateTimed;
 
@@ -60,7 +60,6 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _options = options;
         _random = random;
         _callers = callers;
-        _lastId = callers.LastId;
         _queue = new CallQueue(options.MaxInFlight, options.AttemptTimeout / 2);
         _late = new LateGets(options);
         _cluster = new ClusterAccess((ExtendedActorSystem)Context.System, options, random, Self);
@@ -90,7 +89,6 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         _callers.Close();
-        _callers.LastId = _lastId;
         foreach (var call in _callers.TakeMade().Concat(_made).Union(_calls.All).ToArray())
         {
             call.EndWith(new DynamoUnavailableException($"the client ended before an answer came{call.Doubt}") { MayHaveTakenEffect = call.MayHaveTakenEffect });

@@ -46,8 +46,11 @@ public sealed class FailureDetector
     private long _monotonicMs;
     private long _lastNumber;
 
-    public FailureDetector(DetectionRules rules, IArrivals arrivals, Member self, Random random, long monotonicMs)
+    /// <param name="counterStart">Pings are numbered from here; must differ after a restart.</param>
+    public FailureDetector(
+        DetectionRules rules, IArrivals arrivals, Member self, Random random, long monotonicMs, long counterStart = 0)
     {
+        _lastNumber = counterStart;
         (_rules, _arrivals, _self, _random, _monotonicMs) = (rules, arrivals, self, random, monotonicMs);
         _clock = new AwakeClock(monotonicMs, (long)rules.HeartbeatInterval.TotalMilliseconds);
         NowMs = _clock.Read(monotonicMs);

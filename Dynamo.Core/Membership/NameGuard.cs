@@ -37,16 +37,15 @@ public abstract record NameEffect
 /// answer has ended.
 /// </summary>
 /// <param name="timeoutMs">How long the holder of a name has to answer.</param>
-public sealed class NameGuard(long timeoutMs)
+/// <param name="counterStart">Pings are numbered from here; must differ after a restart.</param>
+public sealed class NameGuard(long timeoutMs, long counterStart = 0)
 {
-    // Apart from the numbers of the failure detector's pings.
-    private const long FirstNumber = 1L << 40;
     private const int MaxChecks = 1000;
 
     // A verdict holds this long: a node that still comes with the name is checked again.
     private const long VerdictMs = 10_000;
     private readonly Dictionary<(NodeId Name, NodeAddress Newcomer), Check> _checks = [];
-    private long _lastNumber = FirstNumber;
+    private long _lastNumber = counterStart;
 
     /// <summary>Judges a message of a member that comes from an address.</summary>
     /// <param name="holder">The member as this node knows it.</param>

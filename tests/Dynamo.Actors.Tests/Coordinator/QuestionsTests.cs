@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.TestKit;
 using Dynamo.Actors.Coordinator;
+using Dynamo.Protocol;
 using Dynamo.Tests.Support;
 
 namespace Dynamo.Actors.Tests.Coordinator;
@@ -17,13 +18,13 @@ public sealed class QuestionsTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void An_answer_comes_as_a_message_and_its_place_serves_the_next_question()
+    public void A_duplicate_answer_is_not_taken_for_that_of_the_next_question()
     {
         var first = Ask("one");
         first.Tell("1");
         ExpectMsg("one: 1", Given.Long);
         var second = Ask("two");
-        Assert.Same(first, second);
+        first.Tell("1");
         second.Tell("2");
         ExpectMsg("two: 2", Given.Long);
     }
@@ -57,6 +58,14 @@ public sealed class QuestionsTests : Akka.TestKit.Xunit2.TestKit
     {
         Ask("one").Tell(new Status.Failure(new InvalidOperationException("no")));
         ExpectMsg($"one: {nameof(InvalidOperationException)}", Given.Long);
+    }
+
+    [Fact]
+    public void A_restarted_system_has_other_reply_addresses()
+    {
+        using var before = ActorSystem.Create("same");
+        using var after = ActorSystem.Create("same");
+        Assert.NotEqual(ReplyAddresses.Of(before).NextPath(), ReplyAddresses.Of(after).NextPath());
     }
 
     /// <returns>The question's sender.</returns>

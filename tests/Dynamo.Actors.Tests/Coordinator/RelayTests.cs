@@ -27,6 +27,20 @@ public sealed class RelayTests(Peers peers) : CoordinatorTest(peers)
         Assert.Contains("node n1 is no replica of the key", ExpectFailure(FailureKind.WrongNode).Reason, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_reply_to_a_former_coordinator_acknowledges_no_write_of_its_successor()
+    {
+        Start(nodes: 4);
+        var n2 = Played(Given.N2, NodePaths.Coordinator);
+        Ask(Put(KeyOf(Given.N2), "apple"));
+        var former = ExpectPassed(n2);
+        Start(nodes: 4);
+        Ask(Put(KeyOf(Given.N2), "pear"));
+        ExpectPassed(n2);
+        Coordinator.Tell(new ClientReplies([new PutReply(former.Id, default, 2, [])], 77), n2);
+        ExpectNoMoreReplies();
+    }
+
     [Theory]
     [InlineData(FailureKind.NotStored)]
     [InlineData(FailureKind.Overloaded)]

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Dynamo.Protocol;
 
 namespace Dynamo.Simulation.Tests.World;
 
@@ -51,6 +52,8 @@ public sealed class SimProcess(SimWorld world, string name, int port)
         IsBeingCreated = true;
         System = ActorSystem.Create(name, Overrides(config).WithFallback(config));
         IsBeingCreated = false;
+        var life = World.Mutation == WireMutation.ReplyAddressesRepeat ? 0 : Life;
+        ReplyAddresses.Seed(System, HashCode.Combine(World.Seed, Name, life));
         RetryGates = new RetryGates(this, System);
         SimDispatchers.DemandAllSimulated(System);
         return System;

@@ -43,4 +43,7 @@ public enum WireMutation
 
     /// <summary>An update that is sent again has another id, so that it counts twice.</summary>
     ResentUpdatesAreNew,
+
+    /// <summary>A restarted process uses the reply addresses of its predecessor.</summary>
+    ReplyAddressesRepeat,
 }
