@@ -76,7 +76,14 @@ public sealed record KeyReport(
 }
 
 /// <summary>Asks one node for the digests of its own keys in a range of tokens, both ends included, after a key.</summary>
-public sealed record ScanRequest(Token First, Token Last, StorageKey? After, int Max) : IWireMessage;
+public sealed record ScanRequest(Token First, Token Last, StorageKey? After, int Max) : IWireMessage
+{
+    /// <summary>
+    /// A flag in <see cref="Max"/>: digests also tell living siblings from expired and buried ones. Older nodes take it
+    /// for a large page size, which they cap, and send plain digests.
+    /// </summary>
+    public const int WithLiveness = 1 << 30;
+}
 
 /// <param name="IsLast">There are no more keys in the range; true only for an empty page.</param>
 public sealed record ScanPage(ImmutableArray<KeyDigest> Keys, bool IsLast) : IWireMessage;

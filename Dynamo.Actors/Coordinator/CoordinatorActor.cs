@@ -72,7 +72,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         _foreground = new PaceController(pace.Target);
         _capacity = new Capacity(Math.Min(LeastInFlight, settings.Limits.InFlight), settings.Limits.InFlight, settings.Limits.InFlight, settings.Request.ReplicaTimeout);
         _relays = new Relays(settings.Node.Id, _asks, _replies, Self, ReplyAddresses.Of(Context.System));
-        _listings = new Listings(settings, _checks, _asks, Self, Context.System.Scheduler);
+        _listings = new Listings(settings, _checks, _asks, Self, _clock.Expiry);
         var (recentWrites, lastWrites) = (new RecentWrites(), new LastWrites());
         _gathering = new PutGathering(_checks);
         _groups = new PutGroups(_checks, _asks, recentWrites, lastWrites, _pending);
@@ -157,6 +157,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         _groups.SplitAll();
         (_view, _stateHash) = (changed.View, changed.StateHash);
         _nextView = _view with { IsReversed = true };
+        _clock.Expiry.Use(changed);
         _asks.Use(changed.View);
         _runner.Use(changed.View);
     }

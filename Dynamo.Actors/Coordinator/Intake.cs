@@ -22,7 +22,7 @@ internal sealed class Intake(DynamoSettings settings, RequestChecks checks, Turn
         var bucket = checks.OptionsOf(view, request);
         if (request is not PutRequest put) return BeginGet(request, client, came, bucket, view, effects);
         var nowMs = clock.NowMs;
-        var pending = PutOf(put, client, came, checks.WriteOf(put, nowMs, bucket), nowMs, bucket, view, check: null);
+        var pending = PutOf(put, client, came, checks.WriteOf(put, clock, bucket), nowMs, bucket, view, check: null);
         var isConditional = put.Terms is { Condition: not PutCondition.None };
         if (isConditional && (put.IsForwarded || pending.Coordination.First == view.Self))
             return BeginGet(request, client, came, bucket, view, effects);
@@ -39,7 +39,7 @@ internal sealed class Intake(DynamoSettings settings, RequestChecks checks, Turn
         {
             var mints = Arrays.New(puts.Length, out Span<MintItem> places);
             for (var i = 0; i < places.Length; i++)
-                places[i] = new MintItem(new Mint(new RecordKey(puts[i].Key), checks.WriteOf(puts[i], nowMs, bucket), bucket.Conflicts, settings.Limits.RecordBytes));
+                places[i] = new MintItem(new Mint(new RecordKey(puts[i].Key), checks.WriteOf(puts[i], clock, bucket), bucket.Conflicts, settings.Limits.RecordBytes));
             var leader = PutOf(puts[0], client, came, mints[0].Mint.Write, nowMs, bucket, view, check: null, new PutGroup(puts, mints, bucket, view));
             leader.Coordination.Begun(isForwarded: false, isConditional: false, view, effects);
             return leader;
@@ -58,7 +58,7 @@ internal sealed class Intake(DynamoSettings settings, RequestChecks checks, Turn
         var put = (PutRequest)check.Request;
         var bucket = checks.OptionsOf(view, put);
         var nowMs = clock.NowMs;
-        var write = checks.WriteOf(put, nowMs, bucket);
+        var write = checks.WriteOf(put, clock, bucket);
         failed = put.Terms!.Condition.WhyNot(found.Merged, write, nowMs) is { } reason ? new Outcome.ConditionFailed(reason, found.Merged) : null;
         if (failed is not null) return null;
         // Another node may have carried it out already, when the client resends it: what is stored here now replaces that copy, and what the copy replaced.

@@ -20,7 +20,7 @@ internal sealed record Listed(Listings By, IActorRef Client, ClientReply Reply);
 /// The client asks page by page, so that nothing is kept between them.
 /// </summary>
 /// <param name="coordinator">Is told each page.</param>
-internal sealed class Listings(DynamoSettings settings, RequestChecks checks, ReplicaAsks asks, IActorRef coordinator, IScheduler scheduler)
+internal sealed class Listings(DynamoSettings settings, RequestChecks checks, ReplicaAsks asks, IActorRef coordinator, ExpiryClock clock)
 {
     // Reads under way at once, of keys on which the replicas differ.
     private const int ReadsAtOnce = 32;
@@ -113,6 +113,6 @@ internal sealed class Listings(DynamoSettings settings, RequestChecks checks, Re
         var sets = await Task.WhenAll(nodes.Select(node => LargeSets.ReadAsync(node, key, hintFor: null, settings.Request.ReplicaTimeout)));
         // A replica that cannot read its record tells nothing, and the others' answer stands, as it does for a get.
         var merged = sets.Aggregate(VersionSet.Empty, (all, set) => set is null ? all : all.Merge(set, conflicts));
-        return !merged.IsEmpty && !merged.IsGone(scheduler.Now.ToUnixTimeMilliseconds());
+        return !merged.IsEmpty && !merged.IsGone(clock.NowMs);
     }
 }

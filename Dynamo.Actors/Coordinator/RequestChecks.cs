@@ -39,12 +39,12 @@ internal sealed class RequestChecks(DynamoSettings settings, ContextToken contex
         now, request.TimeoutMs > 0 ? TimeSpan.FromMilliseconds(request.TimeoutMs) : settings.Request.Timeout, settings.Tombstones.Grace);
 
     /// <exception cref="BadContextException">This cluster did not issue the request's context for the key.</exception>
-    public Write WriteOf(PutRequest put, long nowMs, BucketOptions bucket)
+    public Write WriteOf(PutRequest put, TurnClock clock, BucketOptions bucket)
     {
         var ttlMs = put.IsDelete ? 0 : put.Terms?.TtlMs ?? bucket.TtlMs;
         return new Write(
-            contexts.Open(put.Context, put.Key), put.Value, put.IsDelete, put.WriteId, nowMs,
-            ttlMs == 0 ? 0 : nowMs + ttlMs);
+            contexts.Open(put.Context, put.Key), put.Value, put.IsDelete, put.WriteId, clock.WallMs,
+            ttlMs == 0 ? 0 : clock.Expiry.TtlStartMs + ttlMs);
     }
 
     private string? WhyNot(ClientRequest request, ClusterView view)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Actors.Shared;
 
 namespace Dynamo.Actors.Coordinator;
 
@@ -7,12 +8,18 @@ internal sealed class TurnClock(IScheduler scheduler)
 {
     private TimeSpan? _now;
     private long? _nowMs;
+    private long? _wallMs;
+
+    public ExpiryClock Expiry { get; } = new(scheduler);
 
     /// <summary>On the scheduler's monotonic clock.</summary>
     public TimeSpan Now => _now ??= scheduler.MonotonicClock;
 
-    /// <summary>Milliseconds since 1970.</summary>
-    public long NowMs => _nowMs ??= scheduler.Now.ToUnixTimeMilliseconds();
+    /// <inheritdoc cref="ExpiryClock.NowMs"/>
+    public long NowMs => _nowMs ??= Expiry.NowMs;
 
-    public void BeginTurn() => (_now, _nowMs) = (null, null);
+    /// <summary>The own wall clock, for last-write-wins stamps: milliseconds since 1970.</summary>
+    public long WallMs => _wallMs ??= scheduler.Now.ToUnixTimeMilliseconds();
+
+    public void BeginTurn() => (_now, _nowMs, _wallMs) = (null, null, null);
 }

@@ -129,6 +129,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
             case GossipMarks marks: OnMarks(marks); break;
             case GossipDelta delta: OnDelta(delta); break;
         }
+        if (gossip is GossipSyn or GossipAck or GossipMarks && _clocks.HasMoved()) Publish();
     }
 
     private void OnTick()
@@ -163,6 +164,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
 
     private void OnSyn(GossipSyn syn)
     {
+        _clocks.Heard(syn);
         _detection.Hear(syn.Suspicions, Sender);
         if (_admission.IsReturning)
         {
@@ -177,7 +179,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
 
     private void OnAnswer(Origin from, ImmutableArray<Suspicion> suspicions, ClockReading clock)
     {
-        _clocks.Heard(from.Node, clock);
+        foreach (var third in _clocks.Heard(from.Node, clock, _view)) GossiperAt(third.Address).Tell(Syn());
         if (_rounds.Answered(from.Node)) _detection.RoundAnswered();
         _detection.Hear(suspicions, Sender);
     }
@@ -266,7 +268,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
 
     private void Tell(ClusterView view)
     {
-        var changed = new ViewChanged(view, _hash);
+        var changed = new ViewChanged(view, _hash) { Time = _clocks.Time };
         foreach (var listener in _listeners) listener.Tell(changed);
     }
 

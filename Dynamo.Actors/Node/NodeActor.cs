@@ -113,10 +113,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         switch (message)
         {
             case ViewChanged changed: OnView(changed); break;
-            case ClockMeasured measured:
-                _clock = measured;
-                Context.Child(Named(NodePaths.Reaper)).Tell(measured);
-                break;
+            case ClockMeasured measured: _clock = measured; break;
             case Expelled expelled: OnExpelled(expelled); break;
             case NodeWarnings warnings: _warnings = warnings.All; break;
             case StoreReport report: OnStoreReport(report.Done); break;
@@ -158,7 +155,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _engine, _pace, _settings.Limits.BatchBytes)));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
         Context.Watch(Context.ActorOf(
-            Gossiper.Props(_settings, _self, _engine, random, _traffic, [Self, coordinator, replica, hints, antiEntropy, reaper, transfers, handOff, _receptionist])
+            Gossiper.Props(_settings, _self, _engine, random, _traffic, [Self, coordinator, replica, reader, hints, antiEntropy, reaper, transfers, handOff, _receptionist])
                 .WithDispatcher(NodeDispatchers.Gossip),
             NodePaths.Gossiper));
         Context.Watch(_receptionist);
@@ -194,7 +191,6 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     {
         var name = actor.Path.Name;
         if (_last is { } last && name != NodePaths.Gossiper) actor.Tell(last);
-        if (name == Named(NodePaths.Reaper)) actor.Tell(_clock, ActorRefs.NoSender);
         if (_isDraining && (name == NodePaths.Gossiper || name == Named(NodePaths.Coordinator) || name == Named(NodePaths.Hints)))
             actor.Tell(new DrainRequest(IsOn: true), ActorRefs.NoSender);
     }

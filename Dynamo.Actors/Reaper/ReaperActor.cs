@@ -34,7 +34,7 @@ public sealed class ReaperActor : UntypedActor, IWithTimers
     private ClusterView _view;
     private Reaping _reaping;
     private StorageKey? _scannedTo;
-    private ClockMeasured _clock = new(0, IsOff: false);
+    private readonly ExpiryClock _clock = new(Context.System.Scheduler);
 
     public ReaperActor(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace)
     {
@@ -56,8 +56,10 @@ public sealed class ReaperActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case ViewChanged changed: OnView(changed.View); break;
-            case ClockMeasured measured: _clock = measured; break;
+            case ViewChanged changed:
+                _clock.Use(changed);
+                OnView(changed.View);
+                break;
             case Buried buried: OnBuried(buried); break;
             case Step: OnStep(); break;
             case Asked asked: OnAsked(asked); break;
@@ -94,8 +96,7 @@ public sealed class ReaperActor : UntypedActor, IWithTimers
     // be the wrong one, and not before a clock that is late by the tolerated skew has seen the value expire.
     private void Bury(IReadOnlyList<StoredRecord> page)
     {
-        if (_clock.IsOff) return;
-        var nowMs = Context.System.Scheduler.Now.ToUnixTimeMilliseconds() - Math.Max(0, _clock.LeadMs) - (long)_settings.Clock.MaxSkew.TotalMilliseconds;
+        if (_clock.BurialCutoffMs(_settings.Clock.MaxSkew) is not { } nowMs) return;
         ImmutableArray<Mutation> expired = [.. page.Where(s => s.Record.Versions.HasExpired(nowMs)).Select(s => new BuryExpired(new RecordKey(s.Key), nowMs))];
         if (expired.Length == 0) return;
         _engine.WriteAsync(expired).PipeTo(Self, success: applied => new Buried(applied.Count(a => a.IsChange)), failure: e => new Buried(0, e));

@@ -44,4 +44,12 @@ internal static class KeyScan
         }
         return new KeysPage(new ReplicaPage(keys.ToImmutable(), at, IsEnd: false));
     }
+
+    /// <summary>A record's entry in a <see cref="ScanPage"/>.</summary>
+    public static KeyDigest DigestOf(StoredRecord stored, ScanRequest asked, long nowMs)
+    {
+        var liveness = (asked.Max & ScanRequest.WithLiveness) == 0 ? 0
+            : VersionCodec.LivenessDigest(stored.Record.Versions, nowMs);
+        return new KeyDigest(stored.Key, stored.Record.Digest(stored.Key) ^ liveness);
+    }
 }

@@ -21,6 +21,7 @@ internal sealed class ReplicaReader : UntypedActor
     private readonly HintsUnderWay _hintsUnderWay;
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly RecordReads _reads;
+    private readonly ExpiryClock _clock = new(Context.System.Scheduler);
 
     public ReplicaReader(NodeId self, IStorageEngine engine, HintsUnderWay hintsUnderWay, int answerBytes)
     {
@@ -44,9 +45,10 @@ internal sealed class ReplicaReader : UntypedActor
             case ExplainHere asked: Sender.Tell(Explain(asked)); break;
             case KeysRequest asked:
                 Sender.Tell(KeyScan.Answer(
-                    asked, (after, max) => _damaged.Scan(_engine, asked.First, asked.Last, after, max), Context.System.Scheduler.Now.ToUnixTimeMilliseconds()));
+                    asked, (after, max) => _damaged.Scan(_engine, asked.First, asked.Last, after, max), _clock.NowMs));
                 break;
             case ScanRequest scan: Sender.Tell(Scan(scan)); break;
+            case ViewChanged changed: _clock.Use(changed); break;
             default: Unhandled(message); break;
         }
     }
@@ -86,7 +88,7 @@ internal sealed class ReplicaReader : UntypedActor
         if (TryRead(new RecordKey(key)) is not { Versions: var set } record) return new KeyReport(_self, "cannot be read", KeyReport.Unreadable, [], [.. hints], ago, cause);
         return new KeyReport(
             _self, set.IsEmpty ? "" : ClockOf(set), record.Digest(key),
-            [.. set.Siblings.Take(KeyReport.MaxSiblings).Select(s => new SiblingReport(s.Dot.ToString(), s.IsTombstone, s.Value.Length))], [.. hints], ago, cause);
+            [.. set.WithoutExpired(_clock.NowMs).Siblings.Take(KeyReport.MaxSiblings).Select(s => new SiblingReport(s.Dot.ToString(), s.IsTombstone, s.Value.Length))], [.. hints], ago, cause);
     }
 
     // One that cannot be read counts too.
@@ -96,8 +98,8 @@ internal sealed class ReplicaReader : UntypedActor
 
     private ScanPage Scan(ScanRequest asked)
     {
-        var max = Math.Clamp(asked.Max, 1, MaxScanned);
+        var max = Math.Clamp(asked.Max & ~ScanRequest.WithLiveness, 1, MaxScanned);
         var records = _damaged.Scan(_engine, asked.First, asked.Last, asked.After, max);
-        return new ScanPage([.. records.Select(r => new KeyDigest(r.Key, r.Record.Digest(r.Key)))], records.Count == 0);
+        return new ScanPage([.. records.Select(r => KeyScan.DigestOf(r, asked, _clock.NowMs))], records.Count == 0);
     }
 }

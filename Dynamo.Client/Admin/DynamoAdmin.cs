@@ -109,7 +109,10 @@ public sealed class DynamoAdmin : IAsyncDisposable
         var (members, statuses) = await _nodes.StatusesAsync(directory, timeout, cancellation);
         // A removed node may still be an owner; its data is unknown.
         var silent = directory.State.Ring.Serving.Nodes.Except(members.Where((_, i) => statuses[i] is not null).Select(m => m.Id)).ToHashSet();
-        var verifier = new Verifier(directory, silent, (node, range) => _nodes.AskAsync<ScanPage>(node, NodePaths.Replica, range, timeout, cancellation));
+        var verifier = new Verifier(
+            directory, silent,
+            (node, range) => _nodes.AskAsync<ScanPage>(node, NodePaths.Replica, range, timeout, cancellation),
+            (node, key) => _nodes.AskAsync<KeyReport>(node, NodePaths.Replica, key, timeout, cancellation));
         for (var partition = 0; partition < directory.State.Ring.Serving.PartitionCount; partition++)
         {
             await verifier.CompareAsync(partition);

@@ -26,7 +26,7 @@ public enum RepairCause
 
 /// <summary>A sibling of a key on one replica: a value or a tombstone.</summary>
 /// <param name="Name">The dot of the write: the store that took it, and its number there.</param>
-/// <param name="IsTombstone">True for a delete.</param>
+/// <param name="IsTombstone">True for a delete, or a value that has expired.</param>
 /// <param name="Bytes">Size of the value.</param>
 public sealed record SiblingInfo(string Name, bool IsTombstone, int Bytes);
 
@@ -42,6 +42,9 @@ public sealed record ReplicaReport(
 {
     /// <summary>True when the node's copy is damaged: other replicas answer for it.</summary>
     public bool IsUnreadable => Digest == KeyReport.Unreadable;
+
+    // The digest alone does not tell a buried sibling from a living one.
+    internal bool HoldsSameAs(ReplicaReport other) => Digest == other.Digest && Siblings.SequenceEqual(other.Siblings);
 
     internal static ReplicaReport Of(KeyReport said) => new(
         said.Clock, said.Digest, [.. said.Siblings.Select(s => new SiblingInfo(s.Name, s.IsTombstone, s.Bytes))], said.HintsFor,
@@ -81,7 +84,7 @@ public sealed record Explanation(
         get
         {
             var primaries = Replicas.Where(r => r.IsPrimary).ToArray();
-            return primaries.All(p => p.Report is { IsUnreadable: false } && p.Report.Digest == primaries[0].Report!.Digest);
+            return primaries.All(p => p.Report is { IsUnreadable: false } && p.Report.HoldsSameAs(primaries[0].Report!));
         }
     }
 
@@ -117,6 +120,8 @@ public sealed record Explanation(
         else if (answering.All(a => a.Clock.Length == 0)) yield return "No replica has seen the key: a get answers not found.";
         else if (answering.Any(a => a.Digest != answering[0].Digest))
             yield return $"Replicas differ: a get merges {r} answers, returns every value that no other write replaced, and repairs the replicas that lag.";
+        else if (!answering.All(answering[0].HoldsSameAs))
+            yield return "Replicas differ: a value has expired on some and lives on others. Check the nodes' clocks.";
         else yield return Agreed(answering[0]);
     }
 

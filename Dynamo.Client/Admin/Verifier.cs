@@ -5,10 +5,13 @@ using Dynamo.Protocol;
 namespace Dynamo.Client.Admin;
 
 /// <summary>Compares the primaries' digests partition by partition, and compares differing ones again.</summary>
-internal sealed class Verifier(ClusterDirectory directory, IReadOnlySet<NodeId> silent, Func<Member, ScanRequest, Task<ScanPage>> scan)
+internal sealed class Verifier(
+    ClusterDirectory directory, IReadOnlySet<NodeId> silent, Func<Member, ScanRequest, Task<ScanPage>> scan,
+    Func<Member, ExplainRequest, Task<KeyReport>> explain)
 {
     private const int MaxShown = 20;
     private const int PageKeys = 1000;
+    private const int ExplainsAtOnce = 64;
     private readonly SortedDictionary<int, IReadOnlyDictionary<StorageKey, KeyDifference>> _differences = [];
     private long _keys;
 
@@ -19,9 +22,9 @@ internal sealed class Verifier(ClusterDirectory directory, IReadOnlySet<NodeId> 
 
     public async Task CompareAsync(int partition)
     {
-        var held = await HeldAsync(partition);
+        var held = await HeldAsync(partition, ScanRequest.WithLiveness);
         _keys += held.Count;
-        var differing = Differing(partition, held).ToDictionary();
+        var differing = await ConfirmedAsync(partition, Differing(partition, held));
         if (differing.Count > 0) _differences[partition] = differing;
     }
 
@@ -33,10 +36,34 @@ internal sealed class Verifier(ClusterDirectory directory, IReadOnlySet<NodeId> 
     {
         foreach (var (partition, before) in _differences.ToArray())
         {
-            var lasting = Differing(partition, await HeldAsync(partition)).Where(d => before.ContainsKey(d.Key)).ToDictionary();
+            var differing = Differing(partition, await HeldAsync(partition, ScanRequest.WithLiveness));
+            var lasting = await ConfirmedAsync(partition, differing.Where(d => before.ContainsKey(d.Key)));
             if (lasting.Count > 0) _differences[partition] = lasting;
             else _differences.Remove(partition);
         }
+    }
+
+    // Older nodes ignore the liveness flag. So where the plain digests are equal, the siblings themselves decide.
+    private async Task<Dictionary<StorageKey, KeyDifference>> ConfirmedAsync(
+        int partition, IEnumerable<KeyValuePair<StorageKey, KeyDifference>> suspects)
+    {
+        var confirmed = suspects.ToDictionary();
+        if (confirmed.Count == 0) return confirmed;
+        var plain = await HeldAsync(partition, flags: 0);
+        var unclear = plain.Where(k => confirmed.ContainsKey(k.Key) && k.Value.Values.Distinct().Count() == 1);
+        foreach (var keys in unclear.ToArray().Chunk(ExplainsAtOnce))
+        {
+            var areEqual = await Task.WhenAll(keys.Select(k => AreEqualAsync(k.Key, k.Value.Keys)));
+            foreach (var (key, _) in keys.Where((_, i) => areEqual[i])) confirmed.Remove(key);
+        }
+        return confirmed;
+    }
+
+    private async Task<bool> AreEqualAsync(StorageKey key, IEnumerable<NodeId> holders)
+    {
+        var request = new ExplainRequest(key);
+        var reports = await Task.WhenAll(holders.Select(node => explain(directory.State.Members[node], request)));
+        return reports.Select(ReplicaReport.Of).All(ReplicaReport.Of(reports[0]).HoldsSameAs);
     }
 
     private static IEnumerable<KeyValuePair<StorageKey, KeyDifference>> Differing(int partition, SortedDictionary<StorageKey, Dictionary<NodeId, ulong>> held) =>
@@ -45,11 +72,11 @@ internal sealed class Verifier(ClusterDirectory directory, IReadOnlySet<NodeId> 
         select KeyValuePair.Create(key.Key, new KeyDifference(key.Key.ToString(), partition, key.Value));
 
     /// <summary>The digest of each key at each of its primaries; 0: that primary has nothing.</summary>
-    private async Task<SortedDictionary<StorageKey, Dictionary<NodeId, ulong>>> HeldAsync(int partition)
+    private async Task<SortedDictionary<StorageKey, Dictionary<NodeId, ulong>>> HeldAsync(int partition, int flags)
     {
         var ring = directory.State.Ring.Serving;
         var owners = ring.Walk(partition).Take(directory.State.MaxReplicas(directory.Defaults)).Where(n => !silent.Contains(n)).ToArray();
-        var all = await Task.WhenAll(owners.Select(o => AllAsync(o, partition)));
+        var all = await Task.WhenAll(owners.Select(o => AllAsync(o, partition, flags)));
         var held = new SortedDictionary<StorageKey, Dictionary<NodeId, ulong>>(Comparer<StorageKey>.Create(StorageKey.Compare));
         foreach (var key in all.SelectMany(h => h.Keys).Distinct())
         {
@@ -62,7 +89,7 @@ internal sealed class Verifier(ClusterDirectory directory, IReadOnlySet<NodeId> 
         return held;
     }
 
-    private async Task<Dictionary<StorageKey, ulong>> AllAsync(NodeId owner, int partition)
+    private async Task<Dictionary<StorageKey, ulong>> AllAsync(NodeId owner, int partition, int flags)
     {
         var member = directory.State.Members[owner];
         var (first, last) = directory.State.Ring.Serving.Tokens(partition);
@@ -70,7 +97,7 @@ internal sealed class Verifier(ClusterDirectory directory, IReadOnlySet<NodeId> 
         StorageKey? after = null;
         while (true)
         {
-            var page = await scan(member, new ScanRequest(first, last, after, PageKeys));
+            var page = await scan(member, new ScanRequest(first, last, after, PageKeys | flags));
             foreach (var (key, digest) in page.Keys) all[key] = digest;
             if (page.IsLast || page.Keys.IsEmpty) return all;
             after = page.Keys[^1].Key;

@@ -34,11 +34,19 @@ public sealed class PeerClocks(NodeId self, TimeSpan maxSkew)
     /// <param name="nowMs">This node's clock now.</param>
     public IReadOnlyList<ClockNews> Measured(NodeId peer, long askedMs, long answeredMs, long nowMs)
     {
+        if (peer == self || AheadMs(askedMs, answeredMs, nowMs) is not { } aheadMs) return [];
+        _aheadMs[peer] = aheadMs;
+        return Judge();
+    }
+
+    /// <summary>How far the peer's wall clock is ahead of this node's; null: the round trip is unusable.</summary>
+    /// <inheritdoc cref="Measured" path="/param"/>
+    public long? AheadMs(long askedMs, long answeredMs, long nowMs)
+    {
         var roundTripMs = nowMs - askedMs;
         // A longer one says too little: the error may be as large as what it is to find. A negative one: this node's clock was set back meanwhile.
-        if (peer == self || roundTripMs < 0 || roundTripMs > _maxMs) return [];
-        _aheadMs[peer] = Math.Clamp(answeredMs, 0, LastMs) - (askedMs + (roundTripMs / 2));
-        return Judge();
+        if (roundTripMs < 0 || roundTripMs > _maxMs) return null;
+        return Math.Clamp(answeredMs, 0, LastMs) - (askedMs + (roundTripMs / 2));
     }
 
     /// <summary>Forgets the clocks of nodes that are gone or cannot be reached: nobody knows what they show now.</summary>
@@ -55,7 +63,7 @@ public sealed class PeerClocks(NodeId self, TimeSpan maxSkew)
 
     private List<ClockNews> Judge()
     {
-        var medianMs = Median([.. _aheadMs.Values.Order()]);
+        var medianMs = Median(_aheadMs.Values);
         OwnLeadMs = -medianMs;
         var news = new List<ClockNews>();
         foreach (var (node, aheadMs) in _aheadMs)
@@ -68,5 +76,9 @@ public sealed class PeerClocks(NodeId self, TimeSpan maxSkew)
     }
 
     // Of an even number, halfway between the two in the middle: of two nodes, neither is right.
-    private static long Median(long[] sorted) => (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+    internal static long Median(IEnumerable<long> values)
+    {
+        long[] sorted = [.. values.Order()];
+        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+    }
 }

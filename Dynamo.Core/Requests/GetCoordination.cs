@@ -50,7 +50,7 @@ public sealed class GetCoordination : Coordination
     public void AnsweredWhole(int place, VersionSet set, Effects effects)
     {
         if (HasAnswered(place)) return;
-        Know(new Known(place, VersionCodec.Digest(_key, set), IsWhole: true));
+        Know(new Known(place, VersionCodec.Digest(_key, set), set));
         Merged = Merged.Merge(set, _conflicts);
         Count(place);
         Compare(effects);
@@ -73,7 +73,7 @@ public sealed class GetCoordination : Coordination
         }
         else
         {
-            Know(new Known(place, digest, IsWhole: false));
+            Know(new Known(place, digest, Set: null));
             Compare(effects);
             Settle(effects);
         }
@@ -107,7 +107,10 @@ public sealed class GetCoordination : Coordination
         if (Merged.IsEmpty) return;
         var whole = VersionCodec.Digest(_key, Merged);
         foreach (var known in _known)
-            if (known.Digest != whole && Participants[known.Place].IsPrimary) effects.Add(Effect.RepairOf(known.Place));
+        {
+            var lags = known.Digest != whole || (known.Set is { } set && Merged.Revives(set));
+            if (lags && Participants[known.Place].IsPrimary) effects.Add(Effect.RepairOf(known.Place));
+        }
     }
 
     // Counts the digests that equal that of a set in hand, and fetches the sets of the others.
@@ -156,10 +159,11 @@ public sealed class GetCoordination : Coordination
         }
     }
 
+    // A tombstone may be a value buried too early, which another replica still has under the same digest.
     private bool IsInHand(ulong digest)
     {
         foreach (var known in _known)
-            if (known.IsWhole && known.Digest == digest) return true;
+            if (known.Set is { HasTombstone: false } && known.Digest == digest) return true;
         return false;
     }
 
@@ -178,6 +182,6 @@ public sealed class GetCoordination : Coordination
 
     private static ulong Bit(int place) => 1UL << place;
 
-    /// <param name="IsWhole">The set itself is in hand.</param>
-    private readonly record struct Known(int Place, ulong Digest, bool IsWhole);
+    /// <param name="Set">Null: only the digest is in hand.</param>
+    private readonly record struct Known(int Place, ulong Digest, VersionSet? Set);
 }

@@ -260,5 +260,5 @@ public sealed record BuryExpired(RecordKey Key, long NowMs) : Mutation(Key)
 public sealed record DropIf(RecordKey Key, VersionSet Set) : Mutation(Key)
 {
     public override Applied Apply(Record current, MintingStore store) =>
-        new(Key, current, current.Versions.Equals(Set) ? Record.None : current);
+        new(Key, current, current.Versions.Equals(Set) && !current.Versions.Revives(Set) ? Record.None : current);
 }

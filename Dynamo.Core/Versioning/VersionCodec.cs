@@ -147,6 +147,18 @@ public static class VersionCodec
         return XxHash3.HashToUInt64(writer.Written);
     }
 
+    /// <summary>
+    /// Hashes which siblings have an expiry and still live; 0: none. The set's digest does not change with a burial.
+    /// </summary>
+    public static ulong LivenessDigest(VersionSet set, long nowMs)
+    {
+        var siblings = set.Siblings;
+        var writer = Scratch();
+        foreach (var sibling in siblings)
+            if (sibling.ExpiresMs != 0 && sibling.IsLive(nowMs)) Write(writer, sibling.Dot);
+        return writer.Length == 0 ? 0 : XxHash3.HashToUInt64(writer.Written);
+    }
+
     /// <summary>An empty writer, for this thread and until the next call.</summary>
     internal static ByteWriter Scratch()
     {

@@ -91,6 +91,9 @@ public sealed class VersionSet : IEquatable<VersionSet>
 
     private long UnpackedBytes => ValueBytes + ((long)SiblingBytes * Siblings.Length) + (DotBytes * (Clock.Vector.Length + (2L * Clock.Cloud.Length)));
 
+    /// <summary>True when a sibling is a delete or was buried.</summary>
+    public bool HasTombstone => !IsPacked && Siblings.Any(s => s.IsTombstone);
+
     /// <summary>True when all siblings are tombstones.</summary>
     public bool IsDeleted => Siblings.All(s => s.IsTombstone);
 
@@ -125,9 +128,23 @@ public sealed class VersionSet : IEquatable<VersionSet>
     }
 
     /// <summary>Keeps what both hold, and what one holds and the other has not seen; drops what the other has seen replaced.</summary>
+    /// <remarks>A sibling with its value wins over its buried copy: the burial may be due to a wrong clock.</remarks>
     public VersionSet Merge(VersionSet other, ConflictMode mode = ConflictMode.Siblings)
     {
-        if (mode == ConflictMode.LastWriteWins) return MergeLast(other);
+        var merged = mode == ConflictMode.LastWriteWins ? MergeLast(other) : MergeSiblings(other);
+        return other.Revives(merged) ? other.Revive(merged) : merged;
+    }
+
+    /// <summary>True when this set still has the value of a sibling that the other one has buried.</summary>
+    public bool Revives(VersionSet other) => other.HasTombstone && other.Siblings.Any(s => Unburied(s) is not null);
+
+    private VersionSet Revive(VersionSet other) => new(other.Clock, [.. other.Siblings.Select(s => Unburied(s) ?? s)]);
+
+    private Sibling? Unburied(Sibling sibling) =>
+        sibling.IsTombstone ? Siblings.FirstOrDefault(s => !s.IsTombstone && s.Dot == sibling.Dot) : null;
+
+    private VersionSet MergeSiblings(VersionSet other)
+    {
         if (ReferenceEquals(this, other) || other.IsEmpty) return this;
         if (IsEmpty) return other;
         if (Clock.Equals(other.Clock) && Siblings.Length == other.Siblings.Length && Equals(other)) return this;

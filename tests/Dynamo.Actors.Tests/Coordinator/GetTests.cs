@@ -169,6 +169,8 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
         Ask(Get(KeyOf(Given.N1)));
         ExpectRead(Replica, tombstone);
         ExpectRead(n2, tombstone);
+        // An equal digest does not show whether n2 still has a value that was buried here.
+        Assert.False(ExpectRead(n2, tombstone).DigestOnly);
         var reply = ExpectReply<GetReply>();
         Assert.Empty(reply.Values);
         Assert.False(reply.Context.IsEmpty);

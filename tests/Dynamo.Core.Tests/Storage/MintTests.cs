@@ -99,7 +99,18 @@ public sealed class MintTests
         Assert.True(buried.After.Versions.IsDeleted);
         Assert.Equal(put.After.Versions, buried.After.Versions);
         Assert.Equal(VersionCodec.Digest(Key.Key, put.After.Versions), VersionCodec.Digest(Key.Key, buried.After.Versions));
-        Assert.Same(buried.Versions, buried.After.Merge(put.Versions).Versions);
+    }
+
+    [Theory]
+    [InlineData(ConflictMode.Siblings)]
+    [InlineData(ConflictMode.LastWriteWins)]
+    public void A_living_copy_wins_over_a_buried_one_and_is_not_reaped_with_it(ConflictMode mode)
+    {
+        var living = Mint(Record.None, "a", expiresMs: NowMs + 1).After;
+        var buried = living with { Versions = living.Versions.WithoutExpired(NowMs + 1) };
+        Assert.Equal("a", Shown(buried.Merge(living.Versions, mode)));
+        Assert.Same(living, living.Merge(buried.Versions, mode));
+        Assert.False(new DropIf(Key, buried.Versions).Apply(living, _store).IsChange);
     }
 
     private Applied Mint(Record held, string? value, PutCondition condition = PutCondition.None, CausalContext? context = null, long expiresMs = 0, long nowMs = NowMs) =>

@@ -54,6 +54,10 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
             (WireMutation.ValuesDoNotExpire, WriteBatch writes) => new WriteBatch([.. writes.Items.Select(i => i with { Set = ForEver(i.Set) })]),
             (WireMutation.ConditionsIgnored, ClientBatch batch) => Changed(batch, p => p.Terms is { } terms ? p with { Terms = terms with { Condition = PutCondition.None } } : p),
             (WireMutation.ResentUpdatesAreNew, ClientBatch batch) => Changed(batch, p => p.Terms is { IsAgain: true } ? p with { WriteId = p.WriteId + 1 } : p),
+            (WireMutation.OwnClockTrusted, GossipAck ack) => ack with { Clock = Echo(ack.Clock) },
+            (WireMutation.OwnClockTrusted, GossipMarks marks) => marks with { Clock = Echo(marks.Clock) },
+            (WireMutation.ScansWithoutLiveness, ScanRequest scan) when _process.Name == "n1" =>
+                scan with { Max = scan.Max & ~ScanRequest.WithLiveness },
             (WireMutation.BothPlansWin, GossipDelta delta) when IsRival(delta.Difference.Ring) => delta with { Difference = delta.Difference with { Ring = RingVersion.None } },
             (WireMutation.TablesDiffer, GossipDelta delta) => delta with { Difference = delta.Difference with { Ring = Turned(delta.Difference.Ring) } },
             _ => message,
@@ -63,6 +67,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
     // Merging an empty set changes nothing, and is answered as stored.
     private static WriteBatch Without(WriteBatch writes, Func<WriteItem, bool> isLost) =>
         new([.. writes.Items.Select(i => isLost(i) ? i with { Set = VersionSet.Empty } : i)]);
+
+    private static ClockReading Echo(ClockReading clock) => clock with { AnsweredMs = clock.AskedMs };
 
     private static VersionSet ForEver(VersionSet set) => new(set.Clock, [.. set.Siblings.Select(s => s with { ExpiresMs = 0 })]);
 

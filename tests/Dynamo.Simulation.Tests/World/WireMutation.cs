@@ -46,4 +46,10 @@ public enum WireMutation
 
     /// <summary>A restarted process uses the reply addresses of its predecessor.</summary>
     ReplyAddressesRepeat,
+
+    /// <summary>Every peer seems to have the asker's time, so each node trusts its own clock.</summary>
+    OwnClockTrusted,
+
+    /// <summary>Node n1 sends plain digests to verify, as older releases do.</summary>
+    ScansWithoutLiveness,
 }
