@@ -15,6 +15,10 @@ internal static class ClientCodec
     private const byte Get = 1, Put = 2, Delete = 3, PutOnTerms = 4, List = 5, Traced = 6;
     private const byte Got = 1, Done = 2, Failed = 3, GotPart = 4, GotData = 5, DoneOnTerms = 6, FailedCondition = 7, Listed = 8;
 
+    // Keep-expiry travels in the TTL field: this value, plus 1 + TTL if there is one. Older nodes refuse that one
+    // request for its TTL, whereas an unknown flag would make them drop its whole batch.
+    private const long KeepExpiry = 1L << 62;
+
     [Flags]
     private enum Terms : byte
     {
@@ -91,11 +95,12 @@ internal static class ClientCodec
 
     private static void Write(ByteWriter to, PutRequest put, PutTerms terms)
     {
+        var ttlField = terms.KeepsExpiry ? KeepExpiry + (terms.TtlMs + 1 ?? 0) : terms.TtlMs;
         to.Byte((byte)(
-            (put.IsDelete ? Terms.IsDelete : Terms.None) | (terms.TtlMs is null ? Terms.None : Terms.HasTtl)
+            (put.IsDelete ? Terms.IsDelete : Terms.None) | (ttlField is null ? Terms.None : Terms.HasTtl)
             | (terms.Operation is null ? Terms.None : Terms.HasOperation) | (terms.IsAgain ? Terms.IsAgain : Terms.None)));
         to.Byte((byte)terms.Condition);
-        if (terms.TtlMs is { } ttl) to.Count(ttl);
+        if (ttlField is { } ttl) to.Count(ttl);
         if (terms.Operation is { } operation) DataCodec.Write(to, operation);
     }
 
@@ -132,11 +137,13 @@ internal static class ClientCodec
         isDelete = terms.HasFlag(Terms.IsDelete);
         var condition = from.Byte() is var asked && asked <= (byte)PutCondition.IfContext
             ? (PutCondition)asked : throw new MalformedBytesException($"unknown condition {asked}");
+        long? ttl = terms.HasFlag(Terms.HasTtl) ? from.Count() : null;
         return new PutTerms(
             condition,
-            terms.HasFlag(Terms.HasTtl) ? from.Count() : null,
+            ttl switch { KeepExpiry => null, > KeepExpiry => ttl - KeepExpiry - 1, _ => ttl },
             terms.HasFlag(Terms.HasOperation) ? DataCodec.ReadOperation(ref from) : null,
-            terms.HasFlag(Terms.IsAgain));
+            terms.HasFlag(Terms.IsAgain),
+            KeepsExpiry: ttl >= KeepExpiry);
     }
 
     // One byte for the common request that overrides nothing.

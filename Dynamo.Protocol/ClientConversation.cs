@@ -83,7 +83,10 @@ public sealed record ListRequest(long Id, ListPlace Place, string Bucket, ReadOn
 /// <param name="TtlMs">Milliseconds until the value expires; 0: never; null: as the bucket says.</param>
 /// <param name="Operation">An update of a data type, in place of a value.</param>
 /// <param name="IsAgain">Another node was sent this update before, and may have taken it.</param>
-public sealed record PutTerms(PutCondition Condition = PutCondition.None, long? TtlMs = null, DataOperation? Operation = null, bool IsAgain = false);
+/// <param name="KeepsExpiry">The update keeps the expiry of a living value; the TTL applies to a new one.</param>
+public sealed record PutTerms(
+    PutCondition Condition = PutCondition.None, long? TtlMs = null, DataOperation? Operation = null, bool IsAgain = false,
+    bool KeepsExpiry = false);
 
 /// <summary>The requests that gathered for one node while the last batch to it was being sent.</summary>
 public sealed record ClientBatch(ImmutableArray<ClientRequest> Requests) : IWireMessage;
@@ -154,10 +157,17 @@ public enum FailureKind : byte
 public sealed record RequestFailed(long Id, FailureKind Kind, string Reason, int Needed = 0, int Had = 0) : ClientReply(Id)
 {
     /// <summary>Begins the reason when too few replicas told whether the condition of a put holds. Its kind is that of a write that may exist, since former versions know no better one.</summary>
-    public const string NotChecked = "the condition could not be checked, so nothing was written";
+    public const string NotChecked = "the condition could not be checked" + NothingWritten;
+
+    /// <summary>Begins the reason when the read before an update of a data type missed its quorum.</summary>
+    public const string NotRead = "the value could not be read" + NothingWritten;
+
+    public const string NothingWritten = ", so nothing was written";
 
     /// <summary>The request was a write that had begun, and may have taken effect.</summary>
-    public bool MayBeWritten => Kind == FailureKind.QuorumNotMet && !Reason.StartsWith(NotChecked, StringComparison.Ordinal);
+    public bool MayBeWritten => Kind == FailureKind.QuorumNotMet
+        && !Reason.StartsWith(NotChecked, StringComparison.Ordinal)
+        && !Reason.StartsWith(NotRead, StringComparison.Ordinal);
 
     /// <summary>With <see cref="FailureKind.ConditionFailed"/>: the context of what the key holds, sealed.</summary>
     public ReadOnlyMemory<byte> Context { get; init; }

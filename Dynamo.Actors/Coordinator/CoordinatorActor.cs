@@ -64,7 +64,8 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     {
         _contexts = new ContextToken(settings.Cluster.Secret.AsSpan());
         _checks = new RequestChecks(settings, _contexts);
-        _intake = new Intake(settings, _checks, _clock);
+        var frameBytes = Context.System.Settings.Config.GetByteSize(AgreedSettings.FrameSize, null) ?? 0;
+        _intake = new Intake(settings, _checks, _clock, (int)frameBytes - DynamoSettings.MessageOverhead);
         _asks = new ReplicaAsks(settings, Context.System, Self, replica, hints, traffic);
         _replies = new Replies(settings, _contexts, _clock, meter);
         _pace = pace;
@@ -250,6 +251,8 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     private void OnConditionRead(ConditionRead read)
     {
         var (check, found) = read;
+        // A second delivery may have been admitted while the first was still reading.
+        if (check.Request is PutRequest { Terms.Operation: not null } update && _admission.IsRepeated(update)) return;
         if (_view.Ring.IsNone)
         {
             // The actor was restarted, and has not been told of the cluster yet.

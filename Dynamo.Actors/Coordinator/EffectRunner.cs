@@ -143,8 +143,10 @@ internal sealed class EffectRunner(
 
     private void ReplyToCheck(PendingGet check, Outcome outcome)
     {
+        var isUpdate = check.Request is PutRequest { Terms.Operation: not null };
+        var cause = isUpdate ? RequestFailed.NotRead : RequestFailed.NotChecked;
         if (outcome is Outcome.Found found) coordinator.Tell(new ConditionRead(check, found));
-        else if (outcome is Outcome.NotMet notMet) replies.Add(check, notMet with { Reason = $"{RequestFailed.NotChecked}: {notMet.Reason}" });
+        else if (outcome is Outcome.NotMet notMet) replies.Add(check, notMet with { Reason = $"{cause}: {notMet.Reason}" });
         else replies.Add(check, outcome);
     }
 

@@ -11,8 +11,9 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Coordinator;
 
-/// <summary>Begins the coordination of each request that was admitted. A conditional put begins with a get, and goes on when its condition holds.</summary>
-internal sealed class Intake(DynamoSettings settings, RequestChecks checks, TurnClock clock)
+/// <summary>Begins the coordination of each request that was admitted. A conditional put and an update of a data type begin with a get.</summary>
+/// <param name="maxSiblingBytes">The largest value that fits a frame.</param>
+internal sealed class Intake(DynamoSettings settings, RequestChecks checks, TurnClock clock, int maxSiblingBytes)
 {
     /// <param name="came">The time at which the request came, on the scheduler's monotonic clock.</param>
     /// <exception cref="BadQuorumException">The request and its bucket together ask for an impossible quorum.</exception>
@@ -26,6 +27,13 @@ internal sealed class Intake(DynamoSettings settings, RequestChecks checks, Turn
         var isConditional = put.Terms is { Condition: not PutCondition.None };
         if (isConditional && (put.IsForwarded || pending.Coordination.First == view.Self))
             return BeginGet(request, client, came, bucket, view, effects);
+        if (put.Terms?.Operation is not null && pending.Coordination.Participants[0].Node == view.Self
+            && GetCoordination.BeforeUpdate(
+                put.Key, put.Quorum.Over(bucket.Quorum), checks.DeadlineOf(put, came), view) is { } read)
+        {
+            read.Begun(effects);
+            return new PendingGet(put, client, came, read);
+        }
         pending.Coordination.Begun(put.IsForwarded, isConditional, view, effects);
         return pending;
     }
@@ -50,7 +58,7 @@ internal sealed class Intake(DynamoSettings settings, RequestChecks checks, Turn
         }
     }
 
-    /// <summary>What the key of a conditional put holds was read.</summary>
+    /// <summary>What the key of a conditional put or an update holds was read.</summary>
     /// <returns>The put, begun; null: the condition does not hold.</returns>
     /// <inheritdoc cref="Begin" path="/exception"/>
     public PendingPut? BeginChecked(PendingGet check, Outcome.Found found, ClusterView view, Effects effects, out Outcome.ConditionFailed? failed)
@@ -61,6 +69,15 @@ internal sealed class Intake(DynamoSettings settings, RequestChecks checks, Turn
         var write = checks.WriteOf(put, clock, bucket);
         failed = put.Terms!.Condition.WhyNot(found.Merged, write, nowMs) is { } reason ? new Outcome.ConditionFailed(reason, found.Merged) : null;
         if (failed is not null) return null;
+        if (put.Terms.Operation is not null)
+        {
+            // The bucket may have become last-write-wins during the read, and an update must never be restamped.
+            var update = PutOf(
+                put, check.Client, check.Came, write, nowMs, bucket with { Conflicts = ConflictMode.Siblings }, view,
+                check: null, observed: found.Merged);
+            update.Coordination.Begun(put.IsForwarded, isConditional: false, view, effects);
+            return update;
+        }
         // Another node may have carried it out already, when the client resends it: what is stored here now replaces that copy, and what the copy replaced.
         if (found.Merged.Holding(put.WriteId) is { } copy) write = write with { Context = found.Merged.SeenBy(write.Context, copy.Dot) };
         // Of an absent key only tombstones are left, and the put replaces them.
@@ -80,10 +97,17 @@ internal sealed class Intake(DynamoSettings settings, RequestChecks checks, Turn
     }
 
     private PendingPut PutOf(
-        PutRequest put, IActorRef client, TimeSpan came, Write write, long nowMs, BucketOptions bucket, ClusterView view, ConditionCheck? check, PutGroup? group = null)
+        PutRequest put, IActorRef client, TimeSpan came, Write write, long nowMs, BucketOptions bucket, ClusterView view, ConditionCheck? check, PutGroup? group = null,
+        VersionSet? observed = null)
     {
         var coordination = new PutCoordination(put.Key, put.Quorum.Over(bucket.Quorum), write.Context, checks.DeadlineOf(put, came), view);
-        var terms = put.Terms is { } asked ? new MintTerms(nowMs, asked.Condition, asked.Operation, settings.Limits.Requests.MaxValueBytes, asked.IsAgain) : null;
+        var terms = put.Terms is not { } asked ? null : new MintTerms(
+            nowMs, asked.Condition, asked.Operation, settings.Limits.Requests.MaxValueBytes, asked.IsAgain)
+        {
+            Observed = observed ?? VersionSet.Empty,
+            KeepsExpiry = asked.KeepsExpiry,
+            MaxMergedBytes = maxSiblingBytes,
+        };
         return new PendingPut(put, client, came, coordination, write, bucket.Conflicts, terms) { Check = check, Group = group };
     }
 }

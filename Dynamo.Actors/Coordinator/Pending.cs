@@ -54,7 +54,7 @@ internal abstract class Pending(IActorRef client, TimeSpan came) : Indexed, IAsk
     public TraceParent? TraceOf(Purpose part) => TraceParent.Of(part.Span) ?? Request.Trace;
 }
 
-/// <param name="request">A get, or a conditional put: what the key holds is read before it.</param>
+/// <param name="request">A get, or a conditional put or update: what the key holds is read before it.</param>
 internal sealed class PendingGet(ClientRequest request, IActorRef client, TimeSpan came, GetCoordination coordination) : Pending(client, came)
 {
     public override ClientRequest Request { get; } = request;

@@ -27,7 +27,7 @@ internal sealed class RequestAdmission(
     /// <returns>Whether to begin it now.</returns>
     public bool MayBegin(ClientRequest request, IActorRef client, ClusterView view, TimeSpan now)
     {
-        if (request is PutRequest again && (recentWrites.IsRepeated(again.WriteId, again.Id) || gathering.Has(again.WriteId))) return false;
+        if (request is PutRequest again && (IsRepeated(again) || gathering.Has(again.WriteId))) return false;
         if (checks.Check(request, view) is { } bad)
         {
             replies.Add(client, bad);
@@ -50,13 +50,15 @@ internal sealed class RequestAdmission(
         while (_waiting.TryPeek(out next) && largePuts.MayBegin(next.Request.Value.Length, LargePuts.LimitOf(next.Came, next.Deadline), now))
         {
             _waiting.Dequeue();
-            if (recentWrites.IsRepeated(next.Request.WriteId, next.Request.Id)) continue;
+            if (IsRepeated(next.Request)) continue;
             if (now < next.Deadline) return true;
             Refuse(next.Client, next.Request, new RequestFailed(next.Request.Id, FailureKind.Overloaded, "the node had no time for the put before its deadline, and did not begin it"));
         }
         next = null;
         return false;
     }
+
+    public bool IsRepeated(PutRequest put) => recentWrites.IsRepeated(put.WriteId, put.Id);
 
     public void Refuse(IActorRef client, ClientRequest request, RequestFailed refusal)
     {

@@ -60,7 +60,7 @@ internal sealed class RequestChecks(DynamoSettings settings, ContextToken contex
         if (settings.Limits.Requests.Check(request.Key, (int)Math.Min(bytes, int.MaxValue)) is { } reason) return reason;
         if (put.Terms is not { } terms) return null;
         if (terms.TtlMs is { } ttl && BucketOptions.WhyNotTtl(ttl) is { } badTtl) return badTtl;
-        if (terms.Operation is null) return null;
+        if (terms.Operation is null) return terms.KeepsExpiry ? "only an update of a data type can keep expiry" : null;
         if (put.IsDelete || terms.Condition != PutCondition.None) return "an update of a data type can be neither a delete nor conditional";
         return OptionsOf(view, request).Conflicts == ConflictMode.LastWriteWins
             ? $"the bucket {request.Key.Bucket} keeps only the last write, and data types need siblings: use another bucket" : null;

@@ -75,7 +75,7 @@ public sealed partial record DynamoSettings(
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
     // Room in a message for keys, names of writes and the envelope.
-    private const int MessageOverhead = 1 << 20;
+    internal const int MessageOverhead = 1 << 20;
 
     /// <summary>All defaults, for <see cref="Config.WithFallback"/>.</summary>
     public static Config Reference { get; } = ConfigurationFactory.FromResource("reference.conf", typeof(DynamoSettings).Assembly);

@@ -4,7 +4,7 @@ using Dynamo.Core.DataTypes;
 namespace Dynamo.Client.DataTypes;
 
 /// <summary>
-/// An update of a value of one of the data types, for <see cref="DynamoClient.ApplyAsync"/>. The coordinator applies it to what its store holds, so the
+/// An update of a value of one of the data types, for <see cref="DynamoClient.ApplyAsync"/>. The coordinator applies it to what R replicas hold, so the
 /// key need not be read first, and concurrent updates merge without siblings.
 /// </summary>
 public sealed class DynamoUpdate
@@ -13,6 +13,14 @@ public sealed class DynamoUpdate
 
     internal DataOperation Operation { get; }
 
+    internal bool KeepsExpiry { get; private init; }
+
+    /// <summary>
+    /// The same update, but an existing value keeps its expiry. The TTL of the request or bucket applies only if the
+    /// update creates the value.
+    /// </summary>
+    public DynamoUpdate KeepTtl() => new(Operation) { KeepsExpiry = true };
+
     /// <summary>Adds to a counter.</summary>
     /// <param name="by">May be negative.</param>
     public static DynamoUpdate Increment(long by = 1) => new(new DataOperation.Add(by));
@@ -20,7 +28,7 @@ public sealed class DynamoUpdate
     /// <summary>Adds elements to a set, as UTF-8 text.</summary>
     public static DynamoUpdate Add(params ReadOnlySpan<string> elements) => new(new DataOperation.Change(Of(elements), []));
 
-    /// <summary>Removes elements from a set, as UTF-8 text. An addition that the coordinator has not seen yet stays.</summary>
+    /// <summary>Removes elements from a set, as UTF-8 text. A concurrent addition stays.</summary>
     public static DynamoUpdate Remove(params ReadOnlySpan<string> elements) => new(new DataOperation.Change([], Of(elements)));
 
     /// <summary>Changes a set of any bytes: removes elements, then adds others.</summary>
@@ -38,7 +46,7 @@ public sealed class DynamoUpdate
 
     /// <summary>Changes a map: removes fields, then updates others.</summary>
     /// <param name="updates">By the field's name. The type of an update is the type of its field.</param>
-    /// <param name="removes">The fields to remove. An update that the coordinator has not seen yet stays.</param>
+    /// <param name="removes">The fields to remove. A concurrent update stays.</param>
     /// <exception cref="ArgumentException">An update is one of a map (maps do not nest), or a field is updated twice.</exception>
     public static DynamoUpdate Map(IEnumerable<KeyValuePair<string, DynamoUpdate>> updates, IEnumerable<DynamoField>? removes = null)
     {
@@ -47,6 +55,8 @@ public sealed class DynamoUpdate
         foreach (var (name, update) in updates)
         {
             if (update.Operation.Kind == DataKind.Map) throw new ArgumentException($"the field {name} cannot be a map: maps do not nest", nameof(updates));
+            if (update.KeepsExpiry)
+                throw new ArgumentException($"the field {name} has no TTL: call KeepTtl on the map", nameof(updates));
             var field = new Field(name, update.Operation.Kind);
             // The second would count as a repeat of the first.
             if (!known.Add(field)) throw new ArgumentException($"the field {name} is updated twice", nameof(updates));

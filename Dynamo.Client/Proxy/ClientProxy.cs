@@ -277,7 +277,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         foreach (var reply in replies.Replies)
         {
             if (reply is GetReply { HasMore: true } part) _attempts.GetValueOrDefault(part.Id)?.Add(part);
-            else if (Close(reply.Id) is { } attempt) OnReply(attempt, attempt.Whole(reply), now);
+            else if (Close(reply.Id) is { } attempt) OnReply(attempt, Failures.Explained(attempt.Whole(reply), attempt), now);
         }
         _cluster.Seen(replies.StateHash, now);
     }

@@ -11,7 +11,15 @@ internal static class Failures
 
     /// <summary>A node did not carry a write out. But another node may have carried the same write out before.</summary>
     public static DynamoException Unclear(RequestFailed refusal) =>
-        new DynamoUnavailableException($"{refusal.Reason.Replace(RequestFailed.NotChecked, "the condition could not be checked", StringComparison.Ordinal)}, and a node that was sent this write before did not answer: the write may have taken effect") { IsTimeout = true, MayHaveTakenEffect = true };
+        new DynamoUnavailableException($"{refusal.Reason.Replace(RequestFailed.NothingWritten, "", StringComparison.Ordinal)}, and a node that was sent this write before did not answer: the write may have taken effect") { IsTimeout = true, MayHaveTakenEffect = true };
+
+    /// <summary>Rewords the refusal by an older node, which reads the keep-expiry option as an invalid TTL.</summary>
+    public static ClientReply Explained(ClientReply reply, Attempt attempt) =>
+        reply is RequestFailed { Kind: FailureKind.BadRequest } failed
+        && attempt.Call.Request is PutRequest { Terms.KeepsExpiry: true }
+        && failed.Reason.StartsWith("ttl = ", StringComparison.Ordinal)
+            ? failed with { Reason = $"node {attempt.Node} cannot keep a value's expiry: upgrade all nodes first" }
+            : reply;
 
     /// <summary>The time of a call was over before the client came to send it.</summary>
     public static DynamoException Unsent(Call call, int inFlight) => new DynamoOverloadedException(

@@ -29,6 +29,14 @@ public sealed class DataValue
     /// <exception cref="BadOperationException">The operation does not fit what is here.</exception>
     public DataValue Apply(DataOperation operation, DataWrite write) => new(_seen.With(write.Dot), _content.Apply(operation, write));
 
+    /// <summary>The encoded size without the causal context, which may grow even with a removal.</summary>
+    internal int ContentBytes()
+    {
+        var to = new ByteWriter();
+        _content.Write(to);
+        return to.Length;
+    }
+
     public byte[] Encoded()
     {
         var to = new ByteWriter();

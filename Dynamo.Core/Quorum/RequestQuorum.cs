@@ -43,6 +43,8 @@ public struct RequestQuorum
 
     public readonly int PendingCount => BitOperations.PopCount(_pending);
 
+    public readonly bool IsPrimaryPending => (_pending & _primaries) != 0;
+
     public readonly bool IsComplete => _pending == 0;
 
     public readonly Verdict Verdict => Suffice(_acked, _synced) ? Verdict.Met : IsReachable ? Verdict.Pending : Verdict.Unreachable;

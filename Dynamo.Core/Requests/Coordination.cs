@@ -47,6 +47,8 @@ public abstract class Coordination
 
     private protected ref RequestQuorum Quorum => ref _quorum;
 
+    private protected virtual Verdict CurrentVerdict => Quorum.Verdict;
+
     private protected int Partition { get; }
 
     /// <summary>Whether a participant that fails now is replaced by a fallback.</summary>
@@ -94,7 +96,7 @@ public abstract class Coordination
 
     private protected void Settle(Effects effects)
     {
-        if (!IsReplied && Quorum.Verdict is var verdict and not Verdict.Pending) Reply(verdict == Verdict.Met ? Success() : NotMet(""), effects);
+        if (!IsReplied && CurrentVerdict is var verdict and not Verdict.Pending) Reply(verdict == Verdict.Met ? Success() : NotMet(""), effects);
         if (!Quorum.IsComplete) return;
         Finish(effects);
         End(effects);

@@ -39,6 +39,29 @@ public sealed class GetCoordination : Coordination
 
     private protected override bool WantsFallback => Quorum.Verdict != Verdict.Met;
 
+    // A fallback's answer says nothing about the writes that the primaries hold.
+    private protected override Verdict CurrentVerdict =>
+        IsBeforeUpdate && Quorum.Verdict == Verdict.Met && Quorum.IsPrimaryPending
+        && Quorum.PrimaryCount < Quorum.Needed.Answers ? Verdict.Pending : Quorum.Verdict;
+
+    private bool IsBeforeUpdate { get; init; }
+
+    /// <summary>
+    /// The read that precedes an update of a data type. Every update needs one: on a replica that missed a delete, even
+    /// an increment would bring the deleted value back. Fallbacks count, also empty ones, once no primary is pending.
+    /// </summary>
+    /// <returns>Null: the coordinator's own record is the whole read quorum.</returns>
+    public static GetCoordination? BeforeUpdate(StorageKey key, QuorumRules rules, TimeSpan deadline, ClusterView view)
+    {
+        var nodes = view.ParticipantsOf(view.Ring.PartitionOf(key.Token), rules.N).Participants;
+        // Quorums that need not overlap promise no order, so the read demands no more nodes than the write does.
+        var (r, pr) = rules.R + rules.W > rules.N
+            ? (rules.R, rules.PR) : (Math.Min(rules.R, rules.W), Math.Min(rules.PR, rules.PW));
+        var read = rules with { R = Math.Min(r, nodes.Length), PR = Math.Min(pr, nodes.Length) };
+        if (read is { R: 1, PR: <= 1 } && nodes[0].IsPrimary) return null;
+        return new GetCoordination(key, read, ConflictMode.Siblings, deadline, view) { IsBeforeUpdate = true };
+    }
+
     public void Begun(Effects effects)
     {
         for (var place = 0; place < Participants.Length; place++) effects.Add(Question(place));
@@ -93,7 +116,7 @@ public sealed class GetCoordination : Coordination
         Quorum.Shortfall() + when + (_uncounted == 0 ? "" : $"; fallbacks that hold nothing do not count, and {_uncounted} answered"), Quorum.Needed.Answers, Quorum.AckCount);
 
     // The others' digests cannot be compared before the first place is settled: it must not keep them waiting.
-    private protected override bool CanWaitFor(int place) => place > 0;
+    private protected override bool CanWaitFor(int place) => place > 0 && Quorum.Verdict != Verdict.Met;
 
     private protected override void Fail(int place, Effects effects)
     {
@@ -133,7 +156,7 @@ public sealed class GetCoordination : Coordination
 
     private void Count(int place)
     {
-        if (!Merged.IsEmpty || Participants[place].IsPrimary) Quorum.Ack(place);
+        if (!Merged.IsEmpty || Participants[place].IsPrimary || IsBeforeUpdate) Quorum.Ack(place);
         else _emptyHanded |= Bit(place);
     }
 

@@ -126,11 +126,21 @@ public readonly ref struct HeldRecord(long tenureStart, ulong digest, ReadOnlySp
 public sealed record StampAgain(Dot Dot, long AboveMs);
 
 /// <summary>What a write asks of the store that coordinates it, apart from storing a value.</summary>
-/// <param name="NowMs">The coordinator's clock: milliseconds since 1970.</param>
+/// <param name="NowMs">The cluster's time: milliseconds since 1970.</param>
 /// <param name="Operation">Computes the value from what the key holds.</param>
 /// <param name="MaxValueBytes">Limit of the computed value.</param>
 /// <param name="IsAgain">Another store was sent the write before, and may have taken it.</param>
-public sealed record MintTerms(long NowMs, PutCondition Condition, DataOperation? Operation, int MaxValueBytes, bool IsAgain = false);
+public sealed record MintTerms(long NowMs, PutCondition Condition, DataOperation? Operation, int MaxValueBytes, bool IsAgain = false)
+{
+    /// <summary>What a read quorum held before the operation; merged into the record first.</summary>
+    public VersionSet Observed { get; init; } = VersionSet.Empty;
+
+    /// <summary>The operation keeps the expiry of a living value; the write's own applies to a new one.</summary>
+    public bool KeepsExpiry { get; init; }
+
+    /// <summary>Limit for a value that merged past <see cref="MaxValueBytes"/> and does not grow.</summary>
+    public int MaxMergedBytes { get; init; } = int.MaxValue;
+}
 
 /// <summary>Merges in another replica's set.</summary>
 public sealed record MergeIn(RecordKey Key, VersionSet Set, ConflictMode Conflicts) : Mutation(Key)
@@ -155,7 +165,7 @@ public sealed record MergeIn(RecordKey Key, VersionSet Set, ConflictMode Conflic
     // A record's clock covers all that its write has seen. What it did not cover before the merge, its write has not seen.
     private long? KeptInstead(Record before, Record after)
     {
-        if (Set.Siblings is not [var write] || after.Versions.Siblings is not [var kept] || kept.Dot == write.Dot) return null;
+        if (Set.Siblings is not [var write] || after.Versions.Has(write.Dot) || after.Versions.LastWrite is not { } kept) return null;
         return before.Versions.Clock.Covers(write.Dot) ? null : kept.TimestampMs;
     }
 }
@@ -174,7 +184,7 @@ public sealed record Mint(
 {
     public override long Bytes => base.Bytes + Write.Value.Length + (Terms?.Operation?.Bytes ?? 0);
 
-    public override CausalContext Seen => Write.Context;
+    public override CausalContext Seen => Terms is null ? Write.Context : Write.Context.Join(Terms.Observed.Clock);
 
     public override Applied Apply(Record current, MintingStore store)
     {
@@ -207,14 +217,23 @@ public sealed record Mint(
     // The value that the operation makes of all siblings replaces them.
     private Applied Updated(Record current, DataOperation operation, MintTerms terms, MintingStore store)
     {
-        var begun = current.Begun(store.NextSequence);
-        var write = LaterThan(current, long.MinValue) with { Context = Write.Context.Join(current.Versions.Clock), IsTyped = true };
+        var merged = current.Merge(terms.Observed);
+        if (merged.Versions.Holding(Write.WriteId) is { } copy) return new Applied(Key, current, merged, copy.Dot);
+        var begun = merged.Begun(store.NextSequence);
+        var write = LaterThan(merged, long.MinValue) with
+        {
+            Context = Write.Context.Join(merged.Versions.Clock),
+            ExpiresMs = (terms.KeepsExpiry ? merged.Versions.LatestExpiry(terms.NowMs) : null) ?? Write.ExpiresMs,
+            IsTyped = true,
+        };
         try
         {
-            var held = TypedSiblings.Of(current.Versions, terms.NowMs).ValueFor(operation.Kind);
+            var held = TypedSiblings.Of(merged.Versions, terms.NowMs).ValueFor(operation.Kind);
             var dot = begun.NextDot(store.Store, write.Context);
-            var value = held.Apply(operation, new DataWrite(dot, write.WriteId, terms.NowMs, terms.IsAgain)).Encoded();
-            if (value.Length > terms.MaxValueBytes)
+            var updated = held.Apply(operation, new DataWrite(dot, write.WriteId, terms.NowMs, terms.IsAgain));
+            var value = updated.Encoded();
+            if (value.Length > terms.MaxValueBytes
+                && (value.Length > terms.MaxMergedBytes || updated.ContentBytes() > held.ContentBytes()))
                 return Refused(current, isCondition: false, $"the {operation.Kind.ToString().ToLowerInvariant()} would take {value.Length} bytes: {terms.MaxValueBytes} is the limit (dynamo.limits.value-bytes)");
             return new Applied(Key, current, begun.Put(write with { Value = value }, store.Store, store.NextSequence, out dot), dot);
         }
@@ -229,7 +248,7 @@ public sealed record Mint(
     // The write under a new dot, which replaces the former one. A write that has replaced it since, other than the one to be overtaken, is later by right.
     private Applied Stamped(Record current, StampAgain again, MintingStore store)
     {
-        if (current.Versions.Siblings is not [var held] || (held.Dot != again.Dot && held.TimestampMs != again.AboveMs))
+        if (current.Versions.LastWrite is not { } held || (held.Dot != again.Dot && held.TimestampMs != again.AboveMs))
             return new Applied(Key, current, current);
         var without = current with { Versions = new VersionSet(current.Versions.Clock, []) };
         var after = without.Put(LaterThan(current, again.AboveMs), store.Store, store.NextSequence, out var dot);

@@ -100,6 +100,13 @@ public sealed class VersionSet : IEquatable<VersionSet>
     /// <summary>True when no sibling has a value, or none has one any more.</summary>
     public bool IsGone(long nowMs) => !Siblings.Any(s => s.IsLive(nowMs));
 
+    /// <summary>The sibling that wins in a last-write-wins bucket; null: there is none.</summary>
+    internal Sibling? LastWrite => Siblings.IsEmpty ? null : Last(Siblings);
+
+    /// <summary>When the last living sibling expires; 0: never; null: none lives.</summary>
+    internal long? LatestExpiry(long nowMs) =>
+        Siblings.Where(s => s.IsLive(nowMs)).MaxBy(s => s.ExpiresMs == 0 ? long.MaxValue : s.ExpiresMs)?.ExpiresMs;
+
     public bool HasExpired(long nowMs) => Siblings.Any(s => s.IsExpired(nowMs));
 
     /// <summary>The set with expired siblings turned into tombstones; the same object when there are none.</summary>
@@ -168,7 +175,8 @@ public sealed class VersionSet : IEquatable<VersionSet>
     }
 
     /// <summary>For a last-write-wins bucket: keeps the sibling with the latest timestamp (of equal ones, the one with the greater dot).</summary>
-    public VersionSet LastWriteOnly() => Siblings.Length <= 1 ? this : new VersionSet(Clock, [Last(Siblings)]);
+    /// <remarks>If that is a value of a data type, all such values stay: they merge by their type.</remarks>
+    public VersionSet LastWriteOnly() => Siblings.Length <= 1 ? this : MergeLast(new VersionSet(Clock, Siblings));
 
     /// <summary>The context of a writer after a put with this context made the dot here. It covers all replaced writes, so that contexts stay small.</summary>
     /// <remarks>A node that still holds a replaced write loses nothing by it: the write that replaced it is on its way, or known to the writer.</remarks>
@@ -200,7 +208,17 @@ public sealed class VersionSet : IEquatable<VersionSet>
         var clock = Clock.Join(other.Clock);
         if (all.IsEmpty) return new VersionSet(clock, []);
         var last = Last(all);
+        if (last.IsTyped) return MergeTyped(other, clock, last);
         return Siblings.Length == 1 && Siblings[0].Dot == last.Dot && clock.Equals(Clock) ? this : new VersionSet(clock, [last]);
+    }
+
+    // Concurrent values of a data type are parts of one value: only a write that has seen one replaces it.
+    private VersionSet MergeTyped(VersionSet other, CausalContext clock, Sibling last)
+    {
+        var unreplaced = Siblings.Where(s => other.Has(s.Dot) || !other.Clock.Covers(s.Dot))
+            .Concat(other.Siblings.Where(s => Has(s.Dot) || !Clock.Covers(s.Dot)));
+        var merged = new VersionSet(clock, [.. unreplaced.Where(s => s.IsTyped).Union([last]).OrderBy(s => s.Dot)]);
+        return merged.Equals(this) ? this : merged;
     }
 
     private static Sibling Last(ImmutableArray<Sibling> siblings) => siblings.MaxBy(s => (s.TimestampMs, s.Dot))!;

@@ -14,7 +14,7 @@ namespace Dynamo.Http.DataTypes;
 internal sealed class DataRoutes(NodeAccess node)
 {
     private static readonly string[] Reads = RequestOptions.NamesOf(RequestOptions.Read);
-    private static readonly string[] Writes = RequestOptions.NamesOf(RequestOptions.Write);
+    private static readonly string[] Writes = RequestOptions.NamesOf(RequestOptions.Update);
 
     public IEnumerable<Route> All =>
     [
@@ -45,7 +45,7 @@ internal sealed class DataRoutes(NodeAccess node)
             new("POST", pattern, $"update{name}", "data types", summary, PostAsync)
             {
                 Description = "The update needs no context. The node sends it to another replica if one does not answer, and it counts once; a request that you send again counts again. To delete the key, delete it under /keys/.",
-                Parameters = [.. Names.Key, .. RequestOptions.Write],
+                Parameters = [.. Names.Key, .. RequestOptions.Update],
                 Body = new(typeof(TUpdate), example, "Text in it is UTF-8; {\"base64\":\"…\"} stands for other bytes.", IsRequired: otherwise is null),
                 Answers =
                 [
@@ -68,8 +68,10 @@ internal sealed class DataRoutes(NodeAccess node)
         async Task PostAsync(HttpContext http)
         {
             Condition.Refuse(http.Request);
-            var (key, settings) = (PathNames.KeyOf(http), RequestOptions.Of(new QueryText(http.Request, Writes)));
+            var (key, query) = (PathNames.KeyOf(http), new QueryText(http.Request, Writes));
+            var (settings, keepsTtl) = (RequestOptions.Of(query), RequestOptions.KeepsTtl(query));
             var update = read(await Body.JsonAsync(http, node.MaxValueBytes, json, example, otherwise));
+            if (keepsTtl) update = update.KeepTtl();
             var put = await node.Client.ApplyAsync(key, update, settings, http.RequestAborted);
             Answer.AddContext(http.Response, put.Context);
             await Answer.JsonAsync(http, ReceiptDocument.Of(put), HttpJson.Plain.ReceiptDocument);

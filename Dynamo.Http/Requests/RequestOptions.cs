@@ -34,6 +34,20 @@ internal static class RequestOptions
     public static readonly ImmutableArray<RouteParameter> Write =
         [.. Delete, Query("ttl", typeof(string), "How long the value lives: 30m, 1d; from 1s to 36500d, or never. Default: the bucket's.")];
 
+    public static readonly ImmutableArray<RouteParameter> Update =
+    [
+        .. Write,
+        Query("keep-ttl", typeof(bool), "true: an existing value keeps its expiry, and ttl applies only to a new one."),
+    ];
+
+    /// <exception cref="ProblemException">The parameter is neither true nor false.</exception>
+    public static bool KeepsTtl(QueryText query) => query.Text("keep-ttl") switch
+    {
+        null or "false" => false,
+        "true" => true,
+        var text => throw ProblemException.Wrong("keep-ttl", text, "true or false"),
+    };
+
     public static string[] NamesOf(ImmutableArray<RouteParameter> parameters) => [.. parameters.Where(p => p.Place == ParameterPlace.Query).Select(p => p.Name)];
 
     /// <exception cref="ProblemException">A parameter is not what is wanted.</exception>

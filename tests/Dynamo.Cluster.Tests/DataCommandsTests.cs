@@ -68,8 +68,11 @@ public sealed class DataCommandsTests(ThreeNodes nodes) : IClassFixture<ThreeNod
     [Fact]
     public async Task A_value_expires()
     {
+        await DoneAsync("counter", "incr", "lasting");
+        await DoneAsync("counter", "incr", "lasting", "--ttl", "1s", "--keep-ttl");
         await DoneAsync("put", "brief", "v", "--ttl", "1s");
         await Waiting.UntilAsync(async () => (await nodes.Cli.RunAsync("get", "brief")).Status != 0, TimeSpan.FromMinutes(1));
+        Assert.Equal(["2"], Lines(await DoneAsync("counter", "get", "lasting")));
         await DoneAsync("admin", "bucket", "sessions", "--ttl", "90s");
         Assert.Contains("values expire after 90 s", await DoneAsync("admin", "bucket", "sessions"));
     }

@@ -95,6 +95,7 @@ public sealed class KeyTests(HttpNode node) : IClassFixture<HttpNode>
     [InlineData("GET", "/buckets/b/keys/k?r=2", 400, "r = 2 is not from 1 to 1")]
     [InlineData("GET", "/buckets/b/keys/k?q=1", 400, "there are r, pr, n, timeout")]
     [InlineData("GET", "/buckets/b/keys/k?timeout=soon", 400, "from 1ms to 60m")]
+    [InlineData("POST", "/buckets/b/counters/k?keep-ttl=yes", 400, "true or false")]
     [InlineData("PUT", "/buckets/b/keys/k?ttl=1ms", 400, "from 1s to 36500d")]
     [InlineData("PUT", "/buckets/b/keys/k?w=2", 400, "w = 2 is not from 1 to 1")]
     [InlineData("PATCH", "/buckets/b/keys/k", 405, "PATCH is not served here")]

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Cli.Shell;
@@ -15,11 +16,17 @@ internal static class DataCall
     public static Command Update(Command command, Func<ParseResult, DynamoUpdate> updateOf)
     {
         var key = new KeyOptions();
+        var ttl = CommandLine.Ttl(
+            "How long the value lives: a number with ms, s, m, h or d, or never. Default: as the bucket says.");
+        var keepTtl = CommandLine.Flag("--keep-ttl", "An existing value keeps its expiry; --ttl applies to a new one.");
+        command.Options.Add(ttl);
+        command.Options.Add(keepTtl);
         key.AddTo(command).SetAction(async (parsed, cancellation) =>
         {
-            var update = updateOf(parsed);
+            var update = parsed.GetValue(keepTtl) ? updateOf(parsed).KeepTtl() : updateOf(parsed);
             var dynamo = await Connections.ClientAsync(await key.ClientAsync(parsed, cancellation), cancellation);
-            var put = await dynamo.ApplyAsync(key.Key(parsed), update, key.Settings(parsed), cancellation);
+            var settings = key.Settings(parsed) with { Ttl = parsed.GetValue(ttl) };
+            var put = await dynamo.ApplyAsync(key.Key(parsed), update, settings, cancellation);
             if (put.Counter is { } value && !parsed.GetValue(key.Json)) Console.Out.WriteLine(value);
             else Receipt.Print(key.KeyText(parsed), put, "updated", parsed.GetValue(key.Json));
             return ExitCodes.Done;

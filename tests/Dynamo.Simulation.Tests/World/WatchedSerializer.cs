@@ -58,6 +58,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
             (WireMutation.OwnClockTrusted, GossipMarks marks) => marks with { Clock = Echo(marks.Clock) },
             (WireMutation.ScansWithoutLiveness, ScanRequest scan) when _process.Name == "n1" =>
                 scan with { Max = scan.Max & ~ScanRequest.WithLiveness },
+            (WireMutation.UpdatesDoNotRead, ClientBatch batch) =>
+                Changed(batch, p => p with { Quorum = p.Quorum with { R = 1 } }),
             (WireMutation.BothPlansWin, GossipDelta delta) when IsRival(delta.Difference.Ring) => delta with { Difference = delta.Difference with { Ring = RingVersion.None } },
             (WireMutation.TablesDiffer, GossipDelta delta) => delta with { Difference = delta.Difference with { Ring = Turned(delta.Difference.Ring) } },
             _ => message,

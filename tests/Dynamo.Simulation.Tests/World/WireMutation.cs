@@ -52,4 +52,7 @@ public enum WireMutation
 
     /// <summary>Node n1 sends plain digests to verify, as older releases do.</summary>
     ScansWithoutLiveness,
+
+    /// <summary>An update of a data type sees only its coordinator's record.</summary>
+    UpdatesDoNotRead,
 }
