@@ -193,6 +193,6 @@ internal sealed class EffectRunner(
         NodeMetrics.SiblingWarnings.Add(1, meter.BucketTag(key.Bucket));
         // One more, two more, four more: not a line for each write.
         if (!BitOperations.IsPow2(warning.Siblings - warning.Limit)) return;
-        log.Warning("key {0} has {1} siblings, more than {2}: its writers do not pass on contexts", key, warning.Siblings, warning.Limit);
+        log.Warning("key {0} has {1} siblings, more than {2}: check that writers send contexts", key, warning.Siblings, warning.Limit);
     }
 }

@@ -53,7 +53,7 @@ internal sealed class Listings(DynamoSettings settings, RequestChecks checks, Re
         var (pages, nodes) = await AskAsync(request, ReplicasOf(view, partition, rules.N), rules.R, first, last);
         if (pages.Count < rules.R)
             return new RequestFailed(
-                request.Id, FailureKind.QuorumNotMet, $"{pages.Count} of the {rules.R} replicas needed told their keys of partition {partition}", rules.R, pages.Count);
+                request.Id, FailureKind.QuorumNotMet, $"{pages.Count} of the {rules.R} replicas needed listed partition {partition}", rules.R, pages.Count);
 
         var merged = PageMerge.Of(pages, Math.Clamp(request.Max, 1, PageMerge.MaxKeys));
         var live = await LiveAsync(merged.Keys, nodes, bucket.Conflicts, isByBucket: request.Bucket.Length > 0);

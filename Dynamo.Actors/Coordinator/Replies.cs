@@ -121,7 +121,7 @@ internal sealed class Replies(DynamoSettings settings, ContextToken contexts, Tu
         Outcome.NoRoom => new RequestFailed(
             request, FailureKind.Overloaded,
             $"node {_self} has {settings.Limits.ReplicaQueue} writes waiting for its store: the queue is full (dynamo.limits.replica-queue)"),
-        Outcome.NoReplica => new RequestFailed(request, FailureKind.WrongNode, $"node {_self} is no replica of the key"),
+        Outcome.NoReplica => new RequestFailed(request, FailureKind.WrongNode, $"node {_self} is not a replica of the key"),
         _ => throw new NotSupportedException($"{outcome} has no reply"),
     };
 

@@ -52,7 +52,7 @@ internal sealed class RequestAdmission(
             _waiting.Dequeue();
             if (IsRepeated(next.Request)) continue;
             if (now < next.Deadline) return true;
-            Refuse(next.Client, next.Request, new RequestFailed(next.Request.Id, FailureKind.Overloaded, "the node had no time for the put before its deadline, and did not begin it"));
+            Refuse(next.Client, next.Request, new RequestFailed(next.Request.Id, FailureKind.Overloaded, "the put timed out in the queue and was not started"));
         }
         next = null;
         return false;

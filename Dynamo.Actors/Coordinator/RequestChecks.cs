@@ -27,12 +27,12 @@ internal sealed class RequestChecks(DynamoSettings settings, ContextToken contex
     {
         if (isDraining) return new RequestFailed(request.Id, FailureKind.WrongNode, $"node {view.Self} is being drained");
         if (view.Ring.IsNone) return new RequestFailed(request.Id, FailureKind.WrongNode, $"node {view.Self} has no ring yet");
-        if (view.IsInDoubt) return new RequestFailed(request.Id, FailureKind.WrongNode, $"node {view.Self} may have been removed, and asks whether it is still a member");
+        if (view.IsInDoubt) return new RequestFailed(request.Id, FailureKind.WrongNode, $"node {view.Self} may have been removed and is confirming its membership");
         if (inFlight < limit) return null;
         var isSlow = limit < settings.Limits.InFlight;
         return new RequestFailed(
             request.Id, FailureKind.Overloaded,
-            $"node {view.Self} has {inFlight} requests in flight: {limit} is the limit{(isSlow ? ", as long as they take so long" : "")} (dynamo.limits.in-flight)");
+            $"node {view.Self} has {inFlight} requests in flight: {limit} is the limit{(isSlow ? ", lowered because of high latency" : "")} (dynamo.limits.in-flight)");
     }
 
     public TimeSpan DeadlineOf(ClientRequest request, TimeSpan now) => Coordination.DeadlineOf(

@@ -142,17 +142,17 @@ internal sealed class Detection
         switch (effect)
         {
             case FailureEffect.LogSuspected(var (suspect, _, by)):
-                _log.Warning("node {0} is believed down: {1} found it silent", suspect, by);
+                _log.Warning("node {0} is believed down: reported by {1}", suspect, by);
                 break;
             case FailureEffect.LogCutOff(var peer, var isHeardElsewhere):
                 _log.Warning(
-                    "node {0} is out of this node's reach: {1}", peer, isHeardElsewhere ? "others hear from it" : "nobody else answers either, so this node may be cut off");
+                    "node {0} is out of this node's reach: {1}", peer, isHeardElsewhere ? "other nodes can reach it" : "no other peer responds either, so this node may be partitioned");
                 break;
             case FailureEffect.LogAccused(var by):
-                _log.Info("node {0} found this node silent: it may be slow or hard to reach", by);
+                _log.Info("node {0} suspects this node, which may be slow or unreachable", by);
                 break;
             case FailureEffect.LogHeldUp(var ms):
-                _log.Warning("this node was held up for {0} ms: silence of other nodes during that time is ignored", ms);
+                _log.Warning("this node was paused for {0} ms: ignoring heartbeats missed during the pause", ms);
                 break;
         }
     }

@@ -254,7 +254,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         _published = _detection.Opinions;
         var unreachable = _published.Unreachable();
         if (unreachable.SetEquals(_view.Unreachable)) return;
-        foreach (var back in _view.Unreachable.Except(unreachable).Where(n => !_view.State.IsGone(n)).Order()) _log.Info("node {0} is heard from again", back);
+        foreach (var back in _view.Unreachable.Except(unreachable).Where(n => !_view.State.IsGone(n)).Order()) _log.Info("node {0} is reachable again", back);
         _view = _view with { Unreachable = unreachable };
         Publish();
     }

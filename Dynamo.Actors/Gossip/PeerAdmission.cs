@@ -93,7 +93,7 @@ internal sealed class PeerAdmission
         _hasServed |= !IsHeld && !IsReturning;
         if (_notAwakeMs - before < Readmission.LeastAbsence.TotalMilliseconds) return;
         _readmission = AskOthers(isMember: true, stoodStill: _hasServed);
-        if (IsReturning) _log.Warning("this node stood still for {0} ms, or its clock was set: it takes no requests until a member has answered", _notAwakeMs - before);
+        if (IsReturning) _log.Warning("this node was paused for {0} ms, or its clock jumped: rejecting requests until a member responds", _notAwakeMs - before);
     }
 
     public Origin OriginOf(Member self) => new(_cluster, self.Id, self.Incarnation, NodeProtocol.Current, _seal.Of(_cluster, self.Id, self.Incarnation));

@@ -52,7 +52,7 @@ internal sealed class Callers
         _made.Enqueue(call);
         // Either the ending proxy sees this call, or this thread sees that the proxy has ended.
         Interlocked.MemoryBarrier();
-        if (!_isOpen) call.EndAtOnce(new DynamoUnavailableException("the client has ended"));
+        if (!_isOpen) call.EndAtOnce(new DynamoUnavailableException("the client has been stopped"));
         if (t_crew != _crew) Tell();
     }
 

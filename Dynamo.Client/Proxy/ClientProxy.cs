@@ -91,7 +91,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _callers.Close();
         foreach (var call in _callers.TakeMade().Concat(_made).Union(_calls.All).ToArray())
         {
-            call.EndWith(new DynamoUnavailableException($"the client ended before an answer came{call.Doubt}") { MayHaveTakenEffect = call.MayHaveTakenEffect });
+            call.EndWith(new DynamoUnavailableException($"the client stopped before a response arrived{call.Doubt}") { MayHaveTakenEffect = call.MayHaveTakenEffect });
             End(call);
         }
         _callers.Unblock();

@@ -27,15 +27,15 @@ internal static class Failures
 
     /// <summary>The call waited for its turn until too little time was left.</summary>
     public static DynamoException Waited(Call call, int inFlight) => new DynamoOverloadedException(
-        $"this client has {inFlight} requests in flight, and this one did not get its turn within half of its {call.Timeout.TotalSeconds:0.###}s: it was not sent");
+        $"this client has {inFlight} requests in flight, and this one was queued for half of its {call.Timeout.TotalSeconds:0.###}s timeout: it was not sent");
 
     /// <summary>The call waited for its turn while no node answered.</summary>
     public static DynamoException Alone(Call call) =>
-        new DynamoUnavailableException($"no node answers, and this request did not get its turn within half of its {call.Timeout.TotalSeconds:0.###}s: it was not sent") { IsTimeout = true };
+        new DynamoUnavailableException($"no node is reachable, and this request was queued for half of its {call.Timeout.TotalSeconds:0.###}s timeout: it was not sent") { IsTimeout = true };
 
     /// <summary>The nodes refuse so many requests, or are so late, that this one was not sent.</summary>
     /// <param name="refusal">Why the last one was refused.</param>
-    public static DynamoException Throttled(string refusal) => new DynamoOverloadedException($"the nodes refuse many of this client's requests, or are late, and this one was not sent: {refusal}");
+    public static DynamoException Throttled(string refusal) => new DynamoOverloadedException($"the client is shedding load after rejections or timeouts, and this request was not sent: {refusal}");
 
     /// <summary>A node's answer that the request failed.</summary>
     public static DynamoException Of(RequestFailed failed, bool isWrite) => failed.Kind switch

@@ -51,7 +51,7 @@ public sealed class DataValue
     public static DataValue Decode(ReadOnlyMemory<byte> encoded)
     {
         var from = new ByteReader(encoded);
-        if (from.Byte() is var form && form != Form) throw new MalformedBytesException($"a data type of the unknown form {form}");
+        if (from.Byte() is var form && form != Form) throw new MalformedBytesException($"unknown data type format {form}");
         var kind = (DataKind)from.Byte();
         var seen = VersionCodec.ReadContext(ref from);
         var content = DataContent.Read(kind, ref from);

@@ -13,7 +13,7 @@ internal static class RequestOptions
     private static readonly double LongestMs = DynamoClient.LongestTimeout.TotalMilliseconds;
 
     public static readonly ImmutableArray<RouteParameter> Timeout =
-        [Query("timeout", typeof(string), "Time limit: 500ms, 3s, 1m; from 1ms to 60m. Default: dynamo.request.timeout, 3s.")];
+        [Query("timeout", typeof(string), "Timeout: 500ms, 3s, 1m; from 1ms to 60m. Default: dynamo.request.timeout, 3s.")];
 
     public static readonly ImmutableArray<RouteParameter> Read =
     [
@@ -32,7 +32,7 @@ internal static class RequestOptions
     ];
 
     public static readonly ImmutableArray<RouteParameter> Write =
-        [.. Delete, Query("ttl", typeof(string), "How long the value lives: 30m, 1d; from 1s to 36500d, or never. Default: the bucket's.")];
+        [.. Delete, Query("ttl", typeof(string), "Time to live: 30m, 1d; from 1s to 36500d, or never. Default: the bucket's.")];
 
     public static readonly ImmutableArray<RouteParameter> Update =
     [

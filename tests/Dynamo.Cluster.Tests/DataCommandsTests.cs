@@ -163,7 +163,7 @@ public sealed class DataCommandsTests(ThreeNodes nodes) : IClassFixture<ThreeNod
     {
         await DoneAsync("put", "plain", "v");
         await RefusedAsync(3, "dynamo: the key holds a plain value, not only a counter: delete it first\n", "counter", "incr", "plain");
-        await RefusedAsync(3, "dynamo: the key plain does not hold a counter alone: see 'dynamo get'\n", "counter", "get", "plain");
+        await RefusedAsync(3, "dynamo: the key plain holds something other than a counter: see 'dynamo get'\n", "counter", "get", "plain");
         await RefusedAsync(1, "dynamo: not found: nothing\n", "set", "get", "nothing");
     }
 

@@ -45,7 +45,7 @@ internal static class DataCall
             var dynamo = await Connections.ClientAsync(await key.ClientAsync(parsed, cancellation), cancellation);
             var got = await dynamo.GetAsync(key.Key(parsed), key.Settings(parsed), cancellation);
             if (got.IsFound && (got.Values.Count > 0 || got.Data is not [T]))
-                throw new FailedException($"the key {key.KeyText(parsed)} does not hold a {type} alone: see 'dynamo get'");
+                throw new FailedException($"the key {key.KeyText(parsed)} holds something other than a {type}: see 'dynamo get'");
             if (parsed.GetValue(key.Json)) DataText.PrintJson(key.KeyText(parsed), got);
             else if (!got.IsFound) await Console.Error.WriteLineAsync($"dynamo: not found: {key.KeyText(parsed)}");
             else DataText.Print(got.Data[0]);

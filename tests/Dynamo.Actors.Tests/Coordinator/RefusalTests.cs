@@ -28,7 +28,7 @@ public sealed class RefusalTests(Peers peers) : CoordinatorTest(peers)
         Start();
         Coordinator.Tell(new ViewChanged(new ClusterView(Given.N1, Given.State(Given.Member(Given.N1, new NodeAddress("n1", 1))).WithRing(4), []) { IsInDoubt = true }, 77));
         Ask(Put(StorageKey.Of("a"), "x"));
-        Assert.Equal("node n1 may have been removed, and asks whether it is still a member", ExpectFailure(FailureKind.WrongNode).Reason);
+        Assert.Equal("node n1 may have been removed and is confirming its membership", ExpectFailure(FailureKind.WrongNode).Reason);
         Assert.False(Replica.HasMessages);
     }
 

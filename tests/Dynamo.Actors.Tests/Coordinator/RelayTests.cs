@@ -24,7 +24,7 @@ public sealed class RelayTests(Peers peers) : CoordinatorTest(peers)
         Assert.Equal(Coordinator, Client.LastSender);
 
         Ask(Put(KeyOf(Given.N2), "pear", isForwarded: true));
-        Assert.Contains("node n1 is no replica of the key", ExpectFailure(FailureKind.WrongNode).Reason, StringComparison.Ordinal);
+        Assert.Contains("node n1 is not a replica of the key", ExpectFailure(FailureKind.WrongNode).Reason, StringComparison.Ordinal);
     }
 
     [Fact]
