@@ -6,13 +6,20 @@ namespace Dynamo.Backup;
 /// <summary>The backups in a target.</summary>
 public sealed class BackupCatalog(IBackupTarget target)
 {
-    internal const string Parts = "parts";
-    internal const string Manifests = "backups";
+    internal const string Parts = TargetLayout.Parts;
+    internal const string Manifests = TargetLayout.Manifests;
     private const string Ending = ".json";
 
     /// <summary>The names of all backups, oldest first.</summary>
     public async Task<IReadOnlyList<string>> NamesAsync(CancellationToken cancellation) =>
-        [.. (await target.ListAsync(Manifests, cancellation)).Keys.Where(n => n.EndsWith(Ending, StringComparison.Ordinal)).Select(n => n[..^Ending.Length]).Order(StringComparer.Ordinal)];
+    [
+        .. (await target.ListAsync(Manifests, cancellation))
+            .Where(file => TargetLayout.ManifestFile.IsMatch(file.Key))
+            .Select(file => (Name: file.Key[..^Ending.Length], Written: file.Value))
+            .OrderBy(file => file.Name[..^Manifest.HashDigits], StringComparer.Ordinal)
+            .ThenBy(file => file.Written)
+            .Select(file => file.Name),
+    ];
 
     /// <exception cref="BackupException">It is damaged, of a newer program, or not there.</exception>
     public async Task<Manifest> ReadAsync(string name, CancellationToken cancellation)

@@ -5,10 +5,12 @@ using Dynamo.Core.Backup;
 
 namespace Dynamo.Backup;
 
-/// <summary>The parts in a target. What is there already, of former backups or of one that was interrupted, is not written again.</summary>
+/// <summary>The parts in a target. What is there already, of former backups or of one that was interrupted, is reused if it is intact.</summary>
 internal sealed class PartStore
 {
     private readonly IBackupTarget _target;
+
+    // By hash; true once this run has written or verified the file.
     private readonly ConcurrentDictionary<string, bool> _files;
     private readonly Dictionary<string, ManifestPart> _merged;
     private int _written;
@@ -16,7 +18,7 @@ internal sealed class PartStore
     private PartStore(IBackupTarget target, IEnumerable<string> files, IEnumerable<ManifestPart> last)
     {
         _target = target;
-        _files = new ConcurrentDictionary<string, bool>(files.Select(name => KeyValuePair.Create(name, true)));
+        _files = new ConcurrentDictionary<string, bool>(files.Select(name => KeyValuePair.Create(name, false)));
         _merged = last.Where(p => p.Sources.Count > 1 && _files.ContainsKey(p.Hash)).ToDictionary(p => NameOf(p.Sources));
     }
 
@@ -32,10 +34,12 @@ internal sealed class PartStore
 
     /// <summary>The part that the target has of these copies of a partition; null: it has none.</summary>
     /// <param name="copies">The replicas' distinct copies, by hash.</param>
-    public ManifestPart? Find(IReadOnlyList<PartDigest> copies)
+    public async Task<ManifestPart?> FindAsync(IReadOnlyList<PartDigest> copies, CancellationToken cancellation)
     {
-        if (copies is [var copy]) return _files.ContainsKey(copy.Hash) ? new ManifestPart(copy.Partition, copy.Hash, copy.Records, copy.Bytes, [copy.Hash]) : null;
-        return _merged.GetValueOrDefault(NameOf(copies.Select(c => c.Hash)));
+        var part = copies is [var copy]
+            ? new ManifestPart(copy.Partition, copy.Hash, copy.Records, copy.Bytes, [copy.Hash])
+            : _merged.GetValueOrDefault(NameOf(copies.Select(c => c.Hash)));
+        return part is not null && await IsIntactAsync(part.Hash, cancellation) ? part : null;
     }
 
     /// <param name="sources">See <see cref="ManifestPart"/>.</param>
@@ -51,7 +55,7 @@ internal sealed class PartStore
                 await fill(part);
                 saved = new ManifestPart(partition, part.Complete(), part.Records, part.Bytes, sources);
             }
-            if (_files.ContainsKey(saved.Hash)) return saved;
+            if (await IsIntactAsync(saved.Hash, cancellation)) return saved;
             await _target.StoreAsync(BackupCatalog.Parts, saved.Hash, file, cancellation);
             _files[saved.Hash] = true;
             Interlocked.Increment(ref _written);
@@ -64,6 +68,22 @@ internal sealed class PartStore
         finally
         {
             File.Delete(file);
+        }
+    }
+
+    private async Task<bool> IsIntactAsync(string hash, CancellationToken cancellation)
+    {
+        if (!_files.TryGetValue(hash, out var isVerified)) return false;
+        if (isVerified) return true;
+        try
+        {
+            await using var file = await _target.OpenAsync(BackupCatalog.Parts, hash, cancellation);
+            return _files[hash] = await PartReader.WhyNotAsync(file, hash, cancellation) is null;
+        }
+        catch (Exception e) when (e is BackupException or IOException)
+        {
+            // An unreadable part is written again. If the whole target is failing, that write reports it.
+            return false;
         }
     }
 

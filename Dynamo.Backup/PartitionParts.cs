@@ -34,7 +34,7 @@ internal sealed class PartitionParts(ClusterStores stores, IReadOnlyList<StoreCo
             .GroupBy(c => c.Partitions[partition].Hash).OrderBy(c => c.Key, StringComparer.Ordinal).Select(c => c.ElementAt(partition % c.Count())).ToArray();
         if (distinct.Length == 0) return;
         PartDigest[] digests = [.. distinct.Select(c => c.Partitions[partition])];
-        if (parts.Find(digests) is not { } part)
+        if (await parts.FindAsync(digests, cancellation) is not { } part)
         {
             part = await parts.SaveAsync(partition, [.. digests.Select(d => d.Hash)], to => distinct is [var only] ? CopyAsync(only, to) : MergeAsync(distinct, to), cancellation);
             if (distinct is [var sender] && part.Hash != digests[0].Hash) throw new NodeLostException(sender.Node, "it sent other records than it had announced");

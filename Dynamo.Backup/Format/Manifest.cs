@@ -27,7 +27,7 @@ public sealed record Manifest(
     /// <summary>Raised when today's program would misread what is written.</summary>
     public const int CurrentForm = 1;
 
-    private const int HashDigits = 16;
+    internal const int HashDigits = 16;
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
     {

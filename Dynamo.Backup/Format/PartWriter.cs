@@ -40,13 +40,12 @@ internal sealed class PartWriter(string file) : IDisposable
         if (_buffer.Length >= BufferBytes) Flush();
     }
 
-    /// <summary>Completes the file; it is on disk then.</summary>
+    /// <summary>Completes the file.</summary>
     /// <returns>The hash of the content.</returns>
     public string Complete()
     {
         Flush();
         if (_content != _file) _content!.Dispose();
-        _file.Flush(flushToDisk: true);
         return Convert.ToHexStringLower(_hash.GetHashAndReset());
     }
 

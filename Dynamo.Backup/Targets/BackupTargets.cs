@@ -19,7 +19,7 @@ public static class BackupTargets
         }
         if (target.Contains("://", StringComparison.Ordinal)) throw new BackupException($"{target} is neither a folder nor s3://bucket/prefix");
         if (File.Exists(target)) throw new BackupException($"{target} is a file: a folder or s3://bucket/prefix is wanted");
-        return new FolderTarget(target);
+        return new FolderTarget(target, DiskSync.Sync);
     }
 
     /// <summary>Writes a small file.</summary>

@@ -3,7 +3,8 @@ using Dynamo.Backup.Format;
 namespace Dynamo.Backup.Targets;
 
 /// <summary>A folder. A file is written beside its place, and moved there when it is complete and on disk.</summary>
-internal sealed class FolderTarget(string root) : IBackupTarget
+/// <param name="sync">Syncs a file or a directory to disk.</param>
+internal sealed class FolderTarget(string root, Action<string> sync) : IBackupTarget
 {
     private const string Unfinished = "unfinished";
 
@@ -24,11 +25,12 @@ internal sealed class FolderTarget(string root) : IBackupTarget
         if (!_isReady)
         {
             // What an interrupted backup has left.
-            foreach (var old in Directory.CreateDirectory(folder).EnumerateFiles())
-                if (DateTime.UtcNow - old.LastWriteTimeUtc > Forgotten) old.Delete();
+            foreach (var old in Create(new DirectoryInfo(folder)).EnumerateFiles())
+                if (TargetLayout.TempFile.IsMatch(old.Name) && DateTime.UtcNow - old.LastWriteTimeUtc > Forgotten)
+                    old.Delete();
             _isReady = true;
         }
-        return Path.Combine(folder, Path.GetRandomFileName());
+        return Path.Combine(folder, TargetLayout.NewTempFile());
     });
 
     public Task StoreAsync(string folder, string name, string file, CancellationToken cancellation)
@@ -36,7 +38,15 @@ internal sealed class FolderTarget(string root) : IBackupTarget
         Do(() =>
         {
             var place = Directory.CreateDirectory(Path.Combine(root, folder)).FullName;
+            sync(file);
+            // A manifest must not reach the disk before the parts that it names.
+            if (folder == TargetLayout.Manifests)
+            {
+                sync(Directory.CreateDirectory(Path.Combine(root, TargetLayout.Parts)).FullName);
+                sync(root);
+            }
             File.Move(file, Path.Combine(place, name), overwrite: true);
+            SyncManifests(folder);
             return true;
         });
         return Task.CompletedTask;
@@ -50,6 +60,7 @@ internal sealed class FolderTarget(string root) : IBackupTarget
         Do(() =>
         {
             File.Delete(Path.Combine(root, folder, name));
+            SyncManifests(folder);
             return true;
         });
         return Task.CompletedTask;
@@ -57,6 +68,21 @@ internal sealed class FolderTarget(string root) : IBackupTarget
 
     public void Dispose()
     {
+    }
+
+    // Pruning deletes parts by the list of manifests, so each change of that list is made durable first.
+    private void SyncManifests(string folder)
+    {
+        if (folder == TargetLayout.Manifests) sync(Path.Combine(root, folder));
+    }
+
+    private DirectoryInfo Create(DirectoryInfo folder)
+    {
+        if (folder.Exists || folder.Parent is not { } parent) return folder;
+        Create(parent);
+        folder.Create();
+        sync(parent.FullName);
+        return folder;
     }
 
     private T Do<T>(Func<T> act)

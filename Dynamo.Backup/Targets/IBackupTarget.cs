@@ -12,6 +12,7 @@ public interface IBackupTarget : IDisposable
     string NewFile();
 
     /// <summary>Puts a file into the target, and removes it from where it is.</summary>
+    /// <remarks>Once a manifest is stored, it and all parts stored before it survive a power loss.</remarks>
     Task StoreAsync(string folder, string name, string file, CancellationToken cancellation);
 
     Task<Stream> OpenAsync(string folder, string name, CancellationToken cancellation);

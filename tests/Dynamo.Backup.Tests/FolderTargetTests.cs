@@ -28,7 +28,7 @@ public sealed class FolderTargetTests : IDisposable
     [InlineData("changed", "")]
     [InlineData("emptied", "it is empty")]
     [InlineData("newer", "it has form 9, which this program does not know")]
-    public async Task A_damaged_part_is_found_and_named(string damage, string reason)
+    public async Task A_damaged_part_is_named_and_written_again(string damage, string reason)
     {
         using var files = BackupTargets.Open(_folder.Path);
         var part = await TargetContract.SaveAsync(await PartStore.OfAsync(files, default), 7, isRandom: damage == "cut");
@@ -43,6 +43,11 @@ public sealed class FolderTargetTests : IDisposable
         var (bad, why) = Assert.Single(await new BackupCatalog(files).CheckAsync(backup, null, default));
         Assert.Equal(part, bad);
         Assert.Contains(reason, why);
+
+        var next = await PartStore.OfAsync(files, default);
+        Assert.Null(await next.FindAsync([new(7, part.Hash, part.Records, part.Bytes)], default));
+        await TargetContract.SaveAsync(next, 7, isRandom: damage == "cut");
+        Assert.Empty(await new BackupCatalog(files).CheckAsync(backup, null, default));
     }
 
     [Fact]

@@ -66,6 +66,57 @@ public sealed class OldBackupsTests : IDisposable
         Assert.NotNull(alone);
     }
 
+    [Theory]
+    [InlineData("parts", "catalogue.csv")]
+    [InlineData("parts", "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef.bak")]
+    [InlineData("backups", "notes.json")]
+    [InlineData("unfinished", "chapter1.txt")]
+    public async Task Foreign_files_are_left_alone(string folder, string name)
+    {
+        Directory.CreateDirectory(_folder.At(folder));
+        File.WriteAllText(_folder.At(folder, name), "mine");
+        File.SetLastWriteTimeUtc(_folder.At(folder, name), DateTime.UnixEpoch);
+        using var files = BackupTargets.Open(_folder.Path);
+        var (first, _) = (await WriteAsync(files, 0), await WriteAsync(files, 1));
+        var removal = await new OldBackups(files, default).RemoveAsync("dynamo", 1);
+        Assert.Equal((first, 1), (Assert.Single(removal!.Backups), removal.Parts));
+        Assert.Equal("mine", File.ReadAllText(_folder.At(folder, name)));
+    }
+
+    [Fact]
+    public async Task A_renamed_backup_and_the_one_just_made_stay_with_their_parts()
+    {
+        using var files = BackupTargets.Open(_folder.Path);
+        var renamed = await WriteAsync(files, 0);
+        File.Move(_folder.At("backups", $"{renamed}.json"), _folder.At("backups", $"yearly-{renamed}.json"));
+        await WriteAsync(files, minute: 99);
+        var removal = await new OldBackups(files, default).RemoveAsync("dynamo", 1, await WriteAsync(files, 1));
+        Assert.Equal((0, 0), (removal!.Backups.Count, removal.Parts));
+    }
+
+    [Fact]
+    public async Task Each_step_is_on_disk_before_the_step_that_depends_on_it()
+    {
+        var syncs = new List<(string Path, int Parts, int Manifests)>();
+        using var files = new FolderTarget(_folder.Path, path => syncs.Add(
+            (File.Exists(path) ? "file" : Path.GetRelativePath(_folder.Path, path), Count("parts"), Count("backups"))));
+        await WriteAsync(files, 0);
+        syncs.Clear();
+        await WriteAsync(files, 1);
+        Assert.Equal([("file", 1, 1), ("file", 2, 1), ("parts", 2, 1), (".", 2, 1), ("backups", 2, 2)], syncs);
+        await new OldBackups(files, default).RemoveAsync("dynamo", 1);
+        Assert.Equal((("backups", 2, 1), 1), (syncs[^1], Count("parts")));
+
+        int Count(string folder) => Directory.CreateDirectory(_folder.At(folder)).GetFiles().Length;
+    }
+
+    private static async Task<string> WriteAsync(IBackupTarget files, int minute)
+    {
+        var part = await TargetContract.SaveAsync(await PartStore.OfAsync(files, default), minute, isRandom: true);
+        var backup = Backup(minute, "dynamo", mayLackWrites: false) with { Parts = [part] };
+        return await new BackupCatalog(files).WriteAsync(backup, default);
+    }
+
     private static Manifest Backup(int minute, string cluster, bool mayLackWrites) =>
         new(Manifest.CurrentForm, cluster, DateTimeOffset.UnixEpoch.AddMinutes(minute), 8, BucketOptions.Default, new Dictionary<string, BucketOptions>(), [], [], mayLackWrites, []);
 }

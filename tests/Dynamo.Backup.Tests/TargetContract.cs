@@ -1,6 +1,5 @@
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
-using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -39,7 +38,7 @@ internal static class TargetContract
             Assert.Equal(part.Records, await PartReader.ItemsAsync(file).CountAsync());
         }
         var again = await PartStore.OfAsync(files, default);
-        Assert.Equal(saved[0].Hash, again.Find([new PartDigest(0, saved[0].Hash, 1, 1)])?.Hash);
+        Assert.Equal(saved[0].Hash, (await again.FindAsync([new(0, saved[0].Hash, 1, 1)], default))?.Hash);
 
         // A newer backup that needs only the second part, and a part of none.
         var newer = await catalog.WriteAsync(backup with { Taken = backup.Taken.AddDays(1), Parts = [saved[1]] }, default);

@@ -27,7 +27,7 @@ internal static class BackupCommand
         {
             if (result.Tokens is [var word] && !(int.TryParse(word.Value, out var count) && count > 0)) result.AddError($"--keep {word.Value}: a whole number from 1 is wanted.");
         });
-        var command = new Command("backup", "Backs up the cluster while it serves. What the target has already is neither read nor written again.") { target, partial, keep, list, verify, name };
+        var command = new Command("backup", "Backs up the cluster while it serves. Parts already in the target are verified and reused.") { target, partial, keep, list, verify, name };
         command.Validators.Add(result =>
         {
             if (result.GetValue(list) && result.GetValue(verify)) result.AddError("--list shows the backups, and --verify reads one: give one of them.");
@@ -46,7 +46,11 @@ internal static class BackupCommand
                 report = await new ClusterBackup(call.Admin, contact, files, call.Timeout, call.Get(partial), progress, call.Cancellation).RunAsync();
             if (call.IsJson) PrintJson(report);
             else Print(report);
-            if (call.Get(keep) is { } count) Print(call, await new OldBackups(files, call.Cancellation).RemoveAsync(report.Backup.Cluster, count));
+            if (call.Get(keep) is { } count)
+            {
+                var old = new OldBackups(files, call.Cancellation);
+                Print(call, await old.RemoveAsync(report.Backup.Cluster, count, spared: report.Name));
+            }
             return ExitCodes.Done;
         });
     }
@@ -113,7 +117,7 @@ internal static class BackupCommand
         else
         {
             foreach (var (part, reason) in bad) Console.Out.WriteLine($"part {part.Hash} of partition {part.Partition}: {reason}");
-            Console.Out.WriteLine(bad.Count == 0 ? $"backup {name} is undamaged: {backup.Records} records, {Human.Bytes(backup.Bytes)}" : $"backup {name} is damaged: remove these files from parts/, so that the next backup does not count on them");
+            Console.Out.WriteLine(bad.Count == 0 ? $"backup {name} is undamaged: {backup.Records} records, {Human.Bytes(backup.Bytes)}" : $"backup {name} is damaged: make a new backup");
         }
         return bad.Count == 0 ? ExitCodes.Done : 1;
     }

@@ -1,0 +1,25 @@
+using System.Text.RegularExpressions;
+
+namespace Dynamo.Backup.Format;
+
+/// <summary>The names that backups use in a target. A file with any other name is never deleted.</summary>
+internal static partial class TargetLayout
+{
+    public const string Parts = "parts";
+    public const string Manifests = "backups";
+
+    [GeneratedRegex(@"^[0-9a-f]{64}\z", RegexOptions.None, 1000)]
+    public static partial Regex PartFile { get; }
+
+    /// <summary>Also matches a manifest that a user renamed: it restores as long as it ends with its hash.</summary>
+    [GeneratedRegex(@"^[^/]*[0-9a-f]{16}\.json\z", RegexOptions.None, 1000)]
+    public static partial Regex ManifestFile { get; }
+
+    [GeneratedRegex(@"^[0-9]{8}-[0-9]{6}-[0-9a-f]{16}\z", RegexOptions.None, 1000)]
+    public static partial Regex BackupName { get; }
+
+    [GeneratedRegex(@"^dynamo-[0-9a-f]{32}\.tmp\z", RegexOptions.None, 1000)]
+    public static partial Regex TempFile { get; }
+
+    public static string NewTempFile() => $"dynamo-{Guid.NewGuid():n}.tmp";
+}
