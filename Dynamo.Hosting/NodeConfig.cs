@@ -37,6 +37,7 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
     {
         try
         {
+            SecuritySettings.Check(given);
             var settings = DynamoSettings.From(given);
             var akka = given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback);
             foreach (var key in (string[])[PortKey, PublicPortKey])

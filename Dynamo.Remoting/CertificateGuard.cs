@@ -38,7 +38,8 @@ internal sealed class CertificateGuard(TlsSettings tls, X509Certificate2 certifi
         if (Environment.TickCount64 - _checkedAt >= Interval.TotalMilliseconds)
         {
             _checkedAt = Environment.TickCount64;
-            if (tls.Trust.IsRevoked(certificate)) throw new FrameRefusedException($"its certificate ({certificate.Subject}) is revoked");
+            if (tls.Trust.WhyWithdrawn(certificate) is { } reason)
+                throw new FrameRefusedException($"its certificate ({certificate.Subject}) {reason}");
             // Nodes stay connected: that nobody renewed their certificates must not stop the whole cluster at one moment.
             if (_role is { IsFree: false } && !tls.Trust.IsSuppressed && CertificateWatch.LeftOf(certificate) < TimeSpan.Zero) throw new FrameRefusedException($"its certificate ({certificate.Subject}) has expired");
         }

@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
@@ -10,7 +11,7 @@ internal static class OwnCertificate
 {
     /// <returns>The certificate with its private key, as it is at that moment.</returns>
     /// <exception cref="ConfigurationException">There is no usable certificate.</exception>
-    public static Func<X509Certificate2> From(Config config, ILoggingAdapter log)
+    public static Func<SslStreamCertificateContext> From(Config config, ILoggingAdapter log)
     {
         var path = config.GetString("certificate.path", "");
         var isChecked = !config.IsOn("suppress-validation");
@@ -18,14 +19,14 @@ internal static class OwnCertificate
         {
             if (IsByThumbprint(config))
             {
-                var found = Usable(FromStore(config), isChecked);
+                var found = Usable(CertificateChain.Of(FromStore(config)), isChecked);
                 return () => found;
             }
             if (string.IsNullOrWhiteSpace(path)) throw new ConfigurationException("ssl.certificate.path is empty, must name a PKCS#12 file (enable-ssl is on)");
             var flags = config.GetStringList("certificate.flags", []).Aggregate(X509KeyStorageFlags.DefaultKeySet, (all, flag) => all | Flag(flag));
             var password = config.GetString("certificate.password", null);
-            var file = new ReloadedFile<X509Certificate2>(
-                path, name => Usable(X509CertificateLoader.LoadPkcs12FromFile(name, password, flags), isChecked),
+            var file = new ReloadedFile<SslStreamCertificateContext>(
+                path, content => Usable(CertificateChain.Load(content.Bytes, password, flags), isChecked),
                 e => log.Error("ssl.certificate was changed and cannot be used; new connections use the former one: {0}", e.Message));
             return () => file.Value;
         }
@@ -40,10 +41,13 @@ internal static class OwnCertificate
         config.IsOn("certificate.use-thumbprint-over-file") || config.IsOn("certificate.use-thumprint-over-file");
 
     // Nobody who checks would accept an expired one.
-    private static X509Certificate2 Usable(X509Certificate2 certificate, bool isChecked) =>
-        !certificate.HasPrivateKey ? throw new CryptographicException("it has no private key")
-        : isChecked && CertificateWatch.LeftOf(certificate) < TimeSpan.Zero ? throw new CryptographicException($"it expired on {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC")
-        : certificate;
+    private static SslStreamCertificateContext Usable(SslStreamCertificateContext chain, bool isChecked)
+    {
+        var own = chain.TargetCertificate;
+        return isChecked && CertificateWatch.LeftOf(own) < TimeSpan.Zero
+            ? throw new CryptographicException($"it expired on {own.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC")
+            : chain;
+    }
 
     private static X509Certificate2 FromStore(Config config)
     {

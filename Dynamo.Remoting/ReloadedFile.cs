@@ -1,25 +1,30 @@
 namespace Dynamo.Remoting;
 
-/// <summary>What a file says, read again after it has changed. One that cannot be read then is logged, and the former value stays.</summary>
-/// <param name="failed">Told once for each change.</param>
+/// <summary>
+/// A parsed file that is reloaded when its content changes, checked at most once a second. Timestamps are ignored:
+/// they miss a swapped symlink and a copy that preserves them. If a reload fails, the previous value stays.
+/// </summary>
 public sealed class ReloadedFile<T>
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private readonly string _path;
-    private readonly Func<string, T> _read;
+    private readonly Func<FileContent, T> _parse;
     private readonly Action<Exception> _failed;
+    private readonly TimeProvider _time;
     private readonly Lock _reading = new();
     private T _value;
-    private DateTime _written;
-    private DateTime _told;
-    private long _lookedAt = Environment.TickCount64;
+    private byte[] _loaded;
+    private byte[]? _reported;
+    private long _checkedAt;
 
-    /// <summary>Reads the file for the first time; a failure is the caller's.</summary>
-    public ReloadedFile(string path, Func<string, T> read, Action<Exception> failed)
+    /// <summary>Loads the file, and throws if that fails.</summary>
+    /// <param name="failed">Called once for each later content that cannot be loaded.</param>
+    public ReloadedFile(string path, Func<FileContent, T> parse, Action<Exception> failed, TimeProvider? time = null)
     {
-        (_path, _read, _failed) = (path, read, failed);
-        _written = File.GetLastWriteTimeUtc(path);
-        _value = read(path);
+        (_path, _parse, _failed, _time) = (path, parse, failed, time ?? TimeProvider.System);
+        _checkedAt = _time.GetTimestamp();
+        _loaded = File.ReadAllBytes(path);
+        _value = parse(new FileContent(path, _loaded));
     }
 
     public T Value
@@ -28,27 +33,27 @@ public sealed class ReloadedFile<T>
         {
             lock (_reading)
             {
-                if (Environment.TickCount64 - _lookedAt >= Interval.TotalMilliseconds) Look();
+                if (_time.GetElapsedTime(_checkedAt) >= Interval) Reload();
                 return _value;
             }
         }
     }
 
-    private void Look()
+    private void Reload()
     {
-        _lookedAt = Environment.TickCount64;
-        var written = File.GetLastWriteTimeUtc(_path);
-        if (written == _written) return;
+        _checkedAt = _time.GetTimestamp();
+        byte[] content = [];
         try
         {
-            _value = _read(_path);
-            _written = written;
+            content = File.ReadAllBytes(_path);
+            if (!content.SequenceEqual(_loaded)) _value = _parse(new FileContent(_path, content));
+            (_loaded, _reported) = (content, null);
         }
         catch (Exception e)
         {
-            // It is read again: another file that it depends on may be replaced a moment later.
-            if (written != _told) _failed(e);
-            _told = written;
+            // The next check tries again: a file that this one depends on may be replaced a moment later.
+            if (_reported is null || !content.SequenceEqual(_reported)) _failed(e);
+            _reported = content;
         }
     }
 }

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Dynamo.Remoting;
 
-/// <summary>The certificates that an authority has revoked: a PEM file, as <c>openssl ca -gencrl</c> writes it.</summary>
+/// <summary>The certificates that authorities have revoked: a PEM file with one or more CRLs.</summary>
 internal sealed class RevocationList
 {
     private const string Label = "X509 CRL";
@@ -21,35 +21,58 @@ internal sealed class RevocationList
     };
 
     private readonly Lock _asking = new();
-    private readonly CertificateRevocationListBuilder _list;
+    private readonly ILookup<string, CertificateRevocationListBuilder> _byIssuer;
 
-    private RevocationList(CertificateRevocationListBuilder list) => _list = list;
+    private RevocationList(IEnumerable<byte[]> lists) => _byIssuer = lists.ToLookup(
+        IssuerOf, list => CertificateRevocationListBuilder.Load(list, out _), StringComparer.OrdinalIgnoreCase);
 
-    /// <param name="authorities">One of them must have signed the list; null: the file is trusted.</param>
-    /// <exception cref="CryptographicException">It is no list, or a stranger's: that would let those in again whom the right one names.</exception>
-    public static RevocationList Read(string file, X509Certificate2Collection? authorities)
+    /// <param name="authorities">Each list must be signed by one of them; null: the file is trusted.</param>
+    /// <exception cref="CryptographicException">There is no list, or one is malformed or a stranger's.</exception>
+    public static RevocationList Read(FileContent file, X509Certificate2Collection? authorities)
     {
-        var text = File.ReadAllText(file);
-        var list = CertificateRevocationListBuilder.LoadPem(text, out _);
-        if (authorities is not null && !IsSigned(text, authorities)) throw new CryptographicException($"no authority of ssl.authorities has signed {file}");
-        return new RevocationList(list);
+        try
+        {
+            var lists = ListsIn(file.ToText());
+            if (authorities is not null && lists.Find(list => !IsSigned(list, authorities)) is { } foreign)
+                throw new CryptographicException(
+                    $"no authority of ssl.authorities has signed {file.Path} (the list of {IssuerOf(foreign)})");
+            return new RevocationList(lists);
+        }
+        catch (AsnContentException e)
+        {
+            throw new CryptographicException($"{file.Path} has a malformed revocation list", e);
+        }
     }
 
     public bool Contains(X509Certificate2 certificate)
     {
         lock (_asking)
         {
-            // The only question that the list answers.
-            if (!_list.RemoveEntry(certificate.SerialNumberBytes.Span)) return false;
-            _list.AddEntry(certificate);
-            return true;
+            // Serial numbers are unique only per issuer.
+            foreach (var list in _byIssuer[certificate.IssuerName.Name])
+            {
+                // The builder has no lookup other than removal.
+                if (!list.RemoveEntry(certificate.SerialNumberBytes.Span)) continue;
+                list.AddEntry(certificate);
+                return true;
+            }
+            return false;
         }
     }
 
-    // RFC 5280, section 5.1: what is signed, the algorithm, the signature.
-    private static bool IsSigned(string text, X509Certificate2Collection authorities)
+    // RFC 5280, section 5.1: TBSCertList begins with an optional version, the algorithm and the issuer.
+    private static string IssuerOf(byte[] list)
     {
-        var fields = new AsnReader(BytesOf(text), AsnEncodingRules.DER).ReadSequence();
+        var fields = new AsnReader(list, AsnEncodingRules.DER).ReadSequence().ReadSequence();
+        if (fields.PeekTag() == Asn1Tag.Integer) fields.ReadInteger();
+        fields.ReadSequence();
+        return new X500DistinguishedName(fields.ReadEncodedValue().Span).Name;
+    }
+
+    // RFC 5280, section 5.1: what is signed, the algorithm, the signature.
+    private static bool IsSigned(byte[] list, X509Certificate2Collection authorities)
+    {
+        var fields = new AsnReader(list, AsnEncodingRules.DER).ReadSequence();
         var signed = fields.ReadEncodedValue();
         var algorithm = fields.ReadSequence().ReadObjectIdentifier();
         var signature = fields.ReadBitString(out _);
@@ -57,15 +80,17 @@ internal sealed class RevocationList
             : throw new CryptographicException($"its signature is of the unknown kind {algorithm}");
     }
 
-    // The certificate of its authority may stand before it.
-    private static byte[] BytesOf(ReadOnlySpan<char> text)
+    private static List<byte[]> ListsIn(ReadOnlySpan<char> text)
     {
+        var (lists, begun) = (new List<byte[]>(), text.Count($"-----BEGIN {Label}"));
         while (PemEncoding.TryFind(text, out var found))
         {
-            if (text[found.Label] is Label) return Convert.FromBase64String(text[found.Base64Data].ToString());
+            if (text[found.Label] is Label) lists.Add(Convert.FromBase64String(text[found.Base64Data].ToString()));
             text = text[found.Location.End..];
         }
-        throw new CryptographicException($"there is no '{Label}'");
+        // TryFind skips malformed blocks, which would drop their revocations silently.
+        if (lists.Count < begun) throw new CryptographicException($"an '{Label}' block is truncated or malformed");
+        return lists.Count > 0 ? lists : throw new CryptographicException($"there is no '{Label}'");
     }
 
     private static bool HasSigned(X509Certificate2 authority, ReadOnlySpan<byte> signed, byte[] signature, HashAlgorithmName hash)

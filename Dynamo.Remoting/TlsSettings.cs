@@ -9,14 +9,14 @@ using Akka.Remote.Transport.DotNetty;
 namespace Dynamo.Remoting;
 
 /// <summary>The section <c>ssl</c> or, if it names no certificate, the <see cref="DotNettySslSetup"/> that the actor system was made with.</summary>
-/// <param name="Own">This node's certificate with its private key, as it is now.</param>
+/// <param name="Chain">This node's certificate with its private key and intermediates, as it is now.</param>
 /// <param name="RequireMutualAuthentication">The connecting side shows a certificate too.</param>
 /// <param name="ValidateHostname">A server's certificate must match the host that was connected to.</param>
 /// <param name="Roles">Null: every certificate may do everything.</param>
 /// <param name="Refusal">The answer to a message that a role forbids; null: there is none.</param>
 /// <param name="Custom">Decides in place of all other checks, if set.</param>
 internal sealed record TlsSettings(
-    Func<X509Certificate2> Own,
+    Func<SslStreamCertificateContext> Chain,
     Trust Trust,
     bool RequireMutualAuthentication,
     bool ValidateHostname,
@@ -26,6 +26,8 @@ internal sealed record TlsSettings(
 {
     private const string OrganizationalUnit = "2.5.4.11";
 
+    public Func<X509Certificate2> Own => () => Chain().TargetCertificate;
+
     /// <exception cref="ConfigurationException">There is no usable certificate with a private key, or another file cannot be read.</exception>
     public static TlsSettings From(ActorSystem system, Config config)
     {
@@ -33,8 +35,9 @@ internal sealed record TlsSettings(
         if (setup.HasValue && config.GetString("certificate.path", "").Length == 0 && !OwnCertificate.IsByThumbprint(config))
         {
             var given = setup.Value;
+            var chain = new Lazy<SslStreamCertificateContext>(() => CertificateChain.Of(given.Certificate));
             return new TlsSettings(
-                () => given.Certificate, new Trust(given.SuppressValidation, authorities: null, revoked: null), given.RequireMutualAuthentication,
+                () => chain.Value, new Trust(given.SuppressValidation, authorities: null, revoked: null), given.RequireMutualAuthentication,
                 given.ValidateCertificateHostname, Roles: null, Refusal: null, given.CustomValidator);
         }
         return From(config, Logging.GetLogger(system, typeof(SocketTransport)));
@@ -89,14 +92,14 @@ internal sealed record TlsSettings(
         config.GetConfig("roles")?.Root.GetObject().Items.ToDictionary(role => role.Key, role => new Role(role.Key, [.. role.Value.GetStringList()]))
             ?? throw new ConfigurationException("ssl.use-roles is on, and ssl.roles names none");
 
-    private static X509Certificate2Collection ReadAuthorities(string file)
+    private static X509Certificate2Collection ReadAuthorities(FileContent file)
     {
         var all = new X509Certificate2Collection();
-        all.ImportFromPemFile(file);
-        return all.Count > 0 ? all : throw new CryptographicException($"{file} has no certificate");
+        all.ImportFromPem(file.ToText());
+        return all.Count > 0 ? all : throw new CryptographicException($"{file.Path} has no certificate");
     }
 
-    private static ReloadedFile<T>? Reloaded<T>(Config config, string name, ILoggingAdapter log, Func<string, T> read)
+    private static ReloadedFile<T>? Reloaded<T>(Config config, string name, ILoggingAdapter log, Func<FileContent, T> read)
     {
         if (config.GetString(name, "") is not { Length: > 0 } path) return null;
         try

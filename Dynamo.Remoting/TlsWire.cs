@@ -28,7 +28,9 @@ internal sealed class TlsWire : Wire
         return await Authenticated(socket, plain, (stream, refused) => stream.AuthenticateAsServerAsync(
             new SslServerAuthenticationOptions
             {
-                ServerCertificate = tls.Own(),
+                ServerCertificateContext = tls.Chain(),
+                // A resumed session does not carry the peer's intermediates.
+                AllowTlsResume = false,
                 ClientCertificateRequired = tls.RequireMutualAuthentication,
                 CertificateChainPolicy = Trust.NewPolicy(),
                 RemoteCertificateValidationCallback = tls.RequireMutualAuthentication ? tls.Validator(peer, log, ofServer: false, refused) : null,
@@ -42,7 +44,8 @@ internal sealed class TlsWire : Wire
             new SslClientAuthenticationOptions
             {
                 TargetHost = remote.Host.Trim('[', ']'),
-                LocalCertificateSelectionCallback = tls.RequireMutualAuthentication ? (_, _, _, _, _) => tls.Own() : null,
+                ClientCertificateContext = tls.RequireMutualAuthentication ? tls.Chain() : null,
+                AllowTlsResume = false,
                 CertificateChainPolicy = Trust.NewPolicy(),
                 RemoteCertificateValidationCallback = tls.Validator(remote.ToString(), log, ofServer: true, refused),
             },

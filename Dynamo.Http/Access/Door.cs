@@ -1,10 +1,11 @@
+using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Akka.Configuration;
 using Dynamo.Actors.Settings;
 using Dynamo.Remoting;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 
 namespace Dynamo.Http.Access;
@@ -12,14 +13,16 @@ namespace Dynamo.Http.Access;
 /// <summary>The files that decide who comes in: the tokens, and the certificate of HTTPS. Both may be replaced while the node runs.</summary>
 internal sealed partial class Door
 {
-    private readonly ReloadedFile<X509Certificate2>? _certificate;
+    private readonly ReloadedFile<SslStreamCertificateContext>? _certificate;
 
     /// <exception cref="ConfigurationException">A file cannot be read.</exception>
     public Door(HttpSettings http, ILogger<Door> logger)
     {
-        var tokens = Read(http.Tokens, "dynamo.http.tokens", logger, file => TokenList.Parse(File.ReadLines(file)));
+        var tokens = Read(http.Tokens, "dynamo.http.tokens", logger,
+            file => TokenList.Parse(file.ToText().Split(["\r\n", "\n", "\r"], StringSplitOptions.None)));
         Tokens = tokens is null ? null : () => tokens.Value;
-        _certificate = Read(http.Certificate, "dynamo.http.certificate", logger, file => WithKey(X509CertificateLoader.LoadPkcs12FromFile(file, http.CertificatePassword)));
+        _certificate = Read(http.Certificate, "dynamo.http.certificate", logger,
+            file => CertificateChain.Load(file.Bytes, http.CertificatePassword));
     }
 
     /// <summary>Null: nobody is asked for one.</summary>
@@ -27,10 +30,14 @@ internal sealed partial class Door
 
     public void Open(ListenOptions listening)
     {
-        if (_certificate is { } file) listening.UseHttps(https => https.ServerCertificateSelector = (_, _) => file.Value);
+        if (_certificate is not { } file) return;
+        listening.UseHttps(new TlsHandshakeCallbackOptions
+        {
+            OnConnection = _ => new(new SslServerAuthenticationOptions { ServerCertificateContext = file.Value }),
+        });
     }
 
-    private static ReloadedFile<T>? Read<T>(string path, string setting, ILogger logger, Func<string, T> read)
+    private static ReloadedFile<T>? Read<T>(string path, string setting, ILogger logger, Func<FileContent, T> read)
     {
         if (path.Length == 0) return null;
         try
@@ -42,9 +49,6 @@ internal sealed partial class Door
             throw new ConfigurationException($"{setting} = {path}: {e.Message.ReplaceLineEndings(" ")}", e);
         }
     }
-
-    private static X509Certificate2 WithKey(X509Certificate2 certificate) =>
-        certificate.HasPrivateKey ? certificate : throw new CryptographicException("it has no private key");
 
     [LoggerMessage(3, LogLevel.Error, "{Setting} was changed and cannot be read; the former one stays: {Reason}")]
     private static partial void Stale(ILogger logger, string setting, string reason);

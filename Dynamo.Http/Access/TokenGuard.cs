@@ -14,11 +14,13 @@ internal sealed partial class TokenGuard(Func<TokenList>? tokens, TimeProvider t
 
     // As routes are found.
     private const StringComparison Routed = StringComparison.OrdinalIgnoreCase;
+    private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(1);
     private readonly RefusedCallers _refused = new(time, logger);
 
     public RequestDelegate Guarding(RequestDelegate next) => async http =>
     {
         var user = tokens is null ? "anyone" : Admit(http, tokens());
+        await using var watch = AbortWhenWithdrawn(http);
         try
         {
             await next(http);
@@ -37,6 +39,22 @@ internal sealed partial class TokenGuard(Func<TokenList>? tokens, TimeProvider t
         path.StartsWithSegments("/health", Routed) ? AccessRole.Nobody
         : new[] { "/buckets", "/metrics", "/openapi", "/docs" }.Any(start => path.StartsWithSegments(start, Routed)) ? AccessRole.Client
         : AccessRole.Admin;
+
+    // An event stream, a listing or a slow upload must not outlive its token.
+    private ITimer? AbortWhenWithdrawn(HttpContext http)
+    {
+        if (tokens is null) return null;
+        var needed = RoleFor(http.Request.Path);
+        if (needed == AccessRole.Nobody) return null;
+        var given = TokenIn(http.Request.Headers.Authorization.ToString()) ?? "";
+        return time.CreateTimer(Recheck, null, RecheckInterval, RecheckInterval);
+
+        void Recheck(object? state)
+        {
+            var token = tokens().Find(given);
+            if (token is null || token.Expiry <= time.GetUtcNow() || token.Role < needed) http.Abort();
+        }
+    }
 
     private void LogChange(HttpContext http, string user, int status)
     {

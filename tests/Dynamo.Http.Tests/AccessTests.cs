@@ -44,6 +44,17 @@ public sealed class AccessTests : IAsyncLifetime
         Assert.Equal(status, (await _node.GetAsync(path, authorization.Length == 0 ? [] : [("Authorization", authorization)])).Status);
 
     [Fact]
+    public async Task A_withdrawn_token_ends_its_event_stream()
+    {
+        using var http = new HttpClient { DefaultRequestHeaders = { { "Authorization", "Bearer ops" } } };
+        await using var events = await http.GetStreamAsync($"{_node.Address}/admin/events");
+        await File.WriteAllTextAsync(_file, Line("client", "never", "app"));
+        var reading = events.CopyToAsync(Stream.Null).WaitAsync(TimeSpan.FromSeconds(60));
+        await Assert.ThrowsAnyAsync<IOException>(() => reading);
+        Assert.Equal(401, (await _node.GetAsync("/admin/status", ("Authorization", "Bearer ops"))).Status);
+    }
+
+    [Fact]
     public async Task A_browser_sends_the_token_as_a_password()
     {
         var basic = Convert.ToBase64String("anyone:ops"u8);

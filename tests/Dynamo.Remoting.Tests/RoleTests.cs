@@ -23,6 +23,16 @@ public sealed class RoleTests(TestAuthority authority) : TransportTest, IClassFi
     }
 
     [Fact]
+    public async Task Both_sides_send_their_intermediate()
+    {
+        using TestAuthority east = new("east", authority), west = new("west", authority);
+        var (a, b) = (await Start(east.Hocon("node")), await Start(west.Hocon("node")));
+        var (here, _, _, inbox) = await a.TalkTo(b);
+        Assert.True(here.Write(Numbered(1, 100)));
+        AssertNumbered(1, 100, await inbox.Next());
+    }
+
+    [Fact]
     public async Task A_wrong_role_is_refused()
     {
         var (a, b) = (await Start(authority.Hocon("stranger", name: "bad")), await Start(authority.Hocon("node")));
@@ -64,12 +74,12 @@ public sealed class RoleTests(TestAuthority authority) : TransportTest, IClassFi
     public void A_revocation_list_of_another_authority_is_refused()
     {
         using var other = new TestAuthority();
-        Assert.False(RevocationList.Read(authority.RevokedFile, [authority.Own]).Contains(authority.Own));
-        Assert.Throws<CryptographicException>(() => RevocationList.Read(other.RevokedFile, [authority.Own]));
+        Assert.False(RevocationList.Read(authority.Revoked, [authority.Own]).Contains(authority.Own));
+        Assert.Throws<CryptographicException>(() => RevocationList.Read(other.Revoked, [authority.Own]));
         // Whatever stands before it in the file.
         File.WriteAllText(other.RevokedFile, $"{authority.Own.ExportCertificatePem()}\n{File.ReadAllText(other.RevokedFile)}");
-        Assert.Throws<CryptographicException>(() => RevocationList.Read(other.RevokedFile, [authority.Own]));
-        RevocationList.Read(other.RevokedFile, [other.Own]);
+        Assert.Throws<CryptographicException>(() => RevocationList.Read(other.Revoked, [authority.Own]));
+        RevocationList.Read(other.Revoked, [other.Own]);
     }
 
     [Fact]

@@ -10,15 +10,25 @@ public sealed class TestAuthority : IDisposable
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly X509Certificate2 _own;
     private readonly CertificateRevocationListBuilder _revoked = new();
+    private readonly TestAuthority _root;
     private int _lists;
 
     public TestAuthority()
+        : this("authority", root: null)
     {
-        var request = new CertificateRequest("CN=authority", _key, HashAlgorithmName.SHA256);
+    }
+
+    /// <param name="root">Makes this an intermediate authority. Its holders trust only the root.</param>
+    internal TestAuthority(string name, TestAuthority? root)
+    {
+        _root = root ?? this;
+        var request = new CertificateRequest($"CN={name}", _key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, false, 0, critical: true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        _own = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddYears(-2), DateTimeOffset.UtcNow.AddYears(1));
+        _own = root is null
+            ? request.CreateSelfSigned(DateTimeOffset.UtcNow.AddYears(-2), DateTimeOffset.UtcNow.AddYears(1))
+            : request.Create(root.Own, root.Own.NotBefore, root.Own.NotAfter, [1]).CopyWithPrivateKey(_key);
         File.WriteAllText(At("authority.pem"), _own.ExportCertificatePem());
         WriteRevoked();
     }
@@ -26,6 +36,8 @@ public sealed class TestAuthority : IDisposable
     public X509Certificate2 Own => _own;
 
     public string RevokedFile => At("revoked.pem");
+
+    public FileContent Revoked => new(RevokedFile, File.ReadAllBytes(RevokedFile));
 
     /// <summary>The certificate that a name has now.</summary>
     public X509Certificate2 CertificateOf(string name) => X509CertificateLoader.LoadPkcs12FromFile(At(name), "");
@@ -40,8 +52,8 @@ public sealed class TestAuthority : IDisposable
             ssl {
               certificate { path = "{{At(name)}}", password = "" }
               require-mutual-authentication = on
-              authorities = "{{At("authority.pem")}}"
-              revoked = "{{At("revoked.pem")}}"
+              authorities = "{{_root.At("authority.pem")}}"
+              revoked = "{{_root.At("revoked.pem")}}"
               use-roles = on
               roles { node = ["*"], client = [C, "/system/receptionist"] }
             }
@@ -52,6 +64,11 @@ public sealed class TestAuthority : IDisposable
     public void Revoke(string name)
     {
         using var certificate = CertificateOf(name);
+        Revoke(certificate);
+    }
+
+    public void Revoke(X509Certificate2 certificate)
+    {
         _revoked.AddEntry(certificate);
         WriteRevoked();
     }
@@ -70,7 +87,9 @@ public sealed class TestAuthority : IDisposable
         var end = DateTimeOffset.UtcNow.AddDays(isExpired ? -1 : 1);
         using var signed = request.Create(_own, end.AddDays(-30), end, RandomNumberGenerator.GetBytes(8));
         using var whole = signed.CopyWithPrivateKey(key);
-        File.WriteAllBytes(At(name), whole.Export(X509ContentType.Pkcs12, ""));
+        using var issuer = X509CertificateLoader.LoadCertificate(_own.RawData);
+        X509Certificate2Collection chain = [whole, issuer];
+        File.WriteAllBytes(At(name), chain.Export(X509ContentType.Pkcs12, "")!);
     }
 
     private void WriteRevoked()
