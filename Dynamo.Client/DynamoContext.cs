@@ -1,3 +1,5 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Dynamo.Core.Versioning;
 
 namespace Dynamo.Client;
@@ -6,6 +8,8 @@ namespace Dynamo.Client;
 /// Records what a reader or writer of a key has seen, for its next put. Opaque, sealed by the cluster, and valid for that key only. A put
 /// replaces what its context has seen and nothing else.
 /// </summary>
+[JsonConverter(typeof(DynamoContextJsonConverter))]
+[TypeConverter(typeof(DynamoContextTypeConverter))]
 public readonly record struct DynamoContext
 {
     /// <summary>The empty context: a put with it replaces nothing and is kept beside existing values.</summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Serialization;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Client;
@@ -25,6 +26,7 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
     /// <summary>Creates a key of bytes.</summary>
     /// <param name="bytes">At least 1 byte; requests with an empty key fail. They are copied.</param>
     /// <param name="bucket">The key's name space.</param>
+    [JsonConstructor]
     public DynamoKey(ReadOnlyMemory<byte> bytes, string bucket)
         : this(bytes.Length, bucket) => bytes.Span.CopyTo(_encoded.AsSpan(^bytes.Length));
 
@@ -45,7 +47,8 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
 
     private DynamoKey(int length, string bucket)
     {
-        var hasBucket = StorageKey.WhyNotBucket(bucket) is null;
+        // The JSON of a default key has a null bucket.
+        var hasBucket = !string.IsNullOrEmpty(bucket) && StorageKey.WhyNotBucket(bucket) is null;
         _encoded = StorageKey.EncodedBlank(hasBucket ? bucket : StorageKey.DefaultBucket, length);
         _isValid = hasBucket && length > 0;
         Bucket = bucket;

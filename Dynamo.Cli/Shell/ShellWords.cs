@@ -6,6 +6,7 @@ namespace Dynamo.Cli.Shell;
 /// <summary>
 /// Splits a line of the shell into words, as bash does but for one thing: a quote within a word is a character like any other, so that <c>{"a":1}</c> and
 /// <c>don't</c> arrive as typed. A quote counts at the start of a word, after <c>=</c>, and after another quoted part.
+/// After a leading <c>{</c> or <c>[</c>, JSON strings are copied as typed, with their spaces and escapes.
 /// </summary>
 internal static class ShellWords
 {
@@ -13,6 +14,7 @@ internal static class ShellWords
     public static string[] Of(string line)
     {
         var (words, word, isWord, mayQuote) = (new List<string>(), new StringBuilder(), false, true);
+        var isJson = false;
         for (var i = 0; i < line.Length; i++)
         {
             var c = line[i];
@@ -20,10 +22,17 @@ internal static class ShellWords
             {
                 if (isWord) words.Add(word.ToString());
                 word.Clear();
-                (isWord, mayQuote) = (false, true);
+                (isWord, mayQuote, isJson) = (false, true, false);
                 continue;
             }
             isWord = true;
+            isJson |= mayQuote && c is '{' or '[';
+            if (isJson && c == '"' && EndOfJsonString(line, i) is { } end)
+            {
+                word.Append(line, i, end + 1 - i);
+                i = end;
+                continue;
+            }
             if (c is '"' or '\'' && mayQuote)
             {
                 i = Quoted(line, i, word);
@@ -34,10 +43,17 @@ internal static class ShellWords
             if (isEscaped) c = line[++i];
             word.Append(c);
             // After an escaped quote one may begin as before it: 'it'\''s'.
-            mayQuote = isEscaped ? mayQuote : c == '=';
+            mayQuote = isEscaped ? mayQuote : c == '=' && !isJson;
         }
         if (isWord) words.Add(word.ToString());
         return [.. words];
+    }
+
+    private static int? EndOfJsonString(string line, int start)
+    {
+        for (var i = start + 1; i < line.Length; i += line[i] == '\\' ? 2 : 1)
+            if (line[i] == '"') return i;
+        return null;
     }
 
     /// <returns>The place of the closing quote.</returns>

@@ -64,12 +64,18 @@ public sealed class DynamoSession
         Seen(key, await _client.PutAsync(key, value, ContextOf(key), settings, cancellation), isFound: true);
 
     /// <summary>Deletes everything that this session has seen of the key; other values stay.</summary>
+    /// <remarks>A key that the session has not used yet is read first, so its current values are deleted.</remarks>
     /// <param name="key">At least 1 byte.</param>
     /// <param name="settings">Overrides of the bucket's options for this request.</param>
     /// <param name="cancellation">Cancels the wait; the delete may still take effect.</param>
     /// <exception cref="DynamoException">See its derived types.</exception>
-    public async Task<PutResult> DeleteAsync(DynamoKey key, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        Seen(key, await _client.DeleteAsync(key, ContextOf(key), settings, cancellation), isFound: false);
+    public async Task<PutResult> DeleteAsync(DynamoKey key, RequestSettings? settings = null, CancellationToken cancellation = default)
+    {
+        bool isKnown;
+        lock (_gate) isKnown = _keys.ContainsKey(DynamoClient.Stored(key));
+        if (!isKnown) await GetAsync(key, settings, cancellation);
+        return Seen(key, await _client.DeleteAsync(key, ContextOf(key), settings, cancellation), isFound: false);
+    }
 
     /// <summary>Updates a value of one of the data types; the next get of this session shows it.</summary>
     /// <param name="key">At least 1 byte.</param>

@@ -32,9 +32,16 @@ internal static class Answer
         response.Headers.ETag = $"\"{context}\"";
     }
 
+    /// <summary>Adds the context of a read, and the entity tag if the key has a value.</summary>
+    public static void AddContext(HttpResponse response, GetResult got)
+    {
+        if (!got.Context.IsNone) response.Headers[ContextHeader] = got.Context.ToString();
+        if (EntityTags.Of(got) is { } tag) response.Headers.ETag = $"\"{tag}\"";
+    }
+
     public static Task ProblemAsync(HttpContext http, Problem problem)
     {
-        if (problem.Context is { } context)
+        if (problem.Context is { } context && !http.Response.Headers.ContainsKey(ContextHeader))
         {
             http.Response.Headers[ContextHeader] = context;
             http.Response.Headers.ETag = $"\"{context}\"";

@@ -39,7 +39,8 @@ internal sealed class DataRoutes(NodeAccess node)
                 Parameters = [.. Names.Key, .. RequestOptions.Read],
                 Answers =
                 [
-                    new(200, "The value.", typeof(DataDocument), MediaTypes.Json), Failures.Problem(404, "The key has no value."), Failures.OtherType, .. Failures.Request,
+                    new(200, "The value.", typeof(DataDocument), MediaTypes.Json), Failures.Problem(404, "The key has no value."), Failures.OtherType,
+                    new(304, "If-None-Match names the current ETag."), Failures.Condition, .. Failures.Request,
                 ],
             },
             new("POST", pattern, $"update{name}", "data types", summary, PostAsync)
@@ -59,15 +60,16 @@ internal sealed class DataRoutes(NodeAccess node)
         {
             var key = PathNames.KeyOf(http);
             var got = await node.Client.GetAsync(key, RequestOptions.Of(new QueryText(http.Request, Reads)), http.RequestAborted);
-            Answer.AddContext(http.Response, got.Context);
+            Answer.AddContext(http.Response, got);
             if (!got.IsFound) throw Failures.NoValue(key);
             if (got is not { Values.Count: 0, Data: [TData data] }) throw new ProblemException(409, $"the key {key} holds {Held(got)}, not a {type} alone");
+            if (!Preconditions.Of(http.Request).Enforce(http.Response, got)) return;
             await Answer.JsonAsync(http, new DataDocument(type, new DataValue(data), got.Context.ToString()), HttpJson.Plain.DataDocument);
         }
 
         async Task PostAsync(HttpContext http)
         {
-            Condition.Refuse(http.Request);
+            Preconditions.Refuse(http.Request);
             var (key, query) = (PathNames.KeyOf(http), new QueryText(http.Request, Writes));
             var (settings, keepsTtl) = (RequestOptions.Of(query), RequestOptions.KeepsTtl(query));
             var update = read(await Body.JsonAsync(http, node.MaxValueBytes, json, example, otherwise));

@@ -45,6 +45,9 @@ internal static class Body
 
     private static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpContext http, int limit, Func<string, string> tooLong)
     {
+        // RFC 9110, section 14.5: the fragment would be stored as the whole value.
+        if (http.Request.Headers.ContainsKey(HeaderNames.ContentRange))
+            throw new ProblemException(400, "Content-Range is not supported: send the whole value", "Content-Range");
         if (http.Request.ContentLength > limit) throw TooLong($"{http.Request.ContentLength}");
         using var all = new MemoryStream((int)Math.Min(http.Request.ContentLength ?? 0, Step));
         var step = new byte[Step];

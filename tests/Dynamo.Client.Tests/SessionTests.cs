@@ -48,6 +48,21 @@ public sealed class SessionTests(Peers peers) : ClientTest(peers)
     }
 
     [Fact]
+    public async Task A_fresh_session_deletes_what_the_key_holds()
+    {
+        await using var dynamo = await ConnectAsync();
+        var delete = dynamo.Session().DeleteAsync("cart");
+        Answer(request => Found(Assert.IsType<GetRequest>(request), "apple", Seen));
+        Answer(request =>
+        {
+            Assert.True(((PutRequest)request).IsDelete);
+            Assert.Equal(Token(Seen), ((PutRequest)request).Context.ToArray());
+            return new PutReply(request.Id, Token(Seen), 2, []);
+        });
+        await delete.WaitAsync(Given.Long);
+    }
+
+    [Fact]
     public async Task When_no_node_has_seen_what_the_session_has_the_get_fails()
     {
         await using var dynamo = await ConnectAsync();

@@ -148,8 +148,8 @@ public sealed class KeyTests(HttpNode node) : IClassFixture<HttpNode>
     [Theory]
     [InlineData("X-Dynamo-Context", "no context")]
     [InlineData("X-Dynamo-Context", "Zm9yZ2VkIGNvbnRleHQ")]
-    [InlineData("If-Match", "*")]
-    [InlineData("If-None-Match", "\"x\"")]
+    [InlineData("If-Match", "unquoted")]
+    [InlineData("If-None-Match", "\"x")]
     public async Task Wrong_contexts_are_named(string header, string value) =>
         HttpNode.AssertProblem(await node.PutAsync("/buckets/b/keys/k", "v", (header, value)), 400, "");
 

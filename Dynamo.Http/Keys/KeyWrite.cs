@@ -1,0 +1,60 @@
+using Dynamo.Client;
+using Dynamo.Http.Answers;
+using Dynamo.Http.Errors;
+using Dynamo.Http.Requests;
+using Microsoft.AspNetCore.Http;
+
+namespace Dynamo.Http.Keys;
+
+/// <summary>One PUT or DELETE. With preconditions it reads, evaluates, and writes if the key is unchanged.</summary>
+internal sealed class KeyWrite(DynamoClient client, HttpContext http, RequestSettings settings)
+{
+    private const int MaxAttempts = 16;
+    private readonly DynamoKey _key = PathNames.KeyOf(http);
+    private readonly Preconditions _conditions = Preconditions.Of(http.Request);
+    private readonly CancellationToken _aborted = http.RequestAborted;
+
+    public Task<PutResult> PutAsync(ReadOnlyMemory<byte> value)
+    {
+        var given = _conditions.GivenContext(http.Request);
+        if (_conditions.IsEmpty) return client.PutAsync(_key, value, given, settings, _aborted);
+        if (_conditions.IsCreateOnly) return client.PutIfAbsentAsync(_key, value, settings, _aborted);
+        return CompareAndSetAsync(
+            mustExist: false, seen => client.TryPutIfUnchangedAsync(_key, value, seen, settings, _aborted));
+    }
+
+    public async Task<PutResult> DeleteAsync()
+    {
+        var given = _conditions.GivenContext(http.Request);
+        if (!_conditions.IsEmpty)
+            return await CompareAndSetAsync(
+                mustExist: given.IsNone, seen => client.TryDeleteIfUnchangedAsync(_key, seen, settings, _aborted));
+        var context = given.IsNone ? (await ReadAsync(mustExist: true)).Context : given;
+        return await client.DeleteAsync(_key, context, settings, _aborted);
+    }
+
+    // A lost race is evaluated again, because the preconditions may hold for the new value too (If-Match: *).
+    private async Task<PutResult> CompareAndSetAsync(
+        bool mustExist, Func<DynamoContext, Task<DynamoResult<PutResult>>> write)
+    {
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            var got = await ReadAsync(mustExist);
+            _conditions.Enforce(http.Response, got);
+            var context = _conditions.MatchedContext(got) ?? got.Context;
+            var result = await write(context);
+            if (result.Error is DynamoBadContextException && context != got.Context)
+                throw Preconditions.Failure(http.Response, got, Verdict.IfMatchFailed);
+            if (result.Error is not DynamoConditionException) return result.Value ?? throw result.Error!;
+        }
+        throw new ProblemException(412, $"the key {_key} changed during each of {MaxAttempts} attempts to write it");
+    }
+
+    private async Task<GetResult> ReadAsync(bool mustExist)
+    {
+        var got = await client.GetAsync(_key, settings, _aborted);
+        if (got.IsFound || !mustExist) return got;
+        Answer.AddContext(http.Response, got);
+        throw Failures.NoValue(_key);
+    }
+}
