@@ -96,8 +96,9 @@ public sealed partial class DynamoClient : IAsyncDisposable
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     public static DynamoClient In(ActorSystem system, DynamoClientOptions options) => In(system, options, Random.Shared);
 
-    // A simulation draws write ids from its seed. Its source need not be thread-safe, since it has one thread.
-    internal static DynamoClient In(ActorSystem system, DynamoClientOptions options, Random random) => new(options.Checked(), system, ownsSystem: false, random);
+    /// <summary>Creates a client that draws its write ids from a given source, for repeatable simulations.</summary>
+    /// <remarks>Never give two clients the same seed: writes of a key with equal ids count as one write.</remarks>
+    public static DynamoClient In(ActorSystem system, DynamoClientOptions options, Random random) => new(options.Checked(), system, ownsSystem: false, random);
 
     internal TimeSpan Timeout => _options.Timeout;
 
@@ -219,7 +220,11 @@ public sealed partial class DynamoClient : IAsyncDisposable
         }
     }
 
-    private ulong NextWriteId() => (ulong)_random.NextInt64(1, long.MaxValue);
+    private ulong NextWriteId()
+    {
+        if (_random == Random.Shared) return (ulong)_random.NextInt64(1, long.MaxValue);
+        lock (_random) return (ulong)_random.NextInt64(1, long.MaxValue);
+    }
 
     private static long Checked(TimeSpan ttl)
     {

@@ -222,7 +222,7 @@ public sealed partial record DynamoSettings(
         gossip.Duration("min-deviation", Millisecond, Minute),
         gossip.Duration("probe-timeout", Millisecond, Minute),
         gossip.Number("probe-peers", 0, 20),
-        gossip.Number("suspicion-peers", 1, 20));
+        gossip.Number(gossip.Text("rumour-peers") is "" ? "suspicion-peers" : "rumour-peers", 1, 20));
 
     private static StorageSettings ReadStorage(SettingsReader storage) => new(
         storage.OneOf("engine", ("sqlite", "sqlite"), ("memory", "memory")),

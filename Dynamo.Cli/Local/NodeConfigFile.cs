@@ -1,10 +1,12 @@
+using System.Text.RegularExpressions;
+
 namespace Dynamo.Cli.Local;
 
 /// <summary>
 /// The texts of the two HOCON files of a node of a local cluster: the user's own, which is written once and never changed, and the generated one that it
 /// includes, which each `dynamo up` writes anew.
 /// </summary>
-internal static class NodeConfigFile
+internal static partial class NodeConfigFile
 {
     /// <summary>The line of the user's file that reads the generated one. HOCON resolves the name relative to the file.</summary>
     public static string Include(string node) => $"include \"{NameOfGenerated(node)}\"";
@@ -19,6 +21,21 @@ internal static class NodeConfigFile
         {Include(node)}
 
         """;
+
+    /// <summary>
+    /// The unedited file that the first release rewrote at each start. Kept as the user's file, its seeds and its
+    /// absolute data folder would override the generated ones.
+    /// </summary>
+    [GeneratedRegex(
+        """
+        \A\#\ Written\ by\ 'dynamo\ up'\.\ All\ settings.* \s+ dynamo\ \{ \s+ node\.name\ =\ "[^"]*"
+        \s+ cluster\ \{ \s+ name\ =\ "[^"]*" \s+ founders\ =\ \[.*\] \s+ seeds\ =\ \[.*\] \s+ \}
+        (\s+ bucket\ \{\ n\ =\ 1,\ r\ =\ 1,\ w\ =\ 1\ \})?
+        \s+ storage\ \{ \s+ engine\ =\ \w+ \s+ data-dir\ =\ "[^"]*" \s+ \} \s+ \}
+        \s+ akka\.remote\.dot-netty\.tcp\ \{ \s+ hostname\ =\ "127\.0\.0\.1" \s+ port\ =\ \d+ \s+ \} \s* \z
+        """,
+        RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, 1000)]
+    public static partial Regex OfFirstRelease { get; }
 
     public static string Generated(LocalCluster cluster, LocalNode node, string dataDir)
     {

@@ -21,7 +21,7 @@ internal static partial class NodeFiles
     {
         foreach (var node in nodes)
         {
-            if (folder.ReadConfigOf(node.Name) is not { } text || text == NodeConfigFile.Own(node.Name)) continue;
+            if (ReadOwn(folder, node) is not { } text || text == NodeConfigFile.Own(node.Name)) continue;
             var file = folder.ConfigOf(node.Name);
             var check = await NodeProcesses.CheckAsync(Including(text, node.Name, Line(folder, cluster, node)), folder.Path, cancellation);
             if (!check.IsValid) throw new UsageException($"{file}{check.Said}");
@@ -38,12 +38,15 @@ internal static partial class NodeFiles
         foreach (var node in nodes)
         {
             folder.WriteFile(folder.GeneratedConfigOf(node.Name), NodeConfigFile.Generated(cluster, node, folder.DataOf(node.Name)));
-            var text = folder.ReadConfigOf(node.Name);
+            var text = ReadOwn(folder, node);
             if (text is null) folder.WriteFile(folder.ConfigOf(node.Name), NodeConfigFile.Own(node.Name));
             // A file that 'dynamo up' of a former version wrote, or one that lost its include: all that is in it stays, and overrides the generated file.
             else if (!Includes(node.Name).IsMatch(text)) folder.WriteFile(folder.ConfigOf(node.Name), Including(text, node.Name, NodeConfigFile.Include(node.Name)));
         }
     }
+
+    private static string? ReadOwn(ClusterFolder folder, LocalNode node) =>
+        folder.ReadConfigOf(node.Name) is { } text && !NodeConfigFile.OfFirstRelease.IsMatch(text) ? text : null;
 
     // The user's text with the line in the place of its include, or at its top.
     private static string Including(string text, string node, string line)

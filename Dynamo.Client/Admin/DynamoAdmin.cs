@@ -197,12 +197,16 @@ public sealed class DynamoAdmin : IAsyncDisposable
     /// <returns>True when that ring is this plan's; false when another operator's plan for the same epoch won.</returns>
     /// <exception cref="DynamoBadRequestException">The staged changes no longer match the plan, or it cannot be committed.</exception>
     /// <inheritdoc cref="StatusAsync"/>
-    public async Task<bool> CommitAsync(NodeAddress contact, PlanReport plan, TimeSpan timeout, CancellationToken cancellation = default)
+    public Task<bool> CommitAsync(NodeAddress contact, PlanReport plan, TimeSpan timeout, CancellationToken cancellation = default) =>
+        CommitPlanAsync(contact, plan.Plan, timeout, cancellation);
+
+    internal async Task<bool> CommitPlanAsync(
+        NodeAddress contact, RingPlan plan, TimeSpan timeout, CancellationToken cancellation)
     {
-        await SubmitAsync(contact, plan, timeout, cancellation);
+        await SubmitPlanAsync(contact, plan, timeout, cancellation);
         var here = await AgreeAsync(contact, (a, b) => a.Ring.IsSamePlan(b.Ring), timeout, cancellation)
             ?? throw new DynamoUnavailableException($"the plan is committed at {contact}, but did not reach all nodes within {AgreementLimit.TotalSeconds:0}s");
-        return here.Ring.Epoch == plan.Epoch && here.Ring.PlanId == plan.Plan.Id;
+        return here.Ring.Epoch == plan.Target.Epoch && here.Ring.PlanId == plan.Id;
     }
 
     /// <summary>Makes what is staged at the contact known to all nodes that answer: then it does not matter which of them is asked for the plan.</summary>
@@ -230,7 +234,11 @@ public sealed class DynamoAdmin : IAsyncDisposable
     /// <exception cref="DynamoBadRequestException">As for <see cref="CommitAsync"/>.</exception>
     /// <inheritdoc cref="StatusAsync"/>
     public Task SubmitAsync(NodeAddress contact, PlanReport plan, TimeSpan timeout, CancellationToken cancellation = default) =>
-        _nodes.AskGossiperAsync<ChangeAccepted>(contact, new CommitPlan(plan.BaseEpoch, plan.Plan.Id), timeout, cancellation);
+        SubmitPlanAsync(contact, plan.Plan, timeout, cancellation);
+
+    internal Task SubmitPlanAsync(
+        NodeAddress contact, RingPlan plan, TimeSpan timeout, CancellationToken cancellation) =>
+        _nodes.AskGossiperAsync<ChangeAccepted>(contact, new CommitPlan(plan.BaseEpoch, plan.Id), timeout, cancellation);
 
     /// <summary>Gets the transfers in progress, as reported by the nodes that receive or hand off partitions.</summary>
     /// <inheritdoc cref="StatusAsync"/>

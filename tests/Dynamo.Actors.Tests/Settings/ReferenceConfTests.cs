@@ -42,6 +42,7 @@ public class ReferenceConfTests
         ["gossip.min-deviation"] = "1ms",
         ["gossip.probe-timeout"] = "1s",
         ["gossip.probe-peers"] = "0",
+        ["gossip.rumour-peers"] = "2",
         ["gossip.suspicion-peers"] = "1",
         ["clock.max-skew"] = "1s",
         ["hints.max"] = "0",

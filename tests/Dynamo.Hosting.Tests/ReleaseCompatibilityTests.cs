@@ -1,0 +1,92 @@
+using System.Text;
+using Akka.Actor;
+using Dynamo.Backup;
+using Dynamo.Backup.Targets;
+using Dynamo.Client;
+using Dynamo.Client.Admin;
+using Dynamo.Client.DataTypes;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Dynamo.Hosting.Tests;
+
+/// <summary>Backups, settings and client code of earlier releases, against a node of this version.</summary>
+public sealed class ReleaseCompatibilityTests : IAsyncLifetime
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly NodeConfig Config = NodeConfig.Parse("""
+        dynamo { node.name = n1, storage.engine = memory, gossip.rumour-peers = 7, bucket { n = 1, r = 1, w = 1 } }
+        akka { loglevel = OFF, remote.dot-netty.tcp.port = 0 }
+        """);
+
+    private IHost _host = null!;
+    private NodeAddress _node;
+    private DynamoClient _client = null!;
+    private DynamoAdmin _admin = null!;
+
+    public async Task InitializeAsync()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddDynamoNode(Config);
+        _host = builder.Build();
+        await _host.StartAsync();
+        _node = _host.Services.GetRequiredService<RunningNode>().Address!.Value;
+        var system = _host.Services.GetRequiredService<ActorSystem>();
+        _client = DynamoClient.In(system, new() { Contacts = [_node], Timeout = Limit }, new Random(1));
+        _admin = DynamoAdmin.Open();
+        await _client.GetAsync("waits for the ring");
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _admin.DisposeAsync();
+        await _client.DisposeAsync();
+        await _host.StopAsync();
+        _host.Dispose();
+    }
+
+    [Theory]
+    [InlineData("e485c56")]
+    public async Task The_backup_of_a_release_restores(string release)
+    {
+        using var target = BackupTargets.Open(Path.Combine(AppContext.BaseDirectory, "Backups", release));
+        var name = Assert.Single(await new BackupCatalog(target).NamesAsync(default));
+        await new ClusterRestore(_admin, _node, target, Limit, merges: false, null, default).RunAsync(name);
+
+        (string Key, string Values)[] expected =
+        [
+            ("plain", "apple"), ("siblings", "one two"), ("deleted", ""), ("expired", ""), ("lasting", "lasting"),
+            ("long", new string('x', 5000)),
+        ];
+        foreach (var (key, values) in expected) Assert.Equal(values, Text((await GetAsync(key)).Values));
+        Assert.False((await GetAsync("deleted")).Context.IsNone);
+        Assert.Equal([new CounterData(5)], (await GetAsync("likes")).Data);
+        Assert.Equal("a b", Text(((SetData)(await GetAsync("tags")).Data.Single()).Elements));
+        Assert.Equal("last", Text((await GetAsync("line", "logs")).Values));
+        var cluster = await _admin.ClusterAsync(_node, Limit);
+        Assert.Equal(ConflictMode.LastWriteWins, cluster.Bucket("logs").Options.Conflicts);
+    }
+
+    [Fact]
+    public async Task Names_of_the_first_release_work()
+    {
+        Assert.Equal(7, Config.Settings.Gossip.SuspicionPeers);
+        var (_, _, w, _, _, _, timeout) = new RequestSettings(W: 1, Timeout: Limit);
+        Assert.Equal((1, Limit), (w, timeout));
+        var took = Assert.Single((await _client.PutAsync("cart", new byte[1], DynamoContext.None)).Took);
+        Assert.Equal((null, took.IsSynced), (took.StandsInFor, took.Synced));
+        Assert.InRange((await _admin.StatusAsync(_node, Limit)).UptimeMs, 0, 600_000);
+        var member = Assert.Single((await _admin.DirectoryAsync(_node, Limit)).State.Members.Values);
+        Assert.Empty(await _admin.HintsAsync(member, Limit));
+        // Nothing is staged.
+        await Assert.ThrowsAsync<DynamoBadRequestException>(
+            async () => await _admin.CommitAsync(_node, (await _admin.PlanAsync(_node, Limit)).Plan, Limit));
+    }
+
+    private static string Text(IEnumerable<ReadOnlyMemory<byte>> values) =>
+        string.Join(' ', values.Select(value => Encoding.UTF8.GetString(value.Span)).Order());
+
+    private Task<GetResult> GetAsync(string key, string bucket = "shop") => _client.GetAsync(new(key, bucket));
+}
