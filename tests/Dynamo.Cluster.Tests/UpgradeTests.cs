@@ -26,7 +26,12 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         _dynamo.Program = before;
         await DoneAsync("up", "--nodes", "5", "--detach", "--port", $"{port}");
         var versions = new List<string> { await VersionsAsync() };
-        await using var dynamo = await Cli.ConnectAsync(new DynamoClientOptions { Contacts = [.. Enumerable.Range(port, 5).Select(p => new NodeAddress("127.0.0.1", p))] });
+        await using var dynamo = await Cli.ConnectAsync(new DynamoClientOptions
+        {
+            Contacts = [.. Enumerable.Range(port, 5).Select(p => new NodeAddress("127.0.0.1", p))],
+            // Cold nodes on a busy machine are slow. Puts are not resent, so a dropped one still fails.
+            Timeout = TimeSpan.FromSeconds(30),
+        });
         var load = new UpgradeLoad(dynamo);
         foreach (var (program, other) in new[] { (after, before), (before, after) })
         {
