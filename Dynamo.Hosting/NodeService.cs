@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Dynamo.Actors.Node;
 using Dynamo.Actors.Receptionist;
+using Dynamo.Actors.Settings;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Remoting;
@@ -91,8 +92,9 @@ internal sealed class NodeService(
         var settings = _config.Settings;
         try
         {
-            _engine = StorageEngines.Open(settings.Storage, settings.Cluster.Name, settings.Node.Id, Burst.Run);
-            if (_engine.Warning is { } words) warnings.IsWarned(words);
+            foreach (var obsolete in DynamoSettings.ObsoleteIn(_config.Akka)) warnings.IsWarned(obsolete);
+            _engine = StorageEngines.Open(
+                settings.Storage, settings.Cluster.Name, settings.Node.Id, Burst.Run, warnings.IsWarned);
         }
         catch (StoreException e)
         {

@@ -14,6 +14,8 @@ public static class NodePaths
     public const string Coordinator = "coordinator";
     public const string Replica = "replica";
     public const string Reader = "reader";
+    public const string Scanner = "scanner";
+    public const string Expiry = "expiry";
     public const string Hints = "hints";
     public const string Gossiper = "gossiper";
     public const string AntiEntropy = "anti-entropy";

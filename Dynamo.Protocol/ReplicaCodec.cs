@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Ring;
-using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
@@ -16,12 +15,6 @@ internal static class ReplicaCodec
 
     // Added to an item's last byte: its trace follows.
     private const byte Traced = 0x80;
-
-    // Larger buffers would stay in the pool for little gain.
-    private const int MaxPackedBytes = 256 << 10;
-
-    // What follows the set of an ordinary put: it is no hint, its bucket has siblings, and nobody traces it.
-    private static ReadOnlySpan<byte> EndOfPut => [0, (byte)ConflictMode.Siblings, (byte)WriteCause.Put];
 
     public static void Write(ByteWriter to, ReadBatch batch)
     {
@@ -154,7 +147,6 @@ internal static class ReplicaCodec
     public static WriteBatch ReadWrites(ref ByteReader from, bool hasTokens)
     {
         var count = from.ListLength(hasTokens ? 17 : 9);
-        if (hasTokens && TryReadPuts(ref from, count) is { } puts) return new WriteBatch(puts);
         var items = Arrays.New(count, out Span<WriteItem> places);
         foreach (ref var place in places)
         {
@@ -166,22 +158,6 @@ internal static class ReplicaCodec
             place = new WriteItem(key, set, hintFor, mode, cause) { Trace = trace };
         }
         return new WriteBatch(items);
-    }
-
-    // Null: nothing was read, since an item is no ordinary put.
-    private static PackedMerges? TryReadPuts(ref ByteReader from, int count)
-    {
-        if (from.Left > MaxPackedBytes) return null;
-        var puts = new PackedMerges(count, from.Left);
-        var ahead = from;
-        while (puts.Count < count)
-        {
-            if (puts.TryAdd(new Token(ahead.Fixed64()), ahead.BytesInPlace(), ref ahead) && ahead.TrySkip(EndOfPut)) continue;
-            puts.Dispose();
-            return null;
-        }
-        from = ahead;
-        return puts;
     }
 
     public static void Write(ByteWriter to, WriteAnswers answers)

@@ -2,9 +2,7 @@ using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Ring;
-using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
-using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol;
 
@@ -66,52 +64,10 @@ public readonly record struct WriteItem
     }
 }
 
-/// <summary>The sets that gathered for one replica to merge in; answered by one <see cref="WriteAnswers"/>, in the same order.</summary>
-/// <remarks>One that holds only ordinary puts arrives packed. Its receiver either has it stored as it is, or reads its items.</remarks>
-public sealed class WriteBatch : IWireMessage
+/// <summary>Sets for one replica to merge in; answered by one <see cref="WriteAnswers"/>, in the same order.</summary>
+public sealed record WriteBatch(ImmutableArray<WriteItem> Items) : IWireMessage
 {
-    // Also the lock: should one message reach several actors, none may read the buffer when it is back in the pool.
-    private readonly PackedMerges? _packed;
-
-    // Default: not unpacked.
-    private ImmutableArray<WriteItem> _items;
-
-    public WriteBatch(ImmutableArray<WriteItem> items) => (_items, Count) = (items, items.Length);
-
-    internal WriteBatch(PackedMerges puts) => (_packed, Count) = (puts, puts.Count);
-
-    public int Count { get; }
-
-    /// <summary>None are left when <see cref="TryStoreIn"/> has taken them.</summary>
-    public ImmutableArray<WriteItem> Items
-    {
-        get
-        {
-            if (!_items.IsDefault) return _items;
-            lock (_packed!) return _items.IsDefault ? _items = Unpack(_packed) : _items;
-        }
-    }
-
-    /// <returns>False: the batch is not packed, or the engine needs its items.</returns>
-    public bool TryStoreIn(IStorageEngine engine)
-    {
-        if (_packed is null) return false;
-        lock (_packed)
-        {
-            if (!_items.IsDefault || !engine.TryMerge(_packed)) return false;
-            _items = [];
-            _packed.Dispose();
-            return true;
-        }
-    }
-
-    private static ImmutableArray<WriteItem> Unpack(PackedMerges puts)
-    {
-        var items = Arrays.New(puts.Count, out Span<WriteItem> places);
-        for (var i = 0; i < places.Length; i++) places[i] = new WriteItem(puts[i].CopyKey(), puts[i].CopySet(), hintFor: null, ConflictMode.Siblings, WriteCause.Put);
-        puts.Dispose();
-        return items;
-    }
+    public int Count => Items.Length;
 }
 
 public enum WriteOutcome : byte

@@ -3,22 +3,44 @@ using System.Security.Cryptography;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
+using Dynamo.Storage.Backend;
+using Dynamo.Storage.Disk;
 using Dynamo.Storage.Memory;
-using Dynamo.Storage.Sqlite;
+using Dynamo.Storage.Store;
 
 namespace Dynamo.Storage;
 
 /// <summary>Opens the engine that a node's settings name.</summary>
 public static class StorageEngines
 {
-    /// <param name="cluster">With <paramref name="node"/>: the owner of the store. Another owner's store is refused.</param>
-    /// <param name="telling">See <see cref="SqliteEngine.Open"/>.</param>
-    /// <exception cref="StoreException">The store is damaged, newer than the program, another node's, or cannot be written.</exception>
-    public static IStorageEngine Open(StorageSettings settings, string cluster, NodeId node, Action<Action>? telling = null) => settings.Engine switch
+    /// <summary>Opens a node's store, after converting it if it has an older format or another engine.</summary>
+    /// <param name="cluster">With <paramref name="node"/>: the owner. Another owner's store is refused.</param>
+    /// <param name="telling">Wraps the code that notifies the callers of one commit, on the writer's thread.</param>
+    /// <param name="log">Receives a line for the operator about each fault, recovery and conversion.</param>
+    /// <exception cref="StoreException">The store is damaged, newer than the program, or another node's.</exception>
+    public static IStorageEngine Open(
+        StorageSettings settings, string cluster, NodeId node, Action<Action>? telling = null, Action<string>? log = null)
     {
-        "memory" => new MemoryEngine(NewStoreId()),
-        _ => SqliteEngine.Open(settings.Sqlite, cluster, node, NewStoreId, telling),
-    };
+        if (settings.Engine == "memory") return new MemoryEngine(NewStoreId());
+        var options = new StoreOptions(settings.Engine, new StoreOwner(cluster, node.Name), NewStoreId);
+        return OpenDurable(settings, options with { Notify = telling ?? options.Notify, Log = log ?? options.Log });
+    }
+
+    internal static ReplicaStore OpenDurable(StorageSettings settings, StoreOptions options)
+    {
+        var (disk, memory) = (settings.Sqlite, new MemoryBudget(settings.MemoryBytes));
+        var folder = new DataFolder(disk.DataDir, memory);
+        options = options with
+        {
+            IsDurable = true,
+            SyncsCommits = disk.SyncsCommits,
+            IsCopy = File.Exists(folder.CopyMark),
+            MaxCommit = (disk.CommitWrites, Math.Min(disk.CommitBytes, memory.CommitBytes)),
+            MaxQueue = (disk.QueueWrites, Math.Min(disk.QueueBytes, memory.QueueBytes)),
+            CacheBytes = memory.RecordCacheBytes,
+        };
+        return new ReplicaStore(new StoreOpener(folder, options).Open(), options);
+    }
 
     private static StoreId NewStoreId() => new(BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)));
 }

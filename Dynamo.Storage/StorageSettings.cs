@@ -1,7 +1,15 @@
+using Dynamo.Storage.Backend;
 using Dynamo.Storage.Sqlite;
 
 namespace Dynamo.Storage;
 
-/// <param name="Engine">`sqlite` or `memory`.</param>
-/// <param name="Sqlite">Ignored by the memory engine.</param>
-public sealed record StorageSettings(string Engine, SqliteSettings Sqlite);
+/// <param name="Engine">`rocksdb`, `sqlite` or `memory`.</param>
+/// <param name="Sqlite">The settings of both durable engines; ignored by the memory engine.</param>
+public sealed record StorageSettings(string Engine, SqliteSettings Sqlite)
+{
+    /// <summary>The smallest <see cref="MemoryBytes"/> that a node can run with.</summary>
+    public const long MinMemoryBytes = MemoryBudget.Min;
+
+    /// <summary>The node's memory budget. By default the container's limit, or 1 GiB without one.</summary>
+    public long MemoryBytes { get; init; } = MemoryBudget.Auto.Bytes;
+}

@@ -65,7 +65,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         Wait();
     }
 
-    // The failure may have left the trees half updated, so they are not saved but rebuilt. Waiting askers get a failure, and ask again.
+    // The new instance loads the trees again. Waiting askers get a failure, and ask again.
     protected override void PreRestart(Exception reason, object message)
     {
         IEnumerable<Asker> waiting = _open?.Asker is { } asker ? [asker, .. _askers] : _askers;
@@ -92,7 +92,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case Due.Round: OnRound(); break;
             case Reconcile question: OnReconcile(question); break;
             case TreeRoots roots: Sender.Tell(_trees.Compare(roots, _owners)); break;
-            case TreeNodes nodes: Sender.Tell(new TreeHashes(TreeAnswers.Hashes(nodes.Partition, nodes.Level, nodes.Indexes, _trees.Forest))); break;
+            case TreeNodes nodes: Sender.Tell(HashesOf(nodes)); break;
             case LeafKeys leaves: Sender.Tell(_trees.Answer(leaves)); break;
             case ExchangeQuery: Sender.Tell(new ExchangeReport(_open?.Exchange.Peer, !_trees.Forest.IsBuilt, _keysDiffering)); break;
             case Answered { Message: Moved, To: ExchangeEffect.Move move } moved when moved.Of == _open: OnMoved(moved, move); break;
@@ -111,9 +111,15 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private void OnView(ClusterView view)
     {
         _owners = new Ownership(view, _settings.Bucket);
-        if (!_trees.TryReshape(view.Ring)) return;
-        Timers.Cancel("scan");
-        _trees.ScanOn();
+        _trees.Reshape(view.State);
+    }
+
+    // The request does not name its node, so the sender's address does.
+    private TreeHashes HashesOf(TreeNodes nodes)
+    {
+        var address = new NodeAddress(Sender.Path.Address.Host, Sender.Path.Address.Port ?? 0);
+        var shared = _trees.SharedWith(View.State.Present.FirstOrDefault(m => m.Address == address)?.Id, View);
+        return new TreeHashes(TreeAnswers.Hashes(nodes.Partition, nodes.Level, nodes.Indexes, shared));
     }
 
     // ---- opening and closing exchanges
@@ -123,7 +129,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private void OnRound()
     {
         if (_open is not null) return;
-        if (_turns.Next(_owners, _trees.Forest) is { } turn) Open(turn.Peer, turn.Roots, null);
+        if (_turns.Next(_owners, _trees.Forest) is { } turn) Open(turn.Peer, turn.Roots.Select(r => r.Partition), null);
         else Wait();
     }
 
@@ -140,14 +146,15 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         {
             var (peer, partition) = asker.Question;
             if (ExchangeTurns.WhyNot(peer, partition, View, _trees.Forest) is { } why) asker.By.Tell(new Reconciled(asker.Question, why));
-            else Open(peer, [_trees.Forest.Root(partition)], asker);
+            else Open(peer, [partition], asker);
         }
     }
 
-    private void Open(NodeId peer, ImmutableArray<RootHash> roots, Asker? asker)
+    private void Open(NodeId peer, IEnumerable<int> partitions, Asker? asker)
     {
         var address = View.AddressOf(peer)!.Value;
-        var exchange = new Exchange(peer, roots, asker is not null, _trees.Forest, _trees.TryRead, _limits);
+        var shared = _trees.SharedWith(peer, View);
+        var exchange = new Exchange(peer, [.. partitions.Select(shared.Root)], asker is not null, shared, _trees.TryRead, _limits);
         _open = new OpenExchange(
             exchange, NodePaths.Of(Context.System, peer, address, NodePaths.AntiEntropy), NodePaths.Of(Context.System, peer, address, NodePaths.Replica), asker);
         _workingSince = Now;

@@ -28,7 +28,7 @@ internal sealed class CommitFeed(Action tell)
         lock (_lock)
         {
             _last = committed.Number;
-            if (!committed.Changes.Any(change => change.Digests != 0)) return;
+            if (committed.Changes.IsEmpty && !committed.IsReset) return;
             isFirst = _waiting.Count == 0;
             _waiting.Add(committed);
         }

@@ -15,18 +15,21 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.AntiEntropy;
 
 /// <summary>
-/// Maintains the hash trees of the node's store: builds them by a scan, applies each commit, and saves them at a clean stop. Also reads the store
-/// for comparisons.
+/// Maintains the hash trees of the node's store: loads the last checkpoint and replays the journal, or else builds them
+/// from the summaries; then applies each commit. Also reads the store for comparisons.
 /// </summary>
 /// <param name="owner">The actor that uses the trees; receives <see cref="CommitsCame"/> and <see cref="ScanCame"/>.</param>
 internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine, DamagedRecords damaged, BackgroundPace pace, IActorRef owner, ILoggingAdapter log)
 {
-    private const string SavedTrees = "trees";
     private const int KeysPerRead = 1000;
     private const int RoundsToScanAgain = 10;
-    private const int ExpectedAtOnce = 64;
+
+    // Bounds the journal, and its replay after a restart, to about 20 MB. A checkpoint takes up to 10 MB.
+    private const int ChangesPerCheckpoint = 1_000_000;
     private readonly CommitFeed _commits = new(() => owner.Tell(CommitsCame.Instance, ActorRefs.NoSender));
+    private ReplicaForests _forests = new(settings.Partitions, settings.Bucket.Quorum.N, []);
     private long _lastCommit;
+    private long _journaled;
 
     // Changes ahead of the scan while its next page is on the way, which includes those up to some commit.
     private readonly List<(long Commit, RecordChange Change)> _ahead = [];
@@ -35,48 +38,59 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     // The cause of the scan's failure that is logged already.
     private string? _told;
 
-    public Forest Forest { get; private set; } = new(settings.Partitions);
+    /// <summary>The trees of all keys.</summary>
+    public Forest Forest => _forests.All;
+
+    /// <inheritdoc cref="ReplicaForests.SharedWith"/>
+    public Forest SharedWith(NodeId? peer, ClusterView view) => _forests.SharedWith(peer, view);
 
     public void Start()
     {
         // Watch first: later commits are reported here, and no saved tree includes them.
         engine.Watch(_commits.Add);
         _lastCommit = engine.LastCommit;
-        if (ForestCodec.Load(engine.TryGet(SavedTrees, log), Forest.PartitionCount, _lastCommit) is { } saved) Forest = saved;
-        if (!Forest.IsBuilt) ScanOn();
+        try
+        {
+            if (engine.LoadTrees() is { } checkpoint)
+            {
+                _forests = ReplicaForests.Load(checkpoint);
+                engine.ReplayCommits(checkpoint.Commit, _lastCommit, Apply);
+            }
+        }
+        catch (Exception e) when (e is MalformedBytesException or StoreException { IsOfDisk: false })
+        {
+            log.Warning("the hash trees are rebuilt, because their checkpoint cannot be read: {0}", e.Message);
+            _forests = _forests.Emptied();
+        }
+        ScanOn();
     }
 
-    // The saved trees are valid only if no later transaction follows, which the saved commit number shows.
-    public void Stop()
-    {
-        engine.Watch(_ => { });
-        TakeCommits();
-        if (Forest.IsBuilt) engine.SetMetaAsync(SavedTrees, ForestCodec.Save(Forest, _lastCommit + 1));
-    }
+    public void Stop() => engine.Watch(_ => { });
 
     public void TakeCommits()
     {
         var (commits, last) = _commits.TakeAll();
-        foreach (var (number, changes) in commits)
+        foreach (var commit in commits)
         {
-            if (number <= _lastCommit) continue;
-            for (var i = 0; i < changes.Length; i += ExpectedAtOnce) Apply(number, changes.AsSpan(i, Math.Min(ExpectedAtOnce, changes.Length - i)));
+            if (commit.IsReset) Rebuild(_forests.Emptied());
+            else if (commit.Number <= _lastCommit) continue;
+            Apply(commit);
+            _lastCommit = commit.Number;
         }
         _lastCommit = Math.Max(_lastCommit, last);
+        if (Forest.IsBuilt && _journaled >= ChangesPerCheckpoint) Checkpoint();
     }
 
-    /// <summary>Adopts the cluster's number of partitions: a joining node's own setting may differ.</summary>
-    /// <returns>True when the number changed: the trees must be rebuilt.</returns>
-    public bool TryReshape(HashRing ring)
+    /// <summary>Rebuilds the trees if the cluster has another number of partitions, or a bucket another N.</summary>
+    public void Reshape(ClusterState state)
     {
-        if (ring.IsNone || ring.PartitionCount == Forest.PartitionCount) return false;
-        Forest = new Forest(ring.PartitionCount);
-        return true;
+        if (_forests.For(state, settings.Bucket) is var fitting && fitting != _forests) Rebuild(fitting);
     }
 
     /// <summary>Reads the next records of the scan; the owner receives them as <see cref="ScanCame"/>.</summary>
     public void ScanOn()
     {
+        if (_isScanning || Forest.IsBuilt) return;
         var (forest, commits, to) = (Forest, _commits, owner);
         _isScanning = true;
         engine.ScanInOrder(
@@ -92,14 +106,15 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     {
         if (came.Of != Forest) return null;
         _isScanning = false;
-        if (came.Failure is null) Forest.Scanned(came.Records);
+        if (came.Failure is null) _forests.Scanned(came.Records);
         foreach (var (commit, change) in _ahead)
-            if (commit > came.LastCommit) Forest.TryApply(change);
+            if (commit > came.LastCommit) _forests.TryApply(change);
         _ahead.Clear();
         if (came.Failure is not null) return OnFailure(came.Failure);
         _told = null;
         if (!Forest.IsBuilt) return pace.Stretch(settings.AntiEntropy.ScanPause);
         log.Debug("the hash trees are built");
+        Checkpoint();
         return null;
     }
 
@@ -124,7 +139,8 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
 
     public TreeDifferences Compare(TreeRoots roots, Ownership owners)
     {
-        var (differing, notCompared) = TreeAnswers.Compare(roots.Epoch, roots.Roots.Select(r => new RootHash(r.Partition, r.Root)), owners, Forest);
+        var shared = SharedWith(roots.From, owners.View);
+        var (differing, notCompared) = TreeAnswers.Compare(roots.Epoch, roots.Roots.Select(r => new RootHash(r.Partition, r.Root)), owners, shared);
         return new TreeDifferences(differing, notCompared);
     }
 
@@ -135,21 +151,34 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
         return new KeyDigests([.. digests.Select(d => new KeyDigest(d.Key, d.Value))], leaves);
     }
 
-    // A method of its own, since .NET compiles well only what is called often.
-    private void Apply(long commit, ReadOnlySpan<RecordChange> changes)
+    private void Rebuild(ReplicaForests empty)
     {
-        foreach (var change in changes) Forest.Expect(change);
-        foreach (var change in changes)
-            if (change.Digests != 0 && !Forest.TryApply(change) && _isScanning) _ahead.Add((commit, change));
+        (_forests, _isScanning) = (empty, false);
+        _ahead.Clear();
+        ScanOn();
+    }
+
+    // If the save fails, the former checkpoint and its journal stay valid.
+    private void Checkpoint()
+    {
+        _journaled = 0;
+        engine.SaveTreesAsync(() => _forests.Save(_lastCommit));
+    }
+
+    private void Apply(Committed commit)
+    {
+        _journaled += commit.Changes.Length + 1;
+        foreach (var change in commit.Changes)
+            if (!_forests.TryApply(change) && _isScanning) _ahead.Add((commit.Number, change));
     }
 
     private List<(StorageKey Key, ulong Digest)> DigestsOf(Token first, Token last)
     {
         var digests = new List<(StorageKey, ulong)>();
         StorageKey? after = null;
-        while (damaged.Scan(engine, first, last, after, KeysPerRead) is { Count: > 0 } page)
+        while (damaged.ScanSummaries(engine, new KeyRange(first, last, after), KeysPerRead) is { Count: > 0 } page)
         {
-            foreach (var (key, record) in page) digests.Add((key, record.Digest(key)));
+            foreach (var summary in page) digests.Add((summary.Key, summary.Digest));
             after = page[^1].Key;
         }
         return digests;
@@ -161,7 +190,7 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
         if (failure is StoreException { Damaged: { } key } damage)
         {
             damaged.Tell(damage);
-            Forest.Skip(key);
+            _forests.Skip(key);
             ScanOn();
             return null;
         }
@@ -182,4 +211,4 @@ internal sealed record CommitsCame
 /// <param name="Of">The trees that the scan builds.</param>
 /// <param name="LastCommit">The last commit that the records include.</param>
 /// <param name="Failure">Null: the read succeeded; with no records, the scan is over.</param>
-internal sealed record ScanCame(Forest Of, IReadOnlyList<StoredRecord> Records, long LastCommit, Exception? Failure);
+internal sealed record ScanCame(Forest Of, IReadOnlyList<KeySummary> Records, long LastCommit, Exception? Failure);

@@ -9,7 +9,7 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Backup;
 
-/// <summary>A snapshot on its way: it is copied first, then each partition is hashed, all in steps of a few milliseconds.</summary>
+/// <summary>A snapshot on its way: each partition is hashed, in steps of a few milliseconds.</summary>
 /// <param name="partitions">Any ring with the partitions that are asked for.</param>
 /// <param name="pageBytes">Bound of a page's content.</param>
 internal sealed class Snapshot(ulong id, StoreId store, IStoreSnapshot records, HashRing partitions, DamagedRecords damaged, int pageBytes) : IDisposable
@@ -20,7 +20,6 @@ internal sealed class Snapshot(ulong id, StoreId store, IStoreSnapshot records, 
     private const int PageBytes = 8 << 10;
     private readonly ImmutableArray<PartDigest>.Builder _parts = ImmutableArray.CreateBuilder<PartDigest>();
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-    private double _copied;
     private int _partition;
     private BackupPlace _place;
     private long _records;
@@ -28,16 +27,14 @@ internal sealed class Snapshot(ulong id, StoreId store, IStoreSnapshot records, 
 
     public ulong Id => id;
 
-    public bool IsComplete => _copied >= 1 && _partition == partitions.PartitionCount;
+    public bool IsComplete => _partition == partitions.PartitionCount;
 
-    public SnapshotState State => new(store, (_copied + ((double)_partition / partitions.PartitionCount)) / 2, IsComplete ? _parts.ToImmutable() : [], damaged.Count);
+    public SnapshotState State => new(store, (double)_partition / partitions.PartitionCount, IsComplete ? _parts.ToImmutable() : [], damaged.Count);
 
-    /// <exception cref="StoreException">There is no room for the copy, or it cannot be read.</exception>
+    /// <exception cref="StoreException">The store cannot be read.</exception>
     public void Step()
     {
-        if (_copied < 1) _copied = records.CopyMore();
-        else
-            for (var room = StepBytes; room > 0 && !IsComplete;) room -= PageBytes + HashPage();
+        for (var room = StepBytes; room > 0 && !IsComplete;) room -= PageBytes + HashPage();
     }
 
     public BackupPage Page(int partition, BackupPlace at)

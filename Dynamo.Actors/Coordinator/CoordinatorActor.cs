@@ -8,6 +8,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Requests;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
@@ -295,13 +296,14 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     {
         var now = Now;
         var purposes = _asks.Complete(came.Batch, came.Minted is not null);
+        var mayHaveCommitted = came.Failure?.GetBaseException() is StoreException { MayHaveCommitted: true };
         foreach (var (purpose, i) in _groups.TakersOf(purposes, (group, first) => came.Minted is { } all && group.TryTake(all.Applied, first)))
         {
             if (purpose.Asker is not PendingPut put) continue;
             purpose.Answered(isFailed: came.Minted is null);
             if (!TryTakeUp(put)) continue;
             if (came.Minted is { } minted) put.Coordination.Minted(minted.Applied[i], minted.Synced, _checks.OptionsOf(_view, put.Request), _view, _effects);
-            else put.Coordination.NotMinted(came.Failure!.Message, came.Failure is AskTimeoutException, _effects);
+            else put.Coordination.NotMinted(came.Failure!.Message, came.Failure is AskTimeoutException, _effects, mayHaveCommitted);
             Run(put, now);
         }
     }

@@ -27,7 +27,9 @@ namespace Dynamo.Actors.Node;
 ///             /gossiper     membership and failure detection; sends each change to the others
 ///             /coordinator  gets and puts of clients: asks replicas, counts quorums
 ///             /replica      the node's own store
-///             /reader       reads for the replica what may have to wait for the disk
+///             /reader       reads records that are not cached, for gets; also /reader2 to /reader4
+///             /scanner      reads for listings, verification and other nodes' maintenance
+///             /expiry       turns expired values into tombstones
 ///             /hints        writes kept for nodes that are down
 ///             /anti-entropy compares hash trees with the other owners, repairs differences
 ///             /reaper       removes tombstones that all primaries hold
@@ -42,6 +44,7 @@ namespace Dynamo.Actors.Node;
 public sealed class NodeActor : UntypedActor, IWithTimers
 {
     private const int RoundsToTell = 5;
+    private const int Readers = 4;
     private static readonly TimeSpan GaugesInterval = TimeSpan.FromSeconds(1);
     private readonly DynamoSettings _settings;
     private readonly IStorageEngine _engine;
@@ -72,7 +75,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         _pace = new BackgroundPace(settings.Background.TargetLatency, settings.Background.Work, processors);
         _gauges = new NodeGauges(engine, _requests);
         _failures = new ActorFailures(self.Id);
-        _storeFailures = new StoreFailures(_log, engine);
+        _storeFailures = new StoreFailures(_log);
         _storeDamage = new StoreDamage(self.Id, _log);
         _startedAt = Context.System.Scheduler.MonotonicClock;
     }
@@ -144,8 +147,12 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private void StartActors()
     {
         var hintsUnderWay = new HintsUnderWay();
-        var reader = Start(NodePaths.Reader, NearStore(ReplicaReader.Props(_self.Id, _engine, hintsUnderWay, _settings.Limits.BatchBytes), WireConfig.Dispatcher));
-        var replica = Start(NodePaths.Replica, StorageReplica.Props(_self.Id, _engine, reader, _settings.Limits.BatchBytes).WithDispatcher(WireConfig.Dispatcher));
+        var reads = ReplicaReader.Props(_self.Id, _engine, hintsUnderWay, _settings.Limits.BatchBytes);
+        var readers = Enumerable.Range(1, Readers)
+            .Select(i => Start(i == 1 ? NodePaths.Reader : $"{NodePaths.Reader}{i}", NearStore(reads))).ToArray();
+        var scanner = Start(NodePaths.Scanner, NearStore(reads));
+        var expiry = Start(NodePaths.Expiry, NearStore(ExpiryActor.Props(_settings, _engine)));
+        var replica = Start(NodePaths.Replica, StorageReplica.Props(_self.Id, _engine, readers, scanner, _settings.Limits.BatchBytes).WithDispatcher(WireConfig.Dispatcher));
         var hints = Start(NodePaths.Hints, NearStore(HintBuffer.Props(_settings, _engine, hintsUnderWay, _pace), WireConfig.Dispatcher));
         var coordinator = Start(NodePaths.Coordinator, CoordinatorActor.Props(_settings, replica, hints, _pace, _traffic, _requests).WithDispatcher(WireConfig.Dispatcher));
         var antiEntropy = Start(NodePaths.AntiEntropy, NearStore(AntiEntropyActor.Props(_settings, _engine, replica, _pace)));
@@ -155,7 +162,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _engine, _pace, _settings.Limits.BatchBytes)));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
         Context.Watch(Context.ActorOf(
-            Gossiper.Props(_settings, _self, _engine, random, _traffic, [Self, coordinator, replica, reader, hints, antiEntropy, reaper, transfers, handOff, _receptionist])
+            Gossiper.Props(_settings, _self, _engine, random, _traffic, [Self, coordinator, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff, _receptionist])
                 .WithDispatcher(NodeDispatchers.Gossip),
             NodePaths.Gossiper));
         Context.Watch(_receptionist);
@@ -252,9 +259,9 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         return new NodeStatus(
             _self.Id, ProductVersion.Text, Environment.ProcessId, (long)uptime.TotalMilliseconds, _engine.Name,
             _last is { View: { IsInDoubt: false } view } ? view.Ring.Epoch : 0, _last?.View.State.Members.Count ?? 0, _last?.StateHash ?? 0, [.. _last?.View.Unreachable.Order() ?? Enumerable.Empty<Core.Ring.NodeId>()],
-            figures.Keys, figures.Bytes, figures.Hints, pace.Share, pace.P99Ms, _isDraining, _clock.LeadMs, _clock.IsOff, _storeFailures.Now)
+            figures.Keys, figures.Bytes, figures.Hints, pace.Share, pace.P99Ms, _isDraining, _clock.LeadMs, _clock.IsOff, _engine.Failure ?? "")
         {
-            Warnings = [.. _warnings, .. new[] { _storeDamage.Warning, _pace.Warning }.OfType<string>()],
+            Warnings = [.. _warnings, .. new[] { _engine.Warning, _storeDamage.Warning, _pace.Warning }.OfType<string>()],
             Requests = _requests.Now,
             Http = _http,
         };

@@ -8,39 +8,37 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
-using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Reaper;
 
 /// <summary>
-/// Removes tombstones for good, by the rules of <see cref="Reaping"/>, once they have stood unchanged for longer than any request lives. The clock alone
-/// never decides that. It does decide when a value of limited life expires: then the value gives its space back, and a tombstone stays.
+/// Removes tombstones for good, by the rules of <see cref="Reaping"/>, once they have stood unchanged for longer than
+/// any request lives. A pass works through the store's tombstone queue without a pause, to keep up with deletes.
 /// </summary>
 public sealed class ReaperActor : UntypedActor, IWithTimers
 {
-    private const int KeysPerStep = 1000;
-    private const int MaxCandidates = 10_000;
     private const string Work = "the removal of tombstones";
-    private const string Burial = "the removal of expired values";
     private readonly DynamoSettings _settings;
     private readonly IStorageEngine _engine;
     private readonly BackgroundPace _pace;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly BackgroundFailures _failures = new(Context.GetLogger());
     private readonly DamagedRecords _damaged = new(Context.Parent);
-    private readonly Candidates _candidates = new(MaxCandidates);
+    private GracePeriod _grace;
     private ClusterView _view;
     private Reaping _reaping;
-    private StorageKey? _scannedTo;
-    private readonly ExpiryClock _clock = new(Context.System.Scheduler);
+    private DueKey? _cursor;
+    private long _removed;
+    private TimeSpan _nextLogAt;
 
     public ReaperActor(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace)
     {
         _settings = settings;
         _engine = engine;
         _pace = pace;
+        _grace = new GracePeriod(settings.Tombstones.Grace);
         _view = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
         _reaping = new Reaping(_view, settings.Bucket);
     }
@@ -56,11 +54,7 @@ public sealed class ReaperActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case ViewChanged changed:
-                _clock.Use(changed);
-                OnView(changed.View);
-                break;
-            case Buried buried: OnBuried(buried); break;
+            case ViewChanged changed: OnView(changed.View); break;
             case Step: OnStep(); break;
             case Asked asked: OnAsked(asked); break;
             case Reaped reaped: OnReaped(reaped); break;
@@ -78,58 +72,56 @@ public sealed class ReaperActor : UntypedActor, IWithTimers
 
     private void OnStep()
     {
-        var page = _damaged.Scan(_engine, new Token(0), new Token(ulong.MaxValue), _scannedTo, KeysPerStep);
-        _scannedTo = page.Count == 0 ? null : page[^1].Key;
-        Bury(page);
-        if (!_reaping.IsPossible)
+        // Messages that waited for an unreachable member get a whole grace period to arrive after its return.
+        if (!_reaping.IsPossible) _grace = new GracePeriod(_settings.Tombstones.Grace);
+        try
         {
-            _candidates.Clear();
+            var due = _reaping.IsPossible ? NextDue() : null;
+            if (due is null) Wait();
+            else if (due.Count == 0) Continue();
+            else Ask(due);
+        }
+        catch (StoreException e)
+        {
+            _failures.Note(Work, e);
             Wait();
-            return;
         }
-        var due = DueOf(page);
-        if (due.Count == 0) Wait();
-        else Ask(due);
     }
 
-    // Each node does it by itself: the tombstone has the name of the write that expired, so that replicas do not differ by it. Not while this node's clock may
-    // be the wrong one, and not before a clock that is late by the tolerated skew has seen the value expire.
-    private void Bury(IReadOnlyList<StoredRecord> page)
+    private void Continue()
     {
-        if (_clock.BurialCutoffMs(_settings.Clock.MaxSkew) is not { } nowMs) return;
-        ImmutableArray<Mutation> expired = [.. page.Where(s => s.Record.Versions.HasExpired(nowMs)).Select(s => new BuryExpired(new RecordKey(s.Key), nowMs))];
-        if (expired.Length == 0) return;
-        _engine.WriteAsync(expired).PipeTo(Self, success: applied => new Buried(applied.Count(a => a.IsChange)), failure: e => new Buried(0, e));
+        if (_cursor is null) Wait();
+        else Self.Tell(Step.Instance);
     }
 
-    private void OnBuried(Buried buried)
+    /// <summary>This node's share of the next page of the queue. The cursor is null after the last page.</summary>
+    private List<StoredRecord> NextDue()
     {
-        if (buried.Failure is { } failure) _failures.Note(Burial, failure);
-        else if (_failures.Note(Burial, cause: null)) _log.Debug("removed {0} expired values", buried.Values);
-    }
-
-    // A record with tombstones only is a candidate; a candidate that stays unchanged for the grace is due.
-    private List<StoredRecord> DueOf(IReadOnlyList<StoredRecord> page)
-    {
-        var now = Context.System.Scheduler.MonotonicClock;
-        if (_scannedTo is null) _candidates.EndPass();
+        var aged = _grace.Advance(Context.System.Scheduler.MonotonicClock, _engine.LastCommit);
+        // Each primary has the tombstone, and only the first removes it.
+        var (start, max) = (_cursor, _settings.Tombstones.Batch * _settings.Bucket.Quorum.N);
+        var page = _engine.ScanDue(DueKind.Tombstone, aged, start, max);
         var (due, room) = (new List<StoredRecord>(), new ByteBudget(_settings.Limits.BatchBytes, _settings.Tombstones.Batch));
-        foreach (var stored in page)
+        foreach (var entry in page)
         {
-            if (!stored.Record.Versions.IsDeleted || !_reaping.IsFirstPrimary(stored.Key))
+            if (_reaping.IsFirstPrimary(entry.Key) && _damaged.TryRead(_engine, new RecordKey(entry.Key)) is { } record)
             {
-                _candidates.Remove(stored.Key);
-                continue;
+                if (!room.TryTake(RecordSizes.Of(entry.Key, record.Versions))) break;
+                due.Add(new StoredRecord(entry.Key, record));
             }
-            var since = _candidates.Met(stored.Key, stored.Record.Digest(stored.Key), now);
-            if (now - since >= _settings.Tombstones.Grace && room.TryTake(RecordSizes.Of(stored.Key, stored.Record.Versions))) due.Add(stored);
+            _cursor = entry;
         }
-        return due;
+        if (page.Count == 0 || (page.Count < max && _cursor == page[^1])) _cursor = null;
+        if (due.Count == 0) return due;
+
+        // A record that was rewritten before it was read has left this part of the queue.
+        var unchanged = _engine.ScanDue(DueKind.Tombstone, aged, start, max).Select(entry => entry.Key).ToHashSet();
+        return due.FindAll(stored => unchanged.Contains(stored.Key) && stored.Record.Versions.IsDeleted);
     }
 
     private void Ask(List<StoredRecord> due)
     {
-        var members = _view.State.Present.ToArray();
+        var members = _reaping.Witnesses.ToArray();
         var keys = due.Select(d => d.Key).ToImmutableArray();
         var asks = members.Select(m => NodePaths.Of(Context.System, m.Id, m.Address, NodePaths.Replica).Ask<KeyStates>(new KeyStatesRequest(keys), _settings.Request.Timeout));
         Task.WhenAll(asks).PipeTo(
@@ -153,8 +145,8 @@ public sealed class ReaperActor : UntypedActor, IWithTimers
             var digest = stored.Record.Digest(stored.Key);
             var answers = states.ToDictionary(s => s.Key, s => new HeldKey(s.Value.States[place].Digest, s.Value.States[place].HasHint));
             if (_reaping.IsAgreed(stored.Key, digest, answers)) agreed.Add(stored);
-            _candidates.Remove(stored.Key);
         }
+        // Tombstones that the replicas disagree on wait for a repair; asking faster would not help.
         if (agreed.Count == 0) Wait();
         else Reap(agreed);
     }
@@ -178,17 +170,26 @@ public sealed class ReaperActor : UntypedActor, IWithTimers
 
     private void OnReaped(Reaped reaped)
     {
-        if (reaped.Failure is { } failure) _failures.Note(Work, failure);
-        else if (_failures.Note(Work, cause: null)) _log.Info("removed {0} tombstones that all primaries held", reaped.Keys);
-        Wait();
+        if (reaped.Failure is { } failure)
+        {
+            _failures.Note(Work, failure);
+            Wait();
+            return;
+        }
+        _failures.Note(Work, cause: null);
+        _removed += reaped.Keys;
+        if (Context.System.Scheduler.MonotonicClock is var now && now >= _nextLogAt)
+        {
+            _log.Info("removed {0} tombstones that all primaries held", _removed);
+            (_removed, _nextLogAt) = (0, now + TimeSpan.FromMinutes(1));
+        }
+        Continue();
     }
 
     private sealed record Step
     {
         public static readonly Step Instance = new();
     }
-
-    private sealed record Buried(int Values, Exception? Failure = null);
 
     private sealed record Asked(List<StoredRecord> Due, Dictionary<NodeId, KeyStates>? States, Exception? Failure = null);
 

@@ -69,6 +69,7 @@ public sealed partial record DynamoSettings(
     GossipSettings Gossip, ClockSettings Clock, HintSettings Hints, AntiEntropySettings AntiEntropy, TransferSettings Transfers, TombstoneSettings Tombstones,
     BackgroundSettings Background, StorageSettings Storage, HttpSettings Http, TelemetrySettings Telemetry, int RandomSeed)
 {
+    private static readonly string[] Obsolete = ["dynamo.storage.recent-bytes"];
     private static readonly string[] LogLevels = ["OFF", "ERROR", "WARNING", "INFO", "DEBUG"];
     private const string Transport = "akka.remote.dot-netty.tcp";
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
@@ -121,7 +122,7 @@ public sealed partial record DynamoSettings(
             new BackgroundSettings(
                 all.Section("background").Duration("target-latency", Millisecond, Minute),
                 new WorkLimits(all.Section("background").Fraction("work-share", 0.01, 1), all.Section("background").Duration("busy-pause", TimeSpan.Zero, Minute))),
-            ReadStorage(all.Section("storage")),
+            WithMemory(ReadStorage(all.Section("storage")), all),
             ReadHttp(all.Section("http")),
             ReadTelemetry(all.Section("telemetry")),
             all.Number("random-seed", 0, int.MaxValue));
@@ -140,6 +141,11 @@ public sealed partial record DynamoSettings(
         if (new SettingsReader(given, Transport).Size("maximum-frame-size", 0, int.MaxValue) < needed)
             throw new SettingsException($"{AgreedSettings.FrameSize} = {given.GetString(AgreedSettings.FrameSize)} is less than {needed} bytes, which the largest value and batch need (dynamo.limits)");
     }
+
+    /// <summary>A warning for each setting that is still accepted, has no effect, and differs from its default.</summary>
+    public static IEnumerable<string> ObsoleteIn(Config config) => Obsolete
+        .Where(path => config.GetString(path, null) is { } value && value != Reference.GetString(path, null))
+        .Select(path => $"{path} no longer has any effect: remove it");
 
     private static void RefuseUnknown(Config given)
     {
@@ -225,7 +231,7 @@ public sealed partial record DynamoSettings(
         gossip.Number(gossip.Text("rumour-peers") is "" ? "suspicion-peers" : "rumour-peers", 1, 20));
 
     private static StorageSettings ReadStorage(SettingsReader storage) => new(
-        storage.OneOf("engine", ("sqlite", "sqlite"), ("memory", "memory")),
+        storage.OneOf("engine", ("rocksdb", "rocksdb"), ("sqlite", "sqlite"), ("memory", "memory")),
         new SqliteSettings(
             storage.Text("data-dir") is { Length: > 0 } dir ? dir : throw storage.Refused("data-dir", "a folder"),
             storage.OneOf("durability", ("commit", true), ("os", false)),
@@ -234,6 +240,15 @@ public sealed partial record DynamoSettings(
             storage.Size("recent-bytes", 1, 1 << 30),
             storage.Number("queue-writes", 1, 10_000_000),
             storage.LongSize("queue-bytes", 1, 1L << 40)));
+
+    private static StorageSettings WithMemory(StorageSettings storage, SettingsReader all)
+    {
+        const long min = StorageSettings.MinMemoryBytes;
+        if (all.Text("memory") != "auto") return storage with { MemoryBytes = all.LongSize("memory", min, 1L << 40) };
+        return storage.MemoryBytes >= min ? storage : throw new SettingsException(
+            $"a node needs at least {min >> 20} MiB of memory, and this process is limited to "
+            + $"{storage.MemoryBytes >> 20} MiB (dynamo.memory): raise the container's limit");
+    }
 
     private static HttpSettings ReadHttp(SettingsReader http) => new(
         http.OneOf("enabled", ("on", true), ("off", false)),

@@ -19,6 +19,10 @@ internal sealed class DamagedRecords(IActorRef node)
     public IReadOnlyList<StoredRecord> Scan(IStorageEngine engine, Token first, Token last, StorageKey? after, int max) =>
         Readable(from => engine.Scan(first, last, from, max), after);
 
+    /// <summary>Like <see cref="IStorageEngine.ScanSummaries"/>.</summary>
+    public IReadOnlyList<KeySummary> ScanSummaries(IStorageEngine engine, KeyRange range, int max) =>
+        Readable(from => engine.ScanSummaries(range.First, range.Last, from, max), range.After);
+
     /// <summary>Like <see cref="IStorageEngine.ScanHints"/>.</summary>
     public IReadOnlyList<StoredRecord> ScanHints(IStorageEngine engine, NodeId owner, StorageKey? after, int max) =>
         Readable(from => engine.ScanHints(owner, from, max), after);
@@ -36,7 +40,7 @@ internal sealed class DamagedRecords(IActorRef node)
     }
 
     /// <param name="scan">Reads a page after a key, as those of the engine do.</param>
-    public IReadOnlyList<StoredRecord> Readable(Func<StorageKey?, IReadOnlyList<StoredRecord>> scan, StorageKey? after)
+    public IReadOnlyList<T> Readable<T>(Func<StorageKey?, IReadOnlyList<T>> scan, StorageKey? after)
     {
         while (true)
         {

@@ -23,10 +23,8 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
     {
         var answers = ImmutableArray.CreateBuilder<ReadAnswer>(reads.Items.Length);
         var room = RoomFor(reads);
-        Span<Token> tokens = stackalloc Token[IStorageEngine.MaxExpected];
         for (var i = 0; i < reads.Items.Length; i++)
         {
-            if (i % tokens.Length == 0) engine.Expect(Expected.Next(reads.Items, i, tokens, r => r.Key.Token));
             var item = reads.Items[i];
             var key = new RecordKey(item.Key, item.HintFor);
             if ((item.DigestOnly ? DigestOf(engine.FindDigest(key)) : SetOf(key, engine.Find(key), ref room)) is not { } answer) return null;

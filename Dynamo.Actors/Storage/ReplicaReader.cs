@@ -20,6 +20,7 @@ internal sealed class ReplicaReader : UntypedActor
     private readonly IStorageEngine _engine;
     private readonly HintsUnderWay _hintsUnderWay;
     private readonly DamagedRecords _damaged = new(Context.Parent);
+    private readonly BackgroundFailures _failures = new(Context.GetLogger());
     private readonly RecordReads _reads;
     private readonly ExpiryClock _clock = new(Context.System.Scheduler);
 
@@ -43,13 +44,23 @@ internal sealed class ReplicaReader : UntypedActor
             case SliceRequest asked: Sender.Tell(SliceOf(asked)); break;
             case KeyStatesRequest asked: Sender.Tell(StatesOf(asked)); break;
             case ExplainHere asked: Sender.Tell(Explain(asked)); break;
-            case KeysRequest asked:
-                Sender.Tell(KeyScan.Answer(
-                    asked, (after, max) => _damaged.Scan(_engine, asked.First, asked.Last, after, max), _clock.NowMs));
-                break;
+            case KeysRequest asked: List(asked); break;
             case ScanRequest scan: Sender.Tell(Scan(scan)); break;
             case ViewChanged changed: _clock.Use(changed); break;
             default: Unhandled(message); break;
+        }
+    }
+
+    // Without an answer, the coordinator asks another replica.
+    private void List(KeysRequest asked)
+    {
+        try
+        {
+            Sender.Tell(KeyScan.Answer(asked, _engine, _clock.NowMs));
+        }
+        catch (StoreException e)
+        {
+            _failures.Note("a listing", e);
         }
     }
 
@@ -66,15 +77,15 @@ internal sealed class ReplicaReader : UntypedActor
     {
         // Before the store is asked: a hint that reaches it meanwhile is found there.
         var areUnderWay = asked.Keys.Select(_hintsUnderWay.Has).ToArray();
+        // A failed commit may hold a hint that shows only once the store has recovered.
+        var isInDoubt = _engine.Failure is not null;
         var owners = _engine.HintCounts().Select(h => h.Owner).ToArray();
         var states = ImmutableArray.CreateBuilder<KeyState>(asked.Keys.Length);
-        Span<Token> tokens = stackalloc Token[IStorageEngine.MaxExpected];
         for (var i = 0; i < asked.Keys.Length; i++)
         {
-            if (i % tokens.Length == 0) _engine.Expect(Expected.Next(asked.Keys, i, tokens, k => k.Token));
             var key = asked.Keys[i];
             states.Add(_damaged.TryDigest(_engine, new RecordKey(key)) is { } digest
-                ? new KeyState(digest, areUnderWay[i] || owners.Any(owner => HasHint(key, owner)))
+                ? new KeyState(digest, isInDoubt || areUnderWay[i] || owners.Any(owner => HasHint(key, owner)))
                 : new KeyState(KeyReport.Unreadable, HasHint: true));
         }
         return new KeyStates(states.MoveToImmutable());

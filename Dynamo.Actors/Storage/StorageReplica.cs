@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Akka.Event;
 using Dynamo.Actors.Shared;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
-using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Storage;
@@ -18,40 +16,38 @@ internal sealed class StorageReplica : UntypedActor
     private readonly IStorageEngine _engine;
     private readonly NodeId _self;
     private readonly RepairLog _repairs = new();
-    private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly StoreReports _reports = new(Context.Parent);
     private readonly RecordReads _reads;
-    private readonly IActorRef _reader;
+    private readonly IActorRef _scanner;
+    private readonly IActorRef[] _readers;
     private readonly RemovedPeers _removed = new();
-    private StoreId _store;
+    private int _lastReader;
 
-    public StorageReplica(NodeId self, IStorageEngine engine, IActorRef reader, int answerBytes)
+    public StorageReplica(NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes)
     {
         _self = self;
         _engine = engine;
-        _reader = reader;
+        (_readers, _scanner) = (readers, scanner);
         _reads = new RecordReads(self, engine, answerBytes);
-        _store = engine.Store;
     }
 
-    /// <param name="reader">A <see cref="ReplicaReader"/>.</param>
+    /// <param name="readers"><see cref="ReplicaReader"/>s that take turns with the reads of gets.</param>
+    /// <param name="scanner">A <see cref="ReplicaReader"/> for all other reads, so that no scan delays a get.</param>
     /// <param name="answerBytes">Limit on one answer, in which at least one set is whole if any is asked for; the rest are answered by digest and must be requested again.</param>
-    public static Props Props(NodeId self, IStorageEngine engine, IActorRef reader, int answerBytes = RecordReads.UsualBytes) =>
-        Akka.Actor.Props.Create(() => new StorageReplica(self, engine, reader, answerBytes));
+    public static Props Props(
+        NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes = RecordReads.UsualBytes) =>
+        Akka.Actor.Props.Create(() => new StorageReplica(self, engine, readers, scanner, answerBytes));
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
             case ReadBatch reads when _reads.AnswerFromMemory(reads) is { } answers: Sender.Tell(answers); break;
-            case ReadBatch or SliceRequest or KeyStatesRequest or KeysRequest or ScanRequest: _reader.Forward(message); break;
-            case ExplainRequest asked: _reader.Forward(new ExplainHere(asked.Key, _repairs.LastOf(asked.Key, Context.System.Scheduler.MonotonicClock))); break;
+            case ReadBatch or SliceRequest: _readers[_lastReader = (_lastReader + 1) % _readers.Length].Forward(message); break;
+            case KeyStatesRequest or KeysRequest or ScanRequest: _scanner.Forward(message); break;
+            case ExplainRequest asked: _scanner.Forward(new ExplainHere(asked.Key, _repairs.LastOf(asked.Key, Context.System.Scheduler.MonotonicClock))); break;
             case ViewChanged changed: _removed.Use(changed.View.State); break;
             case WriteBatch writes when _removed.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
-            case WriteBatch puts when puts.TryStoreIn(_engine):
-                NodeMetrics.Writes.Add(WriteCause.Put, puts.Count);
-                Sender.Tell(StoreBatches.Outcomes(_engine, puts.Count));
-                break;
             case WriteBatch writes:
                 Note(writes);
                 Write(StoreBatches.Merges(writes), applied => StoreBatches.Outcomes(_engine, writes, applied), _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, _self));
@@ -65,7 +61,6 @@ internal sealed class StorageReplica : UntypedActor
             case ReportNextStored: _reports.Ask(); break;
             case StoreDone done:
                 _reports.Note(done);
-                WarnOfLostTail();
                 done.ReplyTo.Tell(done.Reply);
                 break;
             default: Unhandled(message); break;
@@ -84,16 +79,6 @@ internal sealed class StorageReplica : UntypedActor
             _repairs.Note(item.Key, item.Cause, Context.System.Scheduler.MonotonicClock);
         }
         NodeMetrics.Writes.Add(WriteCause.Put, puts);
-    }
-
-    // The store detects this inside a transaction; the operator must be told.
-    private void WarnOfLostTail()
-    {
-        if (_engine.Store == _store) return;
-        _log.Error(
-            "others have seen writes of the store {0} that it does not have: it is an old copy, has lost its tail, or its disk failed. It writes as {1} from now on, so nothing is lost; but keys that were deleted since may come back (see 'Backup and restore' in docs/operations.md)",
-            _store, _engine.Store);
-        _store = _engine.Store;
     }
 
     private void Write(

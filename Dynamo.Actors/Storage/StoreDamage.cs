@@ -14,8 +14,8 @@ internal sealed class StoreDamage(NodeId self, ILoggingAdapter log)
 
     /// <summary>What the operator is told; null: no damaged record was met.</summary>
     public string? Warning => _met.Count == 0 ? null
-        : $"damaged records in the store of node {self}: {_met.Count}{(_met.Count < DamagedRecords.MaxTold ? "" : " or more")}. The others answer for their keys: "
-            + "start the node with an empty data folder, and they fill it (see 'When a node is lost' in docs/operations.md)";
+        : $"damaged records in the store of node {self}: {_met.Count}{(_met.Count < DamagedRecords.MaxTold ? "" : " or more")}. "
+            + "The count is since the node started; the store drops such records, and their other replicas refill them";
 
     public void Note(DamagedRecord damaged)
     {

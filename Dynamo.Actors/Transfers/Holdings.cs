@@ -13,7 +13,7 @@ internal sealed class Holdings(IStorageEngine engine, DamagedRecords damaged, in
 
     public bool HasHints => engine.Figures.Hints > 0;
 
-    public bool HasAny(Token first, Token last) => damaged.Scan(engine, first, last, null, 1).Count > 0;
+    public bool HasAny(Token first, Token last) => damaged.ScanSummaries(engine, new KeyRange(first, last), 1).Count > 0;
 
     public IReadOnlyList<StoredRecord> Page(Token first, Token last, StorageKey? after) => RecordSizes.Bounded(damaged.Scan(engine, first, last, after, RecordsPerPage), pageBytes);
 

@@ -18,8 +18,8 @@ internal static class BenchCommand
         var command = new Command("bench", "Measures throughput, latency and cost per operation. See docs/benchmarking.md.");
         options.AddTo(command);
         var start = CommandLine.Number("--start", $"Run against a temporary local cluster of this many nodes, 1 to {LocalStart.MaxNodes}.");
-        var engine = new Option<string?>("--engine") { Description = "With --start: sqlite (default) or memory." };
-        engine.AcceptOnlyFromAmong("sqlite", "memory");
+        var engine = new Option<string?>("--engine") { Description = "With --start: rocksdb (default), sqlite or memory." };
+        engine.AcceptOnlyFromAmong("rocksdb", "sqlite", "memory");
         command.Options.Add(start);
         command.Options.Add(engine);
         cluster.AddTo(command);

@@ -128,7 +128,7 @@ internal static class LocalStart
         if (nodes is < 1 or > MaxNodes) throw new UsageException($"--nodes must be between 1 and {MaxNodes} (got {nodes})");
         if (port < 1 || port + nodes - 1 > 65535) throw new UsageException($"--port must be between 1 and {65536 - nodes} for {nodes} nodes (got {port})");
         // A unique name: nodes of two local clusters that meet at a port must not accept each other as members.
-        return new LocalCluster($"local-{Random.Shared.Next(1 << 24):x6}", asked.Engine ?? "sqlite", [.. Enumerable.Range(0, nodes).Select(i => new LocalNode($"n{i + 1}", $"127.0.0.1:{port + i}", 0, 0))]);
+        return new LocalCluster($"local-{Random.Shared.Next(1 << 24):x6}", asked.Engine ?? "rocksdb", [.. Enumerable.Range(0, nodes).Select(i => new LocalNode($"n{i + 1}", $"127.0.0.1:{port + i}", 0, 0))]);
     }
 
     /// <param name="isAlone">No node of the cluster runs, so that their ports may be changed.</param>

@@ -12,7 +12,7 @@ namespace Dynamo.Core.AntiEntropy;
 public sealed class Forest
 {
     private readonly HashRing _shape;
-    private readonly HashTree?[] _trees;
+    private HashTree?[] _trees;
     private readonly int _partitionBits;
 
     /// <param name="partitions">A power of two.</param>
@@ -67,15 +67,20 @@ public sealed class Forest
         return true;
     }
 
-    /// <inheritdoc cref="HashTree.Expect"/>
-    public void Expect(RecordChange change) => _trees[_shape.PartitionOf(change.Token)]?.Expect(change.Token);
+    /// <summary>A read-only view that takes each partition's tree from a forest of the same shape.</summary>
+    internal Forest Mixed(Func<int, Forest> forestOf)
+    {
+        var mixed = (Forest)MemberwiseClone();
+        mixed._trees = [.. _trees.Select((_, partition) => forestOf(partition)._trees[partition])];
+        return mixed;
+    }
 
     /// <summary>Adds the next records of the scan; an empty list ends it.</summary>
-    public void Scanned(IReadOnlyList<StoredRecord> records)
+    public void Scanned(IReadOnlyList<(StorageKey Key, ulong Digest)> records)
     {
-        foreach (var (key, record) in records)
+        foreach (var (key, digest) in records)
         {
-            TreeOf(key.Token).Change(key.Token, record.Digest(key));
+            TreeOf(key.Token).Change(key.Token, digest);
             ScannedTo = key;
         }
         if (records.Count == 0) IsBuilt = true;

@@ -2,7 +2,7 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.AntiEntropy;
 
-/// <summary>The form of trees saved at a clean stop: only non-empty leaves, with the number of the last commit that they contain.</summary>
+/// <summary>The format of saved trees: only non-empty leaves, with the number of the last commit that they contain.</summary>
 public static class ForestCodec
 {
     public static byte[] Save(Forest forest, long commit)

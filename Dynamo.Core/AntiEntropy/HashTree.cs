@@ -1,5 +1,4 @@
 using System.Numerics;
-using Dynamo.Core.Storage;
 
 namespace Dynamo.Core.AntiEntropy;
 
@@ -53,13 +52,6 @@ public sealed class HashTree
     public void Change(Ring.Token token, ulong digests)
     {
         if (digests != 0) Leaf(LeafOf(token)) ^= digests;
-    }
-
-    /// <summary><see cref="Change"/> follows: see <see cref="Expected"/>.</summary>
-    public void Expect(Ring.Token token)
-    {
-        var leaf = LeafOf(token);
-        if (_leaves[leaf >> BlockBits] is { } block) Expected.TouchItem(block, leaf & ((1 << BlockBits) - 1));
     }
 
     /// <summary>The hash of a node; level 0 is the root, level <see cref="Depth"/> the leaves.</summary>

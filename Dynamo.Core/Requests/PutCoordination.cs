@@ -121,11 +121,12 @@ public sealed class PutCoordination : Coordination
 
     /// <summary>The own store did not take the write. Without a dot there is nothing to send to the others; if they have it already, they decide.</summary>
     /// <param name="isLate">The store did not answer in time, and may still take the write.</param>
-    public void NotMinted(string reason, bool isLate, Effects effects)
+    /// <param name="mayHaveCommitted">The commit failed, and may be on disk all the same.</param>
+    public void NotMinted(string reason, bool isLate, Effects effects, bool mayHaveCommitted = false)
     {
         if (_restamping is { IsUnderWay: true }) NotRestamped(_restamping, effects);
         if (HasAnswered(0)) return;
-        if (_mayBeElsewhere && !isLate) _ownFailure = $"; node {Participants[0].Node} could not store the write: {reason}";
+        if ((_mayBeElsewhere || mayHaveCommitted) && !isLate) _ownFailure = $"; node {Participants[0].Node} could not store the write: {reason}";
         if (Stored is not null && _mayBeElsewhere)
         {
             Quorum.Fail(0);

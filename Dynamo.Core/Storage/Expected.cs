@@ -1,8 +1,6 @@
-using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
-using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Storage;
 
@@ -52,12 +50,4 @@ public static class Expected
         where T : unmanaged =>
         // Without the comparison, the compiler would read the array's header to find out whether it is null.
         array is null ? [] : MemoryMarshal.CreateSpan(ref MemoryMarshal.GetArrayDataReference(array), length);
-
-    /// <summary>The tokens of the items from a place on, as many as there is room for.</summary>
-    public static ReadOnlySpan<Token> Next<T>(ImmutableArray<T> items, int from, Span<Token> room, Func<T, Token> tokenOf)
-    {
-        var tokens = room[..Math.Min(items.Length - from, room.Length)];
-        for (var i = 0; i < tokens.Length; i++) tokens[i] = tokenOf(items[from + i]);
-        return tokens;
-    }
 }

@@ -22,6 +22,9 @@ public sealed class StoreException : Exception
 
     /// <summary>The disk or the whole file failed, not just one record: another write would fail too.</summary>
     public bool IsOfDisk { get; init; }
+
+    /// <summary>The write failed while it was being committed, so it may still turn out to be stored.</summary>
+    public bool MayHaveCommitted { get; init; }
 }
 
 /// <param name="Keys">The store's own records, tombstones included.</param>
@@ -35,8 +38,12 @@ public readonly record struct HintCount(NodeId Owner, long Hints);
 
 /// <summary>One committed transaction.</summary>
 /// <param name="Number">Counts the store's transactions since its creation, without gaps.</param>
-/// <param name="Changes">One for each write.</param>
-public sealed record Committed(long Number, ImmutableArray<RecordChange> Changes);
+/// <param name="Changes">One for each own record whose digest has changed.</param>
+public sealed record Committed(long Number, ImmutableArray<RecordChange> Changes)
+{
+    /// <summary>The store was rebuilt or has lost commits: the changes are unknown, and the number may jump.</summary>
+    public bool IsReset { get; init; }
+}
 
 /// <summary>
 /// One node's store: its own records, the hints it keeps for others, and a few named values. Reads may come from any thread at
@@ -44,9 +51,6 @@ public sealed record Committed(long Number, ImmutableArray<RecordChange> Changes
 /// </summary>
 public interface IStorageEngine : IDisposable
 {
-    /// <summary>The most keys that <see cref="Expect"/> takes at a time: they are kept on the stack.</summary>
-    const int MaxExpected = 64;
-
     /// <summary>The engine's name, in the settings and for display.</summary>
     string Name { get; }
 
@@ -55,8 +59,17 @@ public interface IStorageEngine : IDisposable
     /// <summary>True when an acknowledged write is on disk.</summary>
     bool IsSynced { get; }
 
-    /// <summary>What the operator should know of how the store was found; null: nothing.</summary>
+    /// <summary>A problem that needs the operator although the store works, or null.</summary>
     string? Warning => null;
+
+    /// <summary>The reason why the store refuses writes, or null. It recovers by itself once the cause is gone.</summary>
+    string? Failure { get; }
+
+    /// <summary>The number of own records that hold only tombstones.</summary>
+    long Tombstones { get; }
+
+    /// <summary>May wait for the disk.</summary>
+    DiskStats Disk { get; }
 
     StoreFigures Figures { get; }
 
@@ -74,13 +87,6 @@ public interface IStorageEngine : IDisposable
     /// <inheritdoc cref="Find" path="/returns"/>
     ulong? FindDigest(RecordKey key) => Find(key)?.Digest(key.Key);
 
-    /// <summary>
-    /// Reads of these keys follow, at most <see cref="MaxExpected"/>. A store in memory spends most of a read on waiting for memory, and can wait for all of them at once.
-    /// </summary>
-    void Expect(ReadOnlySpan<Token> tokens)
-    {
-    }
-
     /// <summary>Applies all mutations in order; completes when they are as durable as the engine makes them. They fail as one.</summary>
     /// <param name="named">
     /// Told the results before they are durable, if that takes the engine time: others may then know the new dots, so even a store that fails or crashes before its
@@ -88,9 +94,13 @@ public interface IStorageEngine : IDisposable
     /// </param>
     Task<ImmutableArray<Applied>> WriteAsync(ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null);
 
-    /// <summary>As <see cref="WriteAsync"/> with each merge unpacked, for an engine that is done at once and keeps only copies.</summary>
-    /// <returns>False: this is no such engine, and nothing was done.</returns>
-    bool TryMerge(PackedMerges merges) => false;
+    /// <summary>Drops all own records between two tokens, both included, without reading their values.</summary>
+    /// <param name="digests">The XOR of the digests that the caller has seen in the range.</param>
+    /// <returns>False: the range has changed since, and nothing was dropped.</returns>
+    Task<bool> DropRangeAsync(Token first, Token last, ulong digests);
+
+    /// <summary>Returns the disk space of overwritten and deleted records. Reads and writes go on meanwhile.</summary>
+    Task CompactAsync();
 
     /// <summary>The number of the last committed transaction; it survives a restart.</summary>
     long LastCommit { get; }
@@ -101,9 +111,35 @@ public interface IStorageEngine : IDisposable
     /// </summary>
     void Watch(Action<Committed> observer);
 
-    /// <summary>As <see cref="Scan"/>, in turn with the writes; see <see cref="Watch"/>.</summary>
-    /// <returns>Completes when the page is handed over; a scan that fails, as <see cref="Scan"/> may, hands over nothing.</returns>
-    Task ScanInOrder(Token first, Token last, StorageKey? after, int max, Action<IReadOnlyList<StoredRecord>> handOver);
+    /// <summary>As <see cref="ScanSummaries"/>, between two commits; see <see cref="Watch"/>.</summary>
+    /// <returns>Completes when the page is handed over; a scan that fails hands over nothing.</returns>
+    Task ScanInOrder(Token first, Token last, StorageKey? after, int max, Action<IReadOnlyList<KeySummary>> handOver);
+
+    /// <returns>The last checkpoint of the hash trees, or null.</returns>
+    TreeCheckpoint? LoadTrees();
+
+    /// <summary>Saves a checkpoint of the hash trees, and drops the journal up to its commit.</summary>
+    /// <param name="take">Called at once, unless the store is not durable.</param>
+    Task SaveTreesAsync(Func<TreeCheckpoint> take);
+
+    /// <summary>Reads the journal of the commits since the checkpoint.</summary>
+    void ReplayCommits(long after, long upTo, Action<Committed> apply);
+
+    /// <summary>As <see cref="Scan"/>, without reading values.</summary>
+    IReadOnlyList<KeySummary> ScanSummaries(Token first, Token last, StorageKey? after, int max);
+
+    /// <summary>The first keys with a prefix, in scan order, deleted keys included. A short page is the last.</summary>
+    /// <param name="prefix">See <see cref="StorageKey.EncodedStart"/>.</param>
+    IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max);
+
+    /// <summary>One live key of each bucket in a range, in scan order. A short page is the last.</summary>
+    IReadOnlyList<KeySummary> ListBuckets(KeyRange range, long nowMs, int max);
+
+    /// <summary>The first entries of a work queue, up to a position that is included. A short page is the last.</summary>
+    IReadOnlyList<DueKey> ScanDue(DueKind kind, long upTo, DueKey? after, int max);
+
+    /// <summary>The sizes of the buckets whose names follow one in UTF-8 order. A short page is the last.</summary>
+    IReadOnlyList<BucketSize> BucketSizes(string after, int max);
 
     /// <summary>
     /// A page of the store's own records by token, then key: up to <paramref name="max"/> of them from first to last token, after a key, and
@@ -121,8 +157,7 @@ public interface IStorageEngine : IDisposable
     /// <summary>Hints for one node, by token, then key, in pages like those of <see cref="Scan"/>.</summary>
     IReadOnlyList<StoredRecord> ScanHints(NodeId owner, StorageKey? after, int max);
 
-    /// <summary>Fixes what the store holds at this moment, for a backup. An engine on disk holds one snapshot at a time: dispose the one before.</summary>
-    /// <exception cref="StoreException">There is no room for a copy of the store.</exception>
+    /// <summary>A point-in-time view for a backup. It copies nothing, and keeps old data on disk until disposed.</summary>
     IStoreSnapshot TakeSnapshot();
 
     /// <returns>The named value, or null.</returns>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.DataTypes;
 using Dynamo.Core.Ring;
@@ -39,13 +38,6 @@ public sealed record Applied
         (Key, TenureStart, Versions, _minted) = (key, after.TenureStart, after.Versions, minted ?? default);
         IsChange = !ReferenceEquals(before, after);
         if (IsChange) (DigestBefore, DigestAfter) = (before.Digest(key.Key), after.Digest(key.Key));
-    }
-
-    /// <summary>The whole record was replaced.</summary>
-    internal Applied(RecordKey key, HeldRecord replaced, long tenureStart, VersionSet versions, Dot minted = default)
-    {
-        (Key, TenureStart, Versions, _minted) = (key, tenureStart, versions, minted);
-        (IsChange, DigestBefore, DigestAfter) = (true, replaced.Digest, VersionCodec.Digest(key.Key, versions));
     }
 
     public RecordKey Key { get; }
@@ -97,27 +89,6 @@ public abstract record Mutation(RecordKey Key)
 
     /// <returns>The record is removed if <see cref="Applied.Versions"/> is empty.</returns>
     public abstract Applied Apply(Record current, MintingStore store);
-
-    /// <summary>
-    /// Almost every write has seen all that its record holds, and takes the whole place. Then this does what <see cref="Apply"/> does, but needs only the record's binary form.
-    /// </summary>
-    /// <returns>False: it needs the record itself.</returns>
-    public virtual bool TryReplace(HeldRecord held, MintingStore store, [NotNullWhen(true)] out Applied? applied)
-    {
-        applied = null;
-        return false;
-    }
-}
-
-/// <summary>A record as its store holds it.</summary>
-/// <param name="set">The version set in its binary form, which is valid.</param>
-public readonly ref struct HeldRecord(long tenureStart, ulong digest, ReadOnlySpan<byte> set)
-{
-    public long TenureStart { get; } = tenureStart;
-
-    public ulong Digest { get; } = digest;
-
-    public ReadOnlySpan<byte> Set { get; } = set;
 }
 
 /// <summary>Asks for a second stamp of a write that a replica did not keep, because it holds a later one that has not seen the write.</summary>
@@ -153,13 +124,6 @@ public sealed record MergeIn(RecordKey Key, VersionSet Set, ConflictMode Conflic
     {
         var after = current.Merge(Set, Conflicts);
         return new Applied(Key, current, after) { KeptMs = Conflicts == ConflictMode.LastWriteWins ? KeptInstead(current, after) : null };
-    }
-
-    public override bool TryReplace(HeldRecord held, MintingStore store, [NotNullWhen(true)] out Applied? applied)
-    {
-        var replaces = Conflicts == ConflictMode.Siblings && Set.IsPacked && Set.Packed.Replaces(held.Set);
-        applied = replaces ? new Applied(Key, held, held.TenureStart, Set) : null;
-        return replaces;
     }
 
     // A record's clock covers all that its write has seen. What it did not cover before the merge, its write has not seen.
@@ -199,20 +163,6 @@ public sealed record Mint(
         if (last.Bytes > MaxBytes && last.Bytes > current.Versions.Bytes && last.Siblings.Length > 1) return new Applied(Key, current, current);
         return new Applied(Key, current, ReferenceEquals(last, after.Versions) ? after : after with { Versions = last }, dot);
     }
-
-    public override bool TryReplace(HeldRecord held, MintingStore store, [NotNullWhen(true)] out Applied? applied)
-    {
-        applied = null;
-        if (Again is not null || Terms is not null || !IsNextOf(held.Set)) return false;
-        var tenure = new Tenure(store.Store, held.TenureStart > 0 ? held.TenureStart : store.NextSequence());
-        var dot = new Dot(tenure, Write.Context.LastOf(tenure) + 1);
-        applied = new Applied(Key, held, tenure.Start, VersionSet.Of(Write, dot), dot);
-        return true;
-    }
-
-    // Its writer has seen all that is held, neither is the write here already, nor is what is here later by its stamp.
-    private bool IsNextOf(ReadOnlySpan<byte> held) =>
-        PackedSet.LastSeenBy(Write.Context, held) is var (writeId, timestampMs) && (writeId == 0 || writeId != Write.WriteId) && timestampMs < Write.TimestampMs;
 
     // The value that the operation makes of all siblings replaces them.
     private Applied Updated(Record current, DataOperation operation, MintTerms terms, MintingStore store)

@@ -1,5 +1,3 @@
-using Dynamo.Core.Ring;
-using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.Storage;
@@ -11,7 +9,4 @@ public static class PageRoom
     public const long MaxBytes = 1 << 20;
 
     public static ByteBudget For(int maxRecords) => new(MaxBytes, maxRecords);
-
-    /// <summary>The bytes of a record's key and values, for an engine that does not keep records encoded.</summary>
-    public static long SizeOf(StorageKey key, VersionSet versions) => key.Encoded.Length + versions.ValueBytes;
 }

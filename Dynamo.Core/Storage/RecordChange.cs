@@ -1,14 +1,16 @@
-using System.Collections.Immutable;
+using System.IO.Hashing;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Storage;
 
-/// <summary>All that the hash trees need of a write. It holds no key: thousands of them wait at a time, and would make each collection of garbage slow.</summary>
-/// <param name="Token">That of the key.</param>
-/// <param name="Digests">Those of the store's own record before and after the write, combined by XOR; 0: the write changed nothing, or only a hint.</param>
-public readonly record struct RecordChange(Token Token, ulong Digests)
+/// <summary>A write as the hash trees see it. It holds no key, so that thousands of them cost no GC time.</summary>
+/// <param name="Digests">The XOR of the record's digests before and after the write.</param>
+/// <param name="Bucket">See <see cref="BucketOf"/>.</param>
+public readonly record struct RecordChange(Token Token, ulong Digests, ulong Bucket = 0)
 {
-    public static RecordChange Of(Applied applied) => new(applied.Key.Key.Token, applied.Key.HintFor is null ? applied.DigestBefore ^ applied.DigestAfter : 0);
+    public static RecordChange Of(StorageKey key, ulong digests) => new(key.Token, digests, BucketOf(key.Encoded));
 
-    public static ImmutableArray<RecordChange> Of(ImmutableArray<Applied> all) => ImmutableArray.CreateRange(all, Of);
+    /// <summary>A hash of the bucket name in an encoded key; 0 for the default bucket.</summary>
+    public static ulong BucketOf(ReadOnlySpan<byte> encoded) =>
+        encoded[0] == 0 ? 0 : XxHash3.HashToUInt64(encoded.Slice(1, encoded[0]));
 }

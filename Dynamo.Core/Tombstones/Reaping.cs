@@ -16,9 +16,16 @@ public readonly record struct HeldKey(ulong Digest, bool HasHint);
 /// <param name="fallback">The options of a bucket that has none of its own.</param>
 public sealed class Reaping(ClusterView view, BucketOptions fallback)
 {
-    /// <summary>The ring is settled and every member is healthy. A member that cannot be asked may hold a value that the tombstone must cover.</summary>
+    /// <summary>The ring is settled and all of <see cref="Witnesses"/> are healthy.</summary>
     public bool IsPossible => !view.Ring.IsNone && view.State.Ring.IsSettled
-        && view.Ring.Nodes.All(view.State.Members.ContainsKey) && view.State.Present.All(m => view.IsHealthy(m.Id));
+        && view.Ring.Nodes.All(view.State.Members.ContainsKey) && Witnesses.All(m => view.IsHealthy(m.Id));
+
+    /// <summary>
+    /// The members that must answer. Any member of the ring may hold a hint that the tombstone must cover. A node that
+    /// was never staged to join has received no write, so it holds nothing up while it is down.
+    /// </summary>
+    public IEnumerable<Member> Witnesses => view.State.Present.Where(m => m.Status != MemberStatus.Joining
+        || view.IsHealthy(m.Id) || view.State.Changes.Any(change => change.Key == m.Id || change.Value.By == m.Id));
 
     public bool IsFirstPrimary(StorageKey key) => Primaries(key)[0] == view.Self;
 

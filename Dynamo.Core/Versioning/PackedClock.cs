@@ -55,11 +55,10 @@ internal readonly ref struct PackedClock(ReadOnlySpan<byte> form)
     }
 
     /// <param name="other">Begins with a valid context of any kind.</param>
-    /// <param name="unseen">A dot that the other context must not have; null: any may be there.</param>
-    /// <returns>The length of the other context; null: this one does not cover it, or it has gaps, or the dot.</returns>
-    public int? LengthOfCovered(ReadOnlySpan<byte> other, Dot? unseen = null)
+    /// <returns>The length of the other context; null: this one does not cover it, or it has gaps.</returns>
+    public int? LengthOfCovered(ReadOnlySpan<byte> other)
     {
-        if (unseen is null && other.StartsWith(Form)) return Form.Length;
+        if (other.StartsWith(Form)) return Form.Length;
         if (other[0] > MaxEntries) return null;
         var at = 1;
         // Both are sorted, so one pass over each compares them.
@@ -67,7 +66,7 @@ internal readonly ref struct PackedClock(ReadOnlySpan<byte> form)
         for (var left = other[0]; left > 0; left--)
         {
             var known = new Entry(other[at..]);
-            if ((unseen is { } dot && known.Covers(dot)) || !TrySkipCovering(ref own, in known)) return null;
+            if (!TrySkipCovering(ref own, in known)) return null;
             at += known.Bytes;
         }
         return other[at] == 0 ? at + 1 : null;

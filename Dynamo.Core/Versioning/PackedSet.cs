@@ -30,10 +30,6 @@ public readonly ref struct PackedSet(ReadOnlySpan<byte> head, int clockBytes, Re
 
     private ReadOnlySpan<byte> FromDot => Head[(ClockBytes + SiblingCountBytes + FlagBytes)..];
 
-    /// <summary>True when this set has seen all that is held, and is new there, as with almost every write that comes to a replica: it takes the whole place.</summary>
-    /// <param name="held">A valid set of any kind, in its binary form.</param>
-    public bool Replaces(ReadOnlySpan<byte> held) => Clock.LengthOfCovered(held, unseen: Dot) is not null;
-
     public void CopyTo(Span<byte> to)
     {
         Head.CopyTo(to);
@@ -85,14 +81,4 @@ public readonly ref struct PackedSet(ReadOnlySpan<byte> head, int clockBytes, Re
     }
 
     internal void WriteDot(ByteWriter to) => to.Append(FromDot[..new Entry(FromDot).Bytes]);
-
-    /// <summary>For a writer who has seen all that is held: the write that made the only sibling.</summary>
-    /// <param name="held">A valid set of any kind, in its binary form.</param>
-    /// <returns>Null: the writer has not seen all, or has no ordinary context, or there is more than one sibling.</returns>
-    internal static (ulong WriteId, long TimestampMs)? LastSeenBy(CausalContext context, ReadOnlySpan<byte> held)
-    {
-        if (!context.IsPacked || context.Packed.LengthOfCovered(held) is not { } clockBytes || held[clockBytes] != 1) return null;
-        var sibling = ByteReader.OfLent(held[(clockBytes + SiblingCountBytes)..]);
-        return VersionCodec.ReadStamps(ref sibling);
-    }
 }

@@ -76,9 +76,6 @@ public static class VersionCodec
         }
     }
 
-    /// <summary>What <see cref="Write(ByteWriter, VersionSet)"/> writes, if the set has that at hand; otherwise empty.</summary>
-    public static PackedSet FormOf(VersionSet set) => set.Packed;
-
     /// <summary>A set's siblings, of which the write makes the only one, up to the bytes of its value.</summary>
     internal static void WriteLoneHead(ByteWriter to, Write write, Dot dot)
     {
@@ -87,16 +84,14 @@ public static class VersionCodec
         to.Count(write.Value.Length);
     }
 
-    public static VersionSet ReadVersionSet(ref ByteReader from) => ReadVersionSet(ref from, isInPlace: false);
-
-    private static VersionSet ReadVersionSet(ref ByteReader from, bool isInPlace)
+    public static VersionSet ReadVersionSet(ref ByteReader from)
     {
-        if (!isInPlace && PackedSet.TryRead(ref from, out var packed)) return new VersionSet(packed);
+        if (PackedSet.TryRead(ref from, out var packed)) return new VersionSet(packed);
         var clock = ReadContext(ref from);
         var siblings = new Sibling[from.ListLength(StoreBytes)];
         for (var i = 0; i < siblings.Length; i++)
         {
-            siblings[i] = ReadSibling(ref from, isInPlace && siblings.Length == 1);
+            siblings[i] = ReadSibling(ref from);
             if (!clock.Covers(siblings[i].Dot)) throw new MalformedBytesException("a sibling that its own clock has not seen");
         }
         return new VersionSet(clock, ImmutableCollectionsMarshal.AsImmutableArray(siblings));
@@ -113,11 +108,10 @@ public static class VersionCodec
     public static Record ReadRecord(ref ByteReader from) => ReadRecord(ref from, digest: 0);
 
     /// <param name="digest">That of the record, which was kept with it.</param>
-    /// <param name="isInPlace">The value of a lone sibling, which the next write usually replaces, is a part of the source and no copy.</param>
-    public static Record ReadRecord(ref ByteReader from, ulong digest, bool isInPlace = false)
+    public static Record ReadRecord(ref ByteReader from, ulong digest)
     {
         var before = from.Left;
-        var record = new Record(from.Count(), ReadVersionSet(ref from, isInPlace)) { KeptDigest = digest };
+        var record = new Record(from.Count(), ReadVersionSet(ref from)) { KeptDigest = digest };
         record.EncodedBytes = before - from.Left;
         return record;
     }
@@ -205,21 +199,14 @@ public static class VersionCodec
         if (expiresMs != 0) to.Fixed64((ulong)expiresMs);
     }
 
-    private static Sibling ReadSibling(ref ByteReader from, bool isInPlace)
+    private static Sibling ReadSibling(ref ByteReader from)
     {
         var start = ReadStart(ref from);
-        return start.With(start.Flags.HasFlag(SiblingFlags.Tombstone) ? default : isInPlace ? from.Bytes() : from.KeptBytes());
+        return start.With(start.Flags.HasFlag(SiblingFlags.Tombstone) ? default : from.KeptBytes());
     }
 
     /// <summary>A sibling whose value is at hand.</summary>
     internal static Sibling ReadSiblingWith(ref ByteReader from, ReadOnlyMemory<byte> value) => ReadStart(ref from).With(value);
-
-    /// <summary>The beginning of a sibling: by whom it was written, and when.</summary>
-    internal static (ulong WriteId, long TimestampMs) ReadStamps(ref ByteReader from)
-    {
-        var start = ReadStart(ref from);
-        return (start.WriteId, start.TimestampMs);
-    }
 
     private static SiblingStart ReadStart(ref ByteReader from)
     {

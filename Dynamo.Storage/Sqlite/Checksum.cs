@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
-using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Storage.Sqlite;
@@ -21,12 +20,8 @@ internal static class Checksum
     public static ReadOnlySpan<byte> Checked(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> name)
     {
         if (stored.Length >= Bytes && BinaryPrimitives.ReadUInt32LittleEndian(stored[^Bytes..]) == Of(stored[..^Bytes], name)) return stored[..^Bytes];
-        throw new MalformedBytesException("its checksum does not fit");
+        throw new MalformedBytesException("checksum mismatch");
     }
-
-    /// <summary>Of a key in the table recent, with all that says where it belongs.</summary>
-    public static uint Of(ReadOnlySpan<byte> key, ReadOnlySpan<byte> owner, Token token, long row) =>
-        (uint)XxHash3.HashToUInt64(key, row ^ (long)token.Value ^ (owner.IsEmpty ? 0 : (long)XxHash3.HashToUInt64(owner)));
 
     private static uint Of(ReadOnlySpan<byte> value, ReadOnlySpan<byte> name) => (uint)XxHash3.HashToUInt64(value, (long)XxHash3.HashToUInt64(name));
 }

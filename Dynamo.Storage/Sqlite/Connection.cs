@@ -1,4 +1,5 @@
 using Dynamo.Core.Storage;
+using Dynamo.Storage.Backend;
 using SQLitePCL;
 
 namespace Dynamo.Storage.Sqlite;
@@ -22,13 +23,12 @@ internal sealed class Connection : IDisposable
 
     public sqlite3 Handle { get; }
 
-    /// <param name="usesOwnFiles">See <see cref="StoreFiles"/>.</param>
     /// <exception cref="StoreException">The file cannot be opened.</exception>
-    public static Connection Open(string file, bool mayCreate, bool usesOwnFiles = false)
+    public static Connection Open(string file, bool mayCreate)
     {
         Batteries_V2.Init();
         var flags = raw.SQLITE_OPEN_READWRITE | raw.SQLITE_OPEN_NOMUTEX | (mayCreate ? raw.SQLITE_OPEN_CREATE : 0);
-        var code = raw.sqlite3_open_v2(file, out var handle, flags, usesOwnFiles && Locking is not null ? StoreFiles.Name : Locking);
+        var code = raw.sqlite3_open_v2(file, out var handle, flags, Locking);
         var connection = new Connection(file, handle);
         try
         {
@@ -41,12 +41,6 @@ internal sealed class Connection : IDisposable
             connection.Dispose();
             throw;
         }
-    }
-
-    /// <exception cref="StoreException">The file is read-only; SQLite opens it all the same.</exception>
-    public void CheckWritable()
-    {
-        if (raw.sqlite3_db_readonly(Handle, "main") == 1) throw new StoreException($"the store {_file} cannot be written: it is read-only. It was left as it is");
     }
 
     /// <summary>True: closed as the store's last connection, it leaves the write-ahead log as it is, and does not bring it into the database.</summary>
@@ -68,39 +62,15 @@ internal sealed class Connection : IDisposable
     /// <param name="table">A table's name, and a condition if there is one.</param>
     public bool HasRows(string table) => Prepare($"SELECT 1 FROM {table} LIMIT 1").HasRow();
 
-    public int Changes => raw.sqlite3_changes(Handle);
-
-    /// <summary>The last failure was for lack of space: a full disk, a quota, a file size limit.</summary>
-    public bool IsOutOfRoom { get; private set; }
-
-    public bool IsInTransaction => raw.sqlite3_get_autocommit(Handle) == 0;
-
     /// <exception cref="StoreException">The code is an error.</exception>
     public void Check(int code)
     {
         if (code is raw.SQLITE_OK or raw.SQLITE_ROW or raw.SQLITE_DONE) return;
-        var message = raw.sqlite3_errmsg(Handle).utf8_to_string();
-        // SQLite reports a full disk only for ENOSPC; a quota or a limit shows as a failed write.
-        var isWriteError = raw.sqlite3_extended_errcode(Handle) is raw.SQLITE_IOERR_WRITE or raw.SQLITE_IOERR_SHMSIZE;
-        IsOutOfRoom = isWriteError || (code & 0xff) == raw.SQLITE_FULL;
-        throw new StoreException((code & 0xff) switch
-        {
-            raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB => Damaged(message),
-            raw.SQLITE_FULL => $"the disk of the store {_file} is full ({message})",
-            _ when isWriteError => $"the store {_file} cannot be written ({message}): is its disk, a quota, or a limit of file sizes full?",
-            raw.SQLITE_READONLY or raw.SQLITE_PERM => $"the store {_file} cannot be written ({message})",
-            raw.SQLITE_CANTOPEN => $"the store {_file} cannot be opened ({message}): does its folder exist, and may this user write there?",
-            _ => $"the store {_file} failed: {message} (SQLite error {code})",
-        })
-        {
-            // A damaged page harms only the records on it.
-            IsOfDisk = (code & 0xff) != raw.SQLITE_CORRUPT,
-        };
+        var (message, cause) = (raw.sqlite3_errmsg(Handle).utf8_to_string(), raw.sqlite3_extended_errcode(Handle));
+        throw (code & 0xff) is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB || cause == raw.SQLITE_IOERR_READ
+            ? StoreErrors.Damaged(_file, message)
+            : StoreErrors.DiskFailed(_file, $"{message}, SQLite error {cause}");
     }
-
-    /// <summary>The message for a damaged file.</summary>
-    public string Damaged(string what) =>
-        $"the store {_file} is damaged ({what}). It was left as it is: move it away, and the node's peers fill a new one";
 
     public void Dispose()
     {
@@ -159,8 +129,6 @@ internal sealed class Statement(Connection connection, sqlite3_stmt handle) : ID
     public void Reset() => raw.sqlite3_reset(handle);
 
     public long Number(int column) => raw.sqlite3_column_int64(handle, column);
-
-    public string Text(int column) => raw.sqlite3_column_text(handle, column).utf8_to_string();
 
     /// <summary>Valid until the next step or reset.</summary>
     public ReadOnlySpan<byte> Blob(int column) => raw.sqlite3_column_blob(handle, column);

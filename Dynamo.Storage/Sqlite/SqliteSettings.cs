@@ -4,7 +4,7 @@ namespace Dynamo.Storage.Sqlite;
 /// <param name="SyncsCommits">A write is acknowledged after it is on disk.</param>
 /// <param name="CommitWrites">A transaction with this many writes takes no more.</param>
 /// <param name="CommitBytes">A transaction with this many bytes of keys and values takes no more.</param>
-/// <param name="RecentBytes">Small records gather up to this many bytes, before they go to their places in the file.</param>
+/// <param name="RecentBytes">Has no effect.</param>
 /// <param name="QueueWrites">Maximum number of writes that wait for a transaction; more are refused.</param>
 /// <param name="QueueBytes">Maximum bytes of keys and values that wait; more are refused.</param>
 public sealed record SqliteSettings(string DataDir, bool SyncsCommits, int CommitWrites, int CommitBytes, int RecentBytes, int QueueWrites, long QueueBytes);

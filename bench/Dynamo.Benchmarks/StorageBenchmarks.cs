@@ -10,7 +10,7 @@ using Dynamo.Storage.Sqlite;
 
 namespace Dynamo.Benchmarks;
 
-/// <summary>Both engines with 10,000 keys: one read, and the writes of one transaction. The sqlite engine syncs each one, in the temporary folder.</summary>
+/// <summary>The engines with 10,000 keys: one read, and the writes of one transaction. Durable engines sync each one, in the temporary folder.</summary>
 public class StorageBenchmarks
 {
     private const int Keys = 10_000;
@@ -19,7 +19,7 @@ public class StorageBenchmarks
     private IStorageEngine? _engine;
     private int _next;
 
-    [Params("memory", "sqlite")]
+    [Params("memory", "rocksdb", "sqlite")]
     public string Engine { get; set; } = "";
 
     [GlobalSetup]

@@ -32,7 +32,7 @@ public sealed class AdminTests(AdminTests.ThreeNodes cluster) : IClassFixture<Ad
     public async Task Status_shows_every_node_as_the_others_see_it()
     {
         var table = await DoneAsync("admin", "status");
-        foreach (var word in (string[])["ring epoch 1", "n1", "n2", "n3", "by all", "33.3 %", "uptime", "sqlite"]) Assert.Contains(word, table);
+        foreach (var word in (string[])["ring epoch 1", "n1", "n2", "n3", "by all", "33.3 %", "uptime", "rocksdb"]) Assert.Contains(word, table);
 
         using var json = JsonDocument.Parse(await DoneAsync("admin", "status", "n2", "--json"));
         var node = Assert.Single(json.RootElement.GetProperty("nodes").EnumerateArray());

@@ -1,4 +1,7 @@
+using System.Security.Cryptography;
 using Dynamo.Client;
+using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
 
 namespace Dynamo.Cluster.Tests;
 
@@ -6,41 +9,32 @@ namespace Dynamo.Cluster.Tests;
 [Collection(Crowd.Nodes)]
 public sealed class DestroyedStoreTests : IDisposable
 {
-    private static readonly RequestSettings Soon = new(Timeout: TimeSpan.FromSeconds(2));
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private readonly HostProcess _host = new();
 
     public void Dispose() => _host.Dispose();
 
     [Fact]
-    public async Task It_ends_with_one_line_that_names_the_actor_and_the_reason_and_a_status_of_its_own()
+    public async Task It_serves_nothing_wrong_rebuilds_its_store_and_tells_the_operator()
     {
-        if (!OperatingSystem.IsLinux()) return;
         await _host.StartAsync();
-        await using var dynamo = await _host.ConnectAsync();
-        for (var i = 0; i < 20; i++) await dynamo.PutAsync($"key-{i}", new byte[10_000], DynamoContext.None);
-        Assert.True((await dynamo.GetAsync("key-0")).IsFound);
-        foreach (var file in new[] { _host.Store, _host.Store + "-wal" }) Destroy(file);
+        await using (var first = await _host.ConnectAsync())
+            for (var i = 0; i < 20; i++) await first.PutAsync($"key-{i}", RandomNumberGenerator.GetBytes(10_000), DynamoContext.None);
+        // The restart moves the records to a table file, and empties the caches.
+        _host.Kill();
+        await _host.StartAsync();
+        Destroy(new DirectoryInfo(_host.DataDir).GetFiles("*.sst").MaxBy(file => file.Length)!.FullName);
 
-        var ended = _host.EndAsync();
-        while (!ended.IsCompleted)
-        {
-            try
-            {
-                // After a commit the store reads again what it has read before.
-                await dynamo.PutAsync("another", "x"u8.ToArray(), DynamoContext.None, Soon);
-                await dynamo.GetAsync("key-0", Soon);
-            }
-            catch (DynamoException)
-            {
-                // It can no longer read anything.
-            }
-        }
-        var outcome = await ended;
-        Assert.Equal(4, outcome.Status);
-        var line = Assert.Single(outcome.Errors.Trim().Split('\n'));
-        Assert.Matches("^dynamo-host: node n1 ended: its actor [a-z-]+-n1 (failed 6 times within 60 s, last with|cannot start:) StoreException: the store ", line);
-        Assert.Contains(_host.Store, line, StringComparison.Ordinal);
-        Assert.Contains("failed and is restarted: StoreException: the store ", outcome.Output, StringComparison.Ordinal);
+        await using var dynamo = await _host.ConnectAsync();
+        await Assert.ThrowsAsync<DynamoUnavailableException>(() => dynamo.GetAsync("key-0"));
+        await _host.AwaitLineAsync("not copied: the record of the key key-0 cannot be read");
+        await using var admin = DynamoAdmin.Open();
+        await Waiting.UntilAsync(
+            async () => await admin.StatusAsync(NodeAddress.Parse(_host.Address), Limit) is { StoreFailure: "" } status
+                && status.Warnings.Any(warning => warning.Contains("damaged-1", StringComparison.Ordinal)),
+            Limit);
+        await dynamo.PutAsync("key-0", "new"u8.ToArray(), DynamoContext.None);
+        Assert.Equal("new"u8.ToArray(), (await dynamo.GetAsync("key-0")).Values.Single().ToArray());
     }
 
     // Overwritten in place with the same length: the node's open handles and mappings stay valid.

@@ -8,7 +8,8 @@ namespace Dynamo.Cluster.Tests;
 [Collection(Crowd.Clusters)]
 public sealed class FullDiskTests : IDisposable
 {
-    private const int MaxFileBytes = 4 << 20;
+    // Less than one value.
+    private const int MaxFileBytes = 64 << 10;
     private readonly HostProcess _host = new();
 
     public void Dispose() => _host.Dispose();
@@ -18,31 +19,27 @@ public sealed class FullDiskTests : IDisposable
     {
         if (!OperatingSystem.IsLinux()) return;
         await _host.StartAsync();
-        _host.LimitFiles(MaxFileBytes);
         await using var dynamo = await _host.ConnectAsync();
 
-        // Far more than the limit in total, but each value replaces the one before: the write-ahead log is emptied in time.
-        var context = DynamoContext.None;
-        for (var i = 0; i < 100; i++) context = (await dynamo.PutAsync("over and over", Value(i), context)).Context;
+        const int stored = 5;
+        for (var i = 0; i < stored; i++) await dynamo.PutAsync($"key-{i}", Value(i), DynamoContext.None);
 
-        var stored = 0;
-        var failed = await Assert.ThrowsAsync<DynamoUnavailableException>(async () =>
-        {
-            for (; stored < 100; stored++) await dynamo.PutAsync($"key-{stored}", Value(stored), DynamoContext.None);
-        });
+        _host.LimitFiles(0);
+        var failed = await Assert.ThrowsAsync<DynamoUnavailableException>(
+            () => dynamo.PutAsync($"key-{stored}", Value(stored), DynamoContext.None));
         Assert.Contains("node n1 could not store the write", failed.Message, StringComparison.Ordinal);
-        Assert.Contains(_host.Store, failed.Message, StringComparison.Ordinal);
-        Assert.Contains("is its disk, a quota, or a limit of file sizes full?", failed.Message, StringComparison.Ordinal);
-        Assert.InRange(stored, 1, 50);
+        Assert.Contains(_host.DataDir, failed.Message, StringComparison.Ordinal);
+        Assert.Contains("File too large", failed.Message, StringComparison.Ordinal);
+        Assert.True(failed.MayHaveTakenEffect);
         await AssertHeldAsync(dynamo, stored);
         await using var admin = DynamoAdmin.Open();
-        Assert.Contains("is its disk, a quota, or a limit of file sizes full?", (await StatusAsync(admin)).StoreFailure, StringComparison.Ordinal);
+        Assert.Contains($"the disk of the store {_host.DataDir} failed", (await StatusAsync(admin)).StoreFailure, StringComparison.Ordinal);
         for (var i = 0; i < 20; i++) await Assert.ThrowsAsync<DynamoUnavailableException>(() => dynamo.PutAsync($"key-{stored}", Value(stored), DynamoContext.None));
         await _host.AwaitLineAsync("writes were not stored: ");
 
         _host.LimitFiles(null);
+        await Waiting.UntilAsync(async () => (await StatusAsync(admin)).StoreFailure == "", TimeSpan.FromSeconds(30));
         await dynamo.PutAsync($"key-{stored}", Value(stored), DynamoContext.None);
-        Assert.Equal("", (await StatusAsync(admin)).StoreFailure);
         await _host.AwaitLineAsync("writes are stored again");
         var log = (await _host.KilledAsync()).Output.Split('\n');
         Assert.Single(log, line => line.Contains("writes were not stored: ", StringComparison.Ordinal));
@@ -50,7 +47,6 @@ public sealed class FullDiskTests : IDisposable
         await _host.StartAsync();
         await using var again = await _host.ConnectAsync();
         await AssertHeldAsync(again, stored + 1);
-        Assert.Equal(Value(99), (await again.GetAsync("over and over")).Values.Single().ToArray());
     }
 
     private Task<NodeStatus> StatusAsync(DynamoAdmin admin) => admin.StatusAsync(NodeAddress.Parse(_host.Address), TimeSpan.FromSeconds(30));
@@ -70,7 +66,7 @@ public sealed class FullDiskTests : IDisposable
             var put = await dynamo.PutAsync($"key-{i}", Value(i), DynamoContext.None);
             if (put.Took.All(t => t.Node.Name != "n1")) refused++;
         }
-        Assert.InRange(refused, 50, 150);
+        Assert.Equal(150, refused);
     }
 
     private static async Task AssertHeldAsync(DynamoClient dynamo, int keys)

@@ -24,7 +24,7 @@ internal sealed class SmallDisk : IDisposable
     /// <summary>Takes all the room that is left.</summary>
     public void Fill()
     {
-        using var filler = File.Create(Filler, bufferSize: 0);
+        using var filler = new FileStream(Filler, FileMode.Append, FileAccess.Write, FileShare.None, bufferSize: 0);
         var block = new byte[1 << 20];
         for (var size = block.Length; size >= 4096;)
         {
@@ -69,7 +69,7 @@ internal sealed class SmallDisk : IDisposable
         }
     }
 
-    private static void Run(string program, params string[] arguments)
+    public static void Run(string program, params string[] arguments)
     {
         using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
         var errors = process.StandardError.ReadToEnd();

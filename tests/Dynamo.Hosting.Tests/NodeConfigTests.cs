@@ -19,7 +19,7 @@ public sealed class NodeConfigTests : IDisposable
     [Theory]
     [InlineData("dynamo.node.weight = 0", "dynamo.node.weight = '0': expected a whole number from 1 to 1000")]
     [InlineData("dynamo.node.wieght = 2", "dynamo.node.wieght is not a setting: did you mean 'weight'?")]
-    [InlineData("dynamo.storage.engine = tape", "dynamo.storage.engine = 'tape': expected sqlite or memory")]
+    [InlineData("dynamo.storage.engine = tape", "dynamo.storage.engine = 'tape': expected rocksdb or sqlite or memory")]
     [InlineData("akka.remote.dot-netty.tcp.port = 70000", "akka.remote.dot-netty.tcp.port = '70000': a whole number from 0 to 65535 is wanted")]
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = NaN", "akka.remote.dot-netty.tcp.maximum-frame-size = 'NaN': expected a size from 0 to 2147483647 bytes")]
     [InlineData("akka.remote.dot-netty.tcp.public-port = 70000", "akka.remote.dot-netty.tcp.public-port = '70000': a whole number from 0 to 65535 is wanted")]

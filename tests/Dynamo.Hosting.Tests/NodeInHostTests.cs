@@ -32,7 +32,7 @@ public sealed class NodeInHostTests : IDisposable
             await dynamo.PutAsync("cart", Encoding.UTF8.GetBytes($"{round}"), seen.Context);
             var running = host.Services.GetRequiredService<RunningNode>();
             Assert.Equal(config.Contact, running.Address.ToString());
-            Assert.Equal("sqlite", running.Engine);
+            Assert.Equal("rocksdb", running.Engine);
             Assert.Null(running.Gone);
             await host.StopAsync();
         }
@@ -118,9 +118,9 @@ public sealed class NodeInHostTests : IDisposable
             using var host = Build(services => services.AddDynamoNode(NodeConfig.Parse(Hocon(0))).AddSingleton<ILoggerProvider>(lines));
             await host.StartAsync();
             await host.StopAsync();
-            File.Delete(_folder.At("data/store.db"));
+            foreach (var file in Directory.GetFiles(_folder.At("data")).Where(f => Path.GetFileName(f) != "last-commit")) File.Delete(file);
         }
-        Assert.Single(lines.All, l => l.StartsWith($"Dynamo.Hosting.RunningNode Warning the store {_folder.At("data/store.db")} was missing", StringComparison.Ordinal));
+        Assert.Single(lines.All, l => l.StartsWith($"Dynamo.Hosting.RunningNode Warning the store {_folder.At("data")} was missing", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -71,7 +71,7 @@ public sealed class Meetings(SimCluster cluster)
     {
         Work.OtherFault => isOther,
         Work.RingChange => !node.State.Ring.IsSettled,
-        Work.Hints => cluster.Members.Any(n => n.Disk.Records.Keys.Any(k => k.HintFor is { } owner && (n == node || owner == node.Id))),
+        Work.Hints => cluster.Members.Any(n => n.Engine!.HintCounts().Any(hints => n == node || hints.Owner == node.Id)),
         _ => _last.TryGetValue((node.Id.Name, work), out var at) && cluster.World.Now - at < Recently,
     };
 

@@ -10,7 +10,7 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Storage.Tests;
 
 /// <summary>The contract of every storage engine; run against each of them.</summary>
-public abstract class EngineContract : IDisposable
+public abstract partial class EngineContract : IDisposable
 {
     private static readonly Token Lowest = new(0);
     private static readonly Token Highest = new(ulong.MaxValue);
@@ -380,7 +380,7 @@ public abstract class EngineContract : IDisposable
     [Fact]
     public async Task A_snapshot_holds_what_was_there_whatever_is_written_later()
     {
-        // More than is copied in one step, and two keys that share a token.
+        // Several pages, and two keys that share a token.
         var large = new string('x', 50_000);
         await _engine.StoreAsync([.. Enumerable.Range(0, 200).Select(i => new MergeIn(new RecordKey(StorageKey.Of($"key-{i}")), Given.Value($"{i}{large}", 1), ConflictMode.Siblings))]);
         foreach (var name in new[] { "a", "b" }) await MergeAsync(Colliding(name, 5), Given.Value(name, 1));
@@ -396,13 +396,12 @@ public abstract class EngineContract : IDisposable
                 var key = new RecordKey(StorageKey.Of($"key-{100 + step++}"));
                 await _engine.StoreAsync([new DropIf(key, _engine.Read(key).Versions)]);
             }
-            while (snapshot.CopyMore() < 1);
+            while (step < 3);
             await MergeAsync("last", Given.Value("new", 2));
             Assert.Equal(before, Digests(snapshot.Scan));
         }
         Assert.NotEqual(before, Digests(_engine.Scan));
         using var next = _engine.TakeSnapshot();
-        next.CopyAll();
         Assert.Equal(Digests(_engine.Scan), Digests(next.Scan));
 
         static List<string> Digests(Func<Token, Token, StorageKey?, int, IReadOnlyList<StoredRecord>> scan)
@@ -435,9 +434,6 @@ public abstract class EngineContract : IDisposable
         while (_engine.ScanHints(Given.N2, After(), 100) is { Count: > 0 } page) pages.Add(page);
         Assert.Equal([3, 3, 3, 1], pages.Select(p => p.Count));
         Assert.Equal(keys, pages.SelectMany(p => p).Select(r => r.Key));
-
-        await _engine.ScanInOrder(Lowest, Highest, keys[0], 100, page => pages = [page]).WaitAsync(Given.Long);
-        Assert.Equal(keys[1..4], pages[0].Select(r => r.Key));
     }
 
     [Fact]
@@ -550,7 +546,9 @@ public abstract class EngineContract : IDisposable
         Assert.Equal(callers * each, _engine.Read(new RecordKey(StorageKey.Of("shared"))).Versions.Siblings.Length);
         Assert.Equal((callers * each) + 1, _engine.Figures.Keys);
         Assert.Equal(Enumerable.Range(1, heard.Count).Select(i => (long)i), heard.Select(c => c.Number));
-        Assert.Equal(callers * each * 2, heard.Sum(c => c.Changes.Length));
+        Assert.Equal(
+            _engine.ScanSummaries(Lowest, Highest, null, 1000).Aggregate(0UL, (all, key) => all ^ key.Digest),
+            heard.SelectMany(c => c.Changes).Aggregate(0UL, (all, change) => all ^ change.Digests));
         Assert.Equal(heard.Count, _engine.LastCommit);
     }
 
@@ -565,14 +563,14 @@ public abstract class EngineContract : IDisposable
         _engine.Watch(committed =>
         {
             lock (copy)
-                foreach (var (token, digests) in committed.Changes)
+                foreach (var (token, digests, _) in committed.Changes)
                     if (isOver.Task.IsCompleted || token.Value <= scannedTo?.Token.Value) copy[token] = copy.GetValueOrDefault(token) ^ digests;
         });
-        void HandOver(IReadOnlyList<StoredRecord> records)
+        void HandOver(IReadOnlyList<KeySummary> records)
         {
             lock (copy)
             {
-                foreach (var (key, record) in records) copy.Add(key.Token, record.Digest(key));
+                foreach (var summary in records) copy.Add(summary.Key.Token, summary.Digest);
                 if (records.Count == 0) isOver.TrySetResult();
                 else scannedTo = records[^1].Key;
             }

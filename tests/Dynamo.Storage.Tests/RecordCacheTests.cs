@@ -1,83 +1,67 @@
 using Dynamo.Core.Ring;
-using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
-using Dynamo.Storage.Sqlite;
+using Dynamo.Core.Wire;
+using Dynamo.Storage.Store;
 using Dynamo.Tests.Support;
 
 namespace Dynamo.Storage.Tests;
 
 public sealed class RecordCacheTests
 {
-    private static readonly RecordKey Key = new(StorageKey.Of("k"));
-    private static readonly Record Old = new(1, Given.Value("old", store: 1));
-    private static readonly Record New = new(1, Given.Value("new", store: 2));
-    private static readonly Record Large = new(1, Given.Value(new string('x', 5000), store: 3));
-    private readonly RecordCache _cache = new();
+    private static readonly StorageKey Key = StorageKey.Of("a");
+    private readonly RecordCache _cache = new(4096);
 
     [Fact]
-    public void What_was_read_is_kept()
+    public void A_hit_is_always_the_last_update()
     {
-        Assert.Null(_cache.Find(Key));
-        Assert.Null(_cache.FindDigest(Key));
-        Assert.Same(Old, _cache.Read(Key, _ => Old));
-        Assert.Equal(Old, _cache.Find(Key));
-        Assert.Equal(Old.Digest(Key.Key), _cache.FindDigest(Key));
-        Assert.Null(_cache.Find(KeyOf("other")));
-    }
-
-    [Fact]
-    public void That_there_is_no_record_is_kept_too()
-    {
-        _cache.Read(Key, _ => Record.None);
-        Assert.Equal(Record.None, _cache.Find(Key));
-        Assert.Equal(0UL, _cache.FindDigest(Key));
-    }
-
-    [Fact]
-    public void A_large_record_is_not_kept()
-    {
-        Assert.Same(Large, _cache.Read(Key, _ => Large));
-        Assert.Null(_cache.Find(Key));
-    }
-
-    [Fact]
-    public void A_commit_removes_what_was_read_before()
-    {
-        _cache.Read(Key, _ => Old);
-        Commit(Key with { HintFor = Given.N2 });
-        Assert.Equal(Old, _cache.Find(Key));
-        Commit(Key);
-        Assert.Null(_cache.Find(Key));
-    }
-
-    [Fact]
-    public void What_was_read_during_a_commit_is_not_kept()
-    {
-        var read = _cache.Read(Key, _ =>
+        var (random, last, hits) = (new Random(1), new Dictionary<StorageKey, (string Value, ulong Digest)>(), 0);
+        for (var step = 1UL; step < 5000; step++)
         {
-            // The file was read just before this commit.
-            Commit(Key);
-            return Old;
-        });
-        Assert.Same(Old, read);
-        Assert.Null(_cache.Find(Key));
-    }
-
-    [Fact]
-    public void Those_read_last_stay_when_room_runs_out()
-    {
-        var value = new string('x', 2000);
-        for (var i = 0; i < 50_000; i++)
-        {
-            _cache.Read(KeyOf($"k-{i}"), _ => new Record(i, Given.Value(value, store: 1)));
-            _cache.Find(KeyOf("k-0"));
+            // Some keys share a token, and some values are too large to keep.
+            var number = random.Next(30);
+            var key = new StorageKey(StorageKey.Of($"{number}").Encoded, new Token((ulong)number % 25));
+            var value = $"{step}{new string('x', random.Next(random.Next(9) == 0 ? 2000 : 200))}";
+            _cache.Update(key, step, RowOf(value));
+            last[key] = (value, step);
+            if (step % 500 == 0) _cache.Clear();
+            foreach (var (known, expected) in last)
+            {
+                Assert.Equal(expected.Digest, _cache.FindDigest(known) ?? expected.Digest);
+                if (_cache.Find(known) is not { } found) continue;
+                Assert.Equal(expected.Value, Given.Text(found.Versions));
+                hits++;
+            }
         }
-        Assert.Null(_cache.Find(KeyOf("k-1")));
-        Assert.Equal(0, _cache.Find(KeyOf("k-0"))!.TenureStart);
-        Assert.Equal(49_999, _cache.Find(KeyOf("k-49999"))!.TenureStart);
+        Assert.True(hits > 30_000, $"only {hits} hits");
     }
 
-    private static RecordKey KeyOf(string key) => new(StorageKey.Of(key));
+    [Fact]
+    public void A_read_that_a_commit_has_overtaken_is_not_cached()
+    {
+        var version = _cache.VersionOf(Key);
+        _cache.Update(Key, 2, RowOf("new"));
+        _cache.Fill(Key, version, 1, RowOf("old"));
+        Assert.Equal("new", Given.Text(_cache.Find(Key)!.Versions));
 
-    private void Commit(RecordKey key) => _cache.Committed([new Applied(key, Old, New)]);
+        version = _cache.VersionOf(Key);
+        _cache.Clear();
+        _cache.Fill(Key, version, 1, RowOf("old"));
+        Assert.Null(_cache.FindDigest(Key));
+    }
+
+    [Fact]
+    public void A_digest_alone_is_no_record_unless_it_says_that_there_is_none()
+    {
+        _cache.Fill(Key, _cache.VersionOf(Key), 7, []);
+        Assert.Equal((7UL, null), (_cache.FindDigest(Key), _cache.Find(Key)));
+        _cache.Update(Key, 0, []);
+        Assert.Equal((0UL, Record.None), (_cache.FindDigest(Key), _cache.Find(Key)));
+    }
+
+    private static byte[] RowOf(string value)
+    {
+        var row = new ByteWriter();
+        VersionCodec.Write(row, new Record(0, Given.Value(value, 1)));
+        return row.ToArray();
+    }
 }

@@ -24,13 +24,6 @@ internal static class EngineCalls
         await Task.Yield();
     }
 
-    public static void CopyAll(this IStoreSnapshot snapshot)
-    {
-        while (snapshot.CopyMore() < 1)
-        {
-        }
-    }
-
     /// <param name="act">Runs while the writer is held; the tasks that it returns complete once the writer continues.</param>
     public static async Task WhileHeldAsync(this IStorageEngine engine, Func<Task<Task[]>> act)
     {

@@ -44,6 +44,12 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public StoreFigures Figures => inner.Figures;
 
+    public string? Failure => (_failure as StoreException)?.Message ?? inner.Failure;
+
+    public long Tombstones => inner.Tombstones;
+
+    public DiskStats Disk => inner.Disk;
+
     public long LastCommit => inner.LastCommit;
 
     /// <summary>From now on writes wait for <see cref="Release"/>.</summary>
@@ -136,19 +142,12 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public void Watch(Action<Committed> observer) => inner.Watch(observer);
 
-    public Task ScanInOrder(Token first, Token last, StorageKey? after, int max, Action<IReadOnlyList<StoredRecord>> handOver)
+    public Task ScanInOrder(Token first, Token last, StorageKey? after, int max, Action<IReadOnlyList<KeySummary>> handOver)
     {
         Interlocked.Increment(ref _scans);
         lock (_gate)
             if (_scanFailure is not null) return Task.FromException(_scanFailure);
-        try
-        {
-            return inner.ScanInOrder(first, last, after, max, page => handOver(Readable(page)));
-        }
-        catch (StoreException e)
-        {
-            return Task.FromException(e);
-        }
+        return inner.ScanInOrder(first, last, after, max, handOver);
     }
 
     public IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max)
@@ -174,13 +173,42 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
         return Readable(inner.ScanHints(owner, after, max));
     }
 
+    public TreeCheckpoint? LoadTrees()
+    {
+        lock (_gate) return _treesFailure is null ? inner.LoadTrees() : throw _treesFailure;
+    }
+
+    public Task SaveTreesAsync(Func<TreeCheckpoint> take) => inner.SaveTreesAsync(take);
+
+    public void ReplayCommits(long after, long upTo, Action<Committed> apply) => inner.ReplayCommits(after, upTo, apply);
+
+    public IReadOnlyList<KeySummary> ScanSummaries(Token first, Token last, StorageKey? after, int max)
+    {
+        TakeTime();
+        return inner.ScanSummaries(first, last, after, max);
+    }
+
+    public IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max) => inner.ListKeys(range, prefix, max);
+
+    public IReadOnlyList<KeySummary> ListBuckets(KeyRange range, long nowMs, int max) => inner.ListBuckets(range, nowMs, max);
+
+    public IReadOnlyList<DueKey> ScanDue(DueKind kind, long upTo, DueKey? after, int max)
+    {
+        TakeTime();
+        return inner.ScanDue(kind, upTo, after, max);
+    }
+
+    public IReadOnlyList<BucketSize> BucketSizes(string after, int max) => inner.BucketSizes(after, max);
+
+    public Task<bool> DropRangeAsync(Token first, Token last, ulong digests) => inner.DropRangeAsync(first, last, digests);
+
+    public Task CompactAsync() => inner.CompactAsync();
+
     public IStoreSnapshot TakeSnapshot() => inner.TakeSnapshot();
 
     public byte[]? GetMeta(string name)
     {
         TakeTime();
-        lock (_gate)
-            if (name == "trees" && _treesFailure is not null) throw _treesFailure;
         return inner.GetMeta(name);
     }
 

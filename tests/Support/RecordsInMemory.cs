@@ -7,15 +7,13 @@ namespace Dynamo.Tests.Support;
 /// <param name="records">By token, then key.</param>
 public sealed class RecordsInMemory(IReadOnlyList<StoredRecord> records) : IStoreSnapshot
 {
-    public double CopyMore() => 1;
-
     public IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max)
     {
         var page = new List<StoredRecord>();
         var room = PageRoom.For(max);
         for (var at = PlaceOf(first, after); at < records.Count && records[at].Key.Token.CompareTo(last) <= 0; at++)
         {
-            if (!room.TryTake(PageRoom.SizeOf(records[at].Key, records[at].Record.Versions))) break;
+            if (!room.TryTake(records[at].Key.Encoded.Length + records[at].Record.Versions.ValueBytes)) break;
             page.Add(records[at]);
         }
         return page;

@@ -1,3 +1,4 @@
+using System.Formats.Tar;
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
 
@@ -8,11 +9,14 @@ internal static class Versions
 {
     /// <summary>The name of each kept version, the oldest first.</summary>
     public static IReadOnlyList<string> All { get; } =
-        [.. Directory.GetDirectories(Folder()).Select(d => Path.GetFileName(d)).OrderBy(name => Version.Parse(name.TrimStart('v')))];
+        [.. Directory.GetDirectories(Folder(), "v*").Select(d => Path.GetFileName(d)).OrderBy(name => Version.Parse(name.TrimStart('v')))];
 
-    /// <summary>VERSION/FILE of each kept store, the oldest first: as it was closed in order, and since 0.3 also as a crash leaves it.</summary>
+    /// <summary>VERSION/FILE of each kept store: a release's data folder, or only its file store.db.</summary>
     public static IReadOnlyList<string> Stores { get; } =
-        [.. All.SelectMany(version => Directory.GetFiles(At(version), "*.db.gz").Order(StringComparer.Ordinal).Select(file => $"{version}/{Path.GetFileName(file)}"))];
+    [
+        .. new[] { "store.*.gz", "crashed.*.gz" }.SelectMany(name => Directory.GetFiles(Folder(), name, SearchOption.AllDirectories))
+            .Select(file => Path.GetRelativePath(Folder(), file)).Order(StringComparer.Ordinal),
+    ];
 
     /// <summary>The version whose files `tests/Versions/write` asks for.</summary>
     public static string? ToWrite => Environment.GetEnvironmentVariable("DYNAMO_WRITE_VERSION") is { Length: > 0 } version ? version : null;
@@ -24,6 +28,11 @@ internal static class Versions
     {
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
         using var from = new GZipStream(File.OpenRead(At(store)), CompressionMode.Decompress);
+        if (store.EndsWith(".tar.gz", StringComparison.Ordinal))
+        {
+            TarFile.ExtractToDirectory(from, Path.GetDirectoryName(file)!, overwriteFiles: true);
+            return;
+        }
         using var to = File.Create(file);
         from.CopyTo(to);
     }

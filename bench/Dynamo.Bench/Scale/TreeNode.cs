@@ -19,7 +19,7 @@ internal sealed class TreeNode
     {
         (Owners, _keys, _overwritten) = (owners, keys, overwritten);
         Forest = new Forest(owners.View.Ring.PartitionCount);
-        foreach (var key in keys) Forest.Scanned([new StoredRecord(key, new Record(0, SetOf(key)))]);
+        foreach (var key in keys) Forest.Scanned([(key, VersionCodec.Digest(key, SetOf(key)))]);
         Forest.Scanned([]);
     }
 

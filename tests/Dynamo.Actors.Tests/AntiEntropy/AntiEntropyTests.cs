@@ -134,29 +134,26 @@ public sealed class AntiEntropyTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public async Task Trees_saved_at_a_clean_stop_are_used_and_stale_ones_are_not()
+    public async Task After_a_crash_the_trees_are_complete_without_a_scan()
     {
         using var folder = new StoreFolder();
-        using (var engine = folder.Open())
+        using var engine = folder.Open();
+        await engine.StoreAsync([Merge("a", Apple)]);
+        using var running = new TreeNode(Given.N1, engine);
+        AwaitBuilt(running);
+        await engine.StoreAsync([Merge("a", Pear), Merge("b", Apple)]);
+
+        using var crashed = folder.OpenIn(folder.CrashCopy());
+        using var restarted = new TreeNode(Given.N1, crashed);
+        AwaitBuilt(restarted);
+        Assert.Equal(0, restarted.Engine.Scans);
+        Assert.Equal(HashesOf(running), HashesOf(restarted));
+
+        ulong[] HashesOf(TreeNode node) => [.. Enumerable.Range(0, 4).SelectMany(partition =>
         {
-            await engine.StoreAsync([Merge("a", Apple)]);
-            using var node = new TreeNode(Given.N1, engine);
-            AwaitBuilt(node);
-            Assert.True(node.Engine.Scans > 0);
-        }
-        using (var engine = folder.Open())
-        {
-            using var node = new TreeNode(Given.N1, engine);
-            AwaitBuilt(node);
-            Assert.Equal(0, node.Engine.Scans);
-        }
-        using (var engine = folder.Open()) await engine.StoreAsync([Merge("b", Apple)]);
-        using (var engine = folder.Open())
-        {
-            using var node = new TreeNode(Given.N1, engine);
-            AwaitBuilt(node);
-            Assert.True(node.Engine.Scans > 0);
-        }
+            node.AntiEntropy.Tell(new TreeNodes(partition, 0, [0]), TestActor);
+            return ExpectMsg<TreeHashes>(Given.Long).Hashes;
+        })];
     }
 
     [Fact]
@@ -199,8 +196,8 @@ public sealed class AntiEntropyTests : Akka.TestKit.Xunit2.TestKit
             },
             Given.Long, Given.Often);
         // The trees' reader and the replica may both meet a record.
-        var told = Enumerable.Range(0, 2).Select(_ => errors.ExpectMsg<Error>(Given.Long).Message.ToString()!).Order();
-        Assert.Equal(["a record is skipped: the record of the key key-60 is damaged", "a record is skipped: the record of the key key-7 is damaged"], told);
+        // Only key-60 differs, so only its value is read.
+        Assert.Equal("a record is skipped: the record of the key key-60 is damaged", errors.ExpectMsg<Error>(Given.Long).Message.ToString());
         Assert.False(errors.HasMessages);
     }
 

@@ -52,10 +52,9 @@ public sealed class LostTreesTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<
     public async Task Damaged_saved_trees_are_built_anew()
     {
         using var folder = new StoreFolder();
-        using (var first = folder.Open()) await first.NameAsync("trees", [1, 2, 3]);
-        folder.Change("UPDATE meta SET value = x'01020304050607' WHERE name = 'trees'");
         using var engine = folder.Open();
-        Assert.Throws<StoreException>(() => engine.GetMeta("trees"));
+        await engine.SaveTreesAsync(() => new TreeCheckpoint(0, new byte[] { 1, 2, 3 }));
+        await Task.Yield();
         var settings = Given.Settings("dynamo { ring.partitions = 4, anti-entropy { interval = 60s, scan-pause = 1ms } }");
         var actor = Sys.ActorOf(AntiEntropyActor.Props(settings, engine, Sys.StartReplica(engine), Given.Pace()));
         this.AwaitTrees(actor);
@@ -84,7 +83,7 @@ public sealed class LostTreesTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<
         await writing;
 
         var expected = new Forest(Partitions);
-        expected.Scanned(engine.Scan(new Token(0), new Token(ulong.MaxValue), null, Keys));
+        expected.Scanned([.. engine.Scan(new Token(0), new Token(ulong.MaxValue), null, Keys).Select(r => (r.Key, r.Record.Digest(r.Key)))]);
         for (var partition = 0; partition < Partitions; partition++)
         {
             actor.Tell(new TreeNodes(partition, 0, [0]), TestActor);

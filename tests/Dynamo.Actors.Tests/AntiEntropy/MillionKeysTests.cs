@@ -73,7 +73,7 @@ public sealed class MillionKeysTests(SerializerFixture fixture, ITestOutputHelpe
             _records = new List<StoredRecord>(keys.Length);
             foreach (var key in keys)
                 if (held(key) is { } set) _records.Add(new StoredRecord(key, new Record(0, set)));
-            Forest.Scanned(_records);
+            Forest.Scanned([.. _records.Select(r => (r.Key, r.Record.Digest(r.Key)))]);
             Forest.Scanned([]);
         }
 

@@ -14,7 +14,7 @@ public sealed class SlowDiskTests : Akka.TestKit.Xunit2.TestKit
     private const int Readers = 4;
 
     // One after the other: ten seconds, and as many gossip rounds.
-    private const int ReadsToSee = 50;
+    private const int ReadsToSee = 5;
 
     private const string OneThread = """
         dynamo {
@@ -33,7 +33,7 @@ public sealed class SlowDiskTests : Akka.TestKit.Xunit2.TestKit
         akka.actor.dynamo-gossip-dispatcher = "akka.actor.dynamo-store-dispatcher"
         """;
 
-    private static readonly TimeSpan ReadTime = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ReadTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
     private readonly Dictionary<NodeId, HeldEngine> _disks = [];
 

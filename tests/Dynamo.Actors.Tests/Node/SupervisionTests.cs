@@ -61,7 +61,7 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
     {
         Start();
         _engine.FailReads(NoDisk);
-        for (var i = 0; i <= RestartRecord.MaxRestarts; i++) Actor(NodePaths.Replica).Tell(Read(), TestActor);
+        for (var i = 0; i <= RestartRecord.MaxRestarts; i++) Actor(NodePaths.Reader).Tell(Read(), TestActor);
         AwaitEnd("node n1 ended: its actor reader-n1 failed 6 times within 60 s, last with StoreException: the disk does not answer");
     }
 
@@ -69,6 +69,8 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
     [InlineData(NodePaths.Coordinator)]
     [InlineData(NodePaths.Replica)]
     [InlineData(NodePaths.Reader)]
+    [InlineData(NodePaths.Scanner)]
+    [InlineData(NodePaths.Expiry)]
     [InlineData(NodePaths.Hints)]
     [InlineData(NodePaths.AntiEntropy)]
     [InlineData(NodePaths.Reaper)]
@@ -139,10 +141,10 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
         for (var i = 0; i < 2; i++)
         {
             _engine.FailReads(NoDisk);
-            Actor(NodePaths.Replica).Tell(Read(), TestActor);
+            Actor(NodePaths.Reader).Tell(Read(), TestActor);
             Assert.Same(NoDisk, ExpectRestart("reader-n1 failed and is restarted").Cause);
             _engine.FailReads(null);
-            Actor(NodePaths.Replica).Tell(Read(), TestActor);
+            Actor(NodePaths.Reader).Tell(Read(), TestActor);
             ExpectMsg<ReadAnswers>(Given.Long);
         }
         Assert.Null(Ended);

@@ -23,7 +23,7 @@ public class DynamoSettingsTests
         Assert.Equal(new BucketOptions(new QuorumRules(3, 2, 2), ConflictMode.Siblings, 20), settings.Bucket);
         Assert.Equal(new LimitSettings(new RequestLimits(1024, 1 << 20), 1000, 20_000, 512 << 10, 4 << 20), settings.Limits);
         Assert.Equal(new TimeoutSettings(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(3)), settings.Request);
-        Assert.Equal(new StorageSettings("sqlite", new SqliteSettings("data", SyncsCommits: true, CommitWrites: 4096, CommitBytes: 8 << 20, RecentBytes: 32 << 20, QueueWrites: 100_000, QueueBytes: 64 << 20)), settings.Storage);
+        Assert.Equal(new StorageSettings("rocksdb", new SqliteSettings("data", SyncsCommits: true, CommitWrites: 4096, CommitBytes: 8 << 20, RecentBytes: 32 << 20, QueueWrites: 100_000, QueueBytes: 64 << 20)), settings.Storage);
         Assert.Equal(new HintSettings(1_000_000, 1 << 30, 200, TimeSpan.FromMilliseconds(100)), settings.Hints);
         Assert.Equal(0, settings.RandomSeed);
     }
@@ -125,7 +125,7 @@ public class DynamoSettingsTests
     [InlineData("background.target-latency", "0s", "'0s'", "a duration from 1ms to 60s")]
     [InlineData("background.busy-pause", "2m", "'2m'", "a duration from")]
     [InlineData("background.work-share", "0", "'0'", "a number from 0.01 to 1")]
-    [InlineData("storage.engine", "paper", "'paper'", "sqlite or memory")]
+    [InlineData("storage.engine", "paper", "'paper'", "rocksdb or sqlite or memory")]
     [InlineData("storage.data-dir", "\"\"", "''", "a folder")]
     [InlineData("storage.durability", "maybe", "'maybe'", "commit or os")]
     [InlineData("storage.commit-writes", "0", "'0'", "a whole number from 1")]

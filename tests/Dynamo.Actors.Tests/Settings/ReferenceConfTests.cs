@@ -70,6 +70,7 @@ public class ReferenceConfTests
         ["storage.commit-bytes"] = "1KiB",
         ["storage.recent-bytes"] = "1KiB",
         ["storage.queue-writes"] = "1",
+        ["memory"] = "200MiB",
         ["storage.queue-bytes"] = "1KiB",
         ["http.enabled"] = "off",
         ["http.hostname"] = "0.0.0.0",

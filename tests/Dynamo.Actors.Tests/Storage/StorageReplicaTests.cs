@@ -134,23 +134,6 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public async Task A_store_that_turns_out_to_be_an_old_copy_is_logged()
-    {
-        using var folder = new StoreFolder();
-        folder.Open(newId: 1).Dispose();
-        var old = folder.CrashCopy();
-        using var engine = folder.Open();
-        await engine.StoreAsync([new Mint(new RecordKey(A), Given.Write("x"), ConflictMode.Siblings)]);
-        using var copy = folder.OpenIn(old, newId: 2);
-        Sys.EventStream.Subscribe(TestActor, typeof(Error));
-        Sys.StartReplica(copy).Tell(WriteOf(A, engine.Read(new RecordKey(A)).Versions), TestActor);
-        Assert.Contains(
-            "others have seen writes of the store 0000000000000001 that it does not have: it is an old copy, has lost its tail, or its disk failed. It writes as 0000000000000002 from now on",
-            ExpectMsg<Error>(Given.Long).ToString(), StringComparison.Ordinal);
-        ExpectMsg<WriteAnswers>(Given.Long);
-    }
-
-    [Fact]
     public void Coordinated_writes_are_minted()
     {
         _replica.Tell(new MintBatch([new MintItem(new Mint(new RecordKey(A), Given.Write("x"), ConflictMode.Siblings)), new MintItem(new Mint(new RecordKey(B), Given.Write("y"), ConflictMode.Siblings))]), TestActor);

@@ -5,7 +5,6 @@ using Dynamo.Actors.Storage;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
-using Dynamo.Storage.Memory;
 using Dynamo.Tests.Support;
 
 namespace Dynamo.Actors.Tests.Storage;
@@ -13,14 +12,13 @@ namespace Dynamo.Actors.Tests.Storage;
 public sealed class StoreFailuresTests : Akka.TestKit.Xunit2.TestKit
 {
     private static readonly TimeSpan Start = TimeSpan.FromHours(1);
-    private readonly MemoryEngine _engine = new(new StoreId(1));
     private readonly StoreFailures _failures;
 
     public StoreFailuresTests()
     {
         Sys.EventStream.Subscribe(TestActor, typeof(Error));
         Sys.EventStream.Subscribe(TestActor, typeof(Info));
-        _failures = new StoreFailures(Sys.Log, _engine);
+        _failures = new StoreFailures(Sys.Log);
     }
 
     [Fact]
@@ -38,32 +36,8 @@ public sealed class StoreFailuresTests : Akka.TestKit.Xunit2.TestKit
         Note(64, Refused(1));
         Note(65, Stored(1));
         Note(120, Refused(1));
-        ExpectLine<Error>("1 writes were not stored");
+        ExpectLine<Error>("2 writes were not stored");
         Assert.False(HasMessages);
-    }
-
-    [Fact]
-    public async Task The_reason_is_there_until_a_write_is_stored()
-    {
-        Assert.Equal("", _failures.Now);
-        Note(0, Refused(1));
-        Assert.Equal("the disk is full", _failures.Now);
-        Note(1, Stored(1));
-        Assert.Equal("", _failures.Now);
-
-        // Anyone's.
-        Note(2, Refused(1));
-        await _engine.WriteAsync([new MergeIn(new RecordKey(StorageKey.Of("k")), Given.Value("x", 1), Core.Buckets.ConflictMode.Siblings)]);
-        Assert.Equal("", _failures.Now);
-
-        // A damaged record, or a bound, stops no other write.
-        var damage = new StoreException("the record of the key k is damaged");
-        for (var i = 0; i < 20; i++) Note(3, new StoreDone(ActorRefs.Nobody, "refused", Some(1), damage));
-        Assert.Equal("", _failures.Now);
-
-        // But when one key after the other fails, it is the store.
-        for (var i = 0; i < 10; i++) Note(4, new StoreDone(ActorRefs.Nobody, "refused", [new DropIf(new RecordKey(StorageKey.Of($"{i}")), VersionSet.Empty)], damage));
-        Assert.Equal(damage.Message, _failures.Now);
     }
 
     [Fact]

@@ -49,14 +49,14 @@ internal static class Trees
     public static Forest BuiltUpToPartition1()
     {
         var forest = new Forest(2);
-        forest.Scanned([new StoredRecord(KeyAt(new Token(1UL << 63)), Record.None)]);
+        forest.Scanned([(KeyAt(new Token(1UL << 63)), 0)]);
         return forest;
     }
 
     public static RecordChange Write(Token token)
     {
         var set = new VersionSet(CausalContext.Empty.With(new Dot(new Tenure(new StoreId(1), 1), 1)), []);
-        return RecordChange.Of(new Applied(new RecordKey(KeyAt(token)), Record.None, new Record(0, set)));
+        return RecordChange.Of(KeyAt(token), VersionCodec.Digest(KeyAt(token), set));
     }
 
     private static StorageKey KeyAt(Token token) => new(StorageKey.Of("k").Encoded, token);

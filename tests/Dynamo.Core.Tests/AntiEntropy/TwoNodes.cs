@@ -121,7 +121,7 @@ internal sealed class TwoNodes
     private static Forest TreesOf(SortedDictionary<StorageKey, VersionSet> held)
     {
         var forest = new Forest(Partitions);
-        forest.Scanned([.. held.Select(h => new StoredRecord(h.Key, new Record(0, h.Value)))]);
+        forest.Scanned([.. held.Select(h => (h.Key, VersionCodec.Digest(h.Key, h.Value)))]);
         forest.Scanned([]);
         return forest;
     }

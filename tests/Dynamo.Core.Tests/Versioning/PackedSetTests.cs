@@ -65,50 +65,6 @@ public sealed class PackedSetTests
         Assert.Equal((context.With(dot), dot, true), (read.Clock, read.LoneDot, read.Clock.IsPacked));
     }
 
-    [Fact]
-    public void A_write_that_has_seen_all_of_a_record_makes_the_same_of_its_binary_form()
-    {
-        var (merged, minted) = (0, 0);
-        Seeds.Run(500, random =>
-        {
-            var (sets, seen) = History(random);
-            foreach (var held in sets.Where(s => !s.IsEmpty))
-            {
-                // The bucket may have been a last-write-wins one.
-                var last = held.LastWriteOnly();
-                foreach (var set in sets)
-                {
-                    var merge = new MergeIn(new RecordKey(Key), Read(BytesOf(set)), ConflictMode.Siblings);
-                    if (Replaces(merge, held)) merged++;
-                    var isOrdinary = set.Siblings is [{ IsTombstone: false }] && set.Clock.Cloud.IsEmpty && held.Clock.Cloud.IsEmpty;
-                    Assert.Equal(isOrdinary && !set.Equals(held) && held.Merge(set).Equals(set), Replaces(merge, held));
-                    Replaces(merge, last);
-                    // The latest write may be the one that is held.
-                    Assert.False(Replaces(merge with { Conflicts = ConflictMode.LastWriteWins }, held));
-                }
-                foreach (var context in seen)
-                {
-                    var write = new Write(Opened(context), new byte[] { 1 }, random.Next(4) == 0, WriteId: (ulong)random.Next(3), TimestampMs: random.Next(3));
-                    var mint = new Mint(new RecordKey(Key), write, random.Next(2) == 0 ? ConflictMode.Siblings : ConflictMode.LastWriteWins);
-                    if (Replaces(mint, random.Next(2) == 0 ? held : last, tenureStart: random.Next(3))) minted++;
-                }
-            }
-        });
-        Assert.True(merged > 100 && minted > 100, $"only {merged} and {minted}");
-    }
-
-    // It must lead to the same as the record itself.
-    private static bool Replaces(Mutation mutation, VersionSet held, long tenureStart = 7)
-    {
-        var (record, store) = (new Record(tenureStart, held), new MintingStore(new StoreId(1), () => 8));
-        if (!mutation.TryReplace(new HeldRecord(record.TenureStart, record.Digest(Key), BytesOf(held)), store, out var quick)) return false;
-        var full = mutation.Apply(record, store);
-        Assert.True(full.IsChange);
-        Assert.Equal(full, quick);
-        Assert.Equal(BytesOf(full.After.Versions), BytesOf(quick.After.Versions));
-        return true;
-    }
-
     [Theory]
     [InlineData("0301010000000000000001010201", "a sibling without its dot")]
     [InlineData("01010000000000000001810000" + "0100" + "0100000000000000010100", "a number that ends with a zero byte")]

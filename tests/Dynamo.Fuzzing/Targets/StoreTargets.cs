@@ -109,7 +109,7 @@ internal static class StoreTargets
     private static IEnumerable<byte[]> SeedsOfTrees()
     {
         var forest = new Forest(Partitions);
-        forest.Scanned([.. Enumerable.Range(0, 100).Select(i => StorageKey.Of($"{i}")).Order(Comparer<StorageKey>.Create(StorageKey.Compare)).Select(k => new Core.Storage.StoredRecord(k, new Record(1, SampleSets().First())))]);
+        forest.Scanned([.. Enumerable.Range(0, 100).Select(i => StorageKey.Of($"{i}")).Order(Comparer<StorageKey>.Create(StorageKey.Compare)).Select(k => (k, VersionCodec.Digest(k, SampleSets().First())))]);
         yield return ForestCodec.Save(forest, Commit);
         yield return ForestCodec.Save(new Forest(Partitions), Commit);
     }

@@ -4,7 +4,6 @@ using Dynamo.Actors.Node;
 using Dynamo.Actors.Settings;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
-using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Background;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
@@ -70,7 +69,7 @@ public sealed class SimCluster : IDisposable
         var settings = DynamoSettings.From(given);
         var system = node.Process.Start(given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback));
         node.Engine = new SimEngine(node.Process, node.Disk, _options.SyncsCommits);
-        node.HadTrees |= ForestCodec.Load(node.Engine.GetMeta("trees"), Shape.Partitions, node.Engine.LastCommit) is not null;
+        node.HadTrees |= node.Engine.LoadTrees() is not null;
         node.Root = DynamoNode.Start(system, settings, node.Engine, () => _options.Processors);
         World.Note($"start {node.Id}");
     }

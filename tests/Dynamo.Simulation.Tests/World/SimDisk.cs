@@ -1,5 +1,7 @@
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
+using Dynamo.Storage.Backend;
+using Dynamo.Storage.Memory;
 
 namespace Dynamo.Simulation.Tests.World;
 
@@ -20,38 +22,25 @@ public enum StorageMutation
 
     /// <summary>A write replaces all that its store holds, whatever its context has seen.</summary>
     ReplacesUnseen = 8,
+
+    /// <summary>A store keeps its id after a failed commit, and mints that commit's dots again.</summary>
+    KeepsIdAfterFailedCommit = 1 << 10,
 }
 
-/// <summary>A store's record of itself; saved with each commit, and lost with it.</summary>
-public readonly record struct StoreState(StoreId Store, long Sequence, long Commits);
-
-/// <summary>One commit, with what is needed to undo it.</summary>
-public sealed record CommitUndo(TimeSpan At, bool IsSynced, StoreState Before)
-{
-    public List<(RecordKey Key, Record Before)> Records { get; } = [];
-
-    public (string Name, byte[]? Before)? Meta { get; set; }
-}
-
-/// <summary>The state that survives a process: committed records and named values, and how to undo the last commits.</summary>
-/// <param name="flushAge">Older commits are on disk whether they were synced or not, and in every copy.</param>
-public sealed class SimDisk(Random random, TimeSpan flushAge)
+/// <summary>The back end of a simulated store: rows that outlive the process, and how to undo the last writes.</summary>
+/// <param name="flushAge">Older writes are on disk whether they were synced or not, and in every copy.</param>
+public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
 {
     // How many commits back an old copy may be.
     private const int MaxKept = 20;
-    private readonly List<CommitUndo> _tail = [];
 
-    public Dictionary<RecordKey, Record> Records { get; } = [];
-
-    public Dictionary<string, byte[]> Meta { get; } = [];
-
-    public StoreState State { get; set; }
-
-    /// <summary>It was not closed in order, and others may know dots that it has not on disk.</summary>
-    public bool IsInUse { get; set; }
-
-    /// <summary>The mark that the restorer of a copy puts beside it.</summary>
-    public bool IsMarkedCopy { get; set; }
+    private readonly List<(TimeSpan At, bool IsSynced, RowBatch Undo)> _tail = [];
+    private MemoryBackend _rows = new();
+    private Func<TimeSpan> _now = () => TimeSpan.Zero;
+    private RowBatch? _inLog;
+    private StoreId _id;
+    private bool _isMarkedCopy;
+    private bool _hasFailed;
 
     public StorageMutation Mutation { get; set; }
 
@@ -61,14 +50,23 @@ public sealed class SimDisk(Random random, TimeSpan flushAge)
     /// <summary>Extra time for each commit: exactly this.</summary>
     public TimeSpan Stall { get; set; }
 
-    /// <summary>The disk is full: every commit fails.</summary>
+    /// <summary>Every write fails. Half of them reach the log all the same, and show when it is next recovered.</summary>
     public bool IsFull { get; set; }
 
-    public void Committed(CommitUndo undo)
+    /// <returns>Whether the store is marked as a copy.</returns>
+    public bool Mount(Func<TimeSpan> now)
     {
-        if (undo.IsSynced) _tail.RemoveAll(u => !u.IsSynced);
-        _tail.Add(undo);
-        if (undo.IsSynced && _tail.Count > MaxKept) _tail.RemoveAt(0);
+        (_now, _hasFailed) = (now, false);
+        ReplayLog();
+        return _isMarkedCopy;
+    }
+
+    public StoreId NewId()
+    {
+        var keeps = Mutation.HasFlag(StorageMutation.ReusesStoreId)
+            || (_hasFailed && Mutation.HasFlag(StorageMutation.KeepsIdAfterFailedCommit));
+        _hasFailed = false;
+        return keeps && _id != default ? _id : _id = new StoreId((ulong)random.NextInt64(1, long.MaxValue));
     }
 
     /// <summary>The machine crashes: some of the unsynced tail is lost.</summary>
@@ -78,47 +76,89 @@ public sealed class SimDisk(Random random, TimeSpan flushAge)
     public void Restore(TimeSpan now)
     {
         TakeBack(_tail.Count(u => now - u.At < flushAge));
-        IsMarkedCopy = true;
-    }
-
-    /// <summary>Closed in order: everything is on disk.</summary>
-    public void Close()
-    {
-        _tail.Clear();
-        IsInUse = false;
+        _isMarkedCopy = true;
     }
 
     public void Wipe()
     {
-        Records.Clear();
-        Meta.Clear();
         _tail.Clear();
-        (State, IsInUse, IsMarkedCopy) = (default, false, false);
+        (_rows, _inLog, _id, _isMarkedCopy) = (new MemoryBackend(), null, default, false);
+    }
+
+    /// <summary>A clean shutdown: everything is on disk.</summary>
+    void IDisposable.Dispose() => _tail.Clear();
+
+    byte[]? IRowReader.Get(Table table, byte[] key) => _rows.Get(table, key);
+
+    void IRowReader.Scan(Table table, byte[] from, byte[] to, RowVisitor visit) => _rows.Scan(table, from, to, visit);
+
+    IRowReader IBackend.Snapshot() => _rows.Snapshot();
+
+    void IBackend.Recover()
+    {
+        if (IsFull) throw Full();
+        ReplayLog();
+    }
+
+    void IBackend.Write(RowBatch batch, bool sync)
+    {
+        if (!IsFull)
+        {
+            Apply(batch, sync);
+            _isMarkedCopy = false;
+            return;
+        }
+        _hasFailed = true;
+        if (random.Next(2) == 0)
+        {
+            // The store reuses its batch: the undo of the undo is a copy.
+            var undo = UndoOf(batch);
+            _rows.Write(batch, sync);
+            _inLog = UndoOf(undo);
+            _rows.Write(undo, sync);
+        }
+        throw Full();
+    }
+
+    private static StoreException Full() => new("the disk is full") { IsOfDisk = true };
+
+    private void ReplayLog()
+    {
+        if (_inLog is not null) Apply(_inLog, sync: true);
+        _inLog = null;
+    }
+
+    private void Apply(RowBatch batch, bool sync)
+    {
+        if (sync && _tail.Exists(u => !u.IsSynced)) _tail.Clear();
+        _tail.Add((_now(), sync, UndoOf(batch)));
+        if (sync && _tail.Count > MaxKept) _tail.RemoveAt(0);
+        _rows.Write(batch, sync);
+    }
+
+    private RowBatch UndoOf(RowBatch batch)
+    {
+        var undo = new RowBatch();
+        foreach (var (operation, table, key, value) in batch.Edits)
+        {
+            if (operation == RowOperation.DeleteRange) _rows.Scan(table, key, [.. batch[value]], Keep);
+            else if (_rows.Get(table, key) is { } row) Keep(key, row);
+            else undo.Delete(table, key);
+
+            bool Keep(ReadOnlySpan<byte> oldKey, ReadOnlySpan<byte> oldValue)
+            {
+                undo.Values.Append(oldValue);
+                undo.Put(table, [.. oldKey]);
+                return true;
+            }
+        }
+        return undo;
     }
 
     private void TakeBack(int max)
     {
-        for (var lost = random.Next(max + 1); lost > 0; lost--)
-        {
-            Revert(_tail[^1]);
-            _tail.RemoveAt(_tail.Count - 1);
-        }
+        foreach (var (_, _, undo) in _tail.TakeLast(random.Next(max + 1)).Reverse()) _rows.Write(undo, sync: true);
         _tail.Clear();
-    }
-
-    private void Revert(CommitUndo undo)
-    {
-        for (var i = undo.Records.Count - 1; i >= 0; i--)
-        {
-            var (key, before) = undo.Records[i];
-            if (before.Versions.IsEmpty) Records.Remove(key);
-            else Records[key] = before;
-        }
-        if (undo.Meta is var (name, value))
-        {
-            if (value is null) Meta.Remove(name);
-            else Meta[name] = value;
-        }
-        State = undo.Before;
+        _inLog = null;
     }
 }

@@ -1,0 +1,46 @@
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Core.Storage;
+
+/// <summary>A record without its values.</summary>
+/// <param name="Bytes">The size of key and record.</param>
+/// <param name="LiveUntilMs">When the last value expires; 0: deleted; <see cref="long.MaxValue"/>: never.</param>
+public readonly record struct KeySummary(StorageKey Key, ulong Digest, int Bytes, long LiveUntilMs)
+{
+    public bool IsLive(long nowMs) => LiveUntilMs != 0 && nowMs < LiveUntilMs;
+}
+
+/// <summary>The keys between two tokens, both included, that follow a key in scan order.</summary>
+public readonly record struct KeyRange(Token First, Token Last, StorageKey? After = null)
+{
+    public static readonly KeyRange All = new(new Token(0), new Token(ulong.MaxValue));
+
+    public bool Contains(StorageKey key) => key.Token.Value >= First.Value && key.Token.Value <= Last.Value
+        && (After is not { } after || StorageKey.Compare(key, after) > 0);
+}
+
+/// <summary>The work queues of a store.</summary>
+public enum DueKind : byte
+{
+    /// <summary>Records with a value that expires, by the earliest expiry in milliseconds since 1970.</summary>
+    Expiry,
+
+    /// <summary>Records that hold only tombstones, by the number of the commit that last changed them.</summary>
+    Tombstone,
+}
+
+/// <param name="At">The position in the queue; see <see cref="DueKind"/>.</param>
+public readonly record struct DueKey(long At, StorageKey Key);
+
+/// <param name="Keys">Keys that hold a value.</param>
+/// <param name="Bytes">The uncompressed size of keys and records, tombstones included.</param>
+public readonly record struct BucketSize(string Bucket, long Keys, long Bytes);
+
+/// <summary>The encoded hash trees as of a commit.</summary>
+public sealed record TreeCheckpoint(long Commit, ReadOnlyMemory<byte> Trees);
+
+/// <param name="UsedBytes">The size of the store's files.</param>
+/// <param name="FreeBytes">The free space of their file system.</param>
+/// <param name="CompactionDebtBytes">Bytes that compactions must rewrite to catch up.</param>
+/// <param name="IsStalled">Writes are delayed or stopped until compactions catch up.</param>
+public readonly record struct DiskStats(long UsedBytes, long FreeBytes, long CompactionDebtBytes, bool IsStalled);

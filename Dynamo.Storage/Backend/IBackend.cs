@@ -1,0 +1,62 @@
+using Dynamo.Core.Storage;
+
+namespace Dynamo.Storage.Backend;
+
+/// <summary>The key spaces of a store (docs/storage-format.md). The names are part of the format.</summary>
+internal enum Table : byte
+{
+    Meta,
+    Records,
+    Summaries,
+    Names,
+    Due,
+    Hints,
+    Trees,
+}
+
+/// <summary>Receives one row of a scan. It must not call the back end; the spans are valid during the call.</summary>
+/// <returns>False ends the scan.</returns>
+internal delegate bool RowVisitor(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
+
+/// <summary>Ordered byte rows. Failures are <see cref="StoreException"/>s.</summary>
+internal interface IRowReader : IDisposable
+{
+    /// <returns>A copy of the value, or null if there is no such row.</returns>
+    byte[]? Get(Table table, byte[] key);
+
+    /// <summary>Visits the rows with from &lt;= key &lt; to, in key order.</summary>
+    void Scan(Table table, byte[] from, byte[] to, RowVisitor visit);
+}
+
+/// <summary>A key-value engine beneath the store: any thread reads, one thread at a time writes.</summary>
+internal interface IBackend : IRowReader
+{
+    DiskStats Stats => default;
+
+    /// <inheritdoc cref="IStorageEngine.Warning"/>
+    string? Warning => null;
+
+    /// <summary>Applies a batch atomically. A batch that fails may still have been applied.</summary>
+    void Write(RowBatch batch, bool sync);
+
+    /// <summary>A point-in-time view of the records.</summary>
+    IRowReader Snapshot();
+
+    /// <summary>Returns the space of overwritten and deleted rows. May run beside reads and writes.</summary>
+    void Compact()
+    {
+    }
+
+    /// <summary>Ends a running compaction or recovery early, because the back end is about to close.</summary>
+    void Interrupt()
+    {
+    }
+
+    /// <returns>A fault that no write has reported and that needs <see cref="Recover"/>, or null.</returns>
+    StoreException? CheckHealth() => null;
+
+    /// <summary>Makes the back end writable: after opening, and after a fault.</summary>
+    void Recover()
+    {
+    }
+}

@@ -1,0 +1,32 @@
+namespace Dynamo.Storage.Backend;
+
+/// <summary>Divides the memory of a node (dynamo.memory) among the store's caches and buffers.</summary>
+internal readonly record struct MemoryBudget(long Bytes)
+{
+    public const long Min = 128 << 20;
+
+    // For a machine that the node may share with other programs.
+    private const long WithoutLimit = 1 << 30;
+
+    // The runtime, the actor system and the hash trees.
+    private const long Baseline = 96 << 20;
+
+    /// <summary>The container's memory limit, of which .NET makes 75 % the heap limit; 1 GiB without a limit.</summary>
+    public static MemoryBudget Auto => new(
+        GC.GetConfigurationVariables().GetValueOrDefault("GCHeapHardLimit") is long heap and > 0
+            ? heap / 3 * 4
+            : Math.Min(WithoutLimit, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
+
+    public long BlockCacheBytes => Spare / 4;
+
+    /// <summary>Capped, because the write-ahead log grows with it and is replayed after a crash.</summary>
+    public long WriteBufferBytes => Math.Min(Spare / 5, 192 << 20);
+
+    public int RecordCacheBytes => (int)Math.Min(Spare / 16, 1 << 30);
+
+    public long QueueBytes => Bytes / 8;
+
+    public long CommitBytes => Bytes / 128;
+
+    private long Spare => Bytes - Baseline;
+}

@@ -1,0 +1,14 @@
+using Dynamo.Core.Storage;
+
+namespace Dynamo.Storage.Backend;
+
+/// <summary>The two kinds of back-end failure, told apart by <see cref="StoreException.IsOfDisk"/>.</summary>
+internal static class StoreErrors
+{
+    /// <summary>Stored bytes are wrong or unreadable. Other rows may be intact.</summary>
+    public static StoreException Damaged(string store, string cause) => new($"the store {store} is damaged ({cause})");
+
+    /// <summary>The disk is full, read-only or failing. Stored bytes are intact as far as known.</summary>
+    public static StoreException DiskFailed(string store, string cause) =>
+        new($"the disk of the store {store} failed ({cause})") { IsOfDisk = true };
+}

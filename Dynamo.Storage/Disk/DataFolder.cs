@@ -1,0 +1,127 @@
+using System.Text.RegularExpressions;
+using Dynamo.Backup.Targets;
+using Dynamo.Core.Storage;
+using Dynamo.Storage.Backend;
+using Dynamo.Storage.RocksDb;
+using Dynamo.Storage.Sqlite;
+
+namespace Dynamo.Storage.Disk;
+
+/// <summary>The files of a store in dynamo.storage.data-dir. Other files in the folder are left alone.</summary>
+internal sealed partial class DataFolder(string path, MemoryBudget memory)
+{
+    public string Path => path;
+
+    /// <summary>The operator's mark on a copy: the store starts with the commits that it has, under a new id.</summary>
+    public string CopyMark => At("is-a-copy");
+
+    /// <summary>Where the store that will replace this one is built.</summary>
+    public DataFolder Staging => new(At("new-store.building"), memory);
+
+    /// <summary>The engine whose files are here, or null.</summary>
+    public string? Engine => Files.Select(file => file.Name switch
+    {
+        SqliteBackend.FileName or $"{SqliteBackend.FileName}-wal" => "sqlite",
+        _ => file.Name == "CURRENT" || file.Extension == ".sst" ? "rocksdb" : null,
+    }).FirstOrDefault(engine => engine is not null);
+
+    public IEnumerable<FileInfo> Files => new DirectoryInfo(path).GetFiles().Where(f => StoreFile.IsMatch(f.Name));
+
+    /// <summary>Subfolders with the files of damaged stores, kept until the operator removes them.</summary>
+    public string[] DamagedStores => Directory.GetDirectories(path, "damaged-*");
+
+    // Compactions remove files at any time.
+    public long Bytes => Files.Sum(file => file.Exists ? file.Length : 0);
+
+    public long FreeBytes => new DriveInfo(System.IO.Path.GetFullPath(path)).AvailableFreeSpace;
+
+    [GeneratedRegex(
+        @"^(store\.(db|sqlite)(-wal|-shm)?|snapshot\.db|last-commit|CURRENT|IDENTITY|LOCK|LOG(\.old\.\d+)?"
+        + @"|(MANIFEST|OPTIONS)-\d+(\.dbtmp)?|\d{6,}\.(sst|log|dbtmp))$", RegexOptions.ExplicitCapture, -1)]
+    private static partial Regex StoreFile { get; }
+
+    public string At(string name) => System.IO.Path.Combine(path, name);
+
+    public IBackend OpenBackend(string engine, bool isReadOnly) =>
+        engine == "sqlite" ? new SqliteBackend(path, isReadOnly) : new RocksDbBackend(path, memory, isReadOnly);
+
+    /// <exception cref="StoreException">Another process holds the lock.</exception>
+    public FileStream Lock(string name)
+    {
+        try
+        {
+            return new FileStream(At(name), FileMode.OpenOrCreate, FileAccess.Read, FileShare.None);
+        }
+        catch (IOException e) when (File.Exists(At(name)))
+        {
+            throw new StoreException(
+                $"another node runs on the folder {path} (dynamo.storage.data-dir): {e.Message.TrimEnd('.')}", e)
+            { IsOfDisk = true };
+        }
+    }
+
+    /// <summary>The commit point of a replacement: from here on, the verified store in staging is the store.</summary>
+    /// <param name="keepsOld">Some records could not be copied, so the old files move to a subfolder.</param>
+    public void CommitStaging(bool keepsOld)
+    {
+        DiskSync.Sync(Staging.Path);
+        Rename(Staging.Path, At(keepsOld ? "new-store.salvaged" : "new-store.verified"));
+    }
+
+    /// <summary>
+    /// Completes a committed replacement, or discards an uncommitted one. The name of the subfolder records the step,
+    /// and each step can be repeated after a crash. No back end may be open.
+    /// </summary>
+    public void FinishReplacement()
+    {
+        var (verified, salvaged) = (At("new-store.verified"), At("new-store.salvaged"));
+        var installing = At("new-store.installing");
+        DiscardStaging();
+        if (Directory.Exists(salvaged))
+        {
+            var kept = Enumerable.Range(1, int.MaxValue).Select(i => At($"damaged-{i}")).First(d => !Directory.Exists(d));
+            MoveAll(Files, Directory.CreateDirectory(kept).FullName);
+            Rename(salvaged, installing);
+        }
+        if (Directory.Exists(verified))
+        {
+            foreach (var file in Files) file.Delete();
+            Rename(verified, installing);
+        }
+        if (!Directory.Exists(installing)) return;
+        MoveAll(new DirectoryInfo(installing).GetFiles(), path);
+        Directory.Delete(installing);
+        DiskSync.Sync(path);
+    }
+
+    public void DiscardStaging()
+    {
+        if (Directory.Exists(Staging.Path)) Directory.Delete(Staging.Path, recursive: true);
+    }
+
+    /// <summary>Checks that the disk has room to flush the write-ahead log, and that it writes and syncs.</summary>
+    /// <exception cref="IOException">It has not, or does not.</exception>
+    public void ProbeDisk()
+    {
+        var logBytes = Files.Where(file => file.Exists && file.Extension == ".log").Sum(file => file.Length);
+        var needed = logBytes + (1 << 20);
+        if (FreeBytes < needed) throw new IOException($"the disk is full: {needed >> 20} MiB must be free");
+        var probe = At("disk-probe");
+        File.WriteAllBytes(probe, [0]);
+        DiskSync.Sync(probe);
+        File.Delete(probe);
+    }
+
+    private static void MoveAll(IEnumerable<FileInfo> files, string folder)
+    {
+        foreach (var file in files) file.MoveTo(System.IO.Path.Combine(folder, file.Name), overwrite: true);
+        DiskSync.Sync(folder);
+    }
+
+    private void Rename(string from, string to)
+    {
+        DiskSync.Sync(path);
+        Directory.Move(from, to);
+        DiskSync.Sync(path);
+    }
+}

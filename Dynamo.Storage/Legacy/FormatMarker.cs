@@ -1,0 +1,37 @@
+using Dynamo.Core.Wire;
+using Dynamo.Storage.Sqlite;
+
+namespace Dynamo.Storage.Legacy;
+
+/// <summary>
+/// Every release reads a folder's format number from store.db. Up to format 4 that file was the whole store. Now it
+/// holds only the number, so that an older release refuses the folder and does not start an empty store beside it.
+/// </summary>
+internal static class FormatMarker
+{
+    public const string FileName = "store.db";
+    public const int Current = 5;
+    public const int Oldest = 2;
+
+    /// <returns>Null: the file is missing, or an older release crashed while creating it.</returns>
+    public static int? Read(string file)
+    {
+        if (new FileInfo(file) is not { Exists: true, Length: > 0 }) return null;
+        using var connection = Connection.Open(file, mayCreate: false);
+        connection.KeepsLog = true;
+        if (!connection.HasRows("sqlite_master")) return null;
+        var row = connection.Prepare("SELECT value FROM meta WHERE name = 'store'");
+        return row.Step() ? ByteReader.OfLent(row.Blob(0)).Int() : null;
+    }
+
+    public static void Write(string file)
+    {
+        using var connection = Connection.Open(file, mayCreate: true);
+        connection.Execute($"""
+            PRAGMA journal_mode = OFF; PRAGMA fullfsync = ON; BEGIN;
+            CREATE TABLE meta (name TEXT PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID;
+            INSERT INTO meta VALUES ('store', x'{Current:x2}');
+            COMMIT;
+            """);
+    }
+}

@@ -1,0 +1,104 @@
+using System.Runtime.InteropServices;
+
+namespace Dynamo.Storage.RocksDb;
+
+/// <summary>
+/// The functions of RocksDB's C API (rocksdb/c.h) that the store calls. The package's managed wrapper is not used,
+/// because it generates bindings for the whole API at run time, which costs each node start a second of CPU.
+/// </summary>
+internal static unsafe partial class Native
+{
+    private const string Library = "rocksdb";
+
+    // The package ships the musl build under another name, beside the glibc build.
+    static Native() => NativeLibrary.SetDllImportResolver(typeof(Native).Assembly, (name, assembly, paths) =>
+        name == Library && RuntimeInformation.RuntimeIdentifier.Contains("musl", StringComparison.Ordinal)
+            ? NativeLibrary.Load($"{Library}-musl", assembly, paths)
+            : 0);
+
+    [LibraryImport(Library)] public static partial nint rocksdb_options_create();
+    [LibraryImport(Library)] public static partial void rocksdb_options_destroy(nint options);
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial void rocksdb_get_options_from_string(
+        nint defaults, string text, nint options, ref nint error);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_options_set_block_based_table_factory(nint options, nint blocks);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_options_add_compact_on_deletion_collector_factory(
+        nint options, nint window, nint deletions);
+    [LibraryImport(Library)] public static partial void rocksdb_options_add_eventlistener(nint options, nint listener);
+    [LibraryImport(Library)]
+    public static partial nint rocksdb_eventlistener_create(
+        nint state, nint destructor, nint flushBegin, nint flushEnd, nint compactionBegin, nint compactionEnd,
+        nint subcompactionBegin, nint subcompactionEnd, nint ingested, nint error, nint stall, nint memtableSealed);
+    [LibraryImport(Library)] public static partial void rocksdb_status_ptr_get_error(nint status, ref nint error);
+    [LibraryImport(Library)] public static partial nint rocksdb_block_based_options_create();
+    [LibraryImport(Library)] public static partial void rocksdb_block_based_options_destroy(nint blocks);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_block_based_options_set_block_cache(nint blocks, nint cache);
+    [LibraryImport(Library)] public static partial nint rocksdb_cache_create_lru(nint bytes);
+    [LibraryImport(Library)] public static partial void rocksdb_cache_destroy(nint cache);
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial nint rocksdb_open_column_families(
+        nint options, string folder, int count, string[] names, nint[] familyOptions, Span<nint> families,
+        ref nint error);
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial nint rocksdb_open_for_read_only_column_families(
+        nint options, string folder, int count, string[] names, nint[] familyOptions, Span<nint> families,
+        byte refuseLog, ref nint error);
+    [LibraryImport(Library)] public static partial void rocksdb_column_family_handle_destroy(nint family);
+    [LibraryImport(Library)] public static partial void rocksdb_close(nint db);
+    [LibraryImport(Library)] public static partial void rocksdb_free(nint memory);
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int rocksdb_property_int_cf(nint db, nint family, string name, out long value);
+
+    [LibraryImport(Library)] public static partial nint rocksdb_readoptions_create();
+    [LibraryImport(Library)] public static partial void rocksdb_readoptions_destroy(nint options);
+    [LibraryImport(Library)] public static partial void rocksdb_readoptions_set_snapshot(nint options, nint snapshot);
+    [LibraryImport(Library)] public static partial void rocksdb_readoptions_set_fill_cache(nint options, byte fill);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_readoptions_set_iterate_upper_bound(nint options, byte* key, nint length);
+    [LibraryImport(Library)] public static partial nint rocksdb_create_snapshot(nint db);
+    [LibraryImport(Library)] public static partial void rocksdb_release_snapshot(nint db, nint snapshot);
+    [LibraryImport(Library)]
+    public static partial nint rocksdb_get_pinned_cf(
+        nint db, nint options, nint family, ReadOnlySpan<byte> key, nint length, ref nint error);
+    [LibraryImport(Library)] public static partial byte* rocksdb_pinnableslice_value(nint slice, out nint length);
+    [LibraryImport(Library)] public static partial void rocksdb_pinnableslice_destroy(nint slice);
+    [LibraryImport(Library)] public static partial nint rocksdb_create_iterator_cf(nint db, nint options, nint family);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_iter_seek(nint iterator, ReadOnlySpan<byte> key, nint length);
+    [LibraryImport(Library)] public static partial byte rocksdb_iter_valid(nint iterator);
+    [LibraryImport(Library)] public static partial void rocksdb_iter_next(nint iterator);
+    [LibraryImport(Library)] public static partial byte* rocksdb_iter_key(nint iterator, out nint length);
+    [LibraryImport(Library)] public static partial byte* rocksdb_iter_value(nint iterator, out nint length);
+    [LibraryImport(Library)] public static partial void rocksdb_iter_get_error(nint iterator, ref nint error);
+    [LibraryImport(Library)] public static partial void rocksdb_iter_destroy(nint iterator);
+
+    [LibraryImport(Library)] public static partial nint rocksdb_writeoptions_create();
+    [LibraryImport(Library)] public static partial void rocksdb_writeoptions_destroy(nint options);
+    [LibraryImport(Library)] public static partial void rocksdb_writeoptions_set_sync(nint options, byte sync);
+    [LibraryImport(Library)] public static partial nint rocksdb_writebatch_create();
+    [LibraryImport(Library)] public static partial void rocksdb_writebatch_destroy(nint batch);
+    [LibraryImport(Library)] public static partial void rocksdb_writebatch_clear(nint batch);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_writebatch_put_cf(
+        nint batch, nint family, ReadOnlySpan<byte> key, nint keyLength, ReadOnlySpan<byte> value, nint valueLength);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_writebatch_delete_cf(
+        nint batch, nint family, ReadOnlySpan<byte> key, nint length);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_writebatch_delete_range_cf(
+        nint batch, nint family, ReadOnlySpan<byte> from, nint fromLength, ReadOnlySpan<byte> to, nint toLength);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_write(nint db, nint options, nint batch, ref nint error);
+
+    [LibraryImport(Library)] public static partial nint rocksdb_compactoptions_create();
+    [LibraryImport(Library)] public static partial void rocksdb_compactoptions_destroy(nint options);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_compactoptions_set_bottommost_level_compaction(nint options, byte mode);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_compact_range_cf_opt(
+        nint db, nint family, nint options, nint from, nint fromLength, nint to, nint toLength);
+    [LibraryImport(Library)] public static partial void rocksdb_disable_manual_compaction(nint db);
+}

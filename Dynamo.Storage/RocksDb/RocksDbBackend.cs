@@ -1,0 +1,253 @@
+using System.Runtime.InteropServices;
+using Dynamo.Core.Storage;
+using Dynamo.Storage.Backend;
+using static Dynamo.Storage.RocksDb.Native;
+
+namespace Dynamo.Storage.RocksDb;
+
+/// <summary>
+/// RocksDB with a column family per table. A call during or after Dispose crashes the process: the owner must first
+/// wait for all calls and dispose all snapshots.
+/// </summary>
+internal sealed unsafe class RocksDbBackend : IBackend
+{
+    private const byte ForceBottommostLevel = 3;
+    private static readonly Table[] Tables = Enum.GetValues<Table>();
+
+    private readonly string _folder;
+    private readonly Stack<Action> _cleanUp = [];
+    private readonly nint[] _families = new nint[Tables.Length];
+    private readonly nint _db;
+    private readonly nint _readOptions;
+    private readonly nint _writeOptions;
+    private readonly nint _batch;
+    private volatile StoreException? _backgroundError;
+    private volatile bool _isInterrupted;
+
+    /// <param name="isReadOnly">No file is changed; the write-ahead log is replayed in memory only.</param>
+    public RocksDbBackend(string folder, MemoryBudget memory, bool isReadOnly)
+    {
+        _folder = folder;
+        try
+        {
+            _readOptions = Own(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
+            _writeOptions = Own(rocksdb_writeoptions_create(), rocksdb_writeoptions_destroy);
+            _batch = Own(rocksdb_writebatch_create(), rocksdb_writebatch_destroy);
+            _db = Own(Open(memory, isReadOnly), rocksdb_close);
+            foreach (var family in _families) Own(family, rocksdb_column_family_handle_destroy);
+        }
+        catch (Exception e)
+        {
+            Dispose();
+            if (e is not DllNotFoundException) throw;
+            throw new StoreException(
+                $"the RocksDB library cannot be loaded on {RuntimeInformation.RuntimeIdentifier}: "
+                + "set dynamo.storage.engine = sqlite", e)
+            { IsOfDisk = true };
+        }
+    }
+
+    public DiskStats Stats => new()
+    {
+        CompactionDebtBytes = _families.Sum(family => Property(family, "estimate-pending-compaction-bytes")),
+        IsStalled = Property(_families[0], "is-write-stopped") + Property(_families[0], "actual-delayed-write-rate") > 0,
+    };
+
+    public byte[]? Get(Table table, byte[] key) => Get(_readOptions, table, key);
+
+    public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) => Scan(0, table, from, to, visit);
+
+    public void Write(RowBatch batch, bool sync)
+    {
+        rocksdb_writebatch_clear(_batch);
+        foreach (var (operation, table, key, at) in batch.Edits)
+        {
+            var family = _families[(int)table];
+            var value = batch[at];
+            if (operation == RowOperation.Put)
+                rocksdb_writebatch_put_cf(_batch, family, key, key.Length, value, value.Length);
+            else if (operation == RowOperation.Delete)
+                rocksdb_writebatch_delete_cf(_batch, family, key, key.Length);
+            else
+                rocksdb_writebatch_delete_range_cf(_batch, family, key, key.Length, value, value.Length);
+        }
+        nint error = 0;
+        rocksdb_writeoptions_set_sync(_writeOptions, Convert.ToByte(sync));
+        rocksdb_write(_db, _writeOptions, _batch, ref error);
+        Check(error);
+    }
+
+    public IRowReader Snapshot() => new PointInTime(this);
+
+    public void Compact()
+    {
+        var options = rocksdb_compactoptions_create();
+        rocksdb_compactoptions_set_bottommost_level_compaction(options, ForceBottommostLevel);
+        foreach (var family in _families) rocksdb_compact_range_cf_opt(_db, family, options, 0, 0, 0, 0);
+        rocksdb_compactoptions_destroy(options);
+        if (_backgroundError is { } error) throw error;
+        if (_isInterrupted) throw new StoreException("the store was closed") { IsOfDisk = true };
+    }
+
+    public void Interrupt()
+    {
+        _isInterrupted = true;
+        rocksdb_disable_manual_compaction(_db);
+    }
+
+    public StoreException? CheckHealth() => _backgroundError;
+
+    public void Dispose()
+    {
+        while (_cleanUp.TryPop(out var release)) release();
+    }
+
+    private nint Open(MemoryBudget memory, bool isReadOnly)
+    {
+        var shared = Own(rocksdb_options_create(), rocksdb_options_destroy);
+        var blocks = Own(rocksdb_block_based_options_create(), rocksdb_block_based_options_destroy);
+        var cache = Own(rocksdb_cache_create_lru((nint)memory.BlockCacheBytes), rocksdb_cache_destroy);
+        rocksdb_block_based_options_set_block_cache(blocks, cache);
+        rocksdb_options_set_block_based_table_factory(shared, blocks);
+
+        var names = Array.ConvertAll(Tables, t => t == Table.Meta ? "default" : t.ToString().ToLowerInvariant());
+        var tables = Array.ConvertAll(Tables, t => Parse(shared, RocksDbOptions.OfTable(t, memory)));
+        foreach (var queue in (ReadOnlySpan<Table>)[Table.Due, Table.Hints])
+            rocksdb_options_add_compact_on_deletion_collector_factory(tables[(int)queue], 10_000, 5_000);
+        var options = Parse(shared, RocksDbOptions.OfDatabase(memory));
+        rocksdb_options_add_eventlistener(options, ErrorListener());
+
+        nint error = 0;
+        var db = isReadOnly
+            ? rocksdb_open_for_read_only_column_families(
+                options, _folder, names.Length, names, tables, _families, 0, ref error)
+            : rocksdb_open_column_families(options, _folder, names.Length, names, tables, _families, ref error);
+        Check(error);
+        return db;
+    }
+
+    private nint Parse(nint defaults, string text)
+    {
+        var options = Own(rocksdb_options_create(), rocksdb_options_destroy);
+        nint error = 0;
+        rocksdb_get_options_from_string(defaults, text, options, ref error);
+        Check(error);
+        return options;
+    }
+
+    private nint ErrorListener()
+    {
+        var self = Own(GCHandle.ToIntPtr(GCHandle.Alloc(this)), handle => GCHandle.FromIntPtr(handle).Free());
+        // The C API calls every callback. On 64-bit platforms a callee may ignore its arguments.
+        var no = (nint)(delegate* unmanaged<void>)&Ignore;
+        var onError = (nint)(delegate* unmanaged<nint, uint, nint, void>)&OnBackgroundError;
+        return rocksdb_eventlistener_create(self, no, no, no, no, no, no, no, no, onError, no, no);
+    }
+
+    [UnmanagedCallersOnly]
+    private static void Ignore()
+    {
+    }
+
+    [UnmanagedCallersOnly]
+    private static void OnBackgroundError(nint self, uint reason, nint status)
+    {
+        var backend = (RocksDbBackend)GCHandle.FromIntPtr(self).Target!;
+        nint error = 0;
+        rocksdb_status_ptr_get_error(status, ref error);
+        if (error != 0) backend._backgroundError = backend.ToException(error);
+    }
+
+    private byte[]? Get(nint options, Table table, byte[] key)
+    {
+        nint error = 0;
+        var slice = rocksdb_get_pinned_cf(_db, options, _families[(int)table], key, key.Length, ref error);
+        Check(error);
+        if (slice == 0) return null;
+        try
+        {
+            return new ReadOnlySpan<byte>(rocksdb_pinnableslice_value(slice, out var length), (int)length).ToArray();
+        }
+        finally
+        {
+            rocksdb_pinnableslice_destroy(slice);
+        }
+    }
+
+    private void Scan(nint snapshot, Table table, byte[] from, byte[] to, RowVisitor visit)
+    {
+        fixed (byte* end = to)
+        {
+            var options = rocksdb_readoptions_create();
+            rocksdb_readoptions_set_snapshot(options, snapshot);
+            rocksdb_readoptions_set_iterate_upper_bound(options, end, to.Length);
+            rocksdb_readoptions_set_fill_cache(options, Convert.ToByte(table is not (Table.Records or Table.Trees)));
+            var row = rocksdb_create_iterator_cf(_db, options, _families[(int)table]);
+            try
+            {
+                for (rocksdb_iter_seek(row, from, from.Length); rocksdb_iter_valid(row) != 0; rocksdb_iter_next(row))
+                {
+                    var key = new ReadOnlySpan<byte>(rocksdb_iter_key(row, out var length), (int)length);
+                    if (!visit(key, new ReadOnlySpan<byte>(rocksdb_iter_value(row, out length), (int)length))) return;
+                }
+                nint error = 0;
+                rocksdb_iter_get_error(row, ref error);
+                Check(error);
+            }
+            finally
+            {
+                rocksdb_iter_destroy(row);
+                rocksdb_readoptions_destroy(options);
+            }
+        }
+    }
+
+    private long Property(nint family, string name) =>
+        rocksdb_property_int_cf(_db, family, $"rocksdb.{name}", out var value) == 0 ? value : 0;
+
+    private nint Own(nint handle, Action<nint> destroy)
+    {
+        _cleanUp.Push(() => destroy(handle));
+        return handle;
+    }
+
+    private void Check(nint error)
+    {
+        if (error != 0) throw ToException(error);
+    }
+
+    // The C API reports a status only as text. A failed pread is a bad sector.
+    private StoreException ToException(nint error)
+    {
+        var status = Marshal.PtrToStringUTF8(error)!.ReplaceLineEndings(" ");
+        rocksdb_free(error);
+        return status.StartsWith("Corruption", StringComparison.Ordinal)
+            || status.Contains("While pread", StringComparison.Ordinal)
+            ? StoreErrors.Damaged(_folder, status)
+            : StoreErrors.DiskFailed(_folder, status);
+    }
+
+    private sealed class PointInTime : IRowReader
+    {
+        private readonly RocksDbBackend _backend;
+        private readonly nint _snapshot;
+        private readonly nint _options = rocksdb_readoptions_create();
+
+        public PointInTime(RocksDbBackend backend)
+        {
+            (_backend, _snapshot) = (backend, rocksdb_create_snapshot(backend._db));
+            rocksdb_readoptions_set_snapshot(_options, _snapshot);
+        }
+
+        public byte[]? Get(Table table, byte[] key) => _backend.Get(_options, table, key);
+
+        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) =>
+            _backend.Scan(_snapshot, table, from, to, visit);
+
+        public void Dispose()
+        {
+            rocksdb_readoptions_destroy(_options);
+            rocksdb_release_snapshot(_backend._db, _snapshot);
+        }
+    }
+}

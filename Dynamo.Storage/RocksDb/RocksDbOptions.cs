@@ -1,0 +1,51 @@
+using Dynamo.Storage.Backend;
+
+namespace Dynamo.Storage.RocksDb;
+
+/// <summary>RocksDB's tuning, as option strings. No option deletes data: only the cluster's rules may.</summary>
+internal static class RocksDbOptions
+{
+    public static string OfDatabase(MemoryBudget memory) => string.Join(
+        ';',
+        "create_if_missing=true",
+        "create_missing_column_families=true",
+        $"max_background_jobs={Math.Clamp(Environment.ProcessorCount, 2, 8)}",
+        $"db_write_buffer_size={memory.WriteBufferBytes}",
+        // Bounds the replay after a crash.
+        $"max_total_wal_size={memory.WriteBufferBytes * 2 / 3}",
+        // The store has one writer.
+        "allow_concurrent_memtable_write=false",
+        // Preallocation would make an empty store take tens of megabytes.
+        "allow_fallocate=false",
+        // Without it, the fsync of a whole table file delays the fsync of a commit.
+        "bytes_per_sync=1048576",
+        // The store recovers by reopening, because it must learn the outcome of the failed commit.
+        "max_bgerror_resume_count=0",
+        "max_file_opening_threads=2",
+        "info_log_level=WARN_LEVEL",
+        "keep_log_file_num=2",
+        "max_log_file_size=4194304",
+        "stats_dump_period_sec=0");
+
+    public static string OfTable(Table table, MemoryBudget memory)
+    {
+        var hasValues = table is Table.Records or Table.Hints;
+        var hasPointReads = hasValues || table is Table.Summaries;
+        var blocks = string.Join(
+            ';',
+            // Indexes and filters count against the cache, in pieces small enough to evict.
+            "cache_index_and_filter_blocks=true",
+            "pin_l0_filter_and_index_blocks_in_cache=true",
+            "index_type=kTwoLevelIndexSearch",
+            hasPointReads ? "partition_filters=true;filter_policy=bloomfilter:10" : "partition_filters=false");
+        return string.Join(
+            ';',
+            $"write_buffer_size={memory.WriteBufferBytes / (hasValues ? 3 : 12)}",
+            $"compression={(hasValues || table is Table.Names ? "kLZ4Compression" : "kNoCompression")}",
+            $"memtable_prefix_bloom_size_ratio={(hasPointReads ? "0.02" : "0")}",
+            "memtable_whole_key_filtering=true",
+            // Queues are read from their head, across all the rows that were deleted there.
+            $"memtable_op_scan_flush_trigger={(table is Table.Due or Table.Hints ? 50_000 : 0)}",
+            $"block_based_table_factory={{{blocks}}}");
+    }
+}

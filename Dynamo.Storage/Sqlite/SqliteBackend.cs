@@ -1,0 +1,196 @@
+using System.Collections.Concurrent;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Wire;
+using Dynamo.Storage.Backend;
+
+namespace Dynamo.Storage.Sqlite;
+
+/// <summary>One SQLite file in WAL mode: a connection that writes, and one for each concurrent read.</summary>
+internal sealed class SqliteBackend : IBackend
+{
+    public const string FileName = "store.sqlite";
+
+    private const long CheckpointBytes = 16 << 20;
+
+    private readonly string _file;
+    private readonly Lock _writing = new();
+    private readonly Session _writer;
+    private readonly ConcurrentBag<Session> _readers = [];
+    private volatile StoreException? _checkpointError;
+    private volatile bool _isInterrupted;
+
+    /// <param name="isReadOnly">No file is changed.</param>
+    public SqliteBackend(string folder, bool isReadOnly)
+    {
+        _file = Path.Combine(folder, FileName);
+        // SQLite would delete the write-ahead log of an empty file.
+        if (isReadOnly && new FileInfo(_file) is not { Exists: true, Length: > 0 })
+            throw StoreErrors.Damaged(_file, "the file is missing or empty");
+        // Small pages would put most of each 1 KB value on an overflow page. Automatic checkpoints fail silently.
+        _writer = new Session(_file, isReadOnly ? null : $"""
+            PRAGMA page_size = 16384; PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL;
+            PRAGMA fullfsync = ON; PRAGMA wal_autocheckpoint = 0; PRAGMA journal_size_limit = {CheckpointBytes};
+            PRAGMA cache_size = -16384;
+            CREATE TABLE IF NOT EXISTS store (t INTEGER, k BLOB, v BLOB NOT NULL, PRIMARY KEY (t, k)) WITHOUT ROWID;
+            """);
+    }
+
+    public byte[]? Get(Table table, byte[] key)
+    {
+        byte[]? value = null;
+        Read(session => value = session.Get(table, key));
+        return value;
+    }
+
+    public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) =>
+        Read(session => session.Scan(table, from, to, visit));
+
+    public void Write(RowBatch batch, bool sync)
+    {
+        lock (_writing)
+        {
+            _writer.Write(batch, sync);
+            CheckpointIfDue();
+        }
+    }
+
+    public IRowReader Snapshot()
+    {
+        var session = new Session(_file, setUp: null);
+        session.Connection.Execute("BEGIN; SELECT 1 FROM sqlite_master");
+        return session;
+    }
+
+    public void Compact()
+    {
+        // In steps of 4 MiB, so that commits get their turns.
+        while (!_isInterrupted)
+        {
+            lock (_writing)
+            {
+                _writer.Connection.Execute("PRAGMA incremental_vacuum(256); PRAGMA wal_checkpoint(PASSIVE)");
+                if (!_writer.HasFreePages) return;
+            }
+        }
+    }
+
+    public void Interrupt() => _isInterrupted = true;
+
+    public StoreException? CheckHealth() => _checkpointError;
+
+    public void Dispose()
+    {
+        while (_readers.TryTake(out var reader)) reader.Dispose();
+        _writer.Dispose();
+    }
+
+    private void CheckpointIfDue()
+    {
+        try
+        {
+            if (new FileInfo($"{_file}-wal") is { Exists: true, Length: > CheckpointBytes })
+                _writer.Connection.Execute("PRAGMA wal_checkpoint(PASSIVE)");
+        }
+        catch (StoreException e)
+        {
+            _checkpointError = e;
+        }
+    }
+
+    private void Read(Action<Session> read)
+    {
+        if (!_readers.TryTake(out var session)) session = new Session(_file, setUp: null);
+        try
+        {
+            read(session);
+        }
+        finally
+        {
+            _readers.Add(session);
+        }
+    }
+
+    /// <summary>One connection. SQLite has no checksums, so each value ends with one.</summary>
+    private sealed class Session : IRowReader
+    {
+        private const string InRange = "FROM store WHERE t = ?1 AND k >= ?2 AND k < ?3";
+
+        private readonly string _file;
+        private readonly ByteWriter _value = new();
+        private readonly Statement _scan;
+        private readonly Statement _put;
+        private readonly Statement _delete;
+        private readonly Statement _freePages;
+
+        /// <param name="setUp">Null: the connection only reads.</param>
+        public Session(string file, string? setUp)
+        {
+            _file = file;
+            Connection = Connection.Open(file, mayCreate: setUp is not null);
+            try
+            {
+                Connection.KeepsLog = setUp is null;
+                if (setUp is not null) Connection.Execute(setUp);
+                _scan = Connection.Prepare($"SELECT k, v {InRange} ORDER BY k");
+                _put = Connection.Prepare("INSERT OR REPLACE INTO store VALUES (?1, ?2, ?3)");
+                _delete = Connection.Prepare($"DELETE {InRange}");
+                _freePages = Connection.Prepare("SELECT 1 FROM pragma_freelist_count WHERE freelist_count > 0");
+            }
+            catch
+            {
+                Connection.Dispose();
+                throw;
+            }
+        }
+
+        public Connection Connection { get; }
+
+        public bool HasFreePages => _freePages.HasRow();
+
+        public byte[]? Get(Table table, byte[] key)
+        {
+            byte[]? found = null;
+            Scan(table, key, [.. key, 0], (_, value) =>
+            {
+                found = value.ToArray();
+                return false;
+            });
+            return found;
+        }
+
+        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit)
+        {
+            try
+            {
+                _scan.Bind(1, (long)table).Bind(2, from).Bind(3, to);
+                while (_scan.Step())
+                    if (!visit(_scan.Blob(0), Checksum.Checked(_scan.Blob(1), _scan.Blob(0)))) return;
+            }
+            catch (MalformedBytesException e)
+            {
+                throw StoreErrors.Damaged(_file, e.Message);
+            }
+            finally
+            {
+                _scan.Reset();
+            }
+        }
+
+        // A transaction that fails is rolled back when the store reopens the back end.
+        public void Write(RowBatch batch, bool sync)
+        {
+            Connection.Execute($"PRAGMA synchronous = {(sync ? "FULL" : "NORMAL")}; BEGIN IMMEDIATE");
+            foreach (var (operation, table, key, value) in batch.Edits)
+            {
+                _value.Clear();
+                _value.Append(operation == RowOperation.Delete ? [.. key, 0] : batch[value]);
+                if (operation == RowOperation.Put) Checksum.Append(_value, key);
+                var statement = operation == RowOperation.Put ? _put : _delete;
+                statement.Bind(1, (long)table).Bind(2, key).Bind(3, _value.Written).Run();
+            }
+            Connection.Execute("COMMIT");
+        }
+
+        public void Dispose() => Connection.Dispose();
+    }
+}

@@ -1,0 +1,58 @@
+using Dynamo.Core.Storage;
+using Dynamo.Storage.Backend;
+
+namespace Dynamo.Storage.Store;
+
+/// <summary>
+/// Runs full compactions, one at a time. A back end compacts as it is written to, but deletes are small writes: they
+/// would leave the deleted values on disk for long.
+/// </summary>
+internal sealed class Compactor(IBackend backend, GroupCommit writer, Action<string> log)
+{
+    private const long MinFreedBytes = 32 << 20;
+
+    private readonly Lock _lock = new();
+    private Task _running = Task.CompletedTask;
+
+    // The value of FreedBytes, which only grows, when the last compaction began.
+    private long _attempted = writer.State.CompactedBytes;
+
+    /// <summary>Compacts once deletes have freed half of the live size: a freed byte costs two rewritten.</summary>
+    public void CompactIfDue()
+    {
+        var state = writer.State;
+        var threshold = Math.Max(MinFreedBytes, (state.Figures.Bytes + state.Figures.HintBytes) / 2);
+        lock (_lock)
+        {
+            _attempted = Math.Min(_attempted, state.FreedBytes);
+            var isDue = state.FreedBytes - _attempted >= threshold;
+            if (isDue && _running.IsCompleted && writer.Failure is null) _ = CompactAsync();
+        }
+    }
+
+    /// <summary>Compacts after the running compaction, if there is one.</summary>
+    public Task CompactAsync()
+    {
+        lock (_lock)
+        {
+            return _running = _running.ContinueWith(
+                _ => Compact(), CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
+        }
+    }
+
+    private void Compact()
+    {
+        long freed;
+        lock (_lock) freed = _attempted = writer.State.FreedBytes;
+        try
+        {
+            backend.Compact();
+        }
+        catch (StoreException e)
+        {
+            log($"a compaction did not finish: {e.Message}");
+            throw;
+        }
+        writer.Queue.Add(new CommitJob([]) { Exclusive = transaction => transaction.State.CompactedBytes = freed });
+    }
+}

@@ -1,0 +1,210 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Dynamo.Core.Storage;
+using Dynamo.Storage.Backend;
+
+namespace Dynamo.Storage.Store;
+
+/// <summary>
+/// The store's only writer. It commits all waiting jobs with one fsync; the next group forms meanwhile. It has no
+/// thread or clock: an <see cref="ICommitDriver"/> calls its steps, one at a time.
+/// </summary>
+/// <remarks>
+/// A commit that fails may still be on disk, and other nodes may have its dots. The store then refuses writes until it
+/// has read back the outcome and saved a new id, so no dot ever names two writes.
+/// </remarks>
+internal sealed class GroupCommit
+{
+    private readonly IBackend _backend;
+    private readonly RecordCache? _cache;
+    private readonly StoreOptions _options;
+    private readonly Transaction _transaction;
+    private readonly CommitMetrics? _metrics;
+    private volatile StoreState _state;
+    private volatile StoreException? _failure;
+    private volatile Action<Committed>? _observer;
+    private List<CommitJob> _jobs = [];
+    private Committed? _prepared;
+    private Committed? _inDoubt;
+    private long _began;
+
+    public GroupCommit(IBackend backend, RecordCache? cache, StoreOptions options)
+    {
+        (_backend, _cache, _options) = (backend, cache, options);
+        _transaction = new Transaction(backend, cache, options);
+        _state = StoreState.Read(backend) ?? new StoreState(options.Owner);
+        Queue = new CommitQueue(options);
+        _metrics = options.IsDurable ? new CommitMetrics(Queue) : null;
+        Resume(keepsId: _state.IsClean && !options.IsCopy);
+    }
+
+    public CommitQueue Queue { get; }
+
+    /// <summary>As of the last commit.</summary>
+    public StoreState State => _state;
+
+    /// <summary>The reason why writes are refused, or null.</summary>
+    public StoreException? Failure => _failure;
+
+    public void Watch(Action<Committed> observer) => _observer = observer;
+
+    /// <summary>Applies the next group of jobs in memory and announces its dots. <see cref="Commit"/> follows.</summary>
+    /// <returns>False: no job waits.</returns>
+    public bool Prepare()
+    {
+        (_jobs, _prepared) = (Queue.Take(), null);
+        if (_jobs.Count == 0) return false;
+        _began = Stopwatch.GetTimestamp();
+        try
+        {
+            if (_failure is not null) FailJobs(_failure);
+            // Mutations are pure, so the group is applied again without a job that has thrown.
+            do _transaction.Begin(_state);
+            while (!_jobs.TrueForAll(TryApply));
+            _prepared = _transaction.Seal(_state);
+        }
+        catch (Exception e)
+        {
+            FailJobs(e);
+        }
+        if (_options.SyncsCommits && _prepared is not null) _options.Notify(() => _jobs.ForEach(AnnounceDots));
+        return true;
+    }
+
+    /// <summary>Writes the prepared group and completes its callers.</summary>
+    public void Commit()
+    {
+        var jobs = _jobs;
+        if (_prepared is { } commit) Write(commit);
+        (_jobs, _prepared) = ([], null);
+        // The last step, because a caller may close the store in its continuation.
+        _options.Notify(() => jobs.ForEach(job => job.Complete()));
+    }
+
+    public void Drain()
+    {
+        while (Prepare()) Commit();
+    }
+
+    /// <summary>Notices background faults, and tries to recover from any fault. Call about once a second.</summary>
+    public void CheckHealth()
+    {
+        if (_failure is null && _backend.CheckHealth() is { } fault) Fail(fault);
+        if (_failure is null) return;
+        Drain();
+        Resume(keepsId: false);
+    }
+
+    /// <summary>Finishes the waiting jobs and records the clean shutdown.</summary>
+    public void Close()
+    {
+        Queue.Refuse(new StoreException("the store is closed"));
+        Drain();
+        _metrics?.Dispose();
+        try
+        {
+            if (_failure is null) Save(_state with { IsClean = true });
+        }
+        catch (StoreException e)
+        {
+            _options.Log($"the clean shutdown was not recorded; no write is lost: {e.Message}");
+        }
+    }
+
+    private bool TryApply(CommitJob job)
+    {
+        if (job.Failure is not null) return true;
+        try
+        {
+            job.Exclusive?.Invoke(_transaction);
+            job.Results = ImmutableArray.CreateRange(job.Mutations, static (m, open) => open.Apply(m), _transaction);
+            return true;
+        }
+        catch (Exception e)
+        {
+            job.Failure = e;
+            return false;
+        }
+    }
+
+    private static void AnnounceDots(CommitJob job)
+    {
+        try
+        {
+            if (job.Failure is null) job.DotsAssigned?.Invoke(job.Results);
+        }
+        catch (Exception e)
+        {
+            job.Failure = new StoreException(e.Message) { MayHaveCommitted = true };
+        }
+    }
+
+    private void Write(Committed commit)
+    {
+        try
+        {
+            _backend.Write(_transaction.Batch, _options.SyncsCommits);
+        }
+        catch (Exception e)
+        {
+            _inDoubt = commit;
+            FailJobs(new StoreException(e.Message) { IsOfDisk = true, MayHaveCommitted = true });
+            Fail(e);
+            return;
+        }
+        if (_transaction.State.Id != _state.Id)
+        {
+            _options.Log($"other nodes have writes of the store {_state.Id} that it lacks, so it is an old copy. It now "
+                + $"writes as {_transaction.State.Id} and loses nothing, but keys deleted since the copy may come back");
+        }
+        _transaction.UpdateCache();
+        _state = _transaction.State;
+        _observer?.Invoke(commit);
+        _metrics?.Committed(_began, _jobs.Sum(job => job.Mutations.Length));
+    }
+
+    private void Resume(bool keepsId)
+    {
+        try
+        {
+            _backend.Recover();
+            Adopt(StoreState.Read(_backend) ?? new StoreState(_options.Owner));
+            Save(_state with { Id = keepsId ? _state.Id : _options.NewId(), IsClean = false });
+        }
+        catch (StoreException e)
+        {
+            Fail(e);
+            return;
+        }
+        if (_failure is not null) _options.Log("the store accepts writes again");
+        (_failure, _inDoubt) = (null, null);
+        Queue.Refuse(null);
+    }
+
+    private void Adopt(StoreState stored)
+    {
+        var known = _state.Commits;
+        _cache?.Clear();
+        _state = stored;
+        if (stored.Commits == known) return;
+        var isRevived = stored.Commits == known + 1 && _inDoubt?.Number == stored.Commits;
+        _observer?.Invoke(isRevived ? _inDoubt! : new Committed(stored.Commits, []) { IsReset = true });
+    }
+
+    private void Save(StoreState state)
+    {
+        var batch = new RowBatch();
+        state.Write(batch);
+        _backend.Write(batch, sync: true);
+        _state = state;
+    }
+
+    private void Fail(Exception cause)
+    {
+        if (_failure is null) _options.Log($"the store refuses writes until it has recovered: {cause.Message}");
+        _failure = new StoreException(cause.Message, cause) { IsOfDisk = true };
+        Queue.Refuse(_failure);
+    }
+
+    private void FailJobs(Exception failure) => _jobs.ForEach(job => job.Failure ??= failure);
+}

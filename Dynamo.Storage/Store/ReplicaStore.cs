@@ -1,0 +1,185 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
+using Dynamo.Storage.Backend;
+
+namespace Dynamo.Storage.Store;
+
+/// <summary>A node's store, on any back end. Reads run on the caller's thread; writes go through one writer.</summary>
+public class ReplicaStore : IStorageEngine
+{
+    private readonly IBackend _backend;
+    private readonly StoreOptions _options;
+    private readonly RecordCache? _cache;
+    private readonly GroupCommit _writer;
+    private readonly Compactor _compactor;
+    private readonly ICommitDriver _driver;
+    private bool _isDisposed;
+
+    /// <param name="driver">Null: a writer thread.</param>
+    internal ReplicaStore(IBackend backend, StoreOptions options, Func<GroupCommit, ICommitDriver>? driver = null)
+    {
+        (_backend, _options) = (backend, options);
+        _cache = options.CacheBytes > 0 ? new RecordCache(options.CacheBytes) : null;
+        _writer = new GroupCommit(backend, _cache, options);
+        _compactor = new Compactor(backend, _writer, options.Log);
+        _driver = driver?.Invoke(_writer) ?? new ThreadDriver(_writer, _compactor);
+    }
+
+    public string Name => _options.Engine;
+
+    public StoreId Store => _writer.State.Id;
+
+    public bool IsSynced => _options.SyncsCommits;
+
+    public string? Warning => _backend.Warning;
+
+    public string? Failure => _writer.Failure?.Message;
+
+    public StoreFigures Figures => _writer.State.Figures;
+
+    public long Tombstones => _writer.State.Tombstones;
+
+    public DiskStats Disk => _backend.Stats;
+
+    public long LastCommit => _writer.State.Commits;
+
+    // ---- point reads
+
+    public Record Read(RecordKey key)
+    {
+        if (CacheOf(key) is not { } cache) return _backend.GetRecord(key);
+        if (cache.Find(key.Key) is { } cached) return cached;
+        var version = cache.VersionOf(key.Key);
+        var row = _backend.GetRow(Table.Records, key);
+        var record = RecordRows.Decode(key.Key, new ByteReader(row));
+        cache.Fill(key.Key, version, record.Digest(key.Key), row);
+        return record;
+    }
+
+    public ulong Digest(RecordKey key)
+    {
+        if (key.HintFor is not null) return Read(key).Digest(key.Key);
+        if (_cache?.FindDigest(key.Key) is { } cached) return cached;
+        var version = _cache?.VersionOf(key.Key) ?? 0;
+        var digest = _backend.GetSummary(key.Key).Digest;
+        _cache?.Fill(key.Key, version, digest, []);
+        return digest;
+    }
+
+    public Record? Find(RecordKey key) => _options.IsDurable ? CacheOf(key)?.Find(key.Key) : Read(key);
+
+    public ulong? FindDigest(RecordKey key) => _options.IsDurable ? CacheOf(key)?.FindDigest(key.Key) : Digest(key);
+
+    public byte[]? GetMeta(string name) => _backend.Get(Table.Meta, RowKeys.NamedValue(name));
+
+    public IReadOnlyList<HintCount> HintCounts() => [.. _writer.State.Hints.Select(h => new HintCount(h.Key, h.Value))];
+
+    // ---- scans
+
+    public IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max) =>
+        _backend.ScanRecords(null, first, last, after, max);
+
+    public IReadOnlyList<StoredRecord> ScanHints(NodeId owner, StorageKey? after, int max) =>
+        _backend.ScanRecords(owner, KeyRange.All.First, KeyRange.All.Last, after, max);
+
+    public IReadOnlyList<KeySummary> ScanSummaries(Token first, Token last, StorageKey? after, int max) =>
+        _backend.ScanSummaries(first, last, after, max);
+
+    public IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max) =>
+        new NameIndex(_backend, range).WithPrefix(prefix, max);
+
+    public IReadOnlyList<KeySummary> ListBuckets(KeyRange range, long nowMs, int max) =>
+        new NameIndex(_backend, range).OnePerBucket(nowMs, max);
+
+    public IReadOnlyList<DueKey> ScanDue(DueKind kind, long upTo, DueKey? after, int max)
+    {
+        var page = new List<DueKey>();
+        var from = after is { } last ? RowKeys.After(RowKeys.Due(kind, last)) : RowKeys.Due(kind, 0);
+        _backend.Scan(Table.Due, from, RowKeys.PrefixEnd(RowKeys.Due(kind, Math.Max(0, upTo))), (key, _) =>
+        {
+            page.Add(RowKeys.DueIn(key));
+            return page.Count < max;
+        });
+        return page;
+    }
+
+    public IReadOnlyList<BucketSize> BucketSizes(string after, int max)
+    {
+        var page = new List<BucketSize>();
+        var (from, to) = (RowKeys.After(RowKeys.Bucket(after)), RowKeys.PrefixEnd(RowKeys.Bucket("")));
+        _backend.Scan(Table.Meta, from, to, (key, value) =>
+        {
+            var counts = ByteReader.OfLent(value);
+            page.Add(new BucketSize(RowKeys.NameIn(key), counts.Count(), counts.Count()));
+            return page.Count < max;
+        });
+        return page;
+    }
+
+    public IStoreSnapshot TakeSnapshot() => new Snapshot(_backend.Snapshot());
+
+    // ---- writes
+
+    public virtual Task<ImmutableArray<Applied>> WriteAsync(
+        ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null) =>
+        Submit(new CommitJob(mutations) { DotsAssigned = named });
+
+    public Task SetMetaAsync(string name, byte[] value) => Exclusively(open => open.SetNamedValue(name, value));
+
+    public async Task<bool> DropRangeAsync(Token first, Token last, ulong digests)
+    {
+        var isDropped = false;
+        await Exclusively(open => isDropped = open.TryDropRange(first, last, digests));
+        return isDropped;
+    }
+
+    public Task CompactAsync() => _options.IsDurable ? _compactor.CompactAsync() : Task.CompletedTask;
+
+    // ---- hash trees
+
+    public void Watch(Action<Committed> observer) => _writer.Watch(observer);
+
+    public Task ScanInOrder(
+        Token first, Token last, StorageKey? after, int max, Action<IReadOnlyList<KeySummary>> handOver) =>
+        Exclusively(_ => handOver(ScanSummaries(first, last, after, max)));
+
+    public TreeCheckpoint? LoadTrees() => TreeJournal.Load(_backend);
+
+    public Task SaveTreesAsync(Func<TreeCheckpoint> take) => _options.IsDurable && take() is var checkpoint
+        ? Exclusively(open => TreeJournal.Save(open.Batch, checkpoint))
+        : Task.CompletedTask;
+
+    public void ReplayCommits(long after, long upTo, Action<Committed> apply) =>
+        TreeJournal.Replay(_backend, after, upTo, apply);
+
+    public void Dispose()
+    {
+        if (Interlocked.Exchange(ref _isDisposed, true)) return;
+        _backend.Interrupt();
+        _driver.Dispose();
+        _backend.Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    private RecordCache? CacheOf(RecordKey key) => key.HintFor is null ? _cache : null;
+
+    private Task<ImmutableArray<Applied>> Exclusively(Action<Transaction> work) =>
+        Submit(new CommitJob([]) { Exclusive = work });
+
+    private Task<ImmutableArray<Applied>> Submit(CommitJob job)
+    {
+        _driver.Submit(job);
+        return job.Task;
+    }
+
+    private sealed class Snapshot(IRowReader rows) : IStoreSnapshot
+    {
+        public IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max) =>
+            rows.ScanRecords(null, first, last, after, max);
+
+        public void Dispose() => rows.Dispose();
+    }
+}

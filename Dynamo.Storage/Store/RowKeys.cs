@@ -1,0 +1,85 @@
+using System.Buffers.Binary;
+using System.Text;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Storage.Backend;
+
+namespace Dynamo.Storage.Store;
+
+/// <summary>The keys of all tables (docs/storage-format.md). Numbers are big-endian, so that they sort.</summary>
+internal static class RowKeys
+{
+    /// <summary>The name index cuts the ring into 4,096 slices, and sorts each slice by bucket and key.</summary>
+    public const int SliceShift = 52;
+
+    public const int SliceBytes = 2;
+
+    private const int NumberBytes = 8;
+
+    public static readonly byte[] State = "s"u8.ToArray();
+    public static readonly byte[] TreeCheckpoint = "c"u8.ToArray();
+
+    public static byte[] NamedValue(string name) => Encoding.UTF8.GetBytes($"n{name}");
+
+    public static byte[] Bucket(string name) => Encoding.UTF8.GetBytes($"b{name}");
+
+    /// <summary>The name in a key of <see cref="NamedValue"/> or <see cref="Bucket"/>.</summary>
+    public static string NameIn(ReadOnlySpan<byte> row) => Encoding.UTF8.GetString(row[1..]);
+
+    public static byte[] Journal(long commit) => Join("j"u8, (ulong)commit, []);
+
+    /// <summary>The number in a key of <see cref="Journal"/> or <see cref="Due(DueKind, DueKey)"/>.</summary>
+    public static long NumberIn(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadInt64BigEndian(row[1..]);
+
+    public static Table TableOf(NodeId? hintFor) => hintFor is null ? Table.Records : Table.Hints;
+
+    public static byte[] Owner(NodeId? hintFor) => hintFor is { } owner ? Encoding.UTF8.GetBytes($"{owner}\0") : [];
+
+    /// <summary>The key of a record and its summary, or of a hint.</summary>
+    public static byte[] Of(RecordKey key) => Join(Owner(key.HintFor), key.Key.Token.Value, key.Key.Encoded);
+
+    /// <param name="row">A token and an encoded key.</param>
+    public static StorageKey KeyIn(ReadOnlySpan<byte> row) =>
+        StorageKey.FromEncoded(row[NumberBytes..], new Token(BinaryPrimitives.ReadUInt64BigEndian(row)));
+
+    /// <summary>The scan bounds of a token range, both ends included, resumed after a key.</summary>
+    public static (byte[] From, byte[] To) Range(NodeId? hintFor, Token first, Token last, StorageKey? after)
+    {
+        var owner = Owner(hintFor);
+        var from = after is { } key && key.Token.Value >= first.Value
+            ? After(Of(new RecordKey(key, hintFor)))
+            : Join(owner, first.Value, []);
+        // An encoded key begins with the length of its bucket's name, which is below 0xff.
+        return (from, Join(owner, last.Value, [0xff]));
+    }
+
+    public static byte[] Name(int slice, ReadOnlySpan<byte> encoded) => [(byte)(slice >> 8), (byte)slice, .. encoded];
+
+    public static int SliceOf(Token token) => (int)(token.Value >> SliceShift);
+
+    public static byte[] Due(DueKind kind, long at) => Join([(byte)kind], (ulong)at, []);
+
+    public static byte[] Due(DueKind kind, DueKey due) => Join(Due(kind, due.At), due.Key.Token.Value, due.Key.Encoded);
+
+    public static DueKey DueIn(ReadOnlySpan<byte> row) => new(NumberIn(row), KeyIn(row[(1 + NumberBytes)..]));
+
+    /// <summary>The smallest key greater than this one.</summary>
+    public static byte[] After(byte[] key) => [.. key, 0];
+
+    /// <summary>The smallest key greater than all keys with this prefix, which has a byte below 0xff.</summary>
+    public static byte[] PrefixEnd(ReadOnlySpan<byte> prefix)
+    {
+        var end = prefix.TrimEnd((byte)0xff).ToArray();
+        end[^1]++;
+        return end;
+    }
+
+    private static byte[] Join(ReadOnlySpan<byte> head, ulong number, ReadOnlySpan<byte> tail)
+    {
+        var key = new byte[head.Length + NumberBytes + tail.Length];
+        head.CopyTo(key);
+        BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(head.Length), number);
+        tail.CopyTo(key.AsSpan(head.Length + NumberBytes));
+        return key;
+    }
+}

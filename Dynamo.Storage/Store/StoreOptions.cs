@@ -1,0 +1,31 @@
+using Dynamo.Core.Versioning;
+
+namespace Dynamo.Storage.Store;
+
+/// <param name="Engine">The name of the back end, as in the settings.</param>
+/// <param name="NewId">Makes the id of a store that is new, or that may have lost dots which others have seen.</param>
+internal sealed record StoreOptions(string Engine, StoreOwner Owner, Func<StoreId> NewId)
+{
+    /// <summary>The back end outlives the process, and its reads may block.</summary>
+    public bool IsDurable { get; init; }
+
+    public bool SyncsCommits { get; init; }
+
+    /// <summary>The operator has marked the store as a copy, which must not keep the id of its original.</summary>
+    public bool IsCopy { get; init; }
+
+    /// <summary>A commit that has reached either limit takes no further job.</summary>
+    public (int Writes, long Bytes) MaxCommit { get; init; } = (int.MaxValue, long.MaxValue);
+
+    /// <summary>Writes that would exceed either limit while they wait are refused.</summary>
+    public (int Writes, long Bytes) MaxQueue { get; init; } = (int.MaxValue, long.MaxValue);
+
+    /// <summary>The size of the record cache; 0: no cache.</summary>
+    public int CacheBytes { get; init; }
+
+    /// <summary>Wraps the code that notifies the callers of one commit, so that their replies share a send.</summary>
+    public Action<Action> Notify { get; init; } = notify => notify();
+
+    /// <summary>Receives a line for the operator about each fault, recovery and conversion.</summary>
+    public Action<string> Log { get; init; } = _ => { };
+}

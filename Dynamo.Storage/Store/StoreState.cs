@@ -1,0 +1,79 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
+using Dynamo.Storage.Backend;
+
+namespace Dynamo.Storage.Store;
+
+/// <summary>The node that a store belongs to.</summary>
+internal sealed record StoreOwner(string Cluster, string Node);
+
+/// <summary>A store's identity and counters, written with every commit. Only a transaction changes its copy.</summary>
+internal sealed record StoreState(StoreOwner Owner)
+{
+    public StoreId Id { get; set; }
+
+    /// <summary>The store was shut down cleanly, so no other node knows a dot of it that it lacks.</summary>
+    public bool IsClean { get; set; }
+
+    /// <summary>The start of the last tenure.</summary>
+    public long Sequence { get; set; }
+
+    public long Commits { get; set; }
+
+    public StoreFigures Figures { get; set; }
+
+    /// <summary>Records that hold only tombstones.</summary>
+    public long Tombstones { get; set; }
+
+    /// <summary>Bytes that deletes, expiry and handoff have freed since the store was created.</summary>
+    public long FreedBytes { get; set; }
+
+    /// <summary>The part of <see cref="FreedBytes"/> that full compactions have returned to the disk.</summary>
+    public long CompactedBytes { get; set; }
+
+    /// <summary>The number of hints for each owner.</summary>
+    public ImmutableSortedDictionary<NodeId, long> Hints { get; set; } = ImmutableSortedDictionary<NodeId, long>.Empty;
+
+    /// <returns>Null: the store is new.</returns>
+    public static StoreState? Read(IRowReader rows)
+    {
+        if (rows.Get(Table.Meta, RowKeys.State) is not { } row) return null;
+        var from = new ByteReader(row);
+        var state = new StoreState(new StoreOwner(from.Text(), from.Text()))
+        {
+            Id = new StoreId(from.Fixed64()),
+            IsClean = from.Bool(),
+            Sequence = from.Count(),
+            Commits = from.Count(),
+            Figures = new StoreFigures(from.Count(), from.Count(), from.Count(), from.Count()),
+            Tombstones = from.Count(),
+            FreedBytes = from.Count(),
+            CompactedBytes = from.Count(),
+        };
+        while (!from.AtEnd) state.Hints = state.Hints.Add(new NodeId(from.Text()), from.Count());
+        return state;
+    }
+
+    public void Write(RowBatch batch)
+    {
+        var to = batch.Values;
+        to.Text(Owner.Cluster);
+        to.Text(Owner.Node);
+        to.Fixed64(Id.Value);
+        to.Bool(IsClean);
+        var (keys, bytes, hints, hintBytes) = Figures;
+        ReadOnlySpan<long> counts =
+            [Sequence, Commits, keys, bytes, hints, hintBytes, Tombstones, FreedBytes, CompactedBytes];
+        foreach (var count in counts) to.Count(count);
+        foreach (var (owner, count) in Hints)
+        {
+            to.Text(owner.Name);
+            to.Count(count);
+        }
+        batch.Put(Table.Meta, RowKeys.State);
+        batch.Commit = Commits;
+    }
+}

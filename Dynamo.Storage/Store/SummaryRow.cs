@@ -1,0 +1,50 @@
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Storage.Store;
+
+/// <summary>A record without its values: enough to compare, list, count and unindex it. Default: no record.</summary>
+/// <param name="Bytes">The size of key and record.</param>
+/// <param name="LiveUntilMs">See <see cref="KeySummary"/>.</param>
+/// <param name="ExpiresMs">The earliest expiry of a sibling; 0: none expires.</param>
+/// <param name="DeletedAt">The commit that wrote the record, if it holds only tombstones; otherwise 0.</param>
+internal readonly record struct SummaryRow(ulong Digest, int Bytes, long LiveUntilMs, long ExpiresMs, long DeletedAt)
+{
+    public bool Exists => Bytes > 0;
+
+    /// <param name="record">Has been encoded or decoded, so that its size is known.</param>
+    public static SummaryRow Of(StorageKey key, Record record, long commit)
+    {
+        if (record.Versions.IsEmpty) return default;
+        var (liveUntilMs, expiresMs) = (0L, long.MaxValue);
+        foreach (var sibling in record.Versions.Siblings)
+        {
+            if (sibling.IsTombstone) continue;
+            var endMs = sibling.ExpiresMs == 0 ? long.MaxValue : Math.Max(1, sibling.ExpiresMs);
+            (liveUntilMs, expiresMs) = (Math.Max(liveUntilMs, endMs), Math.Min(expiresMs, endMs));
+        }
+        return new SummaryRow(
+            record.Digest(key), key.Encoded.Length + record.EncodedBytes, liveUntilMs,
+            expiresMs == long.MaxValue ? 0 : expiresMs, liveUntilMs == 0 ? commit : 0);
+    }
+
+    public static SummaryRow Read(ReadOnlySpan<byte> row)
+    {
+        var from = ByteReader.OfLent(row);
+        var (digest, bytes, liveUntilMs) = (from.Fixed64(), from.Int(), from.Signed());
+        return new SummaryRow(digest, bytes, liveUntilMs < 0 ? long.MaxValue : liveUntilMs, from.Count(), from.Count());
+    }
+
+    public void Write(ByteWriter to)
+    {
+        to.Fixed64(Digest);
+        to.Count(Bytes);
+        to.Signed(LiveUntilMs == long.MaxValue ? -1 : LiveUntilMs);
+        to.Count(ExpiresMs);
+        to.Count(DeletedAt);
+    }
+
+    public KeySummary For(StorageKey key) => new(key, Digest, Bytes, LiveUntilMs);
+}

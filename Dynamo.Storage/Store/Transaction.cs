@@ -1,0 +1,189 @@
+using System.Runtime.InteropServices;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
+using Dynamo.Storage.Backend;
+
+namespace Dynamo.Storage.Store;
+
+/// <summary>
+/// Turns mutations into one atomic batch: the records, and every index and counter that follows from them. Writes
+/// nothing itself. Reused for each commit by one thread at a time.
+/// </summary>
+internal sealed class Transaction(IRowReader rows, RecordCache? cache, StoreOptions options)
+{
+    private readonly Dictionary<RecordKey, (Record Before, Record After)> _records = [];
+    private readonly Dictionary<string, (long Keys, long Bytes)> _buckets = [];
+    private readonly List<(StorageKey Key, ulong Digest, Range Row)> _written = [];
+    private readonly List<RecordChange> _changes = [];
+    private MintingStore? _minting;
+
+    public RowBatch Batch { get; } = new();
+
+    /// <summary>The state of the store once this transaction is committed.</summary>
+    public StoreState State { get; private set; } = new(options.Owner);
+
+    public void Begin(StoreState committed)
+    {
+        State = committed with { Commits = committed.Commits + 1 };
+        Batch.Clear();
+        _records.Clear();
+        _buckets.Clear();
+        _written.Clear();
+        _changes.Clear();
+    }
+
+    public Applied Apply(Mutation mutation)
+    {
+        var key = mutation.Key;
+        if (!_records.TryGetValue(key, out var record))
+            record.Before = record.After = (key.HintFor is null ? cache?.Find(key.Key) : null) ?? rows.GetRecord(key);
+
+        // Another node has seen a dot of this store that the store lacks: under the same id it would be minted again.
+        if (record.After.IsBehind(mutation.Seen, State.Id, State.Sequence)) State.Id = options.NewId();
+        if (_minting?.Store != State.Id) _minting = new MintingStore(State.Id, () => ++State.Sequence);
+        var applied = mutation.Apply(record.After, _minting);
+        if (applied.IsChange) _records[key] = (record.Before, applied.After);
+        return applied;
+    }
+
+    /// <summary>Adds a record of another store, whose key this store does not have.</summary>
+    public void Import(RecordKey key, Record record)
+    {
+        State.Sequence = Math.Max(State.Sequence, record.TenureStart);
+        Stage(key, Record.None, record);
+    }
+
+    public void SetNamedValue(string name, byte[] value)
+    {
+        Batch.Values.Append(value);
+        Batch.Put(Table.Meta, RowKeys.NamedValue(name));
+    }
+
+    /// <inheritdoc cref="IStorageEngine.DropRangeAsync"/>
+    public bool TryDropRange(Token first, Token last, ulong digests)
+    {
+        var (from, to) = RowKeys.Range(null, first, last, null);
+        var held = new List<(StorageKey Key, SummaryRow Summary)>();
+        rows.Scan(Table.Summaries, from, to, (key, value) =>
+        {
+            held.Add((RowKeys.KeyIn(key), SummaryRow.Read(value)));
+            return true;
+        });
+        if (held.Aggregate(0UL, (all, row) => all ^ row.Summary.Digest) != digests) return false;
+        foreach (var (key, summary) in held) Index(key, summary, after: default, row: default);
+        Batch.DeleteRange(Table.Records, from, to);
+        Batch.DeleteRange(Table.Summaries, from, to);
+        return true;
+    }
+
+    /// <summary>Completes <see cref="Batch"/>.</summary>
+    /// <returns>Null: the transaction changes nothing.</returns>
+    public Committed? Seal(StoreState committed)
+    {
+        foreach (var (key, (before, after)) in _records) Stage(key, before, after);
+        _records.Clear();
+        if (Batch.Edits.IsEmpty && State with { Commits = committed.Commits } == committed) return null;
+        foreach (var (bucket, (keys, bytes)) in _buckets) CountBucket(bucket, keys, bytes);
+        var commit = new Committed(State.Commits, [.. _changes]);
+        if (options.IsDurable) TreeJournal.Append(Batch, commit);
+        State.Write(Batch);
+        return commit;
+    }
+
+    /// <summary>Call once the batch is written.</summary>
+    public void UpdateCache()
+    {
+        foreach (var (key, digest, row) in _written) cache?.Update(key, digest, Batch[row]);
+    }
+
+    private void Stage(RecordKey key, Record before, Record after)
+    {
+        var (rowKey, row) = (RowKeys.Of(key), default(Range));
+        if (after.Versions.IsEmpty)
+        {
+            Batch.Delete(RowKeys.TableOf(key.HintFor), rowKey);
+        }
+        else
+        {
+            VersionCodec.Write(Batch.Values, after);
+            row = Batch.Put(RowKeys.TableOf(key.HintFor), rowKey);
+        }
+        var (old, now) = (SummaryRow.Of(key.Key, before, State.Commits), SummaryRow.Of(key.Key, after, State.Commits));
+        if (key.HintFor is { } owner)
+        {
+            CountHint(owner, old, now);
+            return;
+        }
+
+        // Only the stored summary knows the commit under which a tombstone is queued.
+        Index(key.Key, old.DeletedAt == 0 ? old : rows.GetSummary(key.Key), now, row);
+        if (now.Exists)
+        {
+            now.Write(Batch.Values);
+            Batch.Put(Table.Summaries, rowKey);
+        }
+        else
+        {
+            Batch.Delete(Table.Summaries, rowKey);
+        }
+    }
+
+    private void Index(StorageKey key, SummaryRow before, SummaryRow after, Range row)
+    {
+        var (keys, bytes) = Growth(before, after);
+        if (keys < 0) Batch.Delete(Table.Names, RowKeys.Name(RowKeys.SliceOf(key.Token), key.Encoded));
+        if (keys > 0)
+        {
+            Batch.Values.Fixed64(key.Token.Value);
+            Batch.Put(Table.Names, RowKeys.Name(RowKeys.SliceOf(key.Token), key.Encoded));
+        }
+        Requeue(DueKind.Expiry, key, before.ExpiresMs, after.ExpiresMs);
+        Requeue(DueKind.Tombstone, key, before.DeletedAt, after.DeletedAt);
+        if (before.Digest != after.Digest) _changes.Add(RecordChange.Of(key, before.Digest ^ after.Digest));
+        if (cache is not null) _written.Add((key, after.Digest, row));
+
+        var tombstones = Math.Sign(after.DeletedAt) - Math.Sign(before.DeletedAt);
+        if (keys == 0 && bytes == 0 && tombstones == 0) return;
+        State.Figures = State.Figures with { Keys = State.Figures.Keys + keys, Bytes = State.Figures.Bytes + bytes };
+        State.Tombstones += tombstones;
+        if (after.LiveUntilMs == 0) State.FreedBytes += Math.Max(0, -bytes);
+        ref var bucket = ref CollectionsMarshal.GetValueRefOrAddDefault(_buckets, key.Bucket, out _);
+        bucket = (bucket.Keys + keys - tombstones, bucket.Bytes + bytes);
+    }
+
+    private void Requeue(DueKind kind, StorageKey key, long before, long after)
+    {
+        if (before == after) return;
+        if (before != 0) Batch.Delete(Table.Due, RowKeys.Due(kind, new DueKey(before, key)));
+        if (after != 0) Batch.Put(Table.Due, RowKeys.Due(kind, new DueKey(after, key)));
+    }
+
+    private void CountHint(NodeId owner, SummaryRow before, SummaryRow after)
+    {
+        var ((hints, bytes), figures) = (Growth(before, after), State.Figures);
+        State.Figures = figures with { Hints = figures.Hints + hints, HintBytes = figures.HintBytes + bytes };
+        if (hints < 0) State.FreedBytes -= bytes;
+        var count = State.Hints.GetValueOrDefault(owner) + hints;
+        State.Hints = count > 0 ? State.Hints.SetItem(owner, count) : State.Hints.Remove(owner);
+    }
+
+    private void CountBucket(string bucket, long keys, long bytes)
+    {
+        var key = RowKeys.Bucket(bucket);
+        var stored = new ByteReader(rows.Get(Table.Meta, key));
+        if (!stored.AtEnd) (keys, bytes) = (keys + stored.Count(), bytes + stored.Count());
+        if (bytes == 0)
+        {
+            Batch.Delete(Table.Meta, key);
+            return;
+        }
+        Batch.Values.Count(keys);
+        Batch.Values.Count(bytes);
+        Batch.Put(Table.Meta, key);
+    }
+
+    private static (int Rows, int Bytes) Growth(SummaryRow before, SummaryRow after) =>
+        (Math.Sign(after.Bytes) - Math.Sign(before.Bytes), after.Bytes - before.Bytes);
+}
