@@ -5,7 +5,6 @@ using Dynamo.Actors.Settings;
 using Dynamo.Actors.Shared;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.AntiEntropy;
-using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -19,10 +18,7 @@ namespace Dynamo.Actors.AntiEntropy;
 /// </summary>
 public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 {
-    private const int KeysPerPull = 100;
-
-    // Each leaf of a question has a key that differs.
-    private const int KeysOfFullStep = TreeWalk.LeavesPerQuestion;
+    private const int KeysPerPull = 500;
 
     // How long commits accumulate. Before handling any other message, the actor applies those that wait.
     private static readonly TimeSpan CommitsGather = TimeSpan.FromMilliseconds(100);
@@ -37,7 +33,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private readonly Queue<Asker> _askers = [];
     private Ownership _owners;
     private OpenExchange? _open;
-    private TimeSpan _workingSince;
+    private IReadOnlySet<int> _refilling = ImmutableHashSet<int>.Empty;
     private long _keysDiffering;
 
     public AntiEntropyActor(DynamoSettings settings, IStorageEngine engine, IActorRef replica, BackgroundPace pace)
@@ -89,6 +85,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case ScanCame came: OnScan(came); break;
             case Due.Scan: _trees.ScanOn(); break;
             case ViewChanged changed: OnView(changed.View); break;
+            case Refilling refilling: _refilling = refilling.Partitions; break;
             case Due.Round: OnRound(); break;
             case Reconcile question: OnReconcile(question); break;
             case TreeRoots roots: Sender.Tell(_trees.Compare(roots, _owners)); break;
@@ -97,7 +94,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case ExchangeQuery: Sender.Tell(new ExchangeReport(_open?.Exchange.Peer, !_trees.Forest.IsBuilt, _keysDiffering)); break;
             case Answered { Message: Moved, To: ExchangeEffect.Move move } moved when moved.Of == _open: OnMoved(moved, move); break;
             case Answered answered when answered.Of == _open: OnAnswer(answered); break;
-            case Rested rested when rested.After.Of == _open: GoOn(rested.After); break;
+            case Rested rested when rested.After.Of == _open: OnAnswer(rested.After); break;
             case Answered or Rested: break;
             default: Unhandled(message); break;
         }
@@ -129,7 +126,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private void OnRound()
     {
         if (_open is not null) return;
-        if (_turns.Next(_owners, _trees.Forest) is { } turn) Open(turn.Peer, turn.Roots.Select(r => r.Partition), null);
+        if (_turns.Next(_owners, _trees.Forest) is { } turn) Open(turn.Peer, turn.Roots.Select(r => r.Partition).Except(_refilling), null);
         else Wait();
     }
 
@@ -154,10 +151,13 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     {
         var address = View.AddressOf(peer)!.Value;
         var shared = _trees.SharedWith(peer, View);
-        var exchange = new Exchange(peer, [.. partitions.Select(shared.Root)], asker is not null, shared, _trees.TryRead, _limits);
+        var node = Context.Parent;
+        // During a ring change, a stream would store only the keys that this node is going to own.
+        Action<int>? refill = asker is null && View.State.Ring.IsSettled ? p => node.Tell(new Refill(peer, p)) : null;
+        var exchange = new Exchange(
+            peer, [.. partitions.Select(shared.Root)], asker is not null, shared, _trees.TryRead, _limits, refill);
         _open = new OpenExchange(
             exchange, NodePaths.Of(Context.System, peer, address, NodePaths.AntiEntropy), NodePaths.Of(Context.System, peer, address, NodePaths.Replica), asker);
-        _workingSince = Now;
         var effects = new List<ExchangeEffect>();
         exchange.Begun(effects);
         CarryOut(_open, effects);
@@ -186,20 +186,13 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 
     // ---- exchange steps
 
-    // The repair of a lost store is thousands of moves. A transfer that waits for its own comparison is not kept waiting for them.
+    // A transfer that waits for its own comparison is not kept waiting by the throttle.
     private void OnMoved(Answered moved, ExchangeEffect.Move move)
     {
-        var step = new WorkStep(Now - _workingSince, (double)(move.Here.Length + move.There.Length) / KeysOfFullStep);
-        var rest = moved.Of.Asker is null && _askers.Count == 0 ? _pace.Rest(step) : TimeSpan.Zero;
-        if (rest > TimeSpan.Zero) Timers.StartSingleTimer("rest", new Rested(moved), rest);
-        else GoOn(moved);
-    }
-
-    // The next step is the walk to more keys that differ, and their move.
-    private void GoOn(Answered moved)
-    {
-        _workingSince = Now;
-        OnAnswer(moved);
+        var sets = move.Here.AddRange(move.There);
+        var rest = _pace.Charge(sets.Length, sets.Sum(held => (long)RecordSizes.Of(held.Key, held.Set)), Now);
+        if (rest > TimeSpan.Zero && moved.Of.Asker is null && _askers.Count == 0) Timers.StartSingleTimer("rest", new Rested(moved), rest);
+        else OnAnswer(moved);
     }
 
     private void OnAnswer(Answered came)

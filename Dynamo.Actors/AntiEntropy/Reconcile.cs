@@ -7,3 +7,9 @@ public sealed record Reconcile(NodeId Peer, int Partition);
 
 /// <param name="Failure">Null: this node now has every key that the peer held when the comparison began, and vice versa.</param>
 public sealed record Reconciled(Reconcile Question, string? Failure);
+
+/// <summary>Asks the node's transfers to stream a partition of which this node lacks most keys.</summary>
+internal sealed record Refill(NodeId From, int Partition);
+
+/// <summary>The partitions that the node's transfers refill now. Anti-entropy leaves them out meanwhile.</summary>
+internal sealed record Refilling(IReadOnlySet<int> Partitions);

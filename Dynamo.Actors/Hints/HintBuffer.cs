@@ -65,7 +65,7 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
             case HandedOver handed: OnHandedOver(handed); break;
             case Dropped dropped:
                 _failures.Note("the removal of hints that were handed over", dropped.Failure);
-                Wait();
+                GoOn(dropped);
                 break;
             case ViewChanged changed: OnView(changed.View); break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
@@ -129,6 +129,13 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
     }
 
     private void Wait() => Timers.StartSingleTimer("hand-over", HandOver.Instance, _pace.Stretch(_settings.Hints.Interval));
+
+    private void GoOn(Dropped dropped)
+    {
+        if (dropped.Failure is not null) Wait();
+        else if (dropped.NextAt - Now is { Ticks: > 0 } pause) Timers.StartSingleTimer("hand-over", HandOver.Instance, pause);
+        else OnHandOver();
+    }
 
     // One batch at a time, so that a returning node is not flooded with hints by its peers.
     private void OnHandOver()
@@ -210,7 +217,8 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
             return;
         }
         _log.Debug("handed over {0} hints for node {1}", drops.Length, handed.Owner);
-        _engine.WriteAsync(drops).PipeTo(Self, success: _ => new Dropped(null), failure: e => new Dropped(e.GetBaseException().Message.ReplaceLineEndings(" ")));
+        var nextAt = Now + _pace.Charge(drops.Length, handed.Hints.Sum(hint => hint.Record.EncodedBytes), Now);
+        _engine.WriteAsync(drops).PipeTo(Self, success: _ => new Dropped(null, nextAt), failure: e => new Dropped(e.GetBaseException().Message.ReplaceLineEndings(" ")));
     }
 
     private ConflictMode ModeOf(StorageKey key) => _view.State.ModeOf(key, _settings.Bucket);
@@ -229,5 +237,5 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
             owner, hints, [.. unsent, .. refused], refused.Count == 0 ? null : $"{refused.Count} of {hints.Count - unsent.Count} hints were refused");
     }
 
-    private sealed record Dropped(string? Failure);
+    private sealed record Dropped(string? Failure, TimeSpan NextAt = default);
 }

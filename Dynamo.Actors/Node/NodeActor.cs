@@ -72,7 +72,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         _engine = engine;
         _self = self;
         _receptionist = receptionist;
-        _pace = new BackgroundPace(settings.Background.TargetLatency, settings.Background.Work, processors);
+        _pace = new BackgroundPace(settings.Background.TargetLatency, settings.Background.Rate, processors);
         _gauges = new NodeGauges(engine, _requests);
         _failures = new ActorFailures(self.Id);
         _storeFailures = new StoreFailures(_log);
@@ -128,6 +128,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 break;
             case ServesHttp serves: _http = serves.Address; break;
             case PartitionReceived or HandedAllOff: Context.Child(NodePaths.Gossiper).Tell(message); break;
+            case Refill: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
             case DrainRequest drain: Drain(drain); break;
             case ReceptionistRestarted restarted: OnRestarted(Sender, restarted.Cause); break;
             case Terminated ended: Fail(_failures.Stopped(ended.ActorRef), null); break;
@@ -261,7 +262,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             _last is { View: { IsInDoubt: false } view } ? view.Ring.Epoch : 0, _last?.View.State.Members.Count ?? 0, _last?.StateHash ?? 0, [.. _last?.View.Unreachable.Order() ?? Enumerable.Empty<Core.Ring.NodeId>()],
             figures.Keys, figures.Bytes, figures.Hints, pace.Share, pace.P99Ms, _isDraining, _clock.LeadMs, _clock.IsOff, _engine.Failure ?? "")
         {
-            Warnings = [.. _warnings, .. new[] { _engine.Warning, _storeDamage.Warning, _pace.Warning }.OfType<string>()],
+            Warnings = [.. _warnings, .. new[] { _engine.Warning, _storeDamage.Warning }.OfType<string>()],
             Requests = _requests.Now,
             Http = _http,
         };

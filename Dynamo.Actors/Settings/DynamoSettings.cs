@@ -43,15 +43,23 @@ public sealed record AntiEntropySettings(TimeSpan Interval, int ScanBatch, TimeS
 /// <param name="Batch">Tombstones checked with the other nodes at a time.</param>
 public sealed record TombstoneSettings(TimeSpan Interval, TimeSpan Grace, int Batch);
 
-/// <param name="Interval">Time between two chunks that a node receives.</param>
+/// <param name="Interval">Has no effect.</param>
 /// <param name="RetryInterval">Time before a blocked step is retried.</param>
 /// <param name="CompareTimeout">Time limit for the comparison of one partition with one owner.</param>
 /// <param name="DropDelay">Time after a partition has moved before its old copy may be dropped.</param>
-public sealed record TransferSettings(TimeSpan Interval, TimeSpan RetryInterval, int ChunkBytes, TimeSpan CompareTimeout, TimeSpan DropDelay);
+public sealed record TransferSettings(TimeSpan Interval, TimeSpan RetryInterval, int ChunkBytes, TimeSpan CompareTimeout, TimeSpan DropDelay)
+{
+    /// <summary>Partitions that a node receives at a time.</summary>
+    public int Streams { get; init; } = 4;
+}
 
 /// <param name="TargetLatency">Foreground p99 from which background work yields.</param>
-/// <param name="Work">What work that moves much data may take while there are requests.</param>
-public sealed record BackgroundSettings(TimeSpan TargetLatency, WorkLimits Work);
+/// <param name="Work">Has no effect.</param>
+public sealed record BackgroundSettings(TimeSpan TargetLatency, WorkLimits Work)
+{
+    /// <summary>The limit of a node's bulk moves, in bytes per second.</summary>
+    public long Rate { get; init; } = 100 << 20;
+}
 
 /// <param name="Hostname">An IP address.</param>
 /// <param name="Port">0: the system chooses one.</param>
@@ -69,7 +77,12 @@ public sealed partial record DynamoSettings(
     GossipSettings Gossip, ClockSettings Clock, HintSettings Hints, AntiEntropySettings AntiEntropy, TransferSettings Transfers, TombstoneSettings Tombstones,
     BackgroundSettings Background, StorageSettings Storage, HttpSettings Http, TelemetrySettings Telemetry, int RandomSeed)
 {
-    private static readonly string[] Obsolete = ["dynamo.storage.recent-bytes"];
+    private static readonly string[] Obsolete =
+    [
+        "dynamo.storage.recent-bytes", "dynamo.transfers.interval", "dynamo.background.work-share",
+        "dynamo.background.busy-pause",
+    ];
+
     private static readonly string[] LogLevels = ["OFF", "ERROR", "WARNING", "INFO", "DEBUG"];
     private const string Transport = "akka.remote.dot-netty.tcp";
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
@@ -114,14 +127,16 @@ public sealed partial record DynamoSettings(
                 all.Section("transfers").Duration("retry-interval", Millisecond, Minute),
                 all.Section("transfers").Size("chunk-bytes", 1 << 10, 8 << 20),
                 all.Section("transfers").Duration("compare-timeout", Millisecond, TimeSpan.FromHours(1)),
-                all.Section("transfers").Duration("drop-delay", TimeSpan.Zero, TimeSpan.FromDays(1))),
+                all.Section("transfers").Duration("drop-delay", TimeSpan.Zero, TimeSpan.FromDays(1)))
+            { Streams = all.Section("transfers").Number("streams", 1, 64) },
             new TombstoneSettings(
                 all.Section("tombstones").Duration("interval", Millisecond, Minute),
                 all.Section("tombstones").Duration("grace", TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)),
                 all.Section("tombstones").Number("batch", 1, 10_000)),
             new BackgroundSettings(
                 all.Section("background").Duration("target-latency", Millisecond, Minute),
-                new WorkLimits(all.Section("background").Fraction("work-share", 0.01, 1), all.Section("background").Duration("busy-pause", TimeSpan.Zero, Minute))),
+                new WorkLimits(all.Section("background").Fraction("work-share", 0.01, 1), all.Section("background").Duration("busy-pause", TimeSpan.Zero, Minute)))
+            { Rate = all.Section("background").LongSize("rate", 64 << 10, 1L << 40) },
             WithMemory(ReadStorage(all.Section("storage")), all),
             ReadHttp(all.Section("http")),
             ReadTelemetry(all.Section("telemetry")),

@@ -4,7 +4,6 @@ using Akka.Event;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Shared;
 using Dynamo.Actors.Storage;
-using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -20,16 +19,17 @@ namespace Dynamo.Actors.Transfers;
 /// </summary>
 public sealed class HandOffActor : UntypedActor, IWithTimers
 {
+    private static readonly TimeSpan PagePause = TimeSpan.FromMilliseconds(20);
     private readonly DynamoSettings _settings;
     private readonly IStorageEngine _engine;
     private readonly BackgroundPace _pace;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly BackgroundFailures _failures = new(Context.GetLogger());
+    private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly HandOff _handOff;
     private readonly List<HandOffEffect> _effects = [];
     private ClusterView _view;
-    private TimeSpan _workingSince;
-    private int _stepRecords;
+    private TimeSpan _pause;
 
     public HandOffActor(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace)
     {
@@ -37,7 +37,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
         _engine = engine;
         _pace = pace;
         _view = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
-        _handOff = new HandOff(_view, settings.Bucket, settings.Transfers.DropDelay, new Holdings(engine, new DamagedRecords(Context.Parent), settings.Limits.BatchBytes));
+        _handOff = new HandOff(_view, settings.Bucket, settings.Transfers.DropDelay, new Holdings(engine, _damaged, settings.Limits.BatchBytes));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -58,9 +58,10 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
                 return;
             case ViewChanged changed: OnView(changed.View); return;
             case Step:
-                (_workingSince, _stepRecords) = (Now, 0);
-                _handOff.Stepped(_workingSince, _effects);
+                _pause = TimeSpan.Zero;
+                _handOff.Stepped(Now, _effects);
                 break;
+            case Compared compared: SendDiffering(compared); return;
             case Proved proved:
                 _failures.Note("the hand-off of records to their owners", proved.Failure);
                 _handOff.Proved(proved.Asked, proved.Missing, _effects);
@@ -89,37 +90,67 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
         {
             case HandOffEffect.Prove prove: Prove(prove); break;
             case HandOffEffect.Drop drop:
-                _stepRecords = drop.Records.Length;
-                _engine.WriteAsync([.. drop.Records.Select(r => new DropIf(new RecordKey(r.Key), r.Record.Versions))])
-                    .PipeTo(Self, success: _ => new Dropped(null), failure: e => new Dropped(e.GetBaseException().Message));
+                DropAsync(drop.Records)
+                    .PipeTo(Self, success: () => new Dropped(null), failure: e => new Dropped(e.GetBaseException().Message));
                 break;
             case HandOffEffect.TellHandedOff told:
                 _log.Info("partition {0} is handed off: all owners have its {1} keys, and the copy here is dropped", told.Partition, told.Keys);
                 break;
             case HandOffEffect.TellAllHandedOff: Context.Parent.Tell(HandedAllOff.Instance); break;
-            case HandOffEffect.GoOn: StepAfter(_pace.PauseAfter(new WorkStep(Now - _workingSince, (double)_stepRecords / Holdings.RecordsPerPage), _settings.Transfers.Interval)); break;
+            case HandOffEffect.GoOn: StepAfter(_pace.Stretch(PagePause) + _pause); break;
             case HandOffEffect.Rest: StepAfter(_settings.Transfers.RetryInterval); break;
             default: throw new NotSupportedException(effect.ToString());
         }
     }
 
-    private void Prove(HandOffEffect.Prove asked) =>
-        Task.WhenAll(asked.Parts.Select(p => ProveAsync(p.Owner, p.Records)))
-            .PipeTo(Self, success: missing => new Proved(asked, missing, null), failure: e => new Proved(asked, null, e.GetBaseException().Message));
+    private void Prove(HandOffEffect.Prove asked) => Task.WhenAll(asked.Parts.Select(CompareAsync)).PipeTo(
+        Self, success: differing => new Compared(asked, differing), failure: e => NotProved(asked, e));
+
+    private void SendDiffering(Compared compared) =>
+        Task.WhenAll(compared.Asked.Parts.Zip(compared.Differing, SendAsync)).PipeTo(
+            Self, success: missing => new Proved(compared.Asked, missing, null), failure: e => NotProved(compared.Asked, e));
+
+    private static Proved NotProved(HandOffEffect.Prove asked, Exception e) => new(asked, null, e.GetBaseException().Message);
+
+    /// <inheritdoc cref="OwnerProof.Differing" path="/returns"/>
+    private async Task<ImmutableArray<KeySummary>?> CompareAsync(OwnersPart part)
+    {
+        if (part.Records.IsEmpty) return part.Records;
+        var request = new KeyStatesRequest([.. part.Records.Select(r => r.Key)]);
+        var states = await ReplicaOf(part.Owner).Ask<KeyStates>(request, _settings.Request.Timeout);
+        return OwnerProof.Differing(part.Records, [.. states.States.Select(s => s.Digest)]);
+    }
 
     /// <returns>The keys that the owner still does not hold.</returns>
-    private async Task<ImmutableArray<StorageKey>> ProveAsync(NodeId node, ImmutableArray<StoredRecord> records)
+    private async Task<ImmutableArray<StorageKey>> SendAsync(OwnersPart part, ImmutableArray<KeySummary>? differing)
     {
-        if (records.IsEmpty) return [];
-        var (settings, view) = (_settings, _view);
-        var owner = NodePaths.Of(Context.System, node, view.AddressOf(node)!.Value, NodePaths.Replica);
-        var states = await owner.Ask<KeyStates>(new KeyStatesRequest([.. records.Select(r => r.Key)]), settings.Request.Timeout);
-        if (OwnerProof.Differing(records, [.. states.States.Select(s => s.Digest)]) is not { } differing) return [.. records.Select(r => r.Key)];
-        if (differing.IsEmpty) return [];
-        var items = differing.Select(r => new WriteItem(r.Key, r.Record.Versions, null, view.State.ModeOf(r.Key, settings.Bucket), WriteCause.Transfer)).ToArray();
-        var outcomes = await LargeSets.WriteAsync(owner, items, settings.Limits.BatchBytes, settings.Request.Timeout);
-        return OwnerProof.Missing(differing, [.. outcomes.Select(o => o != WriteOutcome.Refused)]);
+        if (differing is not { } lacking) return [.. part.Records.Select(r => r.Key)];
+        var (sent, items) = (new List<KeySummary>(), new List<WriteItem>());
+        foreach (var held in lacking)
+        {
+            if (_damaged.TryRead(_engine, new RecordKey(held.Key)) is not { Versions: { IsEmpty: false } set }) continue;
+            sent.Add(held);
+            items.Add(new WriteItem(held.Key, set, null, _view.State.ModeOf(held.Key, _settings.Bucket), WriteCause.Transfer));
+        }
+        if (sent.Count > 0) _pause = _pace.Charge(sent.Count, sent.Sum(held => held.Bytes), Now);
+        var outcomes = await LargeSets.WriteAsync(
+            ReplicaOf(part.Owner), items, _settings.Limits.BatchBytes, _settings.Request.Timeout);
+        var refused = OwnerProof.Missing([.. sent], [.. outcomes.Select(o => o != WriteOutcome.Refused)]);
+        return [.. refused, .. lacking.Except(sent).Select(unread => unread.Key)];
     }
+
+    // Key by key only if the range has other records: those of a bucket with a larger N, or late writes.
+    private async Task DropAsync(ImmutableArray<KeySummary> proved)
+    {
+        var digests = proved.Aggregate(0UL, (all, held) => all ^ held.Digest);
+        if (await _engine.DropRangeAsync(proved[0].Key.Token, proved[^1].Key.Token, digests)) return;
+        await _engine.WriteAsync([.. proved.Select(held => new DropIfDigest(new RecordKey(held.Key), held.Digest))]);
+    }
+
+    private IActorRef ReplicaOf(NodeId node) =>
+        NodePaths.Of(Context.System, node, _view.AddressOf(node)!.Value, NodePaths.Replica);
+
+    private sealed record Compared(HandOffEffect.Prove Asked, ImmutableArray<KeySummary>?[] Differing);
 
     /// <param name="Missing">The keys that each owner lacks; null: an owner did not answer.</param>
     private sealed record Proved(HandOffEffect.Prove Asked, ImmutableArray<StorageKey>[]? Missing, string? Failure);

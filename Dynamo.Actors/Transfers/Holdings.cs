@@ -1,21 +1,28 @@
-using Dynamo.Actors.Shared;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Transfers;
+using Dynamo.Core.Wire;
 
 namespace Dynamo.Actors.Transfers;
 
-/// <summary>A store as ownership handoff sees it.</summary>
-internal sealed class Holdings(IStorageEngine engine, DamagedRecords damaged, int pageBytes) : IHoldings
+/// <summary>A store as ownership handoff sees it: keys and digests, without values.</summary>
+/// <param name="messageBytes">The limit of a page's keys, which travel in one message.</param>
+internal sealed class Holdings(IStorageEngine engine, DamagedRecords damaged, int messageBytes) : IHoldings
 {
-    public const int RecordsPerPage = 200;
+    private const int PageKeys = 2000;
+
+    // The records that an owner turns out to lack are read into memory.
+    private const int PageRecordBytes = 4 << 20;
 
     public bool HasHints => engine.Figures.Hints > 0;
 
     public bool HasAny(Token first, Token last) => damaged.ScanSummaries(engine, new KeyRange(first, last), 1).Count > 0;
 
-    public IReadOnlyList<StoredRecord> Page(Token first, Token last, StorageKey? after) => RecordSizes.Bounded(damaged.Scan(engine, first, last, after, RecordsPerPage), pageBytes);
-
-    public int SizeOf(StoredRecord record) => RecordSizes.Of(record.Key, record.Record.Versions);
+    public IReadOnlyList<KeySummary> Page(Token first, Token last, StorageKey? after)
+    {
+        var (keys, records) = (new ByteBudget(messageBytes), new ByteBudget(PageRecordBytes));
+        var page = damaged.ScanSummaries(engine, new KeyRange(first, last, after), PageKeys);
+        return [.. page.TakeWhile(held => keys.TryTake(held.Key.Encoded.Length + 16) && records.TryTake(held.Bytes))];
+    }
 }

@@ -18,13 +18,13 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Transfers;
 
 /// <summary>
-/// Receives the partitions that a plan assigns to this node, one at a time: in chunks, each acknowledged by the request for the next, at the
-/// pace that the foreground allows. A partition counts as received when every old owner that answers has proved, by hash tree, that it holds
+/// Receives the partitions that a plan assigns to this node, and those that it has lost: several at a time, in chunks, at the rate
+/// that the foreground allows. A partition of a plan counts as received when every old owner that answers has proved, by hash tree, that it holds
 /// nothing that this node lacks. Dynamo.Core/Transfers decides each step. Also serves chunks to others.
 /// </summary>
 public sealed class TransferActor : UntypedActor, IWithTimers
 {
-    private const int RecordsPerRead = 64;
+    private const int RecordsPerRead = 128;
 
     // A node measures its requests once in this time.
     private static readonly TimeSpan SourceInterval = TimeSpan.FromSeconds(1);
@@ -37,13 +37,12 @@ public sealed class TransferActor : UntypedActor, IWithTimers
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly PeerFailures _chunks = new(Context.GetLogger(), "receiving a partition from");
     private readonly BackgroundFailures _failures = new(Context.GetLogger());
-    private readonly Receiving _receiving;
+    private readonly Receiving[] _streams;
     private readonly List<ReceiveEffect> _effects = [];
     private Ownership _owners;
-    private TimeSpan _workingSince;
-    private long _stepBytes;
+    private int _refills;
     private TimeSpan _sourceAskedAgainAt;
-    private double _sourceP99Ms;
+    private Pace? _sourcePace;
 
     public TransferActor(DynamoSettings settings, IStorageEngine engine, IActorRef replica, IActorRef antiEntropy, BackgroundPace pace)
     {
@@ -54,7 +53,11 @@ public sealed class TransferActor : UntypedActor, IWithTimers
         _pace = pace;
         var view = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
         _owners = new Ownership(view, settings.Bucket);
-        _receiving = new Receiving(view, () => TransferCursor.Load(engine.TryGet(TransferCursor.Name, _log)));
+        _streams = [.. Enumerable.Range(0, settings.Transfers.Streams).Select(stream =>
+            new Receiving(view, () => TransferCursor.Load(engine.TryGet(CursorName(stream), _log)))
+            {
+                Handles = partition => StreamOf(partition) == stream,
+            })];
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -66,51 +69,74 @@ public sealed class TransferActor : UntypedActor, IWithTimers
     public static Props Props(DynamoSettings settings, IStorageEngine engine, IActorRef replica, IActorRef antiEntropy, BackgroundPace pace) =>
         Akka.Actor.Props.Create(() => new TransferActor(settings, engine, replica, antiEntropy, pace));
 
-    protected override void PreStart() => StepAfter(_settings.Transfers.RetryInterval);
+    protected override void PreStart()
+    {
+        for (var stream = 0; stream < _streams.Length; stream++) StepAfter(stream, _settings.Transfers.RetryInterval);
+    }
+
+    protected override void PostRestart(Exception reason)
+    {
+        base.PostRestart(reason);
+        TellRefills();
+    }
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
-            case ChunkRequest asked: Sender.Tell(ChunkOf(asked)); return;
+            case ChunkRequest asked: Sender.Tell(ChunkOf(asked)); break;
             case TransfersRequest asked:
-                Sender.Tell(Reports.Answer(asked, _receiving.Progress(Now).Select(p => Reports.Of(p, p.Source, View.Self)), _settings.Limits.BatchBytes));
-                return;
-            case ViewChanged changed: OnView(changed.View); break;
-            case Step:
-                (_workingSince, _stepBytes) = (Now, 0);
-                _receiving.Stepped(_workingSince, _effects);
+                var reports = _streams.SelectMany(s => s.Progress(Now)).Select(p => Reports.Of(p, p.Source, View.Self));
+                Sender.Tell(Reports.Answer(asked, reports, _settings.Limits.BatchBytes));
                 break;
+            case ViewChanged changed: OnView(changed.View); break;
+            case Refill refill: Run(StreamOf(refill.Partition), s => s.Refill(refill.Partition, refill.From)); break;
+            case Step step: Run(step.Stream, s => s.Stepped(Now, _effects)); break;
             case ChunkStored stored:
                 _chunks.Succeeded(stored.From, Now);
-                _stepBytes = stored.Chunk.Bytes;
                 NodeMetrics.BytesReceived.Add(stored.Chunk.Bytes);
-                _receiving.Stored(stored.Of, stored.Chunk, _effects);
+                var pause = _pace.Charge(stored.Chunk.Keys, stored.Chunk.Bytes, Now, _sourcePace);
+                Run(StreamOf(stored.Of.Partition), s => s.Stored(stored.Of, stored.Chunk, _effects), pause);
                 break;
             case ChunkFailed failed:
                 _chunks.Failed(failed.From, failed.Cause, Now);
-                _receiving.NotStored(failed.Of, _effects);
+                Run(StreamOf(failed.Of.Partition), s => s.NotStored(failed.Of, _effects));
                 break;
-            case NodeStatus source: _sourceP99Ms = source.ForegroundP99Ms; return;
-            case CursorNotSaved failed: _failures.Note("saving how far a transfer has come", failed.Cause.ReplaceLineEndings(" ")); return;
-            case Compared compared:
-                // Anti-entropy did that, at its own pace.
-                _workingSince = Now;
-                _receiving.Compared(compared.Of, compared.Failure, _effects);
-                break;
-            default: Unhandled(message); return;
+            case Compared done: Run(StreamOf(done.Of.Partition), s => s.Compared(done.Of, done.Failure, _effects)); break;
+            case NodeStatus source: _sourcePace = new Pace(source.BackgroundShare, source.ForegroundP99Ms); break;
+            case CursorNotSaved failed: _failures.Note("saving how far a transfer has come", failed.Cause.ReplaceLineEndings(" ")); break;
+            default: Unhandled(message); break;
         }
-        foreach (var effect in _effects) CarryOut(effect);
-        _effects.Clear();
     }
 
     private void OnView(ClusterView view)
     {
         _owners = new Ownership(view, _settings.Bucket);
-        _receiving.ViewChanged(view, _effects);
+        for (var stream = 0; stream < _streams.Length; stream++) Run(stream, s => s.ViewChanged(view, _effects));
     }
 
-    private void StepAfter(TimeSpan pause) => Timers.StartSingleTimer("step", Step.Instance, pause);
+    private void Run(int stream, Action<Receiving> handle, TimeSpan pause = default)
+    {
+        handle(_streams[stream]);
+        foreach (var effect in _effects) CarryOut(effect, stream, pause);
+        _effects.Clear();
+        if (_streams.Sum(s => s.Refills.Count) != _refills) TellRefills();
+    }
+
+    private void TellRefills()
+    {
+        var partitions = _streams.SelectMany(s => s.Refills).ToHashSet();
+        if (_refills == 0 && partitions.Count > 0) _log.Info("refilling partitions: see `dynamo admin transfers`");
+        _refills = partitions.Count;
+        _antiEntropy.Tell(new Refilling(partitions));
+    }
+
+    // By a hash: a plan gives a node partitions at regular intervals, which could all fall to one stream.
+    private int StreamOf(int partition) => (int)(((uint)partition * 2654435761) >> 16) % _streams.Length;
+
+    private static string CursorName(int stream) => stream == 0 ? TransferCursor.Name : $"{TransferCursor.Name}{stream}";
+
+    private void StepAfter(int stream, TimeSpan pause) => Timers.StartSingleTimer(stream, new Step(stream), pause);
 
     // ---- serving
 
@@ -136,13 +162,13 @@ public sealed class TransferActor : UntypedActor, IWithTimers
 
     // ---- receiving
 
-    private void CarryOut(ReceiveEffect effect)
+    private void CarryOut(ReceiveEffect effect, int stream, TimeSpan pause)
     {
         switch (effect)
         {
             case ReceiveEffect.AskChunk ask: AskChunk(ask); break;
             case ReceiveEffect.SaveCursor save:
-                _engine.SetMetaAsync(TransferCursor.Name, save.Cursor.Save())
+                _engine.SetMetaAsync(CursorName(stream), save.Cursor.Save())
                     .PipeTo(Self, failure: e => new CursorNotSaved(e.GetBaseException().Message));
                 break;
             case ReceiveEffect.Compare compare: Compare(compare.Of, compare.With); break;
@@ -155,14 +181,11 @@ public sealed class TransferActor : UntypedActor, IWithTimers
                 _log.Error("partition {0}: none of its former owners is left, so data that only they held is lost", lost.Partition);
                 Context.Parent.Tell(new PartitionReceived(lost.Epoch, lost.PlanId, lost.Partition));
                 break;
-            case ReceiveEffect.GoOn: StepAfter(Pause()); break;
-            case ReceiveEffect.Rest: StepAfter(_settings.Transfers.RetryInterval); break;
+            case ReceiveEffect.GoOn: StepAfter(stream, pause); break;
+            case ReceiveEffect.Rest: StepAfter(stream, _settings.Transfers.RetryInterval); break;
             default: throw new NotSupportedException(effect.ToString());
         }
     }
-
-    private TimeSpan Pause() =>
-        _pace.PauseAfter(new WorkStep(Now - _workingSince, (double)_stepBytes / _settings.Transfers.ChunkBytes), _settings.Transfers.Interval, _sourceP99Ms);
 
     // A new node has no requests until it serves its first partitions, but it delays those of its source all the same.
     private void AskForRequests(NodeAddress source)
@@ -202,10 +225,7 @@ public sealed class TransferActor : UntypedActor, IWithTimers
         _antiEntropy.Ask<Reconciled>(new Reconcile(owner, incoming.Partition), _settings.Transfers.CompareTimeout)
             .PipeTo(Self, success: done => new Compared(incoming, done.Failure), failure: _ => new Compared(incoming, $"the comparison with node {owner} took too long"));
 
-    private sealed record Step
-    {
-        public static readonly Step Instance = new();
-    }
+    private sealed record Step(int Stream);
 
     private sealed record ChunkStored(IncomingPartition Of, NodeId From, StoredChunk Chunk);
 

@@ -33,14 +33,17 @@ public sealed class Exchange
     /// <param name="roots">Roots of the partitions to compare.</param>
     /// <param name="isForTransfer">The exchange serves a transfer, which needs every key compared: it fails where another exchange passes over keys.</param>
     /// <param name="read">Reads the node's current set of a key; null: the record cannot be read.</param>
-    public Exchange(NodeId peer, ImmutableArray<RootHash> roots, bool isForTransfer, Forest forest, Func<StorageKey, VersionSet?> read, PullLimits limits)
+    /// <param name="refill">See <see cref="TreeWalk.Refill"/>.</param>
+    public Exchange(
+        NodeId peer, ImmutableArray<RootHash> roots, bool isForTransfer, Forest forest,
+        Func<StorageKey, VersionSet?> read, PullLimits limits, Action<int>? refill = null)
     {
         Peer = peer;
         _roots = roots;
         _isForTransfer = isForTransfer;
         _read = read;
         _limits = limits;
-        _walk = new TreeWalk(forest);
+        _walk = new TreeWalk(forest) { Refill = refill };
     }
 
     public NodeId Peer { get; }

@@ -18,6 +18,9 @@ public sealed class TreeWalk(Forest forest)
 {
     public const int NodesPerQuestion = 256;
     public const int LeavesPerQuestion = 64;
+    // With fewer leaves that differ, a repair key by key takes only a few round trips.
+    private const int MinLeavesToStream = 4 * LeavesPerQuestion;
+
     private readonly Queue<int> _partitions = [];
     private readonly Queue<(int Level, ImmutableArray<int> Nodes)> _open = [];
     private int _partition;
@@ -26,6 +29,12 @@ public sealed class TreeWalk(Forest forest)
     // Partitions that the walk still begins if no key differs.
     private int _partitionsLeft;
     private WalkFigures _figures;
+
+    // Of the current partition, until its first keys are compared: the leaves seen in use, and those that differ.
+    private (int Used, int Differing) _leaves;
+
+    /// <summary>Told each partition of which this node lacks most keys; the walk skips it. Null: skips none.</summary>
+    public Action<int>? Refill { get; init; }
 
     public WalkFigures Figures => _figures;
 
@@ -46,6 +55,7 @@ public sealed class TreeWalk(Forest forest)
             if (_partitionsLeft == 0 || !_partitions.TryDequeue(out _partition)) return null;
             _partitionsLeft--;
             _open.Enqueue((0, [0]));
+            _leaves = default;
         }
         var (level, nodes) = _open.Peek();
         return level == forest.Depth ? new ExchangeEffect.AskKeys(_partition, nodes) : new ExchangeEffect.AskHashes(_partition, level, nodes);
@@ -61,6 +71,7 @@ public sealed class TreeWalk(Forest forest)
         for (var i = 0; i < nodes.Length; i++)
         {
             var ours = forest.Children(_partition, level, nodes[i]);
+            if (level + 1 == forest.Depth) CountLeaves(ours, hashes.AsSpan(i * HashTree.Fanout, HashTree.Fanout));
             for (var child = 0; child < HashTree.Fanout; child++)
                 if (ours[child] != hashes[(i * HashTree.Fanout) + child]) differing.Add((nodes[i] * HashTree.Fanout) + child);
         }
@@ -85,7 +96,37 @@ public sealed class TreeWalk(Forest forest)
         var differing = ours.Where(o => all.GetValueOrDefault(o.Key) != o.Value).Select(o => o.Key)
             .Concat(all.Keys.Where(k => !ours.ContainsKey(k))).Where(isShared).ToList();
         _figures.KeysDiffering += differing.Count;
+        if (TrySkipForRefill(differing, ours, all)) return [];
         if (differing.Count > 0) _partitionsLeft = _mostInVain;
         return differing;
+    }
+
+    private void CountLeaves(ulong[] ours, ReadOnlySpan<ulong> theirs)
+    {
+        for (var i = 0; i < ours.Length; i++)
+        {
+            if ((ours[i] | theirs[i]) != 0) _leaves.Used++;
+            if (ours[i] != theirs[i]) _leaves.Differing++;
+        }
+    }
+
+    // The first leaves are a sample of the partition. A peer that lacks most keys streams them in its own exchange.
+    private bool TrySkipForRefill(
+        List<StorageKey> differing, IReadOnlyDictionary<StorageKey, ulong> ours, Dictionary<StorageKey, ulong> theirs)
+    {
+        var isMostlyDifferent = _leaves.Differing >= Math.Max(MinLeavesToStream, _leaves.Used / 2);
+        _leaves = default;
+        if (Refill is null || !isMostlyDifferent) return false;
+        if (2 * differing.Count(key => !ours.ContainsKey(key)) > theirs.Count)
+        {
+            Refill(_partition);
+            _partitionsLeft = _mostInVain;
+        }
+        else if (2 * differing.Count(key => !theirs.ContainsKey(key)) <= ours.Count)
+        {
+            return false;
+        }
+        _open.Clear();
+        return true;
     }
 }

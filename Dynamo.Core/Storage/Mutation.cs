@@ -231,3 +231,10 @@ public sealed record DropIf(RecordKey Key, VersionSet Set) : Mutation(Key)
     public override Applied Apply(Record current, MintingStore store) =>
         new(Key, current, current.Versions.Equals(Set) && !current.Versions.Revives(Set) ? Record.None : current);
 }
+
+/// <summary>Drops a record if it still has the digest that its owners have confirmed.</summary>
+internal sealed record DropIfDigest(RecordKey Key, ulong Digest) : Mutation(Key)
+{
+    public override Applied Apply(Record current, MintingStore store) =>
+        new(Key, current, current.Digest(Key.Key) == Digest ? Record.None : current);
+}

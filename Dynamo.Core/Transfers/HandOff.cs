@@ -79,7 +79,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
         }
         var unproved = missing.SelectMany(m => m).ToHashSet();
         var proved = Strays(giving.Partition, asked.Strays).Where(r => !unproved.Contains(r.Key)).ToImmutableArray();
-        if (asked.Strays.Length > 0) giving.Gave(proved.Length, proved.Sum(r => (long)holdings.SizeOf(r)));
+        if (asked.Strays.Length > 0) giving.Gave(proved.Length, proved.Sum(r => (long)r.Bytes));
         effects.Add(proved.IsEmpty ? HandOffEffect.GoOn.Instance : new HandOffEffect.Drop(proved));
     }
 
@@ -133,7 +133,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     private bool IsUnswept(int partition, TimeSpan now) => _unswept.TryGetValue(partition, out var from) && now >= from && _owners.IsOwnerOfSomeOnly(partition);
 
     // A partition that is on its way to this node has no strays.
-    private IEnumerable<StoredRecord> Strays(int partition, IEnumerable<StoredRecord> records) =>
+    private IEnumerable<KeySummary> Strays(int partition, IEnumerable<KeySummary> records) =>
         _owners.IsIncoming(partition) ? [] : records.Where(r => !_owners.IsOwner(View.Self, partition, r.Key));
 
     // After a look at all partitions. Until others have heard of the last change, they may still send writes here.
@@ -157,7 +157,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
         effects.Add(new HandOffEffect.Prove(giving, strays, [.. _owners.Owners(giving.Partition).Select(o => PartOf(o, giving.Partition, strays))]));
     }
 
-    private OwnersPart PartOf(NodeId owner, int partition, ImmutableArray<StoredRecord> strays) => new(owner, [.. strays.Where(r => _owners.IsOwner(owner, partition, r.Key))]);
+    private OwnersPart PartOf(NodeId owner, int partition, ImmutableArray<KeySummary> strays) => new(owner, [.. strays.Where(r => _owners.IsOwner(owner, partition, r.Key))]);
 
     private void End(Giving giving, bool isLookedThrough, List<HandOffEffect> effects)
     {

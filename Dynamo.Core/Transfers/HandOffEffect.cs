@@ -5,7 +5,7 @@ using Dynamo.Core.Storage;
 namespace Dynamo.Core.Transfers;
 
 /// <summary>The records about to be dropped here that one owner should hold.</summary>
-public sealed record OwnersPart(NodeId Owner, ImmutableArray<StoredRecord> Records);
+public sealed record OwnersPart(NodeId Owner, ImmutableArray<KeySummary> Records);
 
 /// <summary>The next action of an ownership handoff.</summary>
 public abstract record HandOffEffect
@@ -16,10 +16,10 @@ public abstract record HandOffEffect
 
     /// <summary>Have each owner prove that it holds its part, or store it: <see cref="HandOff.Proved"/>.</summary>
     /// <param name="Strays">All records of the parts.</param>
-    public sealed record Prove(Giving Of, ImmutableArray<StoredRecord> Strays, ImmutableArray<OwnersPart> Parts) : HandOffEffect;
+    public sealed record Prove(Giving Of, ImmutableArray<KeySummary> Strays, ImmutableArray<OwnersPart> Parts) : HandOffEffect;
 
     /// <summary>Drop the records if they are unchanged: <see cref="HandOff.Dropped"/>.</summary>
-    public sealed record Drop(ImmutableArray<StoredRecord> Records) : HandOffEffect;
+    public sealed record Drop(ImmutableArray<KeySummary> Records) : HandOffEffect;
 
     /// <summary>Tell the operator how many keys of a partition were dropped.</summary>
     public sealed record TellHandedOff(int Partition, long Keys) : HandOffEffect;

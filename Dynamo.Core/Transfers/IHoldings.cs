@@ -13,8 +13,5 @@ public interface IHoldings
     bool HasAny(Token first, Token last);
 
     /// <summary>As many records between the tokens, after a key, as fit into one message; at least one if there is any.</summary>
-    IReadOnlyList<StoredRecord> Page(Token first, Token last, StorageKey? after);
-
-    /// <summary>Bytes of a record on the wire.</summary>
-    int SizeOf(StoredRecord record);
+    IReadOnlyList<KeySummary> Page(Token first, Token last, StorageKey? after);
 }

@@ -13,6 +13,9 @@ public sealed class IncomingPartition(int partition, HashRing ring, ImmutableArr
 
     public int Partition => partition;
 
+    /// <summary>The node owns the partition already and has lost most of it. No plan waits for it.</summary>
+    public bool IsRefill { get; init; }
+
     public NodeId Source => owners[0];
 
     /// <summary>The last key received; null before the first.</summary>

@@ -18,11 +18,21 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
 
     // What an earlier life of this node received is received again: its store may be lost.
     private readonly HashSet<int> _received = [];
+    private readonly SortedDictionary<int, NodeId> _refills = [];
     private ClusterView _view = view;
     private IncomingPartition? _current;
     private int _lastTried = -1;
 
     private RingVersion Ring => _view.State.Ring;
+
+    /// <summary>The partitions of this stream. A node runs several streams, each with one chunk in flight.</summary>
+    public Func<int, bool> Handles { get; init; } = _ => true;
+
+    /// <summary>The partitions that wait for a refill, or are being refilled.</summary>
+    public IReadOnlyCollection<int> Refills => _refills.Keys;
+
+    /// <summary>Queues a copy of a whole partition from a peer. If the copy fails, anti-entropy asks again.</summary>
+    public void Refill(int partition, NodeId from) => _refills.TryAdd(partition, from);
 
     /// <summary>Takes over a new view; with a new plan, everything starts over.</summary>
     public void ViewChanged(ClusterView view, List<ReceiveEffect> effects)
@@ -32,6 +42,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
         if (!isNewPlan) return;
         _waiting.Clear();
         _received.Clear();
+        _refills.Clear();
         _current = null;
         effects.Add(ReceiveEffect.GoOn.Instance);
     }
@@ -39,7 +50,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     /// <summary>The pause is over.</summary>
     public void Stepped(TimeSpan now, List<ReceiveEffect> effects)
     {
-        _current ??= Begin(now, effects);
+        _current ??= Begin(now, effects) ?? BeginRefill(now);
         if (_current is not { } incoming) effects.Add(ReceiveEffect.Rest.Instance);
         else Next(incoming, effects);
     }
@@ -49,7 +60,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     {
         if (of != _current) return;
         of.Stored(chunk);
-        if (of.Cursor is { } cursor) effects.Add(new ReceiveEffect.SaveCursor(new TransferCursor(Ring.PlanId, of.Partition, cursor)));
+        if (!of.IsRefill && of.Cursor is { } cursor) effects.Add(new ReceiveEffect.SaveCursor(new TransferCursor(Ring.PlanId, of.Partition, cursor)));
         // Pauses are for data: a ring may have thousands of partitions with hardly any.
         if (chunk is { Keys: 0, IsLast: true }) Next(of, effects);
         else effects.Add(ReceiveEffect.GoOn.Instance);
@@ -79,17 +90,18 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     {
         NodeId[] all = [.. _view.State.UnawareOfChange];
         var unaware = string.Join(", ", all.Take(MaxNamed)) + (all.Length > MaxNamed ? $" and {all.Length - MaxNamed} more" : "");
-        return Incoming().Select(p => p == _current?.Partition
+        return Incoming().Union(Refills).Select(p => p == _current?.Partition
             ? _current.Progress(now)
             : PartitionProgress.Waits(p, unaware.Length > 0 ? $"not heard of the plan yet: {unaware}" : ReasonOf(p)));
     }
 
-    private string ReasonOf(int partition) => _received.Contains(partition) ? "received, but not by all of its new owners" : _waiting.GetValueOrDefault(partition, "its turn");
+    private string ReasonOf(int partition) => _refills.ContainsKey(partition) ? "its turn to be refilled"
+        : _received.Contains(partition) ? "received, but not by all of its new owners" : _waiting.GetValueOrDefault(partition, "its turn");
 
     private IEnumerable<int> Incoming()
     {
         var ring = Ring;
-        return Enumerable.Range(0, ring.To.PartitionCount).Where(p => ring.IsIncoming(_view.Self, p));
+        return Enumerable.Range(0, ring.To.PartitionCount).Where(p => Handles(p) && ring.IsIncoming(_view.Self, p));
     }
 
     // In turn, so that a partition which has to wait does not hold up the others.
@@ -131,13 +143,15 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     private void Next(IncomingPartition incoming, List<ReceiveEffect> effects)
     {
         if (!incoming.IsCopied) AskChunk(incoming, effects);
+        else if (incoming.IsRefill) End(incoming, ReceiveEffect.GoOn.Instance, effects);
         else if (incoming.NextToCompare is { } owner) effects.Add(new ReceiveEffect.Compare(incoming, owner));
         else Finish(incoming, effects);
     }
 
     private void AskChunk(IncomingPartition incoming, List<ReceiveEffect> effects)
     {
-        if (_view.AddressOf(incoming.Source) is null) GiveUp(incoming, $"node {incoming.Source} is not known", effects);
+        var isLost = incoming.IsRefill ? !_view.IsHealthy(incoming.Source) : _view.AddressOf(incoming.Source) is null;
+        if (isLost) GiveUp(incoming, $"node {incoming.Source} is not known", effects);
         else effects.Add(new ReceiveEffect.AskChunk(incoming, incoming.Source, incoming.Cursor));
     }
 
@@ -151,8 +165,18 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
 
     private void GiveUp(IncomingPartition incoming, string why, List<ReceiveEffect> effects)
     {
-        _waiting[incoming.Partition] = why;
-        _current = null;
-        effects.Add(ReceiveEffect.Rest.Instance);
+        if (!incoming.IsRefill) _waiting[incoming.Partition] = why;
+        End(incoming, ReceiveEffect.Rest.Instance, effects);
     }
+
+    private void End(IncomingPartition incoming, ReceiveEffect then, List<ReceiveEffect> effects)
+    {
+        _refills.Remove(incoming.Partition);
+        _current = null;
+        effects.Add(then);
+    }
+
+    private IncomingPartition? BeginRefill(TimeSpan now) => _refills.Count > 0 && _refills.First() is var (partition, from)
+        ? new IncomingPartition(partition, _view.Ring, [from], resumeAfter: null, now) { IsRefill = true }
+        : null;
 }

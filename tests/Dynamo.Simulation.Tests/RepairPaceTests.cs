@@ -6,27 +6,22 @@ namespace Dynamo.Simulation.Tests;
 /// <summary>A node has missed many writes, and anti-entropy brings them back.</summary>
 public sealed class RepairPaceTests
 {
-    private const int Keys = 4000;
+    private const int Keys = 6000;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
-    [Fact]
-    public void While_there_are_requests_a_repair_works_a_tenth_of_the_time()
-    {
-        var (alone, besides) = (TimeToRepair(hasRequests: false), TimeToRepair(hasRequests: true));
-        Assert.InRange(besides / alone, 5, 15);
-    }
-
-    [Fact]
-    public void Without_a_spare_processor_each_exchange_brings_64_keys_in_half_a_second() =>
-        // Two owners bring them, and the node fetches some itself.
-        Assert.InRange(0.9 * Keys / TimeToRepair(hasRequests: true, idle: 0).TotalSeconds, 128, 4 * 128);
+    /// <summary>The rate allows 2,048 of these keys a second. The peers leave the work to the node that streams.</summary>
+    [Theory]
+    [InlineData(false, 2048)]
+    [InlineData(true, 256)]
+    public void A_refill_runs_at_the_rate_and_at_an_eighth_of_it_on_a_busy_node(bool hasRequests, int keysPerSecond) =>
+        Assert.InRange(0.9 * Keys / TimeToRepair(hasRequests, idle: 0).TotalSeconds, 0.8 * keysPerSecond, 1.3 * keysPerSecond);
 
     private static TimeSpan TimeToRepair(bool hasRequests, double idle = 2)
     {
         var world = new SimWorld(1, keepLog: false);
         // The trees are built with the first records: what the scan pauses is not measured.
         // Nodes measure their requests once a second: the repair begins when the one that was away has some.
-        using var cluster = new SimCluster(world, new SimOptions(Nodes: 3, Overrides: "dynamo.anti-entropy.interval = 12s\n") { Processors = new(idle, All: 2) });
+        using var cluster = new SimCluster(world, new SimOptions(Nodes: 3, Overrides: "dynamo.anti-entropy.interval = 12s, dynamo.transfers.chunk-bytes = 8KiB\n") { MoveRate = "1MiB", Processors = new(idle, All: 2) });
         var client = cluster.Client("c1", resendsPuts: false);
         world.RunFor(TimeSpan.FromSeconds(5));
         var away = cluster.Nodes[2];
@@ -41,6 +36,7 @@ public sealed class RepairPaceTests
         // Not how long the nodes take to find each other.
         Assert.True(world.RunUntil(() => away.Engine!.Figures.Keys > Keys / 10, Limit));
         var began = world.Now;
+        Assert.NotEmpty(cluster.Run(cluster.Admin("operator").TransfersAsync(away.Address, Limit), Limit).SelectMany(n => n.Receiving ?? []));
         Assert.True(world.RunUntil(() => away.Engine!.Figures.Keys == Keys, Limit));
         isOver = true;
         return world.Now - began;

@@ -10,29 +10,19 @@ public sealed class TransferPaceTests
     private const int Keys = 4000, ValueBytes = 1000;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
-    [Fact]
-    public void Without_a_spare_processor_a_chunk_and_a_page_take_half_a_second_each()
+    /// <summary>The rate allows about 1,900 of these keys a second.</summary>
+    [Theory]
+    [InlineData(2, 1900)]
+    [InlineData(0, 240)]
+    public void A_join_runs_at_the_rate_and_at_an_eighth_of_it_on_busy_nodes(double idle, int keysPerSecond)
     {
-        var (received, dropped, warnings) = KeysPerSecond(idle: 0);
-        // A chunk has about 250 of these keys, and a page 200. The hand-off also waits for its partitions, one by one.
-        Assert.InRange(received, 350, 600);
-        Assert.InRange(dropped, 100, 550);
-        Assert.Contains("dynamo.background.busy-pause", Assert.Single(warnings), StringComparison.Ordinal);
+        Assert.InRange(KeysPerSecond(idle), 0.8 * keysPerSecond, 1.4 * keysPerSecond);
     }
 
-    [Fact]
-    public void With_one_they_are_much_quicker()
-    {
-        var (received, dropped, warnings) = KeysPerSecond(idle: 2);
-        Assert.True(received > 1000 && dropped > 800, $"{received:0} keys a second were received, and {dropped:0} dropped");
-        Assert.Empty(warnings);
-    }
-
-    /// <returns>The warnings are those of the new node while it receives. It has none in the end.</returns>
-    private static (double Received, double Dropped, IReadOnlyList<string> Warnings) KeysPerSecond(double idle)
+    private static double KeysPerSecond(double idle)
     {
         var world = new SimWorld(1, keepLog: false);
-        using var cluster = new SimCluster(world, new SimOptions(Nodes: 3, Spares: 1, Overrides: "dynamo.transfers.drop-delay = 20s\n") { Processors = new(idle, All: 2) });
+        using var cluster = new SimCluster(world, new SimOptions(Nodes: 3, Spares: 1, Overrides: "dynamo.transfers.drop-delay = 20s, dynamo.transfers.chunk-bytes = 32KiB\n") { MoveRate = "2MiB", Processors = new(idle, All: 2) });
         var (client, admin) = (cluster.Client("c1", resendsPuts: false), cluster.Admin("operator"));
         var (old, joining) = (cluster.Nodes[0], cluster.Nodes[3]);
         cluster.Start(joining);
@@ -42,12 +32,10 @@ public sealed class TransferPaceTests
         Ask();
         cluster.Run(JoinAsync(), Limit);
         // From before the new node has requests of its own.
-        var (received, warnings) = (Rate(() => joining.Engine!.Figures.Keys, from: 1, to: 2700), Warnings());
-        var dropped = Rate(() => Keys - old.Engine!.Figures.Keys, from: 1, to: 850);
-        Assert.Empty(Warnings());
-        return (received, dropped, warnings);
-
-        IReadOnlyList<string> Warnings() => cluster.Run(admin.StatusAsync(joining.Address, Limit), Limit).Warnings;
+        var received = Rate(() => joining.Engine!.Figures.Keys, from: 1, to: 2700);
+        // Soon after the drop delay, the former owners have dropped their copies.
+        Assert.True(world.RunUntil(() => cluster.Nodes.Sum(n => n.Engine!.Figures.Keys) == 3 * Keys, TimeSpan.FromSeconds(27)));
+        return received;
 
         async Task<bool> JoinAsync()
         {

@@ -11,5 +11,5 @@ internal static partial class Given
         DynamoSettings.From(ConfigurationFactory.ParseString($"dynamo.node.name = \"{node}\"\n{hocon}"));
 
     /// <summary>The pace of a node whose requests are quick.</summary>
-    public static BackgroundPace Pace() => new(target: TimeSpan.FromSeconds(1), new WorkLimits(Share: 0.1, BusyPause: TimeSpan.Zero), () => IdleProcessors.Spare);
+    public static BackgroundPace Pace() => new(target: TimeSpan.FromSeconds(1), moveRate: 100 << 20, () => IdleProcessors.Spare);
 }

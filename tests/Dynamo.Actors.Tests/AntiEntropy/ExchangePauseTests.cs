@@ -26,7 +26,7 @@ public sealed class ExchangePauseTests(Peers peers) : Akka.TestKit.Xunit2.TestKi
     public void After_roots_that_differed_the_next_exchange_is_late_only_while_no_processor_is_spare(double crowding, bool isLate)
     {
         var (engine, time, n2) = (new MemoryEngine(new StoreId(1)), (TestScheduler)Sys.Scheduler, CreateTestProbe());
-        var pace = new BackgroundPace(target: TimeSpan.FromSeconds(1), new WorkLimits(Share: 0.1, BusyPause: TimeSpan.FromSeconds(1)), () => IdleProcessors.Spare);
+        var pace = new BackgroundPace(target: TimeSpan.FromSeconds(1), moveRate: 100 << 20, () => IdleProcessors.Spare);
         var own = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;
         var state = Given.State(Given.Member(Given.N1, new NodeAddress(own.Host, own.Port!.Value)), peers[Given.N2].Member).WithRing(4);
         var settings = Given.Settings($"dynamo {{ ring.partitions = 4, anti-entropy.interval = {Interval.TotalSeconds}s }}");

@@ -13,6 +13,15 @@ namespace Dynamo.Actors.Tests.Settings;
 public class DynamoSettingsTests
 {
     [Fact]
+    public void A_setting_without_effect_is_named_only_if_it_was_changed()
+    {
+        Assert.Empty(DynamoSettings.ObsoleteIn(DynamoSettings.Reference));
+        Assert.Equal(
+            ["dynamo.storage.recent-bytes no longer has any effect: remove it"],
+            DynamoSettings.ObsoleteIn("dynamo.storage.recent-bytes = 1MiB"));
+    }
+
+    [Fact]
     public void Only_the_name_is_required()
     {
         var settings = Given.Settings();
@@ -24,7 +33,7 @@ public class DynamoSettingsTests
         Assert.Equal(new LimitSettings(new RequestLimits(1024, 1 << 20), 1000, 20_000, 512 << 10, 4 << 20), settings.Limits);
         Assert.Equal(new TimeoutSettings(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(3)), settings.Request);
         Assert.Equal(new StorageSettings("rocksdb", new SqliteSettings("data", SyncsCommits: true, CommitWrites: 4096, CommitBytes: 8 << 20, RecentBytes: 32 << 20, QueueWrites: 100_000, QueueBytes: 64 << 20)), settings.Storage);
-        Assert.Equal(new HintSettings(1_000_000, 1 << 30, 200, TimeSpan.FromMilliseconds(100)), settings.Hints);
+        Assert.Equal(new HintSettings(1_000_000, 1 << 30, 1000, TimeSpan.FromMilliseconds(100)), settings.Hints);
         Assert.Equal(0, settings.RandomSeed);
     }
 
@@ -114,6 +123,7 @@ public class DynamoSettingsTests
     [InlineData("gossip.suspicion-peers", "0", "'0'", "a whole number from 1 to 20")]
     [InlineData("hints.max", "-1", "'-1'", "a whole number from 0 to 2147483647")]
     [InlineData("hints.max-bytes", "2TiB", "'2TiB'", "a size from 0 to 1099511627776 bytes")]
+    [InlineData("memory", "64MiB", "'64MiB'", "a size from 134217728")]
     [InlineData("hints.batch", "10001", "'10001'", "a whole number from 1 to 10000")]
     [InlineData("hints.interval", "0s", "'0s'", "a duration from 1ms to 60s")]
     [InlineData("anti-entropy.interval", "0s", "'0s'", "a duration from 1ms to 60s")]

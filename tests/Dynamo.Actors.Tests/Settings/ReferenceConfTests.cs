@@ -61,6 +61,8 @@ public class ReferenceConfTests
         ["tombstones.interval"] = "2s",
         ["tombstones.batch"] = "1",
         ["background.target-latency"] = "1ms",
+        ["transfers.streams"] = "1",
+        ["background.rate"] = "1MiB",
         ["background.work-share"] = "1",
         ["background.busy-pause"] = "0s",
         ["storage.engine"] = "memory",

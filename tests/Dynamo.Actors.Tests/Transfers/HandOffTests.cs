@@ -16,7 +16,7 @@ namespace Dynamo.Actors.Tests.Transfers;
 /// <summary>The hand-off of n1, which holds a key of a partition that n2 and n3 own.</summary>
 public sealed class HandOffTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Peers>
 {
-    private const string Quick = "dynamo.transfers { interval = 1ms, retry-interval = 5ms, drop-delay = 1ms }";
+    private const string Quick = "dynamo.transfers { retry-interval = 5ms, drop-delay = 1ms }";
     private static readonly StorageKey Key = StorageKey.Of("cart");
     private static readonly VersionSet Set = Given.Value("apple", 2);
     private readonly Peers _peers;

@@ -20,7 +20,7 @@ namespace Dynamo.Actors.Tests.Transfers;
 /// <summary>The transfers of n1, which is about to own a partition that n2 and n3 hold.</summary>
 public sealed class TransferTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Peers>
 {
-    private const string Quick = "dynamo.transfers { interval = 1ms, retry-interval = 5ms, chunk-bytes = 1KiB }";
+    private const string Quick = "dynamo.transfers { streams = 1, retry-interval = 5ms, chunk-bytes = 1KiB }";
     private readonly Peers _peers;
     private readonly MemoryEngine _engine = new(new StoreId(1));
     private readonly BackgroundPace _pace = Given.Pace();

@@ -6,7 +6,6 @@ namespace Dynamo.Core.Tests.Background;
 public class PaceControllerTests
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-    private static readonly WorkLimits Limits = new(Share: 0.1, BusyPause: 50 * Pause);
     private readonly PaceController _controller = new(TimeSpan.FromMilliseconds(50));
 
     [Fact]
@@ -32,14 +31,6 @@ public class PaceControllerTests
         Assert.Equal(1, _controller.Pace.Share);
     }
 
-    [Theory]
-    [InlineData(1, 1, 1, true)]
-    [InlineData(0, 1, 1, false)]
-    [InlineData(1, 0.4, 1, false)]
-    [InlineData(1, 1, 0.1, false)]
-    public void A_pause_is_notable_after_a_large_step_among_requests_that_leave_no_processor(double p99Ms, double crowding, double size, bool isNotable) =>
-        Assert.Equal(isNotable ? Limits.BusyPause : null, new Pace(1, p99Ms, crowding).NotablePause(new WorkStep(Pause, size), Limits));
-
     [Fact]
     public void A_pace_that_was_read_does_not_change()
     {
@@ -49,28 +40,22 @@ public class PaceControllerTests
         Assert.NotEqual(before, _controller.Pace);
     }
 
-    [Fact]
-    public void Work_that_moves_much_data_takes_its_share_of_the_time_while_there_are_requests()
-    {
-        Assert.Equal(TimeSpan.Zero, _controller.Pace.Rest(Step(Pause), Limits));
-        Pass(requestMs: 1);
-        Assert.Equal(9 * Pause, _controller.Pace.Rest(Step(Pause), Limits));
-        Assert.Equal(TimeSpan.Zero, _controller.Pace.Rest(Step(Pause), Limits with { Share = 1 }));
-        Assert.Equal(TimeSpan.FromSeconds(10), _controller.Pace.Rest(Step(100 * Pause), Limits));
-        Pass(requestMs: 100);
-        Assert.Equal(18 * Pause, _controller.Pace.Rest(Step(Pause), Limits));
-    }
+    [Theory]
+    [InlineData(1, 0, 1, 1)]
+    [InlineData(1, 5, 0, 1)]
+    [InlineData(1, 5, 0.5, 0.5)]
+    [InlineData(0.25, 90, 0, 0.25)]
+    [InlineData(0.125, 90, 1, 0.125)]
+    public void Bulk_moves_yield_to_requests_down_to_an_eighth(double share, double p99Ms, double crowding, double expected) =>
+        Assert.Equal(expected, new Pace(share, p99Ms, crowding).MoveShare);
 
     [Fact]
-    public void Its_pauses_are_as_in_the_settings_or_longer_but_never_so_long_that_it_hardly_goes_on()
+    public void Moves_share_one_rate_and_small_records_count_512_bytes()
     {
-        Assert.Equal(Pause, _controller.Pace.PauseAfter(Step(Pause / 2), Limits, Pause));
-        Pass(requestMs: 1);
-        Assert.Equal(4.5 * Pause, _controller.Pace.PauseAfter(Step(Pause / 2), Limits, Pause));
-        Assert.Equal(Pause, _controller.Pace.PauseAfter(Step(Pause / 20), Limits, Pause));
-        Assert.Equal(8 * Pause, _controller.Pace.PauseAfter(Step(100 * Pause), Limits, Pause));
-        Pass(requestMs: 100);
-        Assert.Equal(2 * Pause, _controller.Pace.PauseAfter(Step(Pause / 20), Limits, Pause));
+        var (throttle, now) = (new MoveThrottle(), TimeSpan.FromHours(1));
+        Assert.Equal(TimeSpan.FromSeconds(0.9), throttle.Charge(records: 1, bytes: 1024, bytesPerSecond: 1024, now));
+        Assert.Equal(TimeSpan.FromSeconds(2.9), throttle.Charge(records: 4, bytes: 40, bytesPerSecond: 1024, now));
+        Assert.Equal(TimeSpan.Zero, throttle.Charge(records: 0, bytes: 0, bytesPerSecond: 1024, now));
     }
 
     [Theory]
@@ -85,23 +70,6 @@ public class PaceControllerTests
     public void Requests_are_crowded_unless_more_than_one_processor_is_idle(double idle, int all, double crowding) =>
         Assert.Equal(crowding, _controller.Tick(new IdleProcessors(idle, all)).Crowding);
 
-    [Fact]
-    public void Without_a_spare_processor_it_pauses_by_the_size_of_each_step()
-    {
-        Pass(requestMs: 1, idle: 0);
-        Assert.Equal(50 * Pause, _controller.Pace.Rest(Step(Pause), Limits));
-        Assert.Equal(50 * Pause, _controller.Pace.PauseAfter(Step(Pause, size: 3), Limits, Pause));
-        Assert.Equal(25 * Pause, _controller.Pace.Rest(Step(Pause, size: 0.5), Limits));
-        Assert.Equal(9 * Pause, _controller.Pace.Rest(Step(Pause, size: 0), Limits));
-    }
-
-    [Fact]
-    public void Busy_processors_do_not_slow_it_while_there_are_no_requests()
-    {
-        var pace = _controller.Tick(new IdleProcessors(0, 2));
-        Assert.Equal((TimeSpan.Zero, Pause), (pace.Rest(Step(Pause), Limits), pace.PauseAfter(Step(Pause), Limits, Pause)));
-    }
-
     [Theory]
     [InlineData(1, 0, 1, 5)]
     [InlineData(1, 0, 16, 5)]
@@ -114,15 +82,13 @@ public class PaceControllerTests
     public void Exchanges_that_walk_many_trees_are_rarer_without_a_spare_processor(int requestMs, double idle, double walked, int intervals)
     {
         Pass(requestMs, idle);
-        Assert.Equal(intervals * Pause, _controller.Pace.PauseAfterExchange(walked, Limits, Pause));
+        Assert.Equal(intervals * Pause, _controller.Pace.PauseAfterExchange(walked, Pause));
     }
 
     [Fact]
-    public void Exchanges_keep_their_interval_without_requests_or_without_a_busy_pause()
+    public void Exchanges_keep_their_interval_without_requests()
     {
-        Assert.Equal(Pause, _controller.Tick(new IdleProcessors(0, 2)).PauseAfterExchange(walked: 1, Limits, Pause));
-        Pass(requestMs: 1, idle: 0);
-        Assert.Equal(Pause, _controller.Pace.PauseAfterExchange(walked: 1, Limits with { BusyPause = TimeSpan.Zero }, Pause));
+        Assert.Equal(Pause, _controller.Tick(new IdleProcessors(0, 2)).PauseAfterExchange(walked: 1, Pause));
     }
 
     [Fact]
@@ -134,8 +100,6 @@ public class PaceControllerTests
         Pass(requestMs: 1);
         Assert.Equal(0, _controller.Pace.Crowding);
     }
-
-    private static WorkStep Step(TimeSpan took, double size = 1) => new(took, size);
 
     private void Pass(int requestMs, double idle = 2)
     {

@@ -88,12 +88,11 @@ public sealed class HandOffTests
         ? $"{progress.Partition} waits: {progress.Waiting}"
         : $"{progress.Partition} goes, {progress.Keys} keys dropped";
 
-    private static string Keys(ImmutableArray<StoredRecord> records) => string.Join(' ', records.Select(r => r.Key));
+    private static string Keys(ImmutableArray<KeySummary> records) => string.Join(' ', records.Select(r => r.Key));
 
     /// <summary>A store that holds the same set for each of its keys.</summary>
     private sealed class Held : IHoldings
     {
-        private static readonly Record Apple = new(0, Notation.Set("apple"));
         private readonly SortedSet<StorageKey> _keys = new(Comparer<StorageKey>.Create(StorageKey.Compare));
 
         public int MaxPage { get; set; } = 100;
@@ -102,16 +101,14 @@ public sealed class HandOffTests
 
         public void Add(StorageKey key) => _keys.Add(key);
 
-        public void Remove(IEnumerable<StoredRecord> records) => _keys.ExceptWith(records.Select(r => r.Key));
+        public void Remove(IEnumerable<KeySummary> records) => _keys.ExceptWith(records.Select(r => r.Key));
 
         public bool HasAny(Token first, Token last) => Page(first, last, null).Count > 0;
 
-        public IReadOnlyList<StoredRecord> Page(Token first, Token last, StorageKey? after) =>
+        public IReadOnlyList<KeySummary> Page(Token first, Token last, StorageKey? after) =>
         [
             .. _keys.Where(k => k.Token.CompareTo(first) >= 0 && k.Token.CompareTo(last) <= 0 && (after is not { } passed || StorageKey.Compare(k, passed) > 0))
-                .Take(MaxPage).Select(k => new StoredRecord(k, Apple)),
+                .Take(MaxPage).Select(k => new KeySummary(k, 1, 100, 1)),
         ];
-
-        public int SizeOf(StoredRecord record) => 100;
     }
 }

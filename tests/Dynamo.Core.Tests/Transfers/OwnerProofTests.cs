@@ -1,16 +1,14 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
-using Dynamo.Core.Tests.Requests;
 using Dynamo.Core.Transfers;
-using Dynamo.Core.Versioning;
 
 namespace Dynamo.Core.Tests.Transfers;
 
 /// <summary>Which records an owner's answers prove safe to drop.</summary>
 public sealed class OwnerProofTests
 {
-    private static readonly ImmutableArray<StoredRecord> Part = [Stored("a"), Stored("b"), Stored("c")];
+    private static readonly ImmutableArray<KeySummary> Part = [Stored("a"), Stored("b"), Stored("c")];
 
     [Fact]
     public void A_record_that_the_owner_already_holds_is_not_sent()
@@ -37,7 +35,7 @@ public sealed class OwnerProofTests
     public void A_wrong_number_of_outcomes_proves_nothing() =>
         Assert.Equal([Part[0].Key, Part[1].Key, Part[2].Key], OwnerProof.Missing(Part, [true, true]).ToArray());
 
-    private static StoredRecord Stored(string key) => new(StorageKey.Of(key), new Record(0, Notation.Set("apple")));
+    private static KeySummary Stored(string key) => new(StorageKey.Of(key), key[0], 100, 1);
 
-    private static ulong Digest(int place) => VersionCodec.Digest(Part[place].Key, Part[place].Record.Versions);
+    private static ulong Digest(int place) => Part[place].Digest;
 }

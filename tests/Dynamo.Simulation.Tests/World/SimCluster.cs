@@ -16,6 +16,9 @@ namespace Dynamo.Simulation.Tests.World;
 /// <summary>The options of a simulated cluster.</summary>
 public sealed record SimOptions(int Nodes = 5, int Spares = 0, int Partitions = 16, bool SyncsCommits = true, StorageMutation Mutation = StorageMutation.None, string Overrides = "")
 {
+    /// <summary>dynamo.background.rate. Low, so that moves of a few keys last long enough to meet faults.</summary>
+    public string MoveRate { get; init; } = "64KiB";
+
     /// <summary>dynamo.tombstones.grace</summary>
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(8);
 
@@ -177,6 +180,7 @@ public sealed class SimCluster : IDisposable
           ring.partitions = {{Shape.Partitions}}
           bucket { n = {{Shape.Default.Quorum.N}}, r = {{Shape.Default.Quorum.R}}, w = {{Shape.Default.Quorum.W}} }
           gossip.watchers = {{_watchers}}
+          background.rate = {{_options.MoveRate}}
           tombstones { grace = {{_options.Grace.TotalMilliseconds}}ms, interval = 300ms }
           random-seed = {{World.Random.Next(1, int.MaxValue)}}
         }
