@@ -5,8 +5,6 @@ namespace Dynamo.Cli.Bench;
 /// <summary>Carries the operations out as a good user does: a write passes on the context of what it replaces.</summary>
 internal sealed class Requests(KeySet keys, Contexts contexts, int valueBytes)
 {
-    private readonly byte[] _value = RandomValue(valueBytes);
-
     /// <param name="key">The number of the key; without meaning for an insert.</param>
     /// <returns>Why it failed; null: it is done.</returns>
     public Task<string?> SendAsync(DynamoClient client, Operation operation, long key) => operation switch
@@ -24,7 +22,7 @@ internal sealed class Requests(KeySet keys, Contexts contexts, int valueBytes)
 
     private async Task<string?> InsertAsync(DynamoClient client, DynamoKey key)
     {
-        var put = await client.TryPutAsync(key, _value, DynamoContext.None);
+        var put = await client.TryPutAsync(key, BenchValue.Next(valueBytes), DynamoContext.None);
         if (put.IsDone) keys.Add(key);
         return put.Error?.Message;
     }
@@ -42,7 +40,7 @@ internal sealed class Requests(KeySet keys, Contexts contexts, int valueBytes)
                 if (!got.IsDone) return got.Error.Message;
                 context = got.Value.Context;
             }
-            var put = await client.TryPutAsync(key, _value, context);
+            var put = await client.TryPutAsync(key, BenchValue.Next(valueBytes), context);
             left = put.Value?.Context;
             return put.Error?.Message;
         }
@@ -50,12 +48,5 @@ internal sealed class Requests(KeySet keys, Contexts contexts, int valueBytes)
         {
             contexts.End(number, turn, left);
         }
-    }
-
-    private static byte[] RandomValue(int bytes)
-    {
-        var value = new byte[bytes];
-        Random.Shared.NextBytes(value);
-        return value;
     }
 }

@@ -1,8 +1,7 @@
 using System.CommandLine;
 using Dynamo.Bench;
 using Dynamo.Bench.Compare;
-using Dynamo.Bench.ManyKeys;
-using Dynamo.Bench.Moves;
+using Dynamo.Bench.Large;
 using Dynamo.Bench.Overload;
 using Dynamo.Bench.Scale;
 using Dynamo.Bench.Strains;
@@ -13,7 +12,7 @@ BatchScheduling.Enable();
 
 var root = new RootCommand("Compares the product with bare sockets, Akka Distributed Data, Redis, etcd, and other builds of itself.")
 {
-    CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), MovesCommand.Create(), KeysCommand.Create(), ScaleCommand.Create(),
+    LargeCommand.Create(), CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), ScaleCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

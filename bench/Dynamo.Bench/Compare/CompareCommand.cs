@@ -27,7 +27,7 @@ internal static class CompareCommand
         var seconds = Number("--seconds", "Seconds per measurement.", 5, 1, 3600);
         var warmUp = Number("--warm-up", "Seconds of load on each system before the first measurement.", 20, 0, 3600);
         var valueBytes = Number("--value-bytes", "Bytes of a value.", 100, 1, 1 << 20);
-        var builds = new Option<string?>("--dynamo") { Description = $"Builds of the product: folders with a dynamo program, each as PATH or LABEL=PATH; '{Build.Here}' (default) is this tree's build." };
+        var builds = Builds();
         var json = new Option<bool>("--json") { Description = "Print JSON, with the figures of every round, instead of Markdown tables." };
         var command = new Command("compare", "Measures the systems in turn and prints their ratios.") { systems, operations, inFlight, rounds, seconds, warmUp, valueBytes, builds, json };
         command.SetAction(async (parsed, cancellation) =>
@@ -53,7 +53,10 @@ internal static class CompareCommand
         return option;
     }
 
-    public static Option<string> Engine() => new Option<string>("--engine") { Description = "memory or sqlite.", DefaultValueFactory = _ => "memory" }.AcceptOnlyFromAmong("memory", "sqlite");
+    public static Option<string> Engine() => new Option<string>("--engine") { Description = "memory, rocksdb or sqlite.", DefaultValueFactory = _ => "memory" }.AcceptOnlyFromAmong("memory", "rocksdb", "sqlite");
+
+    public static Option<string?> Builds() =>
+        new("--dynamo") { Description = $"Builds of the product: folders with a dynamo program, each as PATH or LABEL=PATH; '{Build.Here}' (default) is this tree's build." };
 
     public static Option<string> OneBuild() =>
         new("--dynamo") { Description = $"The folder of a published build of the product; '{Build.Here}' is this tree's build.", DefaultValueFactory = _ => Build.Here };

@@ -29,14 +29,14 @@ internal sealed class Peer : IAsyncDisposable
 
     public int ClientId => _client.Id;
 
-    public static IReadOnlyList<string> Systems { get; } = ["floor", "floor-fsync", "ddata", .. Rival.All.Select(rival => rival.Name), "dynamo", "dynamo-sqlite"];
+    public static IReadOnlyList<string> Systems { get; } = ["floor", "floor-fsync", "ddata", .. Rival.All.Select(rival => rival.Name), "dynamo", "dynamo-durable", "dynamo-sqlite"];
 
     public static bool IsProduct(string system) => system.StartsWith("dynamo", StringComparison.Ordinal);
 
     /// <param name="clients">Of the product, in one process.</param>
     public static async Task<Peer> StartAsync(string system, Build build, int valueBytes, FrameFolder frames, CancellationToken cancellation, int clients = 1)
     {
-        var peer = new Peer(IsProduct(system) && build.Label is { } label ? $"{system} {label}" : system, frames);
+        var peer = new Peer(NameOf(system, build), frames);
         try
         {
             var words = system switch
@@ -44,7 +44,7 @@ internal sealed class Peer : IAsyncDisposable
                 "floor" or "floor-fsync" => await peer.StartFloorAsync(system, valueBytes, cancellation),
                 "ddata" => await peer.StartDDataAsync(cancellation),
                 _ when Rival.Named(system) is not null => [system, .. await peer.StartServersAsync(["node", system], cancellation)],
-                _ => await peer.StartProductAsync(build, system == "dynamo" ? "memory" : "sqlite", cancellation),
+                _ => await peer.StartProductAsync(build, EngineOf(system), cancellation),
             };
             peer._client = peer.Start(["client", .. words, "--value-bytes", $"{valueBytes}", "--clients", $"{clients}"]);
             await peer._client.HearAsync(StartLimit, cancellation);
@@ -59,9 +59,19 @@ internal sealed class Peer : IAsyncDisposable
         }
     }
 
+    /// <summary>Starts the product or a rival, empty and without a client.</summary>
+    public static async Task<Peer> StartServersAsync(
+        string system, Build build, FrameFolder frames, CancellationToken cancellation)
+    {
+        var peer = new Peer(NameOf(system, build), frames);
+        if (IsProduct(system)) await peer.StartProductAsync(build, EngineOf(system), cancellation);
+        else await peer.StartServersAsync(["node", system], cancellation);
+        return peer;
+    }
+
     /// <summary>Starts the product.</summary>
     public static Task<Peer> StartWithEngineAsync(string engine, Build build, int valueBytes, FrameFolder frames, CancellationToken cancellation, int clients = 1) =>
-        StartAsync(engine == "memory" ? "dynamo" : "dynamo-sqlite", build, valueBytes, frames, cancellation, clients);
+        StartAsync(engine == "memory" ? "dynamo" : $"dynamo-{engine}", build, valueBytes, frames, cancellation, clients);
 
     public async Task<LoadResult> RunAsync(LoadOrder order, CancellationToken cancellation)
     {
@@ -93,15 +103,15 @@ internal sealed class Peer : IAsyncDisposable
         (NodeIds, Addresses) = ([.. NodeIds, int.Parse(said[0])], [.. Addresses, said[1]]);
     }
 
-    /// <summary>Kills the product's last node, and starts it with an empty store.</summary>
-    public async Task EmptyLastNodeAsync() => NodeIds = [.. NodeIds.SkipLast(1), int.Parse((await OrderAsync(ProductNodes.Empty))[0])];
+    /// <summary>Kills the product's last node, and starts it again as an order of <see cref="ProductNodes"/> says.</summary>
+    public async Task RestartLastNodeAsync(string order) => NodeIds = [.. NodeIds.SkipLast(1), int.Parse((await OrderAsync(order))[0])];
 
     public Task<Counters> ReadAsync() => Counters.ReadAsync(NodeIds, ClientId, _frames);
 
     /// <summary>Lets nodes and client stand still until their next turn, so that they take nothing from the measurement of others.</summary>
     public void Pause()
     {
-        _paused = [ClientId, .. NodeIds];
+        _paused = _client is null ? [.. NodeIds] : [ClientId, .. NodeIds];
         foreach (var process in _paused) Signals.Pause(process);
     }
 
@@ -122,11 +132,16 @@ internal sealed class Peer : IAsyncDisposable
         foreach (var child in _children) await child.DisposeAsync();
     }
 
-    private void Resume()
+    public void Resume()
     {
         foreach (var process in _paused) Signals.Resume(process);
         _paused = [];
     }
+
+    private static string NameOf(string system, Build build) =>
+        IsProduct(system) && build.Label is { } label ? $"{system} {label}" : system;
+
+    private static string EngineOf(string system) => system.Split('-') is [_, var engine] ? engine : "memory";
 
     private async Task<string[]> StartFloorAsync(string system, int valueBytes, CancellationToken cancellation)
     {

@@ -14,6 +14,9 @@ internal static class ProductNodes
     /// <summary>The order to kill the last of the first nodes, and to start it with an empty store.</summary>
     public const string Empty = "empty";
 
+    /// <summary>As <see cref="Empty"/>, but the node keeps its store.</summary>
+    public const string Restart = "restart";
+
     private const int Nodes = 3;
     private const int Tries = 3;
 
@@ -28,7 +31,7 @@ internal static class ProductNodes
         input, output,
         async (folder, order) =>
         {
-            if (order == Empty) await EmptyAsync(folder, (await ReadAsync(folder))[Nodes - 1]);
+            if (order != Add) await KillAsync(folder, (await ReadAsync(folder))[Nodes - 1], wipes: order == Empty);
             try
             {
                 await UpAsync(build, order == Add ? ["--add", "1", "--dir", folder] : ["--dir", folder]);
@@ -43,13 +46,13 @@ internal static class ProductNodes
             return (Process.GetProcessById(node.ProcessId), node.Address);
         });
 
-    private static async Task EmptyAsync(string folder, Node node)
+    private static async Task KillAsync(string folder, Node node, bool wipes)
     {
         using var process = Process.GetProcessById(node.ProcessId);
         process.Kill();
         await process.WaitForExitAsync();
         var data = Path.Combine(folder, "data", node.Name);
-        if (Directory.Exists(data)) Directory.Delete(data, recursive: true);
+        if (wipes && Directory.Exists(data)) Directory.Delete(data, recursive: true);
     }
 
     private static async Task<Node[]> ReadAsync(string folder)
@@ -61,11 +64,13 @@ internal static class ProductNodes
     // Retries, since a free port may be taken before a node binds it.
     private static async Task StartAsync(string build, string engine, string folder)
     {
+        // The default engine differs between builds.
+        string[] choice = engine == "durable" ? [] : ["--engine", engine];
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                await UpAsync(build, ["--nodes", $"{Nodes}", "--port", $"{LocalPorts.FirstOf(Nodes)}", "--engine", engine, "--dir", folder]);
+                await UpAsync(build, ["--nodes", $"{Nodes}", "--port", $"{LocalPorts.FirstOf(Nodes)}", .. choice, "--dir", folder]);
                 return;
             }
             catch (BenchException failed)

@@ -1,4 +1,6 @@
+using dotnet_etcd;
 using Dynamo.Bench.Load;
+using Grpc.Core;
 
 namespace Dynamo.Bench.Rivals;
 
@@ -12,11 +14,15 @@ internal sealed record Etcd() : Rival("etcd", "etcd", "etcd-server", PortsPerNod
             "--name", $"n{node}", "--data-dir", Path.Combine(folder, $"n{node}"), "--logger", "zap", "--log-outputs", "stderr", "--log-level", "error",
             "--listen-client-urls", forClients, "--advertise-client-urls", forClients,
             "--listen-peer-urls", forMembers, "--initial-advertise-peer-urls", forMembers,
+            "--quota-backend-bytes", $"{8L << 30}",
             "--initial-cluster", string.Join(',', ports.Select((port, n) => $"n{n}={UrlOf(port + 1)}")),
         ];
     }
 
-    public override Task<ITarget> ConnectAsync(IReadOnlyList<int> ports) => Task.FromResult<ITarget>(new EtcdTarget(string.Join(',', ports.Select(UrlOf))));
+    public override Task<ITarget> ConnectAsync(IReadOnlyList<int> ports) => Task.FromResult<ITarget>(new EtcdTarget(ClientOf(ports)));
+
+    public static EtcdClient ClientOf(IEnumerable<int> ports) => new(
+        string.Join(',', ports.Select(UrlOf)), configureChannelOptions: o => o.Credentials = ChannelCredentials.Insecure);
 
     private static string UrlOf(int port) => $"http://127.0.0.1:{port}";
 }

@@ -1,0 +1,148 @@
+using System.Diagnostics;
+using dotnet_etcd;
+using Dynamo.Bench.Compare;
+using Dynamo.Bench.Processes;
+using Dynamo.Bench.Rivals;
+using Dynamo.Cli.Bench;
+using Dynamo.Client;
+using Dynamo.Core.Membership;
+using Etcdserverpb;
+using Google.Protobuf;
+using Grpc.Core;
+
+namespace Dynamo.Bench.Large;
+
+internal sealed record DataSet(int Keys, int ValueBytes)
+{
+    // Scrambled, so that a store that sorts by key does not see the load as a sequence of appends.
+    public static string KeyOf(int number) => $"key-{(uint)number * 2654435761:x8}";
+}
+
+internal readonly record struct Throughput(long Operations, TimeSpan Time)
+{
+    public double PerSecond => Operations / Time.TotalSeconds;
+
+    public static Throughput operator +(Throughput a, Throughput b) => new(a.Operations + b.Operations, a.Time + b.Time);
+}
+
+/// <summary>A cluster of the product or of etcd, with a closed-loop client in this process.</summary>
+internal sealed class LoadedSystem(Peer nodes, DataSet data, CancellationToken cancellation) : IAsyncDisposable
+{
+    private const int MaxTries = 100;
+
+    private DynamoClient? _dynamo;
+    private EtcdClient? _etcd;
+    private int _retries;
+
+    public Peer Nodes => nodes;
+
+    public DynamoClient Dynamo => _dynamo!;
+
+    public int Retries => _retries;
+
+    /// <summary>Pages dirtied since the start, on average over the nodes.</summary>
+    public long WrittenBytes => Average("io", "write_bytes:");
+
+    public long AnonymousBytes => Average("status", "RssAnon:") << 10;
+
+    /// <summary>The size of the first node's data folder.</summary>
+    public long FolderBytes
+    {
+        get
+        {
+            var words = File.ReadAllText($"/proc/{nodes.NodeIds[0]}/cmdline").Split('\0');
+            var path = words[Array.FindIndex(words, word => word is "--data-dir" or "--config") + 1];
+            var folder = new DirectoryInfo(_etcd is null ? Path.Combine(Path.GetDirectoryName(path)!, "data", "n1") : path);
+            return folder.GetFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);
+        }
+    }
+
+    public static async Task<LoadedSystem> StartAsync(
+        string name, Build build, DataSet data, FrameFolder frames, CancellationToken cancellation)
+    {
+        var system = new LoadedSystem(await Peer.StartServersAsync(name, build, frames, cancellation), data, cancellation);
+        var addresses = system.Nodes.Addresses;
+        if (Peer.IsProduct(name))
+            system._dynamo = await DynamoClient.ConnectAsync(new DynamoClientOptions { Contacts = [.. addresses.Select(NodeAddress.Parse)] }, cancellation);
+        else
+            system._etcd = Etcd.ClientOf(addresses.Select(int.Parse));
+        return system;
+    }
+
+    public Task InsertAsync(string key) => PutAsync(key, DynamoContext.None);
+
+    public async Task UpdateAsync(string key) => await PutAsync(key, await GetAsync(key));
+
+    public async Task<DynamoContext> GetAsync(string key)
+    {
+        if (_etcd is not null)
+        {
+            var range = await _etcd.GetAsync(new RangeRequest { Key = ByteString.CopyFromUtf8(key) });
+            if (range.Count > 0) return DynamoContext.None;
+        }
+        else if (await Dynamo.GetAsync(key) is { IsFound: true } got)
+        {
+            return got.Context;
+        }
+        throw new BenchException($"{nodes.Name}: {key} was put, and is not found");
+    }
+
+    /// <summary>Runs an operation once for each key of a range, 256 at a time.</summary>
+    public Task<Throughput> ForEachAsync(int from, int to, Func<string, Task> operation) =>
+        RunAsync(256, () => Interlocked.Increment(ref from) - 1 is var key && key < to ? key : null, operation);
+
+    /// <summary>Runs an operation on uniformly chosen keys, 64 at a time.</summary>
+    public Task<Throughput> RunUntilAsync(Task end, Func<string, Task> operation) =>
+        RunAsync(64, () => end.IsCompleted ? null : Random.Shared.Next(data.Keys), operation);
+
+    public Task<Throughput> RunForAsync(TimeSpan time, Func<string, Task> operation) =>
+        RunUntilAsync(Task.Delay(time, cancellation), operation);
+
+    public async ValueTask DisposeAsync()
+    {
+        nodes.Resume();
+        _etcd?.Dispose();
+        if (_dynamo is not null) await _dynamo.DisposeAsync();
+        await nodes.DisposeAsync();
+    }
+
+    private Task PutAsync(string key, DynamoContext context)
+    {
+        var value = BenchValue.Next(data.ValueBytes);
+        return _etcd is null
+            ? Dynamo.PutAsync(key, value, context)
+            : _etcd.PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFrom(value) });
+    }
+
+    private async Task<Throughput> RunAsync(int inFlight, Func<int?> nextKey, Func<string, Task> operation)
+    {
+        var (clock, done) = (Stopwatch.StartNew(), 0L);
+        await Task.WhenAll(Enumerable.Range(0, inFlight).Select(async _ =>
+        {
+            for (; nextKey() is { } key; Interlocked.Increment(ref done)) await RetryAsync(operation, DataSet.KeyOf(key));
+        }));
+        return new Throughput(done, clock.Elapsed);
+    }
+
+    private async Task RetryAsync(Func<string, Task> operation, string key)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            try
+            {
+                await operation(key);
+                return;
+            }
+            catch (Exception e) when (e is DynamoException or RpcException && tries < MaxTries)
+            {
+                Interlocked.Increment(ref _retries);
+                await Task.Delay(TimeSpan.FromMilliseconds(10 * tries), cancellation);
+            }
+        }
+    }
+
+    private long Average(string file, string field) => (long)nodes.NodeIds.Average(id => long.Parse(
+        File.ReadLines($"/proc/{id}/{file}").First(line => line.StartsWith(field, StringComparison.Ordinal))
+            .Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1]));
+}
