@@ -16,6 +16,7 @@ public static class NodePaths
     public const string Reader = "reader";
     public const string Scanner = "scanner";
     public const string Expiry = "expiry";
+    public const string Upkeep = "upkeep";
     public const string Hints = "hints";
     public const string Gossiper = "gossiper";
     public const string AntiEntropy = "anti-entropy";

@@ -35,6 +35,7 @@ namespace Dynamo.Actors.Node;
 ///             /reaper       removes tombstones that all primaries hold
 ///             /transfers    receives partitions that a plan assigns to the node, and serves them to others
 ///             /hand-off     drops data that the node no longer owns, once all owners have it
+///             /upkeep       compacts the store and reports bucket sizes, for an operator
 ///             /snapshots    fixes what the store holds, for a backup that reads it
 /// /system/receptionist      the entry point for clients
 /// </code>
@@ -160,6 +161,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var reaper = Start(NodePaths.Reaper, NearStore(ReaperActor.Props(_settings, _engine, _pace)));
         var transfers = Start(NodePaths.Transfers, NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace)));
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
+        Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));
         Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _engine, _pace, _settings.Limits.BatchBytes)));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
         Context.Watch(Context.ActorOf(

@@ -57,6 +57,8 @@ public sealed record TransferSettings(TimeSpan Interval, TimeSpan RetryInterval,
 /// <param name="Work">Has no effect.</param>
 public sealed record BackgroundSettings(TimeSpan TargetLatency, WorkLimits Work)
 {
+    internal const long MinRate = 64 << 10;
+
     /// <summary>The limit of a node's bulk moves, in bytes per second.</summary>
     public long Rate { get; init; } = 100 << 20;
 }
@@ -136,7 +138,7 @@ public sealed partial record DynamoSettings(
             new BackgroundSettings(
                 all.Section("background").Duration("target-latency", Millisecond, Minute),
                 new WorkLimits(all.Section("background").Fraction("work-share", 0.01, 1), all.Section("background").Duration("busy-pause", TimeSpan.Zero, Minute)))
-            { Rate = all.Section("background").LongSize("rate", 64 << 10, 1L << 40) },
+            { Rate = all.Section("background").LongSize("rate", BackgroundSettings.MinRate, 1L << 40) },
             WithMemory(ReadStorage(all.Section("storage")), all),
             ReadHttp(all.Section("http")),
             ReadTelemetry(all.Section("telemetry")),

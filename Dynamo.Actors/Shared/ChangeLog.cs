@@ -44,6 +44,7 @@ internal static class ChangeLog
         ClearChanges => "clear",
         CommitPlan commit => $"commit {commit.PlanId:x16}",
         SetBucket set => InWords(set.Bucket, set.Options),
+        UpkeepRequest upkeep => upkeep.Compact ? "compact" : $"rate {upkeep.MoveRate} bytes/s",
         DrainRequest drain => drain.IsOn ? "drain" : "drain --off",
         _ => change.GetType().Name,
     };

@@ -9,7 +9,7 @@ using Wire = Dynamo.Protocol;
 namespace Dynamo.Client.Admin;
 
 /// <summary>Administers a cluster. Asks each node directly, so a node that is cut off shows as such.</summary>
-public sealed class DynamoAdmin : IAsyncDisposable
+public sealed partial class DynamoAdmin : IAsyncDisposable
 {
     private static readonly TimeSpan AgreementPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan AgreementLimit = TimeSpan.FromSeconds(30);

@@ -13,6 +13,11 @@ tests:
       - { series: 'dynamo_request_duration_seconds_bucket{node="n1", operation="get", le="0.005"}', values: "0+6000x60" }
       - { series: 'dynamo_request_duration_seconds_bucket{node="n1", operation="get", le="+Inf"}', values: "0+6000x60" }
       - { series: 'dynamo_store_refusing{node="n1"}', values: "0x60" }
+      - { series: 'dynamo_store_disk_free_bytes{node="n1"}', values: "900x60" }
+      - { series: 'dynamo_store_disk_used_bytes{node="n1"}', values: "1000x60" }
+      - { series: 'dynamo_store_compaction_debt_bytes{node="n1"}', values: "1000000x60" }
+      - { series: 'dynamo_store_stalled{node="n1"}', values: "0x60" }
+      - { series: 'dynamo_store_tombstones{node="n1"}', values: "900000-1000x60" }
       - { series: 'dynamo_store_damaged_total{node="n1"}', values: "0x60" }
       - { series: 'dynamo_hints_held{node="n1"}', values: "100x60" }
       - { series: 'dynamo_health_score{node="n1"}', values: "1x60" }
@@ -36,6 +41,11 @@ tests:
       - { series: 'dynamo_request_duration_seconds_bucket{node="n1", operation="put", le="1"}', values: "0+6000x90" }
       - { series: 'dynamo_request_duration_seconds_bucket{node="n1", operation="put", le="+Inf"}', values: "0+6000x90" }
       - { series: 'dynamo_store_refusing{node="n1"}', values: "1x90" }
+      - { series: 'dynamo_store_disk_free_bytes{node="n1"}', values: "100x90" }
+      - { series: 'dynamo_store_disk_used_bytes{node="n1"}', values: "1000x90" }
+      - { series: 'dynamo_store_compaction_debt_bytes{node="n1"}', values: "20000000000x90" }
+      - { series: 'dynamo_store_stalled{node="n1"}', values: "1x90" }
+      - { series: 'dynamo_store_tombstones{node="n1"}', values: "200000+1000x90" }
       - { series: 'dynamo_store_damaged_total{node="n1"}', values: "1x90" }
       - { series: 'dynamo_hints_held{node="n1"}', values: "600000x90" }
       - { series: 'dynamo_health_score{node="n1"}', values: "8x90" }
@@ -58,6 +68,10 @@ tests:
           - { labels: '{alertname="DynamoRequestsRefused"}', value: 1 }
           - { labels: '{alertname="DynamoRequestsSlow"}', value: 1 }
           - { labels: '{alertname="DynamoStoreDamaged"}', value: 1 }
+          - { labels: '{alertname="DynamoDiskFillsUp"}', value: 1 }
+          - { labels: '{alertname="DynamoCompactionLags"}', value: 1 }
+          - { labels: '{alertname="DynamoWritesStall"}', value: 1 }
+          - { labels: '{alertname="DynamoTombstonesPileUp"}', value: 1 }
           - { labels: '{alertname="DynamoStoreRefusesWrites"}', value: 1 }
           - { labels: '{alertname="DynamoTransferStuck"}', value: 1 }
           - { labels: '{alertname="DynamoViewsDiffer"}', value: 1 }

@@ -35,6 +35,30 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "the disk of {{ $labels.node }} takes no writes" }
 
+      - alert: DynamoDiskFillsUp
+        expr: dynamo_store_disk_free_bytes < dynamo_store_disk_used_bytes / 4
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "the free disk space of {{ $labels.node }} is below a quarter of its store" }
+
+      - alert: DynamoCompactionLags
+        expr: dynamo_store_compaction_debt_bytes > 16 * 2^30
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "compaction on {{ $labels.node }} is more than 16 GiB behind" }
+
+      - alert: DynamoWritesStall
+        expr: avg_over_time(dynamo_store_stalled[10m]) > 0.2
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.node }} delays writes until compaction catches up" }
+
+      - alert: DynamoTombstonesPileUp
+        expr: dynamo_store_tombstones > 100000 and resets(dynamo_store_tombstones[30m]) == 0
+        for: 30m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.node }} has {{ $value }} tombstones, and their number does not fall" }
+
       - alert: DynamoStoreDamaged
         expr: dynamo_store_damaged_total > 0
         labels: { severity: warning }

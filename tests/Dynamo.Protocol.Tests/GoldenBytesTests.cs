@@ -127,6 +127,10 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         transfers             | X2.1 | 0207026e31026e3264904ed00f000000000000e03f882700ff1f0000000000000000000000000000216e6f6465206e3320686173206e6f74206865617264206f662074686520706c616e
         stage                 | M2.1 | 026e310200
         chunk request         | X3.1 | 0700808010
+        upkeep                | A14.1 | 01ac02
+        upkeep state          | A15.1 | 05ac020102026e6f
+        bucket sizes request  | A16.1 | 0161
+        bucket sizes          | A17.1 | 01016202ac02
         hints request         | A12.1 |
         drain state           | A11.1 | 0102ac02
         take snapshot | B1.1 | 08070605040302018002

@@ -25,6 +25,9 @@ internal sealed class AdminCall(ParseResult parsed, ClusterOptions cluster, Dyna
 
     public Task<IReadOnlyList<NodeAddress>> ContactsAsync() => cluster.ContactsAsync(parsed, Cancellation);
 
+    public async Task<DynamoClient> ConnectAsync() => await Connections.ClientAsync(
+        cluster.Client(parsed) with { Contacts = [.. await ContactsAsync()], Timeout = Timeout }, Cancellation);
+
     public static Command Make(Command command, Func<AdminCall, Task<int>> run)
     {
         var cluster = new ClusterOptions();

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Dynamo.Cli.Output;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Ring;
@@ -8,16 +9,26 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin transfers`.</summary>
 internal static class TransfersCommand
 {
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(2);
+
     public static Command Create()
     {
         var watch = Watch.Option();
         return AdminCall.Make(new Command("transfers", "Shows partitions in transfer: source, target, amount, rate, and what each waits for.") { watch }, call =>
-            Watch.RunAsync(call.Get(watch), call.Cancellation, async () =>
+        {
+            var (forecast, clock) = (new TransferForecast(), Stopwatch.StartNew());
+            return Watch.RunAsync(call.Get(watch), call.Cancellation, async () =>
             {
-                var (contact, cluster) = await call.FindAsync();
-                var nodes = await call.Admin.TransfersAsync(contact, call.Timeout, call.Cancellation);
-                return call.IsJson ? () => PrintJson(cluster.Ring, nodes) : () => PrintTable(cluster.Ring, nodes);
-            }));
+                for (; ; await Task.Delay(SampleInterval, call.Cancellation))
+                {
+                    var (contact, cluster) = await call.FindAsync();
+                    var nodes = await call.Admin.TransfersAsync(contact, call.Timeout, call.Cancellation);
+                    var toGo = forecast.Add(nodes, clock.Elapsed);
+                    if (forecast.NeedsSample) continue;
+                    return call.IsJson ? () => PrintJson(cluster.Ring, nodes, toGo) : () => PrintTable(cluster.Ring, nodes, toGo);
+                }
+            });
+        });
     }
 
     // Transfers that progress come before those that wait.
@@ -29,10 +40,11 @@ internal static class TransfersCommand
 
     private static NodeId[] Silent(IReadOnlyList<NodeTransfers> nodes) => [.. nodes.Where(n => n.Receiving is null || n.HandingOff is null).Select(n => n.Node)];
 
-    private static void PrintTable(RingInfo ring, IReadOnlyList<NodeTransfers> nodes)
+    private static void PrintTable(RingInfo ring, IReadOnlyList<NodeTransfers> nodes, TimeSpan? toGo)
     {
         var rows = Rows(nodes);
         Console.Out.WriteLine($"ring epoch {ring.Epoch}: {ring.Moving} of {ring.PartitionCount} partitions still to move, {rows.Count(r => r.Report.Waiting.Length == 0)} transfers in progress");
+        if (toGo is { } time) Console.Out.WriteLine($"about {Human.Duration(time)} to go at the current speed");
         if (rows.Length > 0)
         {
             var table = Tables.New(
@@ -54,11 +66,12 @@ internal static class TransfersCommand
         report.Remaining is { } left ? Human.Duration(left) : "-", report.Waiting,
     ];
 
-    private static void PrintJson(RingInfo ring, IReadOnlyList<NodeTransfers> nodes) => JsonLine.Print(json =>
+    private static void PrintJson(RingInfo ring, IReadOnlyList<NodeTransfers> nodes, TimeSpan? toGo) => JsonLine.Print(json =>
     {
         json.WriteNumber("epoch", ring.Epoch);
         json.WriteBoolean("settled", ring.IsSettled);
         json.WriteNumber("left", ring.Moving);
+        if (toGo is { } time) json.WriteNumber("remainingMs", (long)time.TotalMilliseconds);
         json.WriteStartArray("transfers");
         foreach (var (kind, node, report) in Rows(nodes))
         {

@@ -25,7 +25,7 @@ internal sealed class LiveNode
         _system = ActorSystem.Create(NodePaths.SystemName, config.Akka);
         _system.EventStream.Subscribe(_system.ActorOf(Props.Create(() => new Listener(_failures))), typeof(Error));
         DynamoNode.Start(_system, config.Settings, StorageEngines.Open(config.Settings.Storage, config.Settings.Cluster.Name, config.Settings.Node.Id));
-        var named = new[] { NodePaths.Coordinator, NodePaths.Replica, NodePaths.Reader, NodePaths.Hints, NodePaths.AntiEntropy, NodePaths.Transfers, NodePaths.HandOff, NodePaths.Reaper, NodePaths.Snapshots, NodePaths.Scanner, NodePaths.Expiry }
+        var named = new[] { NodePaths.Coordinator, NodePaths.Replica, NodePaths.Reader, NodePaths.Hints, NodePaths.AntiEntropy, NodePaths.Transfers, NodePaths.HandOff, NodePaths.Reaper, NodePaths.Snapshots, NodePaths.Scanner, NodePaths.Expiry, NodePaths.Upkeep }
             .Select(name => $"/user/{NodePaths.Root}/{NodePaths.NameOf(name, config.Settings.Node.Id)}");
         // When the root answers, it has started the others.
         var root = Find($"/user/{NodePaths.Root}");

@@ -1,0 +1,66 @@
+using Akka.Actor;
+using Akka.Event;
+using Dynamo.Actors.Settings;
+using Dynamo.Actors.Shared;
+using Dynamo.Core.Storage;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Storage;
+
+/// <summary>Serves an operator's requests about the store: compaction, the rate of moves, and bucket sizes.</summary>
+internal sealed class UpkeepActor(IStorageEngine engine, BackgroundPace pace) : UntypedActor
+{
+    private const int BucketsPerPage = 1000;
+
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private bool _isCompacting;
+    private long _compactions;
+    private string _failure = "";
+
+    public static Props Props(IStorageEngine engine, BackgroundPace pace) =>
+        Akka.Actor.Props.Create(() => new UpkeepActor(engine, pace));
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case UpkeepRequest asked: Reply(() => Apply(asked)); break;
+            case BucketSizesRequest asked:
+                Reply(() => new BucketSizesPage([.. engine.BucketSizes(asked.After, BucketsPerPage)]));
+                break;
+            case Compacted done: (_isCompacting, _compactions, _failure) = (false, _compactions + 1, done.Failure); break;
+            default: Unhandled(message); break;
+        }
+    }
+
+    private IWireMessage Apply(UpkeepRequest asked)
+    {
+        if (asked.MoveRate is > 0 and < BackgroundSettings.MinRate)
+            return new AdminRefused($"the rate must be at least {BackgroundSettings.MinRate >> 10}KiB");
+        if (asked.MoveRate > 0) pace.MoveRate = asked.MoveRate;
+        var state = new UpkeepState(
+            engine.Disk.UsedBytes, pace.MoveRate, _isCompacting || asked.Compact, _compactions, _failure);
+        if (asked.Compact && !_isCompacting)
+        {
+            _isCompacting = true;
+            engine.CompactAsync().PipeTo(
+                Self, success: () => new Compacted(""), failure: e => new Compacted(e.GetBaseException().Message));
+        }
+        if (asked != new UpkeepRequest()) ChangeLog.Add(Context.System, _log, Sender, asked, state);
+        return state;
+    }
+
+    private void Reply(Func<IWireMessage> answer)
+    {
+        try
+        {
+            Sender.Tell(answer());
+        }
+        catch (Exception e) when (e is StoreException or IOException)
+        {
+            Sender.Tell(new AdminRefused(e.Message));
+        }
+    }
+
+    private sealed record Compacted(string Failure);
+}

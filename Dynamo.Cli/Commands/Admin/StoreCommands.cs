@@ -1,0 +1,108 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Dynamo.Cli.Output;
+using Dynamo.Cli.Shared;
+using Dynamo.Client;
+using Dynamo.Client.Admin;
+
+namespace Dynamo.Cli.Commands.Admin;
+
+/// <summary>`dynamo admin compact`, `rate` and `buckets`: requests to each node's store.</summary>
+internal static partial class StoreCommands
+{
+    [GeneratedRegex(@"^(?<count>[0-9]{1,6}) ?(?<unit>[KMG])(?<binary>i?)B(/s)?$", RegexOptions.ExplicitCapture, -1)]
+    private static partial Regex RateText { get; }
+
+    public static Command Compact()
+    {
+        var nodes = new Argument<string[]>("nodes") { Description = "Node names. Default: all, one at a time." };
+        var command = new Command("compact", "Returns the disk space of overwritten and deleted values now.") { nodes };
+        return AdminCall.Make(command, call => EachAsync(call, call.Get(nodes) ?? [], async node =>
+        {
+            var (before, after) = await call.Admin.CompactAsync(node, call.Timeout, call.Cancellation);
+            Print(call, node, $"compacted from {Human.Bytes(before)} to {Human.Bytes(after)}", json =>
+            {
+                json.WriteNumber("bytesBefore", before);
+                json.WriteNumber("bytesAfter", after);
+            });
+        }));
+    }
+
+    public static Command Rate()
+    {
+        var rate = new Argument<string?>("rate")
+        {
+            Description = "Per second and node, such as 200MiB. It lasts until the node restarts.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var command = new Command("rate", "Shows or sets the rate of transfers, refills and hinted handoff.") { rate };
+        return AdminCall.Make(command, call =>
+        {
+            long? wanted = call.Get(rate) is { } text ? ParseRate(text) : null;
+            return EachAsync(call, [], async node =>
+            {
+                var now = await call.Admin.MoveRateAsync(node, wanted, call.Timeout, call.Cancellation);
+                Print(call, node, $"{Human.Bytes(now)}/s", json => json.WriteNumber("bytesPerSecond", now));
+            });
+        });
+    }
+
+    public static Command Buckets() => AdminCall.Make(
+        new Command("buckets", "Shows the keys and bytes of each bucket: the sums over all replicas, divided by n."),
+        async call =>
+        {
+            var cluster = await call.ClusterAsync();
+            var members = AdminCall.Members(cluster, []);
+            var sizes = await Task.WhenAll(members.Select(m => call.Admin.BucketSizesAsync(m, call.Timeout, call.Cancellation)));
+            var owners = members.Count(member => member.Status != MemberState.Joining);
+            var table = Tables.New(("bucket", false), ("n", true), ("keys", true), ("bytes", true));
+            foreach (var bucket in sizes.SelectMany(s => s).GroupBy(s => s.Bucket).OrderBy(g => g.Key, StringComparer.Ordinal))
+            {
+                var n = cluster.Bucket(bucket.Key).Options.Quorum.N;
+                var copies = Math.Clamp(owners, 1, n);
+                var (keys, bytes) = ((bucket.Sum(s => s.Keys) + copies - 1) / copies, bucket.Sum(s => s.Bytes) / copies);
+                var name = bucket.Key.Any(char.IsControl) ? JsonEncodedText.Encode(bucket.Key).Value : bucket.Key;
+                if (!call.IsJson) table.Add(name, $"{n}", $"{keys}", Human.Bytes(bytes));
+                else JsonLine.Print(json =>
+                {
+                    json.WriteString("bucket", bucket.Key);
+                    json.WriteNumber("n", n);
+                    json.WriteNumber("keys", keys);
+                    json.WriteNumber("bytes", bytes);
+                });
+            }
+            if (!call.IsJson) Tables.Print(table);
+            return ExitCodes.Done;
+        });
+
+    private static long ParseRate(string text) => RateText.Match(text) is { Success: true, Groups: var parts }
+        ? long.Parse(parts["count"].Value)
+            * (long)Math.Pow(parts["binary"].Length > 0 ? 1024 : 1000, "KMG".IndexOf(parts["unit"].Value[0]) + 1)
+        : throw new UsageException($"expected a rate such as 500KiB, 200MiB or 1GiB (got '{text}')");
+
+    // A node that fails does not keep the others from their turn.
+    private static async Task<int> EachAsync(AdminCall call, string[] names, Func<MemberInfo, Task> run)
+    {
+        var status = ExitCodes.Done;
+        foreach (var node in AdminCall.Members(await call.ClusterAsync(), names))
+        {
+            try
+            {
+                await run(node);
+            }
+            catch (DynamoUnavailableException e)
+            {
+                await Console.Error.WriteLineAsync($"dynamo: {node.Id}: {e.Message}");
+                status = ExitCodes.Failed;
+            }
+        }
+        return status;
+    }
+
+    private static void Print(AdminCall call, MemberInfo node, string text, Action<Utf8JsonWriter> fields)
+    {
+        if (call.IsJson) JsonLine.Print((json => json.WriteString("node", node.Id.Name)) + fields);
+        else Console.Out.WriteLine($"{node.Id}: {text}");
+    }
+}
