@@ -20,7 +20,7 @@ public sealed partial class DynamoClient
     /// Lists the keys of a bucket, each once, page by page, with bounded memory. The order is that of the ring, which is no order to a reader. A key that is
     /// written or deleted meanwhile may be listed or not. R replicas of each partition are asked.
     /// </summary>
-    /// <param name="bucket">The bucket. All keys of the cluster are looked at, whatever the bucket.</param>
+    /// <param name="bucket">The bucket.</param>
     /// <param name="prefix">The first bytes of the keys wanted; empty: all keys.</param>
     /// <param name="settings">R, and the timeout of one page.</param>
     /// <param name="cancellation">Ends the listing.</param>
@@ -70,7 +70,7 @@ public sealed partial class DynamoClient
         return new ListPage(keys, place is { } next ? TokenOf(next) : null);
     }
 
-    /// <summary>Lists the names of all buckets with a key, in no order. All keys of the cluster are looked at.</summary>
+    /// <summary>Lists the names of all buckets with a key, in no order.</summary>
     /// <param name="settings">R, and the timeout of one page.</param>
     /// <param name="cancellation">Ends the listing.</param>
     /// <exception cref="DynamoException">See its derived types.</exception>

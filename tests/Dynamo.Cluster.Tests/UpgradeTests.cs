@@ -19,7 +19,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _dynamo.Dispose();
 
     [OldProgramsFact]
-    public async Task Under_load_a_cluster_is_upgraded_node_by_node_and_back_and_neither_fails_a_call_nor_loses_a_write()
+    public async Task Under_load_a_cluster_is_upgraded_node_by_node_and_neither_fails_a_call_nor_loses_a_write()
     {
         var (before, after) = (Path.Combine(OldProgramsFactAttribute.Folder!, "dynamo"), _dynamo.Program);
         var port = Cli.FreePorts(5);
@@ -33,27 +33,24 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
             Timeout = TimeSpan.FromSeconds(30),
         });
         var load = new UpgradeLoad(dynamo);
-        foreach (var (program, other) in new[] { (after, before), (before, after) })
+        for (var node = 0; node < 5; node++)
         {
-            for (var node = 0; node < 5; node++)
+            _dynamo.Program = after;
+            Cli.Signal(_dynamo.Processes()[node], "TERM");
+            // Until it has ended there is nothing to start.
+            await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("up", "--detach")).Status == 0, Limit);
+            versions.Add(await VersionsAsync());
+            await load.GoesOnAsync(Limit);
+            // Half-way, the commands of both versions serve both kinds of node.
+            if (node != 2) continue;
+            foreach (var cli in new[] { after, before })
             {
-                _dynamo.Program = program;
-                Cli.Signal(_dynamo.Processes()[node], "TERM");
-                // Until it has ended there is nothing to start.
-                await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("up", "--detach")).Status == 0, Limit);
-                versions.Add(await VersionsAsync());
-                await load.GoesOnAsync(Limit);
-                // Half-way, the commands of both versions serve both kinds of node.
-                if (node != 2) continue;
-                foreach (var cli in new[] { program, other })
-                {
-                    _dynamo.Program = cli;
-                    // None of this is about time.
-                    await DoneAsync("put", "cart", "apple", "--timeout", "30s");
-                    Assert.Equal("apple\n", await DoneAsync("get", "cart", "--timeout", "30s"));
-                    await DoneAsync("admin", "bucket", "shop", "--r", "1", "--timeout", "30s");
-                    await DoneAsync("explain", "cart", "--timeout", "30s");
-                }
+                _dynamo.Program = cli;
+                // None of this is about time.
+                await DoneAsync("put", "cart", "apple", "--timeout", "30s");
+                Assert.Equal("apple\n", await DoneAsync("get", "cart", "--timeout", "30s"));
+                await DoneAsync("admin", "bucket", "shop", "--r", "1", "--timeout", "30s");
+                await DoneAsync("explain", "cart", "--timeout", "30s");
             }
         }
         await load.StopAsync();
@@ -61,6 +58,15 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         Assert.Empty(load.Failures);
         Assert.Empty(await load.LostAsync());
         await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit);
+        // The way back: the release refuses the converted folder, and is refilled by the upgraded nodes.
+        _dynamo.Program = before;
+        Cli.Signal(_dynamo.Processes()[0], "KILL");
+        await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("up", "--detach")).Errors.Contains("has form 5"), Limit);
+        Directory.Delete(Path.Combine(_dynamo.Folder, ".dynamo", "data", "n1"), recursive: true);
+        await DoneAsync("up", "--detach");
+        await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit);
+        Assert.Empty(await load.LostAsync());
+
         // What the versions do not understand of each other is in the nodes' logs.
         foreach (var log in Directory.GetFiles(Path.Combine(_dynamo.Folder, ".dynamo"), "*.log"))
             Assert.DoesNotContain(await File.ReadAllLinesAsync(log), line => line.Contains("manifest", StringComparison.Ordinal) || line.StartsWith("[ERROR]", StringComparison.Ordinal));
