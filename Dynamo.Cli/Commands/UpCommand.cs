@@ -19,7 +19,7 @@ internal static class UpCommand
         var nodes = CommandLine.Number("--nodes", "Number of nodes in a new cluster, 1 to 50. Default 5.");
         var port = CommandLine.Number("--port", "The first node's port on 127.0.0.1; the others follow. Default 7100.");
         var httpPort = CommandLine.Number("--http-port", "The first node's HTTP port on 127.0.0.1; the others follow. Default: the first free ports from --port + 1000.");
-        var engine = new Option<string?>("--engine") { Description = "Storage engine of a new cluster: rocksdb (default), sqlite or memory." };
+        var engine = new Option<string?>("--engine") { Description = "rocksdb (default), sqlite or memory. A change between the first two converts the data." };
         engine.AcceptOnlyFromAmong("rocksdb", "sqlite", "memory");
         var add = CommandLine.Number("--add", "Start this many additional nodes, to be joined with 'dynamo admin join'.");
         var set = new Option<string[]>("--set")

@@ -16,7 +16,7 @@ internal static partial class GivenSetting
         ["dynamo.cluster.name"] = "'dynamo up' decides it",
         ["dynamo.cluster.founders"] = "'dynamo up' decides them: --nodes sets how many there are",
         ["dynamo.cluster.seeds"] = "'dynamo up' decides them",
-        ["dynamo.storage.engine"] = "--engine sets it, for a new cluster",
+        ["dynamo.storage.engine"] = "--engine sets it",
         ["dynamo.storage.data-dir"] = "each node has its own, under --dir",
         ["dynamo.http.hostname"] = "the nodes of 'dynamo up' are at 127.0.0.1",
         ["dynamo.http.port"] = "each node has its own: --http-port sets the first",

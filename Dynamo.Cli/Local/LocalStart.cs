@@ -97,8 +97,10 @@ internal static class LocalStart
             return asked.Add is null ? New(asked) : throw new UsageException($"there is no cluster in {folder.Path} to add nodes to: --nodes sets how many a new one has");
         if (asked.Nodes is { } nodes && nodes != known.Present.Count)
             throw new UsageException($"the cluster in {folder.Path} has {known.Present.Count} nodes, not {nodes}: leave --nodes out, name another folder with --dir, or add nodes with --add");
-        if (asked.Engine is { } engine && engine != known.Engine)
+        if (asked.Engine is { } engine && (engine == "memory") != (known.Engine == "memory"))
             throw new UsageException($"the cluster in {folder.Path} keeps its data in {known.Engine}, not {engine}: leave --engine out, or name another folder with --dir");
+        // Each node converts its store at its next start.
+        known = new LocalCluster(known.Name, asked.Engine ?? known.Engine, known.Nodes, known.Founders, known.Settings);
         var running = known.Present.Count(NodeProcesses.IsRunning);
         if (running > 0 && asked.ChangesSettings)
             throw new UsageException($"the cluster in {folder.Path} is running, and settings are read at startup: run 'dynamo down --dir {folder.Path}' first");

@@ -38,7 +38,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
             _dynamo.Program = after;
             Cli.Signal(_dynamo.Processes()[node], "TERM");
             // Until it has ended there is nothing to start.
-            await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("up", "--detach")).Status == 0, Limit);
+            await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("up", "--detach", "--engine", "rocksdb")).Status == 0, Limit);
             versions.Add(await VersionsAsync());
             await load.GoesOnAsync(Limit);
             // Half-way, the commands of both versions serve both kinds of node.
@@ -60,6 +60,8 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit);
         // The way back: the release refuses the converted folder, and is refilled by the upgraded nodes.
         _dynamo.Program = before;
+        var record = Path.Combine(_dynamo.Folder, ".dynamo", "cluster.json");
+        await File.WriteAllTextAsync(record, (await File.ReadAllTextAsync(record)).Replace("rocksdb", "sqlite"));
         Cli.Signal(_dynamo.Processes()[0], "KILL");
         await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("up", "--detach")).Errors.Contains("has form 5"), Limit);
         Directory.Delete(Path.Combine(_dynamo.Folder, ".dynamo", "data", "n1"), recursive: true);
