@@ -8,15 +8,19 @@ namespace Dynamo.Remoting;
 /// An actor of another system. Messages of an <see cref="IDirectSerializer"/> are written to the connection at once, in the form of Akka.Remote, whose own way leads through two actors and
 /// copies the bytes four times. All else takes that way, and so do messages until Akka.Remote has opened the connection, or while too much waits in it.
 /// </summary>
-internal sealed class DirectRef(DirectRefProvider provider, Address local, ActorPath path)
+internal sealed class DirectRef(DirectRefProvider provider, Address local, ActorPath path, byte[]? encodedPath = null)
     : RemoteActorRef(provider.Transport, local, path, ActorRefs.Nobody, Props.None, Deploy.None)
 {
     private const int UsuallyAround = 512;
-    private readonly byte[] _path = Encoding.UTF8.GetBytes(path.ToSerializationFormat());
+    private readonly byte[] _path = encodedPath ?? Encoding.UTF8.GetBytes(path.ToSerializationFormat());
     private SocketAssociationHandle? _connection;
 
     // Most messages to an actor come from one other.
     private KnownSender? _lastSender;
+
+    /// <param name="encoded">The child's whole path, as a frame has it.</param>
+    public DirectRef Child(string name, ReadOnlySpan<byte> encoded) =>
+        new(provider, LocalAddressToUse, new ChildActorPath(Path, name, ActorCell.UndefinedUid), encoded.ToArray());
 
     protected override void TellInternal(object message, IActorRef sender)
     {

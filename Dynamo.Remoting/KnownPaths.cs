@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -14,10 +15,29 @@ internal sealed class KnownPaths(ExtendedActorSystem system)
     // Two paths that share a place are looked for again and again, and a busy node has some dozens.
     private const int PlaceBits = 13;
 
+    private static readonly SearchValues<byte> PlainName = SearchValues.Create("0123456789abcdef-"u8);
+
     // Never changed, only replaced: several connections share them.
     private readonly Known?[] _places = new Known[1 << PlaceBits];
 
-    public IActorRef Resolve(ReadOnlySpan<byte> path)
+    public IActorRef Resolve(ReadOnlySpan<byte> path) => ResolveReplyAddress(path) ?? ResolveCached(path);
+
+    // A path under /temp serves one request, so only its parent is worth caching.
+    private IActorRef? ResolveReplyAddress(ReadOnlySpan<byte> path)
+    {
+        var slash = path.LastIndexOfAnyExcept(PlainName);
+        if (slash == path.Length - 1 || !path[..(slash + 1)].EndsWith("/temp/"u8)) return null;
+        var name = Encoding.ASCII.GetString(path[(slash + 1)..]);
+        return ResolveCached(path[..slash]) switch
+        {
+            DirectRef remote => remote.Child(name, path),
+            var local when ReferenceEquals(local, system.Provider.TempContainer) =>
+                system.Provider.TempContainer.GetChild([name]) is var asker and not Nobody ? asker : null,
+            _ => null,
+        };
+    }
+
+    private IActorRef ResolveCached(ReadOnlySpan<byte> path)
     {
         ref var place = ref _places[HashOf(path) >> (32 - PlaceBits)];
         // Another actor may have the path of one that has ended.
