@@ -51,7 +51,7 @@ public sealed class BackupCatalog(IBackupTarget target)
     {
         var there = await target.ListAsync(Parts, cancellation);
         if (backup.Parts.Count(p => !there.ContainsKey(p.Hash)) is > 0 and var gone)
-            throw new BackupException($"{gone} parts were removed from the target while the backup was made: make it again");
+            throw new BackupException($"{gone} parts were removed from the target during the backup: run it again");
         var (name, content) = backup.Write();
         await target.WriteAsync(Manifests, name + Ending, content, cancellation);
         return name;

@@ -37,7 +37,7 @@ internal sealed class PartitionParts(ClusterStores stores, IReadOnlyList<StoreCo
         if (await parts.FindAsync(digests, cancellation) is not { } part)
         {
             part = await parts.SaveAsync(partition, [.. digests.Select(d => d.Hash)], to => distinct is [var only] ? CopyAsync(only, to) : MergeAsync(distinct, to), cancellation);
-            if (distinct is [var sender] && part.Hash != digests[0].Hash) throw new NodeLostException(sender.Node, "it sent other records than it had announced");
+            if (distinct is [var sender] && part.Hash != digests[0].Hash) throw new NodeLostException(sender.Node, "its records do not match the announced digest");
         }
         _saved.Add(part);
 

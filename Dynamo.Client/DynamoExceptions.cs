@@ -60,7 +60,7 @@ public sealed class DynamoUpdateException(string message) : DynamoException(mess
 /// they hold.
 /// </summary>
 public sealed class DynamoStaleException(DynamoKey key, TimeSpan limit)
-    : DynamoException($"no node that answered within {limit.TotalSeconds:0.###}s has seen what this session has seen of the key {key}");
+    : DynamoException($"no replica caught up with this session within {limit.TotalSeconds:0.###}s for the key {key}");
 
 /// <summary>Too few replicas answered. A write may still take effect.</summary>
 public sealed class DynamoQuorumException(string message, int needed, int had) : DynamoException(message)

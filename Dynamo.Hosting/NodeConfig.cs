@@ -43,7 +43,7 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
             foreach (var key in (string[])[PortKey, PublicPortKey])
             {
                 var port = akka.GetString(key, "");
-                if (!ushort.TryParse(port, out _)) throw new SettingsException($"{key} = '{port}': a whole number from 0 to {ushort.MaxValue} is wanted");
+                if (!ushort.TryParse(port, out _)) throw new SettingsException($"{key} = '{port}': expected a whole number from 0 to {ushort.MaxValue}");
             }
             DemandReach(akka, settings);
             return new NodeConfig(settings, akka);

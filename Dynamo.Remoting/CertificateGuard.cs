@@ -53,7 +53,7 @@ internal sealed class CertificateGuard(TlsSettings tls, X509Certificate2 certifi
             if (_role.May(message)) return true;
             if (!_hasRefused) log.Warning("{0} may not send a message '{1}' to {2}: the role of its certificate is {3}", certificate.Subject, message.Manifest, message.Path, _role.Name);
             _hasRefused = true;
-            if (message.Sender.Length > 0 && tls.Refusal is { } refusal) answer = refusal.To(message.Sender, $"the role of this certificate is {_role.Name}, and this takes {tls.RolesFor(message)}");
+            if (message.Sender.Length > 0 && tls.Refusal is { } refusal) answer = refusal.To(message.Sender, $"this certificate has the role {_role.Name}, but {tls.RolesFor(message)} is required");
             return false;
         }
         catch (InvalidDataException e)

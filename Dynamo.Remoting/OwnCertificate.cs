@@ -27,7 +27,7 @@ internal static class OwnCertificate
             var password = config.GetString("certificate.password", null);
             var file = new ReloadedFile<SslStreamCertificateContext>(
                 path, content => Usable(CertificateChain.Load(content.Bytes, password, flags), isChecked),
-                e => log.Error("ssl.certificate was changed and cannot be used; new connections use the former one: {0}", e.Message));
+                e => log.Error("ssl.certificate was changed and cannot be used; keeping the previous one: {0}", e.Message));
             return () => file.Value;
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
@@ -62,7 +62,7 @@ internal static class OwnCertificate
         using var store = new X509Store(config.GetString("certificate.store-name", "My"), location);
         store.Open(OpenFlags.ReadOnly);
         var found = store.Certificates.Find(X509FindType.FindByThumbprint, thumbprint, validOnly: !config.IsOn("suppress-validation"));
-        return found.Count > 0 ? found[0] : throw new ConfigurationException($"ssl.certificate.thumbprint {thumbprint} fits no valid certificate in the store");
+        return found.Count > 0 ? found[0] : throw new ConfigurationException($"ssl.certificate.thumbprint {thumbprint} matches no valid certificate in the store");
     }
 
     private static X509KeyStorageFlags Flag(string flag) => flag switch
@@ -73,6 +73,6 @@ internal static class OwnCertificate
         "persist-key-set" => X509KeyStorageFlags.PersistKeySet,
         "user-key-set" => X509KeyStorageFlags.UserKeySet,
         "user-protected" => X509KeyStorageFlags.UserProtected,
-        _ => throw new ConfigurationException($"ssl.certificate.flags has \"{flag}\", which is no key storage flag"),
+        _ => throw new ConfigurationException($"ssl.certificate.flags has \"{flag}\", which is not a key storage flag"),
     };
 }

@@ -77,7 +77,7 @@ internal sealed class RevocationList
         var algorithm = fields.ReadSequence().ReadObjectIdentifier();
         var signature = fields.ReadBitString(out _);
         return Hashes.TryGetValue(algorithm, out var hash) ? authorities.Any(authority => HasSigned(authority, signed.Span, signature, hash))
-            : throw new CryptographicException($"its signature is of the unknown kind {algorithm}");
+            : throw new CryptographicException($"unsupported signature algorithm {algorithm}");
     }
 
     private static List<byte[]> ListsIn(ReadOnlySpan<char> text)

@@ -62,10 +62,10 @@ internal sealed record TlsSettings(
         if (Custom is not null) return Custom(certificate as X509Certificate2, chain, peer, errors, log);
         if (certificate is not X509Certificate2 shown)
         {
-            refused("it shows no certificate");
+            refused("it presented no certificate");
             return false;
         }
-        var reason = ofServer && ValidateHostname && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? "it does not name this host"
+        var reason = ofServer && ValidateHostname && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? "host name mismatch"
             : Trust.WhyNot(shown, chain, errors) ?? (Roles is null ? null : WhyNoRole(shown, ofServer));
         if (reason is not null) refused($"its certificate ({shown.Subject}) is refused: {reason}");
         return reason is null;
@@ -104,7 +104,7 @@ internal sealed record TlsSettings(
         if (config.GetString(name, "") is not { Length: > 0 } path) return null;
         try
         {
-            return new ReloadedFile<T>(path, read, e => log.Error("ssl.{0} was changed and cannot be read; the former one stays: {1}", name, e.Message));
+            return new ReloadedFile<T>(path, read, e => log.Error("ssl.{0} was changed and cannot be read; keeping the previous one: {1}", name, e.Message));
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
         {

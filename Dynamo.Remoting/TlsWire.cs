@@ -72,8 +72,8 @@ internal sealed class TlsWire : Wire
             await stream.DisposeAsync();
             reason ??= e switch
             {
-                AuthenticationException when e.Message.StartsWith(NoTls, StringComparison.Ordinal) => "it speaks no TLS, and this side does (enable-ssl)",
-                IOException => "it ended the handshake: it may speak no TLS",
+                AuthenticationException when e.Message.StartsWith(NoTls, StringComparison.Ordinal) => "the peer does not use TLS, but this side does (enable-ssl)",
+                IOException => "the peer aborted the handshake: it may not use TLS",
                 _ => null,
             };
             if (reason is null) throw;

@@ -146,7 +146,7 @@ internal sealed class Detection
                 break;
             case FailureEffect.LogCutOff(var peer, var isHeardElsewhere):
                 _log.Warning(
-                    "node {0} is out of this node's reach: {1}", peer, isHeardElsewhere ? "other nodes can reach it" : "no other peer responds either, so this node may be partitioned");
+                    "node {0} is unreachable from this node: {1}", peer, isHeardElsewhere ? "other nodes can reach it" : "no other peer responds either, so this node may be partitioned");
                 break;
             case FailureEffect.LogAccused(var by):
                 _log.Info("node {0} suspects this node, which may be slow or unreachable", by);

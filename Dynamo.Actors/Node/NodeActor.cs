@@ -232,7 +232,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private void OnExpelled(Expelled expelled)
     {
         if (_last?.View.State.Members.GetValueOrDefault(_self.Id)?.Status == MemberStatus.Left)
-            End($"node {_self.Id} has left cluster {_settings.Cluster.Name}: what it held is with the others", isExpelled: false);
+            End($"node {_self.Id} has left cluster {_settings.Cluster.Name}: handoff is complete", isExpelled: false);
         else
             CoordinatedShutdown.Get(Context.System).Run(new NodeGone(expelled.Reason, isExpelled: true));
     }

@@ -181,18 +181,18 @@ public sealed partial record DynamoSettings(
     private static NodeSettings ReadNode(SettingsReader node)
     {
         var name = node.Text("name");
-        if (!NodeName().IsMatch(name)) throw node.Refused("name", $"a name of 1 to {NodeId.MaxLength} of a-z A-Z 0-9 . _ -");
+        if (!NodeName().IsMatch(name)) throw node.Refused("name", $"a name of 1 to {NodeId.MaxLength} characters from a-z A-Z 0-9 . _ -");
         return new NodeSettings(new NodeId(name), node.Text("zone"), node.Number("weight", Claim.MinWeight, Claim.MaxWeight));
     }
 
     private static ClusterSettings ReadCluster(SettingsReader cluster, ImmutableArray<NodeAddress> seeds, NodeId self)
     {
         var name = cluster.Text("name");
-        if (!NodeName().IsMatch(name)) throw cluster.Refused("name", $"a name of 1 to {NodeId.MaxLength} of a-z A-Z 0-9 . _ -");
+        if (!NodeName().IsMatch(name)) throw cluster.Refused("name", $"a name of 1 to {NodeId.MaxLength} characters from a-z A-Z 0-9 . _ -");
         var secret = cluster.Text("secret") is { Length: > 0 } given ? given : $"no secret: {name}";
         var founders = cluster.TextList("founders");
         foreach (var founder in founders)
-            if (!NodeName().IsMatch(founder)) throw cluster.Refused("founders", $"names of nodes, which '{founder}' is not,");
+            if (!NodeName().IsMatch(founder)) throw cluster.Refused("founders", $"node names (got '{founder}')");
         if (founders.Count == 0 && seeds.IsEmpty) founders = [self.Name];
         return new ClusterSettings(name, [.. Encoding.UTF8.GetBytes(secret)], seeds, [.. founders.Select(f => new NodeId(f))]);
     }
@@ -205,7 +205,7 @@ public sealed partial record DynamoSettings(
         }
         catch (FormatException)
         {
-            throw cluster.Refused("seeds", $"host:port, which '{text}' is not,");
+            throw cluster.Refused("seeds", $"host:port (got '{text}')");
         }
     }
 
@@ -283,7 +283,7 @@ public sealed partial record DynamoSettings(
 
     private static Uri ReadUrl(SettingsReader telemetry, string given) =>
         Uri.TryCreate(given, UriKind.Absolute, out var url) && (url.Scheme == Uri.UriSchemeHttp || url.Scheme == Uri.UriSchemeHttps) && url.Host.Length > 0
-            ? url : throw telemetry.Refused("otlp-endpoint", "a URL such as http://collector:4317, or nothing,");
+            ? url : throw telemetry.Refused("otlp-endpoint", "a URL such as http://collector:4317, or an empty string");
 
     private static string ReadIpAddress(SettingsReader http)
     {

@@ -53,19 +53,19 @@ public sealed record Manifest(
     /// <exception cref="BackupException">It is damaged, or of a newer program.</exception>
     public static Manifest Read(string name, byte[] content)
     {
-        if (!name.EndsWith(HashOf(content), StringComparison.Ordinal)) throw new BackupException($"the backup {name} is damaged: its list of parts does not match its name");
+        if (!name.EndsWith(HashOf(content), StringComparison.Ordinal)) throw new BackupException($"the backup {name} is damaged: manifest checksum mismatch");
         try
         {
             using (var json = JsonDocument.Parse(content))
             {
                 var form = json.RootElement.GetProperty("form").GetInt32();
-                if (form > CurrentForm) throw new BackupException($"the backup {name} has form {form}, newer than this program's {CurrentForm}: use a newer program");
+                if (form > CurrentForm) throw new BackupException($"the backup {name} has format {form}, newer than this program's {CurrentForm}: use a newer program");
             }
             return JsonSerializer.Deserialize<Manifest>(content, Json)!;
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
         {
-            throw new BackupException($"the backup {name} is damaged: it is no list of parts: {e.Message.ReplaceLineEndings(" ")}", e);
+            throw new BackupException($"the backup {name} is damaged: invalid manifest: {e.Message.ReplaceLineEndings(" ")}", e);
         }
     }
 

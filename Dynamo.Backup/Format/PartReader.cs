@@ -21,7 +21,7 @@ internal static class PartReader
         {
             await using var content = Open(file);
             var found = Convert.ToHexStringLower(await SHA256.HashDataAsync(content, cancellation));
-            return found == hash ? null : "its content does not match its name";
+            return found == hash ? null : "checksum mismatch";
         }
         catch (Exception e) when (e is InvalidDataException or InvalidOperationException or MalformedBytesException)
         {
@@ -68,7 +68,7 @@ internal static class PartReader
         PartWriter.Plain => file,
         PartWriter.Brotli => new BrotliStream(file, CompressionMode.Decompress),
         -1 => throw new MalformedBytesException("it is empty"),
-        var form => throw new MalformedBytesException($"it has form {form}, which this program does not know"),
+        var form => throw new MalformedBytesException($"unknown format {form}"),
     };
 
     /// <returns>The next item without its length; null: it is not all there yet.</returns>

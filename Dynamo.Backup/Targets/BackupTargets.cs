@@ -10,15 +10,15 @@ public static class BackupTargets
     /// <exception cref="BackupException">It is neither.</exception>
     public static IBackupTarget Open(string target)
     {
-        if (target.Length == 0) throw new BackupException("the target is empty: a folder or s3://bucket/prefix is wanted");
+        if (target.Length == 0) throw new BackupException("the target is empty: expected a folder or s3://bucket/prefix");
         if (target.StartsWith(S3, StringComparison.Ordinal))
         {
             var path = target[S3.Length..].Split('/', 2);
-            if (path[0].Length == 0) throw new BackupException($"{target} names no bucket: s3://bucket/prefix is wanted");
+            if (path[0].Length == 0) throw new BackupException($"{target} names no bucket: expected s3://bucket/prefix");
             return S3Target.Of(path[0], path.Length > 1 ? path[1].Trim('/') : "");
         }
         if (target.Contains("://", StringComparison.Ordinal)) throw new BackupException($"{target} is neither a folder nor s3://bucket/prefix");
-        if (File.Exists(target)) throw new BackupException($"{target} is a file: a folder or s3://bucket/prefix is wanted");
+        if (File.Exists(target)) throw new BackupException($"{target} is a file: expected a folder or s3://bucket/prefix");
         return new FolderTarget(target, DiskSync.Sync);
     }
 

@@ -99,7 +99,7 @@ public sealed class DynamoSession
         {
             if (_keys.TryGetValue(stored, out var known)) return known.Context;
             return _keys.Count < MaxKeys ? DynamoContext.None
-                : throw new DynamoBadRequestException($"the session has used {MaxKeys} keys, and remembers no more: make a new one for each user or piece of work");
+                : throw new DynamoBadRequestException($"the session has reached its limit of {MaxKeys} keys: create one session per user or task");
         }
     }
 

@@ -30,7 +30,7 @@ public sealed record QuorumRules(int N, int R, int W, int PR = 0, int PW = 0, in
 
     /// <summary>The reason why a number is invalid; null: it is valid.</summary>
     public static string? WhyNot(string name, int value, int min, int max = MaxN) =>
-        value < min || value > max ? $"{name.ToLowerInvariant()} = {value} is not from {min} to {max}" : null;
+        value < min || value > max ? $"{name.ToLowerInvariant()} must be between {min} and {max} (got {value})" : null;
 
     private static void Check(string name, int value, int min, int max)
     {

@@ -39,7 +39,7 @@ public readonly struct StorageKey : IEquatable<StorageKey>
 
     /// <summary>The reason why a bucket cannot have the name; null: it can.</summary>
     public static string? WhyNotBucket(string name) => name != DefaultBucket && Encoding.UTF8.GetByteCount(name) is var bytes && bytes is 0 or > MaxBucketBytes
-        ? $"a bucket's name has 1 to {MaxBucketBytes} bytes, not {bytes}" : null;
+        ? $"a bucket name must be 1 to {MaxBucketBytes} bytes (got {bytes})" : null;
 
     /// <exception cref="ArgumentException">The bucket's name is empty or longer than <see cref="MaxBucketBytes"/>.</exception>
     public static StorageKey Of(string bucket, ReadOnlySpan<byte> key)

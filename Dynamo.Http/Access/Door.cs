@@ -50,6 +50,6 @@ internal sealed partial class Door
         }
     }
 
-    [LoggerMessage(3, LogLevel.Error, "{Setting} was changed and cannot be read; the former one stays: {Reason}")]
+    [LoggerMessage(3, LogLevel.Error, "{Setting} was changed and cannot be read; keeping the previous one: {Reason}")]
     private static partial void Stale(ILogger logger, string setting, string reason);
 }

@@ -73,9 +73,9 @@ internal sealed partial class TokenGuard(Func<TokenList>? tokens, TimeProvider t
         {
             // A browser asks its user then, and sends the password with all that its page does.
             http.Response.Headers.WWWAuthenticate = "Basic realm=\"AkkaDynamo: the password is a token\", charset=\"UTF-8\"";
-            throw Refusal(http, 401, given is null ? "a token is wanted: the header 'Authorization: Bearer TOKEN'" : token is null ? "the token is unknown" : $"the token {token.Name} has expired");
+            throw Refusal(http, 401, given is null ? "missing token: send the header 'Authorization: Bearer TOKEN'" : token is null ? "the token is unknown" : $"the token {token.Name} has expired");
         }
-        return token.Role >= needed ? token.Name : throw Refusal(http, 403, $"the token {token.Name} is a client's: this takes an administrator's");
+        return token.Role >= needed ? token.Name : throw Refusal(http, 403, $"the token {token.Name} has the client role, but admin is required");
     }
 
     private ProblemException Refusal(HttpContext http, int status, string reason)

@@ -7,7 +7,7 @@ namespace Dynamo.Http.Access;
 /// <summary>Who may use HTTP: the lines of the file that <c>dynamo.http.tokens</c> names.</summary>
 internal sealed class TokenList
 {
-    private const string Form = "role expiry name hash is wanted, such as: client 2027-12-31 billing 9f86d0…";
+    private const string Form = "expected 'role expiry name hash', such as: client 2027-12-31 billing 9f86d0…";
     private readonly IReadOnlyList<Token> _all;
 
     private TokenList(IReadOnlyList<Token> all) => _all = all;

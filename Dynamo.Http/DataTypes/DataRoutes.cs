@@ -21,7 +21,7 @@ internal sealed class DataRoutes(NodeAccess node)
         .. Of<CounterData, CounterUpdate>("counter", "Adds to a counter", UpdateText.Counter, HttpJson.Plain.CounterUpdate, UpdateText.Of, new CounterUpdate()),
         .. Of<SetData, SetUpdate>("set", "Adds elements to a set and removes others", UpdateText.Set, HttpJson.Plain.SetUpdate, UpdateText.Of),
         .. Of<RegisterData, RegisterUpdate>("register", "Writes a register", UpdateText.Register, HttpJson.Plain.RegisterUpdate, UpdateText.Of),
-        .. Of<FlagData, FlagUpdate>("flag", "Switches a flag", UpdateText.Flag, HttpJson.Plain.FlagUpdate, UpdateText.Of),
+        .. Of<FlagData, FlagUpdate>("flag", "Sets or clears a flag", UpdateText.Flag, HttpJson.Plain.FlagUpdate, UpdateText.Of),
         .. Of<MapData, MapUpdate>("map", "Updates fields of a map and removes others", UpdateText.Map, HttpJson.Plain.MapUpdate, UpdateText.Of),
     ];
 

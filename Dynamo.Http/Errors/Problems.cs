@@ -27,18 +27,21 @@ internal static partial class Problems
         _ => null,
     };
 
-    // What only the nodes know, such as the bucket's N, they say in words: "r = 5 is not from 1 to 3", "the key has 1100 bytes: 1024 is the limit".
+    // What only the nodes know, such as the bucket's N, they say in words: "r must be between 1 and 3", "the key has 1100 bytes: 1024 is the limit".
     private static Problem Refused(string reason)
     {
         var range = Range().Match(reason);
-        if (range.Success) return Problem.Of(400, reason, range.Groups["field"].Value, range.Groups["limit"].Value);
+        if (range.Success) return Problem.Of(400, reason, range.Groups["field"].Value, $"from {range.Groups["min"]} to {range.Groups["max"]}");
         if (reason.EndsWith("is not the token of a listing", StringComparison.Ordinal)) return Problem.Of(400, reason, "after", "the token `next` of a page");
         if (reason.Contains(" siblings of ", StringComparison.Ordinal)) return Problem.Of(409, reason);
         var length = Length().Match(reason);
         return length.Success ? Problem.Of(length.Groups["field"].Value == "value" ? 413 : 400, reason, length.Groups["field"].Value, $"{length.Groups["limit"].Value} bytes") : Problem.Of(400, reason);
     }
 
-    [GeneratedRegex("^(?<field>[a-z]+) = .* is not (?<limit>from .*)$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    // The second wording is that of older nodes.
+    [GeneratedRegex(
+        @"^(?<field>[a-z]+) (must be between (?<min>.+) and (?<max>.+) \(got .*|= .* is not from (?<min>.+?) to (?<max>.+))$",
+        RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Range();
 
     [GeneratedRegex("^the (?<field>key|value) has .* bytes: (?<limit>[0-9]+) is the limit", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]

@@ -36,13 +36,13 @@ internal sealed class KeyRoutes(NodeAccess node)
             [
                 new(200, "The value. text/plain only if it is UTF-8; application/json: with the context, as for 300.", null, MediaTypes.Bytes, MediaTypes.Text, MediaTypes.Json),
                 new(300, "Siblings: concurrent writes. Put one value with this context to resolve them.", typeof(KeyDocument), MediaTypes.Json, MediaTypes.Multipart),
-                new(304, "The key still holds what the ETag says."), Failures.Problem(404, "Never written, deleted or expired; the context is in the header."),
+                new(304, "The key is unchanged."), Failures.Problem(404, "Never written, deleted or expired; the context is in the header."),
                 Failures.Condition, .. Failures.Request,
             ],
         },
         new("PUT", Pattern, "putKey", "keys", "Writes a key", PutAsync)
         {
-            Description = "Without a context or condition the put is blind: it replaces nothing, and the value stays beside what the key holds, as a sibling.",
+            Description = "Without a context or condition the put is blind: existing values remain as siblings.",
             Parameters = [.. Names.Key, .. RequestOptions.Write, Context, IfMatch, IfNoneMatch, Prefer],
             Body = new(null, "apple", $"Any bytes, up to dynamo.limits.value-bytes ({node.MaxValueBytes} on this node). The Content-Type is not kept.", IsRequired: false),
             Answers = [new(200, "The receipt.", typeof(ReceiptDocument), MediaTypes.Json), new(204, "As 200, without the receipt."), Failures.Condition, Failures.TooLarge, .. Failures.Request],

@@ -29,19 +29,25 @@ internal static class Body
     {
         var limit = (maxValueBytes * JsonFactor) + JsonExtra;
         var bytes = await ReadAsync(http, limit, length => $"the body has {length} bytes: {limit} is the limit ({JsonFactor} times {ValueLimit}, and {JsonExtra})");
-        if (bytes.IsEmpty) return otherwise ?? throw new ProblemException(400, $"the body is empty: {example} is wanted", "body", example);
+        if (bytes.IsEmpty) return otherwise ?? throw new ProblemException(400, $"the body is empty: expected {example}", "body", example);
         if (!MediaTypeHeaderValue.TryParse(http.Request.ContentType, out var given) || !given.MediaType.Equals(MediaTypes.Json, StringComparison.OrdinalIgnoreCase))
             throw new ProblemException(415, $"Content-Type: '{http.Request.ContentType}' is not {MediaTypes.Json}", "Content-Type", MediaTypes.Json);
         try
         {
-            return JsonSerializer.Deserialize(bytes.Span, type) ?? throw new ProblemException(400, $"the body is null: {example} is wanted", "body", example);
+            return JsonSerializer.Deserialize(bytes.Span, type) ?? throw new ProblemException(400, $"the body is null: expected {example}", "body", example);
         }
         catch (JsonException e)
         {
             var field = e.Path is { Length: > 2 } path ? path[2..] : "body";
-            throw new ProblemException(400, $"{field}: is not JSON, not known here, given twice, or not of its type: {example} is wanted", field, example);
+            throw new ProblemException(400, $"{field}: {CauseOf(e)}. Expected {example}", field, example);
         }
     }
+
+    // System.Text.Json has one exception type for all causes, and its messages name .NET types.
+    private static string CauseOf(JsonException e) => e.InnerException is JsonException ? "invalid JSON"
+        : e.Message.Contains("could not be mapped", StringComparison.Ordinal) ? "unknown field"
+        : e.Message.Contains("Duplicate", StringComparison.Ordinal) ? "duplicate field"
+        : "missing value or wrong type";
 
     private static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpContext http, int limit, Func<string, string> tooLong)
     {

@@ -21,7 +21,7 @@ internal sealed class QueryText
             if (!known.Contains(name))
             {
                 var all = known.Count == 0 ? "none" : string.Join(", ", known);
-                throw new ProblemException(400, $"{name}: there is no such parameter here: there are {all}", name, all);
+                throw new ProblemException(400, $"{name}: unknown parameter; allowed: {all}", name, all);
             }
             if (!_values.TryAdd(name, PercentText.Decode(sign < 0 ? "" : part[(sign + 1)..], name, isQuery: true)))
                 throw new ProblemException(400, $"{name}: given more than once", name, "once");

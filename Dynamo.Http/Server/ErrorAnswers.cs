@@ -30,7 +30,7 @@ internal sealed partial class ErrorAnswers(RequestDelegate next, ILogger<ErrorAn
     }
 
     private static Problem Unrouted(HttpContext http) => http.Response.StatusCode == 405
-        ? Problem.Of(405, $"{http.Request.Method} is not served here: use {http.Response.Headers.Allow}", "method", http.Response.Headers.Allow.ToString())
+        ? Problem.Of(405, $"{http.Request.Method} is not allowed here: use {http.Response.Headers.Allow}", "method", http.Response.Headers.Allow.ToString())
         : Problem.Of(404, "there is no such route: GET /openapi/v1.json lists them, and a slash in a name is written %2F");
 
     [LoggerMessage(1, LogLevel.Error, "{Method} {Path} failed")]

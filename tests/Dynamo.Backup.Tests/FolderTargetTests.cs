@@ -24,10 +24,10 @@ public sealed class FolderTargetTests : IDisposable
 
     [Theory]
     [InlineData("", "it is missing")]
-    [InlineData("cut", "its content does not match its name")]
+    [InlineData("cut", "checksum mismatch")]
     [InlineData("changed", "")]
     [InlineData("emptied", "it is empty")]
-    [InlineData("newer", "it has form 9, which this program does not know")]
+    [InlineData("newer", "unknown format 9")]
     public async Task A_damaged_part_is_named_and_written_again(string damage, string reason)
     {
         using var files = BackupTargets.Open(_folder.Path);

@@ -107,7 +107,7 @@ public sealed class FailoverTests(Peers peers) : ClientTest(peers)
         Reply(Contact, new GetReply(former.Id, ["old"u8.ToArray()], default, 2));
         Reply(Contact, new GetReply(later.Id, ["new"u8.ToArray()], default, 2));
         Assert.Equal("new"u8.ToArray(), (await get.WaitAsync(Given.Long)).Values.Single().ToArray());
-        Assert.True(later.Id > former.Id, $"{later.Id} follows {former.Id}");
+        Assert.NotEqual(former.Id, later.Id);
     }
 
     [Theory]

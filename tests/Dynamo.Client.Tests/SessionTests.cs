@@ -72,7 +72,7 @@ public sealed class SessionTests(Peers peers) : ClientTest(peers)
         await get.WaitAsync(Given.Long);
         foreach (var node in Walk) Play(node, NodePaths.Coordinator, Sys.ActorOf(Props.Create(() => new Behind())));
         var failed = await Assert.ThrowsAsync<DynamoStaleException>(() => session.GetAsync("cart", new RequestSettings(Timeout: TimeSpan.FromSeconds(2))));
-        Assert.Equal("no node that answered within 2s has seen what this session has seen of the key cart", failed.Message);
+        Assert.Equal("no replica caught up with this session within 2s for the key cart", failed.Message);
         Assert.Equal("old", Encoding.UTF8.GetString((await dynamo.GetAsync("cart")).Values.Single().Span));
     }
 

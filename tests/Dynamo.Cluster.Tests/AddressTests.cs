@@ -17,7 +17,7 @@ public sealed class AddressTests : IDisposable
     [InlineData("akka.remote.dot-netty.tcp.hostname = \"::\"", "akka.remote.dot-netty.tcp.hostname = '::' is a wildcard address")]
     [InlineData("akka.remote.dot-netty.tcp.public-hostname = \"0.0.0.0\"", "akka.remote.dot-netty.tcp.public-hostname = '0.0.0.0' is a wildcard address")]
     [InlineData("dynamo.cluster.seeds = [\"10.0.0.1:7100\"]", "hostname = '127.0.0.1' is a loopback address, but the seed 10.0.0.1:7100 is remote")]
-    [InlineData("dynamo.cluster.seeds = [\"zzz\"]", "dynamo.cluster.seeds = ['zzz']: expected host:port, which 'zzz' is not,")]
+    [InlineData("dynamo.cluster.seeds = [\"zzz\"]", "dynamo.cluster.seeds = ['zzz']: expected host:port (got 'zzz')")]
     [InlineData("dynamo.cluster.founders = [n1, \"n 2\"]", "dynamo.cluster.founders = ['n1', 'n 2']")]
     [InlineData("akka.remote.dot-netty.tcp.public-port = x", "akka.remote.dot-netty.tcp.public-port = 'x'")]
     public async Task An_address_that_leads_nowhere_is_refused_at_the_start_in_one_line(string hocon, string said)

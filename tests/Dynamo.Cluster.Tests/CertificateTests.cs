@@ -35,7 +35,7 @@ public sealed partial class CertificateTests : IDisposable
 
         Assert.Equal(0, (await AsAsync("shop", "put cart apple")).Status);
         Assert.Equal("apple\n", (await AsAsync("shop", "get cart")).Output);
-        Assert.Equal(new Outcome(2, "", "dynamo: the role of this certificate is client, and this takes admin or node\n"), await AsAsync("shop", "admin bucket shop --r 1"));
+        Assert.Equal(new Outcome(2, "", "dynamo: this certificate has the role client, but admin or node is required\n"), await AsAsync("shop", "admin bucket shop --r 1"));
         Assert.IsType<AdminRefused>(await WrappedAsync(ClearChanges.Instance, tls.Replace("n1.p12", "shop.p12", StringComparison.Ordinal)));
 
         Assert.Equal(0, (await AsAsync("ops", "admin bucket shop --r 1")).Status);

@@ -147,7 +147,7 @@ public sealed class DataCommandsTests(ThreeNodes nodes) : IClassFixture<ThreeNod
     [InlineData("'x' is not a 64-bit integer, for incr", "counter", "incr", "k", "x")]
     [InlineData("'x' is not a 32-bit integer, for --w", "put", "k", "v", "--w", "x")]
     [InlineData("Must be one of: 'siblings' 'last-write-wins'.", "admin", "bucket", "b", "--conflicts", "none")]
-    [InlineData("a bucket's name has 1 to 64 bytes, not 0\n", "get", "k", "--bucket", "")]
+    [InlineData("a bucket name must be 1 to 64 bytes (got 0)\n", "get", "k", "--bucket", "")]
     [InlineData("--value-file is empty", "put", "k", "--value-file", "")]
     [InlineData("'http://n1:7100' is not an address", "get", "k", "--contact", "http://n1:7100")]
     public async Task Wrong_use_is_answered_with_one_line_that_names_it(string said, params string[] arguments)

@@ -20,13 +20,13 @@ public sealed class NodeConfigTests : IDisposable
     [InlineData("dynamo.node.weight = 0", "dynamo.node.weight = '0': expected a whole number from 1 to 1000")]
     [InlineData("dynamo.node.wieght = 2", "dynamo.node.wieght is not a setting: did you mean 'weight'?")]
     [InlineData("dynamo.storage.engine = tape", "dynamo.storage.engine = 'tape': expected rocksdb or sqlite or memory")]
-    [InlineData("akka.remote.dot-netty.tcp.port = 70000", "akka.remote.dot-netty.tcp.port = '70000': a whole number from 0 to 65535 is wanted")]
+    [InlineData("akka.remote.dot-netty.tcp.port = 70000", "akka.remote.dot-netty.tcp.port = '70000': expected a whole number from 0 to 65535")]
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = NaN", "akka.remote.dot-netty.tcp.maximum-frame-size = 'NaN': expected a size from 0 to 2147483647 bytes")]
-    [InlineData("akka.remote.dot-netty.tcp.public-port = 70000", "akka.remote.dot-netty.tcp.public-port = '70000': a whole number from 0 to 65535 is wanted")]
+    [InlineData("akka.remote.dot-netty.tcp.public-port = 70000", "akka.remote.dot-netty.tcp.public-port = '70000': expected a whole number from 0 to 65535")]
     [InlineData("akka.remote.dot-netty.tcp.hostname = \"0.0.0.0\"", "hostname = '0.0.0.0' is a wildcard address, which other nodes cannot connect to: set akka.remote.dot-netty.tcp.public-hostname")]
     [InlineData("akka.remote.dot-netty.tcp.hostname = \"\"", "hostname = '' is a wildcard address")]
     [InlineData("dynamo.cluster.seeds = [\"10.0.0.1:7100\"]", "hostname = '127.0.0.1' is a loopback address, but the seed 10.0.0.1:7100 is remote")]
-    [InlineData("dynamo.cluster.seeds = [\"a:1\", zzz]", "dynamo.cluster.seeds = ['a:1', 'zzz']: expected host:port, which 'zzz' is not,")]
+    [InlineData("dynamo.cluster.seeds = [\"a:1\", zzz]", "dynamo.cluster.seeds = ['a:1', 'zzz']: expected host:port (got 'zzz')")]
     [InlineData("dynamo.node { weight = 1 }, dynamo.node { zone = a }", "1:27: ',' is not supported after 'dynamo.node { … }'")]
     public void An_error_is_reported_after_the_files_name(string text, string said)
     {

@@ -92,12 +92,12 @@ public sealed class KeyTests(HttpNode node) : IClassFixture<HttpNode>
     [InlineData("GET", "/buckets/b/keys/%zz", 400, "percent-encoded")]
     [InlineData("GET", "/buckets/%FF/keys/k", 400, "UTF-8")]
     [InlineData("GET", "/buckets/b/keys/k?r=x", 400, "r: 'x' is not a whole number from 1 to 16")]
-    [InlineData("GET", "/buckets/b/keys/k?r=2", 400, "r = 2 is not from 1 to 1")]
+    [InlineData("GET", "/buckets/b/keys/k?r=2", 400, "r must be between 1 and 1 (got 2)")]
     [InlineData("GET", "/buckets/b/keys/k?q=1", 400, "there are r, pr, n, timeout")]
     [InlineData("GET", "/buckets/b/keys/k?timeout=soon", 400, "from 1ms to 60m")]
     [InlineData("POST", "/buckets/b/counters/k?keep-ttl=yes", 400, "true or false")]
     [InlineData("PUT", "/buckets/b/keys/k?ttl=1ms", 400, "from 1s to 36500d")]
-    [InlineData("PUT", "/buckets/b/keys/k?w=2", 400, "w = 2 is not from 1 to 1")]
+    [InlineData("PUT", "/buckets/b/keys/k?w=2", 400, "w must be between 1 and 1 (got 2)")]
     [InlineData("PATCH", "/buckets/b/keys/k", 405, "PATCH is not served here")]
     [InlineData("GET", "/nowhere", 404, "there is no such route")]
     [InlineData("GET", "/buckets/b/keys/a/b", 404, "%2F")]
@@ -142,7 +142,7 @@ public sealed class KeyTests(HttpNode node) : IClassFixture<HttpNode>
         var key = await node.GetAsync($"/buckets/b/keys/{new string('k', 1025)}");
         HttpNode.AssertProblem(key, 400, "1024 is the limit (dynamo.limits.key-bytes)");
         Assert.Equal(("key", "1024 bytes"), (key.Json.GetProperty("field").GetString(), key.Json.GetProperty("limit").GetString()));
-        HttpNode.AssertProblem(await node.GetAsync($"/buckets/{new string('b', 65)}/keys/k"), 400, "a bucket's name has 1 to 64 bytes, not 65");
+        HttpNode.AssertProblem(await node.GetAsync($"/buckets/{new string('b', 65)}/keys/k"), 400, "a bucket name must be 1 to 64 bytes (got 65)");
     }
 
     [Theory]

@@ -27,7 +27,10 @@ public sealed class OtherRoutesTests(HttpNode node) : IClassFixture<HttpNode>
 
     [Theory]
     [InlineData("counters", """{"by":"x"}""", "by:")]
-    [InlineData("counters", """{"bye":1}""", "bye:")]
+    [InlineData("counters", """{"bye":1}""", "bye: unknown field")]
+    [InlineData("counters", """{"by":1,"by":2}""", "by: duplicate field")]
+    [InlineData("counters", """{"by":[]}""", "by: missing value or wrong type")]
+    [InlineData("counters", "by", "body: invalid JSON")]
     [InlineData("sets", "{}", "add: is missing")]
     [InlineData("sets", """{"add":[1]}""", "add[0]:")]
     [InlineData("registers", "", "the body is empty")]

@@ -11,28 +11,28 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin backup`.</summary>
 internal static class BackupCommand
 {
-    public static Argument<string> Target() => new("target") { Description = "A folder, or s3://bucket/prefix. S3's address and credentials: AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID, a profile, …" };
+    public static Argument<string> Target() => new("target") { Description = "A directory or s3://bucket/prefix. S3 uses AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID and the other AWS settings." };
 
     public static Option<string?> Name(string description) => new("--backup") { Description = description };
 
     public static Command Create()
     {
         var target = Target();
-        var partial = CommandLine.Flag("--partial", "Make the backup even if nodes are missing that may have been the only ones with some writes.");
-        var list = CommandLine.Flag("--list", "Show the backups in the target.");
-        var verify = CommandLine.Flag("--verify", "Read a backup and check that it is undamaged; exits 1 if it is not.");
+        var partial = CommandLine.Flag("--partial", "Back up even if unreachable nodes may hold the only copies of some writes.");
+        var list = CommandLine.Flag("--list", "List the backups in the target.");
+        var verify = CommandLine.Flag("--verify", "Check a backup's integrity; exits 1 if it is corrupt.");
         var name = Name("With --verify: the backup's name. Default: the newest.");
-        var keep = CommandLine.Number("--keep", "Then remove all but this many of the cluster's newest backups, and the files that no other backup needs.");
+        var keep = CommandLine.Number("--keep", "Keep this many of the newest backups; delete older ones and unreferenced files.");
         keep.Validators.Add(result =>
         {
-            if (result.Tokens is [var word] && !(int.TryParse(word.Value, out var count) && count > 0)) result.AddError($"--keep {word.Value}: a whole number from 1 is wanted.");
+            if (result.Tokens is [var word] && !(int.TryParse(word.Value, out var count) && count > 0)) result.AddError($"--keep {word.Value}: expected a positive integer.");
         });
         var command = new Command("backup", "Backs up the cluster while it serves. Parts already in the target are verified and reused.") { target, partial, keep, list, verify, name };
         command.Validators.Add(result =>
         {
-            if (result.GetValue(list) && result.GetValue(verify)) result.AddError("--list shows the backups, and --verify reads one: give one of them.");
-            if (result.GetValue(name) is not null && !result.GetValue(verify)) result.AddError("--backup names the backup that --verify reads: a new one gets a name of its own.");
-            if (result.GetResult(keep) is not null && (result.GetValue(list) || result.GetValue(verify))) result.AddError("--keep belongs to a new backup: leave --list and --verify out.");
+            if (result.GetValue(list) && result.GetValue(verify)) result.AddError("--list and --verify cannot be combined.");
+            if (result.GetValue(name) is not null && !result.GetValue(verify)) result.AddError("--backup requires --verify.");
+            if (result.GetResult(keep) is not null && (result.GetValue(list) || result.GetValue(verify))) result.AddError("--keep cannot be combined with --list or --verify.");
         });
         return AdminCall.Make(command, async call =>
         {
@@ -62,7 +62,7 @@ internal static class BackupCommand
         var names = await catalog.NamesAsync(call.Cancellation);
         if (names.Count == 0) throw new FailedException("there is no backup in the target");
         if (name is null) return names[^1];
-        return names.Contains(name) ? name : throw new UsageException($"no backup {name} is in the target: --list shows those that are");
+        return names.Contains(name) ? name : throw new UsageException($"no backup {name} is in the target: see --list");
     }
 
     private static async Task<int> ListAsync(AdminCall call, BackupCatalog catalog)
@@ -147,7 +147,7 @@ internal static class BackupCommand
         {
             Console.Out.WriteLine(removal is null
                 ? "older backups stay for now: another backup or restore is using the target, or was killed in the last ten minutes"
-                : $"removed {removal.Backups.Count} older backups, and {removal.Parts} files that no other needs");
+                : $"removed {removal.Backups.Count} older backups and {removal.Parts} unreferenced files");
         }
     }
 

@@ -51,13 +51,13 @@ public sealed class RefusalTests(Peers peers) : CoordinatorTest(peers)
         Start();
         var key = KeyOf(Given.N1);
         Ask(Get(key, new QuorumOverrides(R: 4)));
-        Assert.Equal("r = 4 is not from 1 to 3", ExpectFailure(FailureKind.BadRequest).Reason);
+        Assert.Equal("r must be between 1 and 3 (got 4)", ExpectFailure(FailureKind.BadRequest).Reason);
         Ask(Put(key, "x", new QuorumOverrides(W: 0)));
-        Assert.Equal("w = 0 is not from 1 to 3", ExpectFailure(FailureKind.BadRequest).Reason);
+        Assert.Equal("w must be between 1 and 3 (got 0)", ExpectFailure(FailureKind.BadRequest).Reason);
         Ask(Put(key, "x", new QuorumOverrides(N: 17)));
-        Assert.Equal("n = 17 is not from 1 to 16", ExpectFailure(FailureKind.BadRequest).Reason);
+        Assert.Equal("n must be between 1 and 16 (got 17)", ExpectFailure(FailureKind.BadRequest).Reason);
         Ask(Put(key, "x", new QuorumOverrides(N: 2, DW: 3)));
-        Assert.Equal("dw = 3 is not from 0 to 2", ExpectFailure(FailureKind.BadRequest).Reason);
+        Assert.Equal("dw must be between 0 and 2 (got 3)", ExpectFailure(FailureKind.BadRequest).Reason);
     }
 
     [Fact]

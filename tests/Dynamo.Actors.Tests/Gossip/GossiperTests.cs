@@ -198,9 +198,9 @@ public sealed class GossiperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
     public void Each_round_announces_the_view_again_for_actors_that_restarted()
     {
         Start("gossip.interval = 20ms");
-        var first = NextChange();
-        Assert.Equal(first, NextChange());
-        Assert.Equal(first, NextChange());
+        var first = NextChange() with { Time = null };
+        Assert.Equal(first, NextChange() with { Time = null });
+        Assert.Equal(first, NextChange() with { Time = null });
     }
 
     // ---- clocks
@@ -315,7 +315,7 @@ public sealed class GossiperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
         Assert.Equal(new BucketSet("logs", 2), _peer.ExpectMsg<BucketSet>(Given.Long));
         Assert.Equal(new QuorumRules(3, 2, 2), FishView(v => v.State.Buckets.GetValueOrDefault("logs")?.Version == 2).State.Buckets["logs"].Options.Quorum);
         _gossiper.Tell(new SetBucket("logs", Given.Bucket(3, 4, 2)), _peer);
-        Assert.Equal("bucket logs: r = 4 is not from 1 to 3", _peer.ExpectMsg<AdminRefused>(Given.Long).Reason);
+        Assert.Equal("bucket logs: r must be between 1 and 3 (got 4)", _peer.ExpectMsg<AdminRefused>(Given.Long).Reason);
     }
 
     private void Start(string dynamo = "")

@@ -77,7 +77,7 @@ public sealed class SlowDiskTests : Akka.TestKit.Xunit2.TestKit
     private HeldEngine Disk(NodeId node, IStorageEngine store) => _disks[node] = new HeldEngine(store);
 
     private static IEnumerable<string> Suspicion(Warning warning) =>
-        warning.Message.ToString() is { } said && (said.Contains("is believed down", StringComparison.Ordinal) || said.Contains("out of this node's reach", StringComparison.Ordinal)) ? [said] : [];
+        warning.Message.ToString() is { } said && (said.Contains("is believed down", StringComparison.Ordinal) || said.Contains("unreachable from this node", StringComparison.Ordinal)) ? [said] : [];
 
     // Reads from all three, so that each get waits for the slow disk, and no more reads than readers wait for it.
     private static async Task ReadAsync(DynamoClient dynamo, string key, CancellationToken over)

@@ -73,9 +73,9 @@ public sealed class QuorumTests
     }
 
     [Theory]
-    [InlineData(3, 4, 2, "r = 4 is not from 1 to 3")]
-    [InlineData(3, 2, 0, "w = 0 is not from 1 to 3")]
-    [InlineData(0, 1, 1, "n = 0 is not from 1 to 16")]
+    [InlineData(3, 4, 2, "r must be between 1 and 3 (got 4)")]
+    [InlineData(3, 2, 0, "w must be between 1 and 3 (got 0)")]
+    [InlineData(0, 1, 1, "n must be between 1 and 16 (got 0)")]
     public void Impossible_rules_are_refused_by_name(int n, int r, int w, string message) =>
         Assert.Equal(message, Assert.Throws<BadQuorumException>(() => new QuorumRules(n, r, w).Checked()).Message);
 }
