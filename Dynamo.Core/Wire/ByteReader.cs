@@ -33,6 +33,9 @@ public ref struct ByteReader
     /// <param name="lent">May change after the read: what is read is copied.</param>
     public static ByteReader OfLent(ReadOnlySpan<byte> lent) => new(default, lent);
 
+    /// <summary>The source is one record, whose values live equally long: large ones need no copy.</summary>
+    public bool SharesLargeValues { get; init; }
+
     public readonly int Left => _bytes.Length - _at;
 
     public readonly bool AtEnd => Left == 0;
@@ -117,7 +120,8 @@ public ref struct ByteReader
     public ReadOnlyMemory<byte> KeptBytes()
     {
         var bytes = BytesInPlace();
-        return _source.IsEmpty || bytes.Length <= AlwaysCopied || bytes.Length <= _source.Length / 2 ? bytes.ToArray() : Last(bytes.Length);
+        var isMinor = !SharesLargeValues && bytes.Length <= _source.Length / 2;
+        return _source.IsEmpty || bytes.Length <= AlwaysCopied || isMinor ? bytes.ToArray() : Last(bytes.Length);
     }
 
     public string Text() => BytesInPlace() is { IsEmpty: false } text ? Encoding.UTF8.GetString(text) : "";

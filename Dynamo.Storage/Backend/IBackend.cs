@@ -21,7 +21,7 @@ internal delegate bool RowVisitor(ReadOnlySpan<byte> key, ReadOnlySpan<byte> val
 /// <summary>Ordered byte rows. Failures are <see cref="StoreException"/>s.</summary>
 internal interface IRowReader : IDisposable
 {
-    /// <returns>A copy of the value, or null if there is no such row.</returns>
+    /// <returns>The value, which nobody changes afterwards; null if there is no such row.</returns>
     byte[]? Get(Table table, byte[] key);
 
     /// <summary>Visits the rows with from &lt;= key &lt; to, in key order.</summary>

@@ -27,6 +27,9 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
 
     public IEnumerable<FileInfo> Files => new DirectoryInfo(path).GetFiles().Where(f => StoreFile.IsMatch(f.Name));
 
+    /// <summary>A file with a name that RocksDB uses, such as 20260101.log; or null.</summary>
+    public string? ClashingFile => Files.FirstOrDefault(file => !char.IsLower(file.Name[0]))?.Name;
+
     /// <summary>Subfolders with the files of damaged stores, kept until the operator removes them.</summary>
     public string[] DamagedStores => Directory.GetDirectories(path, "damaged-*");
 
@@ -37,7 +40,7 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
 
     [GeneratedRegex(
         @"^(store\.(db|sqlite)(-wal|-shm)?|snapshot\.db|last-commit|CURRENT|IDENTITY|LOCK|LOG(\.old\.\d+)?"
-        + @"|(MANIFEST|OPTIONS)-\d+(\.dbtmp)?|\d{6,}\.(sst|log|dbtmp))$", RegexOptions.ExplicitCapture, -1)]
+        + @"|(MANIFEST|OPTIONS)-\d+(\.dbtmp)?|\d+\.(sst|ldb|blob|log|dbtmp))$", RegexOptions.ExplicitCapture, -1)]
     private static partial Regex StoreFile { get; }
 
     public string At(string name) => System.IO.Path.Combine(path, name);

@@ -54,6 +54,8 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
         if (format < FormatMarker.Current && engine is not null)
             throw Refusal($"has files of two stores: {FormatMarker.FileName} of format {format}, and those of {engine}");
         if (engine is not null) return OpenOrConvert(engine);
+        if (format != FormatMarker.Current && folder.ClashingFile is { } foreign)
+            throw Refusal($"needs a folder of its own, because RocksDB would take over the file {foreign}: move it away");
         if (format < FormatMarker.Current) Migrate(format.Value);
         else Create();
         return null;

@@ -6,6 +6,9 @@ namespace Dynamo.Storage.Memory;
 /// <summary>Rows on the heap: a hash table for point access, and a sorted set of the keys for scans.</summary>
 internal sealed class MemoryBackend : IBackend
 {
+    // Smaller values are overwritten in place and copied for readers. Larger ones are immutable and shared.
+    private const int MaxReusedBytes = 4096;
+
     private readonly Lock _lock = new();
     private readonly Rows[] _tables = [.. Enum.GetValues<Table>().Select(_ => new Rows(new(KeyComparer.Instance)))];
     private int _snapshots;
@@ -13,7 +16,11 @@ internal sealed class MemoryBackend : IBackend
 
     public byte[]? Get(Table table, byte[] key)
     {
-        lock (_lock) return _tables[(int)table].Values.TryGetValue(key, out var value) ? [.. value] : null;
+        lock (_lock)
+        {
+            _tables[(int)table].Values.TryGetValue(key, out var value);
+            return value?.Length <= MaxReusedBytes ? value.AsSpan().ToArray() : value;
+        }
     }
 
     public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit)
@@ -73,7 +80,7 @@ internal sealed class MemoryBackend : IBackend
         public void Put(byte[] key, ReadOnlySpan<byte> value, bool mayOverwrite)
         {
             if (!Values.TryGetValue(key, out var old)) _keys.Add(key);
-            if (mayOverwrite && old?.Length == value.Length) value.CopyTo(old);
+            if (mayOverwrite && value.Length <= MaxReusedBytes && old?.Length == value.Length) value.CopyTo(old);
             else Values[key] = value.ToArray();
         }
 

@@ -185,6 +185,12 @@ internal sealed class GroupCommit
     {
         var known = _state.Commits;
         _cache?.Clear();
+        if (stored.Commits < known)
+        {
+            _options.Log($"the disk has lost the last {known - stored.Commits} commits; the node's peers refill them");
+            // Commit numbers tell the age of tombstones, so they must not go back.
+            stored.Commits = known + 2;
+        }
         _state = stored;
         if (stored.Commits == known) return;
         var isRevived = stored.Commits == known + 1 && _inDoubt?.Number == stored.Commits;

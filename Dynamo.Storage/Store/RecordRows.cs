@@ -28,6 +28,7 @@ internal static class RecordRows
     {
         try
         {
+            row = row with { SharesLargeValues = true };
             return row.AtEnd ? Record.None : VersionCodec.ReadRecord(ref row, digest);
         }
         catch (MalformedBytesException e)

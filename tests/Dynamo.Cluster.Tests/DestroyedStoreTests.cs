@@ -26,7 +26,7 @@ public sealed class DestroyedStoreTests : IDisposable
         Destroy(new DirectoryInfo(_host.DataDir).GetFiles("*.sst").MaxBy(file => file.Length)!.FullName);
 
         await using var dynamo = await _host.ConnectAsync();
-        await Assert.ThrowsAsync<DynamoUnavailableException>(() => dynamo.GetAsync("key-0"));
+        await Assert.ThrowsAsync<DynamoQuorumException>(() => dynamo.GetAsync("key-0"));
         await _host.AwaitLineAsync("not copied: the record of the key key-0 cannot be read");
         await using var admin = DynamoAdmin.Open();
         await Waiting.UntilAsync(

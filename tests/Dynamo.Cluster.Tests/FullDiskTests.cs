@@ -25,7 +25,7 @@ public sealed class FullDiskTests : IDisposable
         for (var i = 0; i < stored; i++) await dynamo.PutAsync($"key-{i}", Value(i), DynamoContext.None);
 
         _host.LimitFiles(0);
-        var failed = await Assert.ThrowsAsync<DynamoUnavailableException>(
+        var failed = await Assert.ThrowsAsync<DynamoQuorumException>(
             () => dynamo.PutAsync($"key-{stored}", Value(stored), DynamoContext.None));
         Assert.Contains("node n1 could not store the write", failed.Message, StringComparison.Ordinal);
         Assert.Contains(_host.DataDir, failed.Message, StringComparison.Ordinal);

@@ -21,7 +21,7 @@ public sealed class InterruptedBackupTests : IDisposable
     public void Dispose() => _host.Dispose();
 
     [Fact]
-    public async Task What_was_interrupted_goes_on_and_a_node_without_room_refuses_the_backup_only()
+    public async Task What_was_interrupted_goes_on_and_a_node_without_room_can_be_backed_up()
     {
         await _host.StartAsync();
         using var files = BackupTargets.Open(_host.At("backups"));
@@ -31,9 +31,9 @@ public sealed class InterruptedBackupTests : IDisposable
             if (OperatingSystem.IsLinux())
             {
                 _host.LimitFiles(100_000);
-                Assert.Contains("no backup was made without n1", (await Assert.ThrowsAsync<BackupException>(() => BackUpAsync(files))).Message);
+                using var other = BackupTargets.Open(_host.At("other"));
+                Assert.Equal(Keys, (await BackUpAsync(other)).Backup.Records);
                 _host.LimitFiles(null);
-                await dynamo.PutAsync("key-0", new byte[2000], DynamoContext.None);
             }
         }
 

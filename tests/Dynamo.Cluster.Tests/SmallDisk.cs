@@ -45,6 +45,7 @@ internal sealed class SmallDisk : IDisposable
     public void Wipe()
     {
         foreach (var file in Directory.GetFiles(_folder)) File.Delete(file);
+        foreach (var folder in Directory.GetDirectories(_folder)) Directory.Delete(folder, recursive: true);
     }
 
     // Lazily: a process that was just killed may still hold a file.

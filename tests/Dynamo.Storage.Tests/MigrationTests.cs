@@ -112,6 +112,14 @@ public sealed class MigrationTests : IDisposable
         AssertRefused("has files of two stores");
     }
 
+    [Fact]
+    public void A_foreign_file_that_RocksDB_would_take_for_its_own_is_not_touched()
+    {
+        Unpack(Clean);
+        File.WriteAllText(_folder.At("20260101.log"), "mine");
+        AssertRefused("RocksDB would take over the file 20260101.log");
+    }
+
     private void AssertRefused(string reason)
     {
         var before = StoreFolder.Contents(_folder.Data);

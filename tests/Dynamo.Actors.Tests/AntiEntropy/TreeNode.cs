@@ -5,6 +5,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Actors.Shared;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Tests.Storage;
+using Dynamo.Actors.Transfers;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -13,10 +14,11 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Actors.Tests.AntiEntropy;
 
-/// <summary>A node at an address of its own, with only a store, its replica and its anti-entropy.</summary>
+/// <summary>A node at an address of its own, with only a store, its replica, its anti-entropy and its transfers.</summary>
 internal sealed class TreeNode : IDisposable
 {
     private readonly ActorSystem _system;
+    private readonly IActorRef _root;
 
     /// <param name="errors">Receives the errors that the node logs.</param>
     public TreeNode(NodeId id, IStorageEngine engine, string hocon = "", IActorRef? errors = null)
@@ -29,8 +31,8 @@ internal sealed class TreeNode : IDisposable
         Member = Given.Member(id, new NodeAddress(address.Host, address.Port!.Value));
         var settings = Given.Settings($"dynamo {{ ring.partitions = 4, anti-entropy {{ interval = 30ms, scan-pause = 1ms }}\n{hocon} }}", id.Name);
         var held = Engine;
-        var root = _system.ActorOf(Props.Create(() => new Root(settings, held)), NodePaths.Root);
-        AntiEntropy = root.Ask<IActorRef>(NodePaths.AntiEntropy, Given.Long).GetAwaiter().GetResult();
+        _root = _system.ActorOf(Props.Create(() => new Root(settings, held)), NodePaths.Root);
+        AntiEntropy = _root.Ask<IActorRef>(NodePaths.AntiEntropy, Given.Long).GetAwaiter().GetResult();
     }
 
     public NodeId Id { get; }
@@ -42,24 +44,31 @@ internal sealed class TreeNode : IDisposable
     public IActorRef AntiEntropy { get; }
 
     /// <summary>Tells the node the cluster's members; it starts to compare.</summary>
-    public void Show(ClusterState state) => AntiEntropy.Tell(new ViewChanged(new ClusterView(Id, state, []), 1));
+    public void Show(ClusterState state)
+    {
+        foreach (var actor in new[] { _root, AntiEntropy }) actor.Tell(new ViewChanged(new ClusterView(Id, state, []), 1));
+    }
 
     public void Dispose() => _system.Terminate().Wait(Given.Long);
 
     private sealed class Root(DynamoSettings settings, IStorageEngine engine) : UntypedActor
     {
         private readonly StoreDamage _damage = new(settings.Node.Id, Context.GetLogger());
+        private IActorRef _transfers = ActorRefs.Nobody;
 
         protected override void PreStart()
         {
             var replica = Context.StartReplica(engine, NodePaths.NameOf(NodePaths.Replica, settings.Node.Id));
-            Context.ActorOf(AntiEntropyActor.Props(settings, engine, replica, Given.Pace()), NodePaths.NameOf(NodePaths.AntiEntropy, settings.Node.Id));
+            var antiEntropy = Context.ActorOf(AntiEntropyActor.Props(settings, engine, replica, Given.Pace()), NodePaths.NameOf(NodePaths.AntiEntropy, settings.Node.Id));
+            _transfers = Context.ActorOf(
+                TransferActor.Props(settings, engine, replica, antiEntropy, Given.Pace()), NodePaths.NameOf(NodePaths.Transfers, settings.Node.Id));
         }
 
         protected override void OnReceive(object message)
         {
             if (message is DamagedRecord damaged) _damage.Note(damaged);
-            else Sender.Tell(Context.Child(NodePaths.NameOf((string)message, settings.Node.Id)));
+            else if (message is Refill or ViewChanged) _transfers.Tell(message);
+            else if (message is string actor) Sender.Tell(Context.Child(NodePaths.NameOf(actor, settings.Node.Id)));
         }
     }
 }

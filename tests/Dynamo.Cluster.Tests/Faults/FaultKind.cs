@@ -52,11 +52,12 @@ internal sealed record FaultKind(string Name, Func<WiredCluster, WiredNode, Rand
             node.LoseDisk();
             return Task.FromResult(node.StartAsync);
         }, LosesData: true),
-        // The node refuses the damaged store, ends when it reads it, or serves what is whole: the operator replaces the disk.
+        // The node refuses the damaged store, or rebuilds it: the operator replaces the disk.
         new("damaged-disk", async (_, node, random) =>
         {
             node.Kill();
-            foreach (var file in new[] { node.Store, node.Store + "-wal" }.Where(File.Exists)) Damage(file, random);
+            var files = new DirectoryInfo(node.DataDir).GetFiles().Where(f => f.Extension is ".sst" or ".log" && f.Length > 0);
+            Damage(random.GetItems(files.ToArray(), 1)[0].FullName, random);
             await node.TryStartAsync();
             return async () =>
             {

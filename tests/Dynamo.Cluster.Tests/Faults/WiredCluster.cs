@@ -67,7 +67,7 @@ internal sealed class WiredNode : IDisposable
 
     public string Settings { get; set; } = "";
 
-    public string Store => _host.Store;
+    public string DataDir => _host.DataDir;
 
     /// <summary>Null: the machine's own.</summary>
     public SmallDisk? Disk { get; }
