@@ -22,7 +22,6 @@ namespace Dynamo.Actors.AntiEntropy;
 internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine, DamagedRecords damaged, BackgroundPace pace, IActorRef owner, ILoggingAdapter log)
 {
     private const int KeysPerRead = 1000;
-    private const int RoundsToScanAgain = 10;
 
     // Bounds the journal, and its replay after a restart, to about 20 MB. A checkpoint takes up to 10 MB.
     private const int ChangesPerCheckpoint = 1_000_000;
@@ -194,7 +193,7 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
             ScanOn();
             return null;
         }
-        var pause = pace.Stretch(settings.AntiEntropy.Interval * RoundsToScanAgain);
+        var pause = settings.AntiEntropy.Interval;
         if (_told != failure.Message)
             log.Error(failure, "the hash trees cannot be built: {0}. The scan is tried again every {1} s", failure.Message, pause.TotalSeconds);
         _told = failure.Message;
