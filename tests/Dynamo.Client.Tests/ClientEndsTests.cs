@@ -41,7 +41,7 @@ public sealed class ClientEndsTests(Peers peers) : ClientTest(peers)
     {
         await using var dynamo = await ConnectAsync();
         var refused = await Assert.ThrowsAsync<DynamoBadRequestException>(() => dynamo.GetAsync("cart", new RequestSettings(R: r)));
-        Assert.Contains($"r = {r}", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"r must be between 1 and 16 (got {r})", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

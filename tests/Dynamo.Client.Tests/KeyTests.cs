@@ -28,8 +28,8 @@ public sealed class KeyTests
 
     [Theory]
     [InlineData("", 1, "the key is empty")]
-    [InlineData("cart", 0, "not 0")]
-    [InlineData("cart", 300, "not 300")]
+    [InlineData("cart", 0, "(got 0)")]
+    [InlineData("cart", 300, "(got 300)")]
     public void A_wrong_key_can_be_made_and_read_and_fails_its_requests(string text, int bucketBytes, string reason)
     {
         var key = new DynamoKey(text, new string('b', bucketBytes));

@@ -69,7 +69,7 @@ public sealed class AccessTests : IAsyncLifetime
     public void A_line_that_is_none_is_named(string line)
     {
         var error = Assert.Throws<FormatException>(() => TokenList.Parse(["# ok", line.Replace("HASH", Hash("t"), StringComparison.Ordinal)]));
-        Assert.StartsWith("line 2: role expiry name hash is wanted", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith("line 2: expected 'role expiry name hash'", error.Message, StringComparison.Ordinal);
     }
 
     // It may have taken effect all the same.
@@ -97,7 +97,7 @@ public sealed class AccessTests : IAsyncLifetime
             [
                 "refused 10.0.0.9: GET /admin/status%0A: the token is unknown",
                 "refused 10.0.0.5: GET /buckets: the token old-name has expired",
-                "refused 10.0.0.9: POST /admin/leave: the token app-name is a client's: this takes an administrator's; 29 more since the last line",
+                "refused 10.0.0.9: POST /admin/leave: the token app-name has the client role, but admin is required; 29 more since the last line",
             ],
             log);
 

@@ -34,7 +34,7 @@ public sealed class OtherRoutesTests(HttpNode node) : IClassFixture<HttpNode>
     [InlineData("sets", "{}", "add: is missing")]
     [InlineData("sets", """{"add":[1]}""", "add[0]:")]
     [InlineData("registers", "", "the body is empty")]
-    [InlineData("flags", "{", "is not JSON")]
+    [InlineData("flags", "{", "invalid JSON")]
     [InlineData("maps", """{"update":{"x":{"by":1,"on":true}}}""", "update.x:")]
     public async Task A_wrong_body_is_named(string type, string body, string said) =>
         HttpNode.AssertProblem(await node.PostAsync($"/buckets/types/{type}/wrong", body), 400, said);

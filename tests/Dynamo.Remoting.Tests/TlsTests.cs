@@ -81,7 +81,7 @@ public sealed class TlsTests(TestCertificate certificate) : TransportTest, IClas
         using var peer = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await peer.ConnectAsync(b.EndPoint).WaitAsync(Given.Long);
         var (here, _, _, inbox) = await a.TalkTo(b);
-        await EventFilter.Warning(contains: "was refused: it speaks no TLS").ExpectOneAsync(Given.Long, async () =>
+        await EventFilter.Warning(contains: "was refused: the peer does not use TLS").ExpectOneAsync(Given.Long, async () =>
         {
             await Send(peer, new byte[100]);
             await ReadToEnd(peer);

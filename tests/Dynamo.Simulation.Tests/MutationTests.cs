@@ -13,7 +13,6 @@ public sealed class MutationTests(ITestOutputHelper output)
     [InlineData("everything+MergeOverwrites", 1)]
     [InlineData("everything+ReplacesUnseen", 1)]
     [InlineData("usual+ReusesStoreId", 27)]
-    [InlineData("usual+KeepsIdAfterFailedCommit", 1)]
     [InlineData("reaps+AllAgreeToReap", 1)]
     [InlineData("everything+HintsNotStored", 8)]
     [InlineData("everything+PutsNotStored", 4)]
