@@ -18,11 +18,10 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
         ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null)
     {
         mutations = [.. mutations.Select(mutation => new Watched(mutation, this))];
-        if (!_disk.Mutation.HasFlag(StorageMutation.AckBeforeCommit)) return base.WriteAsync(mutations, named);
-        var early = new TaskCompletionSource<ImmutableArray<Applied>>();
-        base.WriteAsync(mutations, applied => early.TrySetResult(applied))
-            .ContinueWith(done => early.TrySetFromTask(done), TaskContinuationOptions.ExecuteSynchronously);
-        return early.Task;
+        var committed = base.WriteAsync(mutations, named);
+        if (!_disk.Mutation.HasFlag(StorageMutation.AckBeforeCommit)) return committed;
+        var minting = new MintingStore(Store, () => LastCommit);
+        return Task.FromResult(ImmutableArray.CreateRange(mutations, m => m.Apply(Read(m.Key), minting)));
     }
 
     private static StoreOptions Options(SimProcess process, SimDisk disk, bool syncsCommits)
