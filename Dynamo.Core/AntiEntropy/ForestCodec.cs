@@ -7,7 +7,8 @@ public static class ForestCodec
 {
     public static byte[] Save(Forest forest, long commit)
     {
-        var to = new ByteWriter(1 << 16);
+        // A buffer that doubled up to 10 MB would leave three times as much garbage.
+        var to = new ByteWriter(Enumerable.Range(0, forest.PartitionCount).Sum(p => 16 + (11 * forest.Leaves(p).Count())));
         to.Count(commit);
         to.Count(forest.PartitionCount);
         for (var p = 0; p < forest.PartitionCount; p++)

@@ -17,7 +17,7 @@ internal readonly record struct MemoryBudget(long Bytes)
             ? heap / 3 * 4
             : Math.Min(WithoutLimit, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
 
-    public long BlockCacheBytes => Spare / 4;
+    public long BlockCacheBytes => Spare / 5;
 
     /// <summary>Capped, because the write-ahead log grows with it and is replayed after a crash.</summary>
     public long WriteBufferBytes => Math.Min(Spare / 5, 192 << 20);

@@ -31,6 +31,7 @@ internal static class RocksDbOptions
     {
         var hasValues = table is Table.Records or Table.Hints;
         var hasPointReads = hasValues || table is Table.Summaries;
+        var bufferBytes = memory.WriteBufferBytes / (hasValues ? 3 : 8);
         var blocks = string.Join(
             ';',
             // Indexes and filters count against the cache, in pieces small enough to evict.
@@ -40,8 +41,13 @@ internal static class RocksDbOptions
             hasPointReads ? "partition_filters=true;filter_policy=bloomfilter:10" : "partition_filters=false");
         return string.Join(
             ';',
-            $"write_buffer_size={memory.WriteBufferBytes / (hasValues ? 3 : 12)}",
-            $"compression={(hasValues || table is Table.Names ? "kLZ4Compression" : "kNoCompression")}",
+            $"write_buffer_size={bufferBytes}",
+            // Level 0 is merged into the whole base level, which must therefore be about as small.
+            $"max_bytes_for_level_base={4 * bufferBytes}",
+            $"target_file_size_base={Math.Max(bufferBytes, 8 << 20)}",
+            // More files at a time mean fewer rewrites. Bloom filters keep point reads from paying for them.
+            $"level0_file_num_compaction_trigger={(table is Table.Records or Table.Summaries or Table.Names ? 8 : 4)}",
+            $"compression={(hasValues ? "kLZ4Compression" : "kNoCompression")}",
             $"memtable_prefix_bloom_size_ratio={(hasPointReads ? "0.02" : "0")}",
             "memtable_whole_key_filtering=true",
             // Queues are read from their head, across all the rows that were deleted there.
