@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.Versioning;
 
@@ -14,28 +13,15 @@ public sealed class CausalContext : IEquatable<CausalContext>
     // A key has about as many tenures as replicas, and a scan of a few entries beats a search. A stranger's message may have hundreds of thousands.
     private const int MaxScanned = 8;
 
-    private readonly ReadOnlyMemory<byte> _form;
-
-    // Default: not read from the binary form yet.
-    private ImmutableArray<Dot> _vector;
-
-    /// <param name="form">That of a <see cref="PackedClock"/>. It never changes: it is not copied.</param>
-    internal CausalContext(ReadOnlyMemory<byte> form) => (_form, Cloud) = (form, []);
-
-    private CausalContext(ImmutableArray<Dot> vector, ImmutableArray<DotRun> cloud) => (_vector, Cloud) = (vector, cloud);
+    private CausalContext(ImmutableArray<Dot> vector, ImmutableArray<DotRun> cloud) => (Vector, Cloud) = (vector, cloud);
 
     /// <summary>Sorted; one entry per tenure: all its dots from 1 to the entry's count are in the set.</summary>
-    public ImmutableArray<Dot> Vector => _vector.IsDefault ? _vector = ReadVector() : _vector;
+    public ImmutableArray<Dot> Vector { get; }
 
     /// <summary>Sorted; runs beyond the vector's entry for their tenure. No two of them touch.</summary>
     public ImmutableArray<DotRun> Cloud { get; }
 
-    public bool IsEmpty => !IsPacked && Vector.IsEmpty && Cloud.IsEmpty;
-
-    /// <summary>It is an ordinary context that was read from its binary form, and keeps that as <see cref="Packed"/>.</summary>
-    internal bool IsPacked => !_form.IsEmpty;
-
-    internal PackedClock Packed => new(_form.Span);
+    public bool IsEmpty => Vector.IsEmpty && Cloud.IsEmpty;
 
     /// <summary>Makes a context from any entries, in any order: overlaps are folded.</summary>
     public static CausalContext Of(IEnumerable<Dot> vector, IEnumerable<DotRun> cloud)
@@ -56,7 +42,6 @@ public sealed class CausalContext : IEquatable<CausalContext>
     /// <summary>The count up to which every dot of the tenure is in the set; 0 for an unknown tenure.</summary>
     public long CountOf(Tenure tenure)
     {
-        if (_vector.IsDefault) return Packed.CountOf(tenure);
         if (Vector.Length > MaxScanned) return SearchedCountOf(tenure);
         foreach (ref readonly var entry in Vector.AsSpan())
             if (entry.Tenure == tenure) return entry.Count;
@@ -85,7 +70,6 @@ public sealed class CausalContext : IEquatable<CausalContext>
     public bool Covers(CausalContext other)
     {
         if (ReferenceEquals(this, other)) return true;
-        if (IsPacked && other.IsPacked) return Packed.LengthOfCovered(other.Packed.Form) is not null;
         foreach (var entry in other.Vector)
             if (entry.Count > CountOf(entry.Tenure)) return false;
         foreach (var run in other.Cloud)
@@ -150,12 +134,6 @@ public sealed class CausalContext : IEquatable<CausalContext>
 
     public override string ToString() =>
         $"{{{string.Join(' ', Vector)}{(Cloud.IsEmpty ? "" : " + " + string.Join(' ', Cloud))}}}";
-
-    private ImmutableArray<Dot> ReadVector()
-    {
-        var reader = new ByteReader(_form);
-        return VersionCodec.ReadDots(ref reader);
-    }
 
     private long SearchedCountOf(Tenure tenure)
     {

@@ -29,14 +29,13 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
 
     public byte[] Seal(CausalContext context, StorageKey key)
     {
-        if (context.IsPacked) return Seal(context.Packed.Form, key);
         _written.Clear();
         VersionCodec.Write(_written, context);
         return Seal(_written.Written, key);
     }
 
     /// <summary>The context of a reader of the set: it has seen all that the set's clock has.</summary>
-    public byte[] Seal(VersionSet read, StorageKey key) => read.IsPacked ? Seal(read.Packed.Clock.Form, key) : Seal(read.Clock, key);
+    public byte[] Seal(VersionSet read, StorageKey key) => Seal(read.Clock, key);
 
     private byte[] Seal(ReadOnlySpan<byte> context, StorageKey key)
     {
@@ -47,7 +46,6 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
         return token;
     }
 
-    /// <param name="token">Never changes: the context may keep it.</param>
     /// <exception cref="BadContextException">The bytes are not a context that <see cref="Seal"/> made for this key and secret.</exception>
     public CausalContext Open(ReadOnlyMemory<byte> token, StorageKey key)
     {
@@ -61,7 +59,7 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
         // One comparison, whose time tells nothing of the bytes.
         if (BinaryPrimitives.ReadUInt64LittleEndian(tag) != BinaryPrimitives.ReadUInt64LittleEndian(bytes[^TagBytes..]))
             throw new BadContextException("the context was not issued for this key by this cluster, or was altered");
-        return PackedClock.LengthAt(body[1..]) == body.Length - 1 ? new CausalContext(token[1..body.Length]) : Read(token[..body.Length]);
+        return Read(token[..body.Length]);
     }
 
     /// <summary>What a client reads in a context that a node has just given it: without the secret it cannot check the seal.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.IO.Hashing;
-using System.Numerics;
 using System.Runtime.InteropServices;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
@@ -29,11 +28,6 @@ public static class VersionCodec
 
     public static void Write(ByteWriter to, CausalContext context)
     {
-        if (context.IsPacked)
-        {
-            to.Append(context.Packed.Form);
-            return;
-        }
         WriteDots(to, context.Vector);
         to.Varint((ulong)context.Cloud.Length);
         foreach (var run in context.Cloud)
@@ -60,33 +54,13 @@ public static class VersionCodec
 
     public static void Write(ByteWriter to, VersionSet set)
     {
-        if (set.IsPacked)
-        {
-            var packed = set.Packed;
-            to.Append(packed.Head);
-            to.Append(packed.Value);
-            return;
-        }
         Write(to, set.Clock);
         to.Varint((ulong)set.Siblings.Length);
-        foreach (var s in set.Siblings)
-        {
-            WriteStart(to, s.Dot, s.IsTombstone, s.WriteId, s.TimestampMs, s.ExpiresMs, s.IsTyped);
-            if (!s.IsTombstone) to.Value(s.Value);
-        }
-    }
-
-    /// <summary>A set's siblings, of which the write makes the only one, up to the bytes of its value.</summary>
-    internal static void WriteLoneHead(ByteWriter to, Write write, Dot dot)
-    {
-        to.Byte(1);
-        WriteStart(to, dot, isTombstone: false, write.WriteId, write.TimestampMs, write.ExpiresMs, write.IsTyped);
-        to.Count(write.Value.Length);
+        foreach (var sibling in set.Siblings) Write(to, sibling);
     }
 
     public static VersionSet ReadVersionSet(ref ByteReader from)
     {
-        if (PackedSet.TryRead(ref from, out var packed)) return new VersionSet(packed);
         var clock = ReadContext(ref from);
         var siblings = new Sibling[from.ListLength(StoreBytes)];
         for (var i = 0; i < siblings.Length; i++)
@@ -122,22 +96,11 @@ public static class VersionCodec
     /// </summary>
     public static ulong Digest(StorageKey key, VersionSet set)
     {
-        if (set.IsPacked) return Digest(key.Encoded, set.Packed);
         if (set.IsEmpty) return 0;
         var writer = Scratch();
         writer.Bytes(key.Encoded);
         Write(writer, set.Clock);
         foreach (var sibling in set.Siblings) Write(writer, sibling.Dot);
-        return XxHash3.HashToUInt64(writer.Written);
-    }
-
-    /// <param name="key">Encoded.</param>
-    internal static ulong Digest(ReadOnlySpan<byte> key, PackedSet set)
-    {
-        var writer = Scratch();
-        writer.Bytes(key);
-        writer.Append(set.Clock.Form);
-        set.WriteDot(writer);
         return XxHash3.HashToUInt64(writer.Written);
     }
 
@@ -167,7 +130,7 @@ public static class VersionCodec
         foreach (var dot in dots) Write(to, dot);
     }
 
-    internal static ImmutableArray<Dot> ReadDots(ref ByteReader from)
+    private static ImmutableArray<Dot> ReadDots(ref ByteReader from)
     {
         var length = from.ListLength(StoreBytes + 2);
         if (length == 0) return [];
@@ -185,44 +148,31 @@ public static class VersionCodec
 
     public static Dot ReadDot(ref ByteReader from) => new(new Tenure(new StoreId(from.Fixed64()), from.Count()), from.Count());
 
-    private static void WriteStart(ByteWriter to, Dot dot, bool isTombstone, ulong writeId, long timestampMs, long expiresMs, bool isTyped)
+    private static void Write(ByteWriter to, Sibling sibling)
     {
-        var flags = (isTombstone ? SiblingFlags.Tombstone : SiblingFlags.None)
-            | (writeId != 0 ? SiblingFlags.HasWriteId : SiblingFlags.None)
-            | (timestampMs != 0 ? SiblingFlags.HasTimestamp : SiblingFlags.None)
-            | (expiresMs != 0 ? SiblingFlags.HasExpiry : SiblingFlags.None)
-            | (isTyped ? SiblingFlags.Typed : SiblingFlags.None);
+        var flags = (sibling.IsTombstone ? SiblingFlags.Tombstone : SiblingFlags.None)
+            | (sibling.WriteId != 0 ? SiblingFlags.HasWriteId : SiblingFlags.None)
+            | (sibling.TimestampMs != 0 ? SiblingFlags.HasTimestamp : SiblingFlags.None)
+            | (sibling.ExpiresMs != 0 ? SiblingFlags.HasExpiry : SiblingFlags.None)
+            | (sibling.IsTyped ? SiblingFlags.Typed : SiblingFlags.None);
         to.Byte((byte)flags);
-        Write(to, dot);
-        if (writeId != 0) to.Fixed64(writeId);
-        if (timestampMs != 0) to.Fixed64((ulong)timestampMs);
-        if (expiresMs != 0) to.Fixed64((ulong)expiresMs);
+        Write(to, sibling.Dot);
+        if (sibling.WriteId != 0) to.Fixed64(sibling.WriteId);
+        if (sibling.TimestampMs != 0) to.Fixed64((ulong)sibling.TimestampMs);
+        if (sibling.ExpiresMs != 0) to.Fixed64((ulong)sibling.ExpiresMs);
+        if (!sibling.IsTombstone) to.Value(sibling.Value);
     }
 
     private static Sibling ReadSibling(ref ByteReader from)
     {
-        var start = ReadStart(ref from);
-        return start.With(start.Flags.HasFlag(SiblingFlags.Tombstone) ? default : from.KeptBytes());
-    }
-
-    /// <summary>A sibling whose value is at hand.</summary>
-    internal static Sibling ReadSiblingWith(ref ByteReader from, ReadOnlyMemory<byte> value) => ReadStart(ref from).With(value);
-
-    private static SiblingStart ReadStart(ref ByteReader from)
-    {
         var flags = (SiblingFlags)from.Byte();
         if (flags > SiblingFlags.All) throw new MalformedBytesException($"unknown sibling flags {(byte)flags}");
-        return new SiblingStart(
-            flags, ReadDot(ref from), flags.HasFlag(SiblingFlags.HasWriteId) ? from.Fixed64() : 0, flags.HasFlag(SiblingFlags.HasTimestamp) ? (long)from.Fixed64() : 0,
-            flags.HasFlag(SiblingFlags.HasExpiry) ? (long)from.Fixed64() : 0);
-    }
-
-    /// <returns>The bytes between the dot and the value of a sibling with these flags; null: it has no value, or there are no such flags.</returns>
-    internal static int? BeforeValue(byte flags) => (SiblingFlags)flags is var all && all > SiblingFlags.All || all.HasFlag(SiblingFlags.Tombstone)
-        ? null : sizeof(ulong) * BitOperations.PopCount((uint)(all & (SiblingFlags.HasWriteId | SiblingFlags.HasTimestamp | SiblingFlags.HasExpiry)));
-
-    private readonly record struct SiblingStart(SiblingFlags Flags, Dot Dot, ulong WriteId, long TimestampMs, long ExpiresMs)
-    {
-        public Sibling With(ReadOnlyMemory<byte> value) => new(Dot, value, Flags.HasFlag(SiblingFlags.Tombstone), WriteId, TimestampMs, ExpiresMs, Flags.HasFlag(SiblingFlags.Typed));
+        var dot = ReadDot(ref from);
+        var writeId = flags.HasFlag(SiblingFlags.HasWriteId) ? from.Fixed64() : 0;
+        var timestampMs = flags.HasFlag(SiblingFlags.HasTimestamp) ? (long)from.Fixed64() : 0;
+        var expiresMs = flags.HasFlag(SiblingFlags.HasExpiry) ? (long)from.Fixed64() : 0;
+        var isTombstone = flags.HasFlag(SiblingFlags.Tombstone);
+        var value = isTombstone ? default : from.KeptBytes();
+        return new Sibling(dot, value, isTombstone, writeId, timestampMs, expiresMs, flags.HasFlag(SiblingFlags.Typed));
     }
 }

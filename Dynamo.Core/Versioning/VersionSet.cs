@@ -25,61 +25,29 @@ public sealed class VersionSet : IEquatable<VersionSet>
 
     public static readonly VersionSet Empty = new(CausalContext.Empty, []);
 
-    // The parts of Packed. A set that was read has its value in the same array as its head.
-    private readonly byte[]? _head;
-    private readonly int _headBytes;
-    private readonly int _clockBytes;
-    private readonly ReadOnlyMemory<byte> _value;
-
-    // Null and default: not read from the binary form yet.
-    private CausalContext? _clock;
-    private ImmutableArray<Sibling> _siblings;
-
-    public VersionSet(CausalContext clock, ImmutableArray<Sibling> siblings) => (_clock, _siblings) = (clock, siblings);
-
-    /// <param name="packed">It is copied.</param>
-    internal VersionSet(PackedSet packed)
-    {
-        (_head, _headBytes, _clockBytes) = (new byte[packed.Length], packed.Head.Length, packed.ClockBytes);
-        packed.CopyTo(_head);
-        _value = _head.AsMemory(_headBytes);
-    }
-
-    private VersionSet(PackedSet packed, ReadOnlyMemory<byte> value) => (_head, _headBytes, _clockBytes, _value) = (packed.Head.ToArray(), packed.Head.Length, packed.ClockBytes, value);
-
-    /// <summary>What is left when a write replaces all that its writer has seen.</summary>
-    /// <param name="dot">The write's, which a store has just minted.</param>
-    public static VersionSet Of(Write write, Dot dot) => Of(write.Context, write, dot);
-
-    // It has its binary form at once: it is about to be written to the store, and to each replica.
-    private static VersionSet Of(CausalContext seen, Write write, Dot dot) =>
-        PackedSet.TryMake(seen, write, dot, out var packed) ? new VersionSet(packed, write.Value) : new VersionSet(seen.With(dot), [write.Under(dot)]);
+    public VersionSet(CausalContext clock, ImmutableArray<Sibling> siblings) => (Clock, Siblings) = (clock, siblings);
 
     /// <summary>Every write this set has seen: its siblings' dots and all that they replaced.</summary>
-    public CausalContext Clock => _clock ??= new CausalContext(_head.AsMemory(0, _clockBytes));
+    public CausalContext Clock { get; }
 
     /// <summary>Sorted by dot.</summary>
-    public ImmutableArray<Sibling> Siblings => _siblings.IsDefault ? _siblings = [Packed.ReadSibling(_value)] : _siblings;
-
-    /// <summary>It is an ordinary set that was read from its binary form or made by one write, and keeps that as <see cref="Packed"/>.</summary>
-    internal bool IsPacked => _head is not null;
-
-    internal PackedSet Packed => new(_head.AsSpan(0, _headBytes), _clockBytes, _value.Span);
+    public ImmutableArray<Sibling> Siblings { get; }
 
     /// <summary>The dot of the only sibling; null: there are more, or none.</summary>
-    public Dot? LoneDot => IsPacked ? Packed.Dot : Siblings is [var lone] ? lone.Dot : null;
+    public Dot? LoneDot => Siblings is [var lone] ? lone.Dot : null;
 
-    /// <summary>The number of <see cref="Siblings"/>, which need not be read for it.</summary>
-    public int SiblingCount => IsPacked ? 1 : Siblings.Length;
+    public int SiblingCount => Siblings.Length;
 
-    public bool IsEmpty => !IsPacked && Clock.IsEmpty;
+    public bool IsEmpty => Clock.IsEmpty;
+
+    /// <summary>The set after a write that replaces everything its writer has seen.</summary>
+    public static VersionSet Of(Write write, Dot dot) => Empty.Put(write, dot);
 
     /// <summary>Bytes of all values together.</summary>
     public long ValueBytes
     {
         get
         {
-            if (IsPacked) return _value.Length;
             var bytes = 0L;
             foreach (var sibling in Siblings) bytes += sibling.Value.Length;
             return bytes;
@@ -87,12 +55,10 @@ public sealed class VersionSet : IEquatable<VersionSet>
     }
 
     /// <summary>Approximate bytes of the set in its binary form, names of writes included.</summary>
-    public long Bytes => IsPacked ? _value.Length + SiblingBytes + (DotBytes * Packed.Clock.Count) : UnpackedBytes;
-
-    private long UnpackedBytes => ValueBytes + ((long)SiblingBytes * Siblings.Length) + (DotBytes * (Clock.Vector.Length + (2L * Clock.Cloud.Length)));
+    public long Bytes => ValueBytes + ((long)SiblingBytes * Siblings.Length) + (DotBytes * (Clock.Vector.Length + (2L * Clock.Cloud.Length)));
 
     /// <summary>True when a sibling is a delete or was buried.</summary>
-    public bool HasTombstone => !IsPacked && Siblings.Any(s => s.IsTombstone);
+    public bool HasTombstone => Siblings.Any(s => s.IsTombstone);
 
     /// <summary>True when all siblings are tombstones.</summary>
     public bool IsDeleted => Siblings.All(s => s.IsTombstone);
@@ -121,8 +87,7 @@ public sealed class VersionSet : IEquatable<VersionSet>
     {
         if (Holding(write.WriteId) is not null) return this;
         var kept = write.Context.Covers(Clock) ? [] : Siblings.RemoveAll(s => write.Context.Covers(s.Dot));
-        var seen = Clock.Join(write.Context);
-        return kept.IsEmpty ? Of(seen, write, dot) : new VersionSet(seen.With(dot), Insert(kept, write.Under(dot)));
+        return new VersionSet(Clock.Join(write.Context).With(dot), Insert(kept, write.Under(dot)));
     }
 
     /// <summary>The sibling that this write made, if it is still here.</summary>
@@ -233,7 +198,6 @@ public sealed class VersionSet : IEquatable<VersionSet>
     /// <summary>True when one of the siblings is this write.</summary>
     public bool Has(Dot dot)
     {
-        if (IsPacked) return Packed.Dot == dot;
         foreach (var s in Siblings)
             if (s.Dot == dot) return true;
         return false;

@@ -7,13 +7,12 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.Tests.Versioning;
 
-/// <summary>Sets and contexts that were read from their binary form and keep it must not differ from those that were made here.</summary>
-public sealed class PackedSetTests
+public sealed class SetRoundTripTests
 {
     private static readonly StorageKey Key = StorageKey.Of("k");
 
     [Fact]
-    public void A_set_that_keeps_its_binary_form_is_as_it_was() => Seeds.Run(500, random =>
+    public void A_set_survives_encoding() => Seeds.Run(500, random =>
     {
         foreach (var set in History(random).Sets)
         {
@@ -27,31 +26,8 @@ public sealed class PackedSetTests
     });
 
     [Fact]
-    public void A_context_that_keeps_its_binary_form_answers_as_before()
-    {
-        var packed = 0;
-        Seeds.Run(500, random =>
-        {
-            var (_, seen) = History(random);
-            var tenures = seen.SelectMany(c => c.Vector).Select(dot => dot.Tenure).Append(new Tenure(new StoreId(9), 9)).Distinct().ToList();
-            foreach (var context in seen)
-            {
-                if (Opened(context).IsPacked) packed++;
-                var unpacked = CausalContext.Of(context.Vector, context.Cloud);
-                Assert.Equal((unpacked.IsEmpty, unpacked), (Opened(context).IsEmpty, Opened(context)));
-                Assert.All(seen, other => Assert.Equal(unpacked.Covers(other), Opened(context).Covers(Opened(other))));
-                foreach (var tenure in tenures)
-                {
-                    Assert.Equal(unpacked.LastOf(tenure), Opened(context).LastOf(tenure));
-                    // The next dot, or one that leaves a gap.
-                    var dot = new Dot(tenure, unpacked.LastOf(tenure) + random.Next(1, 3));
-                    var write = new Write(Opened(context), new byte[] { 1 }, IsTombstone: false, WriteId: 1, TimestampMs: 1);
-                    Assert.Equal(BytesOf(new VersionSet(unpacked.With(dot), [write.Under(dot)])), BytesOf(VersionSet.Of(write, dot)));
-                }
-            }
-        });
-        Assert.True(packed > 100, $"only {packed}");
-    }
+    public void A_context_survives_sealing() =>
+        Seeds.Run(500, random => Assert.All(History(random).Seen, context => Assert.Equal(context, Opened(context))));
 
     [Theory]
     [InlineData(127)]
@@ -62,7 +38,7 @@ public sealed class PackedSetTests
         Dot[] vector = [new(new Tenure(new StoreId(1), count), count), new(new Tenure(new StoreId(2), 1), 1)];
         var (context, dot) = (CausalContext.Of(vector, []), vector[0] with { Count = count + 1 });
         var read = Read(BytesOf(VersionSet.Of(new Write(Opened(context), new byte[] { 1 }, IsTombstone: false, WriteId: 1, TimestampMs: 1), dot)));
-        Assert.Equal((context.With(dot), dot, true), (read.Clock, read.LoneDot, read.Clock.IsPacked));
+        Assert.Equal((context.With(dot), dot), (read.Clock, read.LoneDot));
     }
 
     [Theory]
