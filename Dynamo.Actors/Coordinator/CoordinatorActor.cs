@@ -1,8 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
+using Dynamo.Actors.Background;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
-using Dynamo.Actors.Shared;
 using Dynamo.Actors.Storage;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Background;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;

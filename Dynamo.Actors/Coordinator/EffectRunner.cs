@@ -2,7 +2,7 @@ using System.Numerics;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Settings;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
-using Dynamo.Actors.Shared;
 using Dynamo.Actors.Storage;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Requests;

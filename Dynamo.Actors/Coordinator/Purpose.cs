@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Dynamo.Actors.Shared;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

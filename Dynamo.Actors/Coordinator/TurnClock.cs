@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Membership;
 
 namespace Dynamo.Actors.Coordinator;
 

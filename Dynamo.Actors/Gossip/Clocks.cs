@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
-using Dynamo.Actors.Shared;
 using Dynamo.Core.Clocks;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;

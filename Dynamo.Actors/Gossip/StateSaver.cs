@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Background;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 

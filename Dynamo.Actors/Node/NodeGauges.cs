@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;

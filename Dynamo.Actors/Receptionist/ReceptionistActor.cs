@@ -3,7 +3,7 @@ using Akka.Cluster.Tools.Client;
 using Akka.Cluster.Tools.Client.Serialization;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Event;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Membership;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 

@@ -5,7 +5,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Akka.Configuration;
 using Akka.Remote;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Storage;
 using Dynamo.Core.Background;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Membership;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;

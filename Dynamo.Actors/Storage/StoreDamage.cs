@@ -1,5 +1,5 @@
 using Akka.Event;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Actors.Storage;

@@ -1,7 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
+using Dynamo.Actors.Background;
 using Dynamo.Actors.Settings;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 

@@ -1,4 +1,4 @@
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Http.Routing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

@@ -11,6 +11,9 @@ public sealed class FolderTests
         ("Dynamo.Hosting.Hocon", "Dynamo.Hosting"),
     ];
 
+    // HOCON files and the manual name the types of these projects, so folders do not change their namespace.
+    private static readonly string[] OneNamespace = ["Dynamo.Protocol"];
+
     public static TheoryData<string> Projects => [.. Repository.Projects];
 
     [Theory]
@@ -26,7 +29,9 @@ public sealed class FolderTests
     [Theory]
     [MemberData(nameof(Projects))]
     public void A_file_s_namespace_is_its_folder(string project) =>
-        Assert.All(Repository.SourcesOf(project), source => Assert.Equal(source.Folder, source.Namespace ?? source.Folder));
+        Assert.All(
+            Repository.SourcesOf(project).Where(source => source.Namespace is not null),
+            source => Assert.Equal(OneNamespace.Contains(project) ? project : source.Folder, source.Namespace));
 
     /// <summary>One that is not is neither built nor tested.</summary>
     [Fact]

@@ -27,7 +27,7 @@ public sealed class OldMessagesTests(SerializerFixture fixture) : SerializerTest
             else if (ReadOrFailure(manifest, hex) is var read && read != Shown.Of(sample)) wrong.Add($"{name} ({manifest}): {read}");
             else if (Serializer.Manifest(sample) == manifest && Convert.ToHexStringLower(Bytes(sample)) != hex) wrong.Add($"{name} ({manifest}): other bytes are written under the same manifest");
         }
-        Assert.True(wrong.Count == 0, $"{version} is misunderstood. A form never changes in place: give it a new row in Forms.cs, and keep the old one.\n{string.Join('\n', wrong)}");
+        Assert.True(wrong.Count == 0, $"{version} is misunderstood. A form never changes in place: give it a new row in CodecRegistry.cs, and keep the old one.\n{string.Join('\n', wrong)}");
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class OldMessagesTests(SerializerFixture fixture) : SerializerTest
     [WritesVersionFact]
     public void Writes_the_messages_of_this_version() => File.WriteAllLines(Versions.New(Messages),
     [
-        .. Forms.ByManifest.Keys.Order(StringComparer.Ordinal).Select(manifest => $"{Reads} | {manifest} |"),
+        .. CodecRegistry.ByManifest.Keys.Order(StringComparer.Ordinal).Select(manifest => $"{Reads} | {manifest} |"),
         .. Samples.All.Select(sample => $"{sample.Key} | {Serializer.Manifest(sample.Value)} | {Convert.ToHexStringLower(Bytes(sample.Value))}".TrimEnd()),
     ]);
 

@@ -1,6 +1,6 @@
 using Akka.Configuration;
+using Dynamo.Actors.Background;
 using Dynamo.Actors.Settings;
-using Dynamo.Actors.Shared;
 using Dynamo.Core.Background;
 
 namespace Dynamo.Tests.Support;

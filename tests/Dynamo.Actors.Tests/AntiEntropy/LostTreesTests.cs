@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.TestKit;
 using Dynamo.Actors.AntiEntropy;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Tests.Storage;
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Buckets;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Dynamo.Actors.AntiEntropy;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Tests.Storage;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.AntiEntropy;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
-using Dynamo.Actors.Shared;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Tests.Storage;
 using Dynamo.Actors.Transfers;

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.TestKit;
 using Dynamo.Actors.Backup;
-using Dynamo.Actors.Shared;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 using Dynamo.Storage.Memory;

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Akka.Actor;
+using Dynamo.Actors.Background;
 using Dynamo.Actors.Backup;
-using Dynamo.Actors.Shared;
 using Dynamo.Core.Background;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;

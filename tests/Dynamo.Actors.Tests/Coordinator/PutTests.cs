@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
-using Dynamo.Actors.Shared;
 using Dynamo.Actors.Storage;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;

@@ -1,6 +1,6 @@
 using System.Text;
 using Dynamo.Actors.Coordinator;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;

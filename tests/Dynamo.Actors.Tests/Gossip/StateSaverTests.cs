@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Gossip;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Membership;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;

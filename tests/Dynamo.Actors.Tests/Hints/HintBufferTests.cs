@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.TestKit;
 using Dynamo.Actors.Hints;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Dynamo.Actors.Node;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Ring;

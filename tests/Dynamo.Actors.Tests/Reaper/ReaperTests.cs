@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.TestKit;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Reaper;
 using Dynamo.Actors.Settings;
-using Dynamo.Actors.Shared;
 using Dynamo.Actors.Tests.Storage;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.TestKit;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;

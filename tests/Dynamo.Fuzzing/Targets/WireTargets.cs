@@ -14,7 +14,7 @@ internal static class WireTargets
     private static readonly DynamoSerializer Serializer = new(null!);
 
     /// <summary>A manifest, a bar, and a message's bytes.</summary>
-    public static readonly Target Messages = new("messages", DecodeMessage, SeedsOfMessages) { Words = [.. Forms.ByManifest.Keys.Select(m => ByteNotes.Text(m + "|"))] };
+    public static readonly Target Messages = new("messages", DecodeMessage, SeedsOfMessages) { Words = [.. CodecRegistry.ByManifest.Keys.Select(m => ByteNotes.Text(m + "|"))] };
 
     /// <summary>The same, sent to each actor of a node: none may fail, whatever a message says.</summary>
     public static readonly Target Node = new("node", SendToNode, SeedsOfMessages) { Words = Messages.Words, IsLive = true };
@@ -72,7 +72,7 @@ internal static class WireTargets
     // Each sample in all forms of its type: a former form that does not fit is the beginning of one that does.
     private static IEnumerable<byte[]> SeedsOfMessages() =>
         from message in Samples.All.Values
-        from form in Forms.ByManifest.Values
+        from form in CodecRegistry.ByManifest.Values
         where form.Type == message.GetType()
         select (byte[])[.. ByteNotes.Text(form.Manifest), End, .. Serializer.ToBinary(message)];
 

@@ -1,7 +1,7 @@
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Membership;
 using Dynamo.Tests.Support;
 
-namespace Dynamo.Actors.Tests.Shared;
+namespace Dynamo.Actors.Tests.Membership;
 
 public class PeerTrafficTests
 {

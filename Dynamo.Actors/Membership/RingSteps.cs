@@ -1,6 +1,6 @@
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Membership;
 
 // Sent by the transfer actors to the gossiper, through the node's root. They never leave the process.
 

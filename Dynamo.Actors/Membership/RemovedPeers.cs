@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Dynamo.Core.Membership;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Membership;
 
 /// <summary>
 /// Addresses of removed nodes, whose writes are refused. A node that was cut off when it was removed does not know so at first when it returns, and its

@@ -1,4 +1,4 @@
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Membership;
 
 /// <summary>Sent by the gossiper to the node's root when it finds that the node's wall clock has moved against the others'.</summary>
 /// <param name="LeadMs">How far it is ahead of their median; negative: behind.</param>

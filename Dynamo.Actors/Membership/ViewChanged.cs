@@ -1,7 +1,7 @@
 using Dynamo.Core.Clocks;
 using Dynamo.Core.Membership;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Membership;
 
 /// <summary>Sent by the gossiper to the node's other actors, at the start and after each change.</summary>
 public sealed record ViewChanged(ClusterView View, ulong StateHash)

@@ -1,6 +1,6 @@
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Telemetry;
 
 /// <param name="InFlight">Requests that the node coordinates.</param>
 /// <param name="Limit">Of the requests that it coordinates at a time.</param>

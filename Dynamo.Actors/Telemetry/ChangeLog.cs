@@ -6,7 +6,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 using Dynamo.Remoting;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Telemetry;
 
 /// <summary>
 /// One line in the log for each change of the cluster that an administrator asks this node for: who, what, and the result. What comes over HTTP is asked for

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Telemetry;
 
 /// <summary>Counts events. The count is shown from the start, as 0: to a monitor, a counter that is absent may mean anything.</summary>
 public sealed class EventCounter

@@ -2,7 +2,7 @@ using Dynamo.Core.Measurement;
 using Dynamo.Core.Requests;
 using Dynamo.Protocol;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Telemetry;
 
 /// <summary>Measures the requests of clients that the node coordinates. One writer, the coordinator; anyone may read.</summary>
 public sealed class RequestMeter

@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Telemetry;
 
 public static class ProductVersion
 {

@@ -1,7 +1,7 @@
 using Akka.Event;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Background;
 
 /// <summary>
 /// Work with other nodes that fails, and is tried again until it succeeds: logged for each node when that begins, at most once a minute while it lasts, and when

@@ -1,6 +1,6 @@
 using Akka.Event;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Background;
 
 /// <summary>Failures of background work, which is tried again until it succeeds. Each cause is logged once, and again after the work has succeeded.</summary>
 internal sealed class BackgroundFailures(ILoggingAdapter log)

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Dynamo.Core.Clocks;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Membership;
 
 /// <summary>An actor's reading of <see cref="ClusterTime"/>. Until the first view: the own wall clock.</summary>
 internal sealed class ExpiryClock(IScheduler scheduler)

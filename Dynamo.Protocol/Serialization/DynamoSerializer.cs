@@ -6,7 +6,7 @@ using Dynamo.Remoting;
 
 namespace Dynamo.Protocol;
 
-/// <summary>The serializer of all the product's messages, by the table in <see cref="Forms"/>. Incoming bytes name no type and are not trusted.</summary>
+/// <summary>The serializer of all the product's messages, by the table in <see cref="CodecRegistry"/>. Incoming bytes name no type and are not trusted.</summary>
 public sealed class DynamoSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system), IDirectSerializer
 {
     /// <summary>Part of the wire contract: never changed.</summary>
@@ -36,7 +36,7 @@ public sealed class DynamoSerializer(ExtendedActorSystem system) : SerializerWit
 
     private static object Read(ByteReader from, string manifest)
     {
-        if (!Forms.ByManifest.TryGetValue(manifest, out var form)) throw new SerializationException($"no message of the wire protocol has the manifest '{manifest}'");
+        if (!CodecRegistry.ByManifest.TryGetValue(manifest, out var form)) throw new SerializationException($"no message of the wire protocol has the manifest '{manifest}'");
         try
         {
             var message = form.Read(ref from);
@@ -59,6 +59,6 @@ public sealed class DynamoSerializer(ExtendedActorSystem system) : SerializerWit
     }
 
     private static Form FormOf(object message) =>
-        Forms.ByType.TryGetValue(message.GetType(), out var form) ? form
+        CodecRegistry.ByType.TryGetValue(message.GetType(), out var form) ? form
             : throw new ArgumentException($"{message.GetType()} is not a message of the wire protocol", nameof(message));
 }

@@ -1,6 +1,6 @@
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Membership;
 
 /// <summary>
 /// Outcomes of requests to peers: the coordinator records them and the gossiper collects them. No field has two writers: the coordinator counts, and

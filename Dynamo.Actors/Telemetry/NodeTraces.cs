@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Telemetry;
 
 /// <summary>The spans of requests that their client traces: one for the coordination, one for each replica that is asked, and one for the replica's work.</summary>
 internal static class NodeTraces

@@ -7,7 +7,7 @@ namespace Dynamo.Protocol;
 /// The table of all messages: a manifest (the conversation's letter, the message's number, the version of its form), and the form's writer and reader. A
 /// changed form gets a row with the next number; the old row stays, so that old bytes stay readable. docs/protocol.md says what each message is for.
 /// </summary>
-internal static class Forms
+internal static class CodecRegistry
 {
     private static readonly Form[] All =
     [

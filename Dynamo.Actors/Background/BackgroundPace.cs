@@ -1,6 +1,6 @@
 using Dynamo.Core.Background;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Background;
 
 /// <summary>
 /// Shares the pace of background work among the node's actors. The coordinator measures the foreground with its own

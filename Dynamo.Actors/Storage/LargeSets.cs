@@ -5,7 +5,7 @@ using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 using Dynamo.Protocol;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Storage;
 
 /// <summary>Reads and writes of whole sets, whatever their size: a set that is too large for one message travels in slices.</summary>
 internal static class LargeSets

@@ -1,8 +1,8 @@
 using Akka.Event;
-using Dynamo.Actors.Shared;
+using Dynamo.Actors.Background;
 using Dynamo.Tests.Support;
 
-namespace Dynamo.Actors.Tests.Shared;
+namespace Dynamo.Actors.Tests.Background;
 
 public sealed class BackgroundFailuresTests : Akka.TestKit.Xunit2.TestKit
 {

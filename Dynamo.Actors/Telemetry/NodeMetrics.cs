@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Telemetry;
 
 /// <summary>
 /// What happens on the node, as metrics under the meter <see cref="MeterName"/>; what state it is in, Node/NodeGauges.cs shows. All are in docs/metrics.md.

@@ -3,7 +3,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
-namespace Dynamo.Actors.Shared;
+namespace Dynamo.Actors.Storage;
 
 /// <summary>Estimated sizes of records in messages between nodes.</summary>
 internal static class RecordSizes
