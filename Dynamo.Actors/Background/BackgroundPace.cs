@@ -3,31 +3,30 @@ using Dynamo.Core.Background;
 namespace Dynamo.Actors.Background;
 
 /// <summary>
-/// Shares the pace of background work among the node's actors. The coordinator measures the foreground with its own
-/// <see cref="PaceController"/> and publishes the result here. Thread-safe.
+/// Shares the pace of background work among the node's actors. Coordinators record their latencies here.
+/// Thread-safe.
 /// </summary>
-/// <param name="target">See <see cref="Target"/>.</param>
+/// <param name="target">Foreground latency (p99) from which background work yields.</param>
 /// <param name="moveRate">See <see cref="MoveRate"/>.</param>
-/// <param name="processors">See <see cref="MeasureProcessors"/>.</param>
+/// <param name="processors">Measures idle CPUs since its last call.</param>
 public sealed class BackgroundPace(TimeSpan target, long moveRate, Func<IdleProcessors> processors)
 {
     private readonly Lock _lock = new();
     private readonly MoveThrottle _throttle = new();
+    private readonly PaceController _controller = new(target);
     private volatile Pace _now = Pace.Full;
     private long _moveRate = moveRate;
-
-    /// <summary>Foreground latency (p99) from which background work yields.</summary>
-    public TimeSpan Target => target;
 
     public Pace Now => _now;
 
     /// <summary>The limit of transfers, refills, repairs and hinted handoff together, in bytes per second.</summary>
     public long MoveRate { get => Volatile.Read(ref _moveRate); set => Volatile.Write(ref _moveRate, value); }
 
-    /// <summary>Since the last call. Called only by the coordinator.</summary>
-    public IdleProcessors MeasureProcessors() => processors();
+    public void Record(TimeSpan latency) => _controller.Record(latency);
 
-    /// <summary>Called once a second, only by the coordinator.</summary>
+    /// <summary>Adapts the pace. Call once a second, from one actor.</summary>
+    public void Tick() => Publish(_controller.Tick(processors()));
+
     public void Publish(Pace pace) => _now = pace;
 
     /// <inheritdoc cref="Pace.Stretch"/>

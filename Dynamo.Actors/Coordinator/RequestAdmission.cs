@@ -1,68 +1,131 @@
-using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Requests;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Coordinator;
 
-/// <summary>A put that waits for its turn. All times are on the scheduler's monotonic clock.</summary>
-/// <param name="Deadline">Its client has given up by then.</param>
-internal sealed record WaitingPut(PutRequest Request, IActorRef Client, TimeSpan Came, TimeSpan Deadline);
+/// <summary>A request and its sender. Times are on the monotonic clock.</summary>
+internal sealed record ClientCall(ClientRequest Request, IActorRef Client, TimeSpan ArrivedAt, TimeSpan Deadline);
 
-/// <summary>Decides which requests the node takes, and when: it refuses what it cannot take now, drops repeats, and lets puts with large values take turns.</summary>
-internal sealed class RequestAdmission(
-    RequestChecks checks, RecentWrites recentWrites, Replies replies, Capacity capacity, LargePuts largePuts, Relays relays, Listings listings, PutGathering gathering)
+/// <summary>Rejects invalid and excess requests, drops duplicate writes, and throttles large puts.</summary>
+internal sealed class RequestAdmission
 {
-    private readonly Queue<WaitingPut> _waiting = [];
+    // Lower bound of the adaptive concurrency limit.
+    private const int MinInFlight = 16;
+    private const long LargeBytesPerCpu = 512 << 10;
+    private readonly RequestContext _context;
+    private readonly LargePuts _largePuts;
+    private readonly int _maxInFlight;
+
+    public RequestAdmission(RequestContext context)
+    {
+        var request = context.Settings.Request;
+        _context = context;
+        _maxInFlight = request.PerCoordinator(context.Settings.Limits.InFlight);
+        _largePuts = new LargePuts(request.PerCoordinator(Environment.ProcessorCount) * LargeBytesPerCpu);
+        Capacity = new(Math.Min(MinInFlight, _maxInFlight), _maxInFlight, _maxInFlight, request.ReplicaTimeout);
+    }
 
     public bool IsDraining { get; set; }
+    public Capacity Capacity { get; }
+    public RecentWrites RecentWrites { get; } = new();
 
-    /// <summary>Puts that have not begun.</summary>
-    public IReadOnlyCollection<WaitingPut> Waiting => _waiting;
+    /// <summary>Large puts that wait for their turn.</summary>
+    public Queue<ClientCall> Waiting { get; } = [];
 
-    public int InFlight => capacity.InFlight + gathering.Count + _waiting.Count + relays.Count + listings.Count;
+    /// <summary>Listings and relayed puts. Their latency does not adapt the concurrency limit.</summary>
+    public HashSet<ClientCall> Delegated { get; } = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>Takes the request, or refuses it. One that does not begin at once is left to <see cref="TryTakeWaiting"/>.</summary>
-    /// <returns>Whether to begin it now.</returns>
-    public bool MayBegin(ClientRequest request, IActorRef client, ClusterView view, TimeSpan now)
+    public int InFlight => Capacity.InFlight + Waiting.Count + Delegated.Count;
+
+    /// <returns>Null: the exception is not the client's fault.</returns>
+    public static FailureKind? KindOf(Exception e) =>
+        e is BadQuorumException ? FailureKind.BadRequest : e is BadContextException ? FailureKind.BadContext : null;
+
+    /// <returns>The call, if it may start now.</returns>
+    public ClientCall? Admit(ClientRequest request, IActorRef client)
     {
-        if (request is PutRequest again && (IsRepeated(again) || gathering.Has(again.WriteId))) return false;
-        if (checks.Check(request, view) is { } bad)
-        {
-            replies.Add(client, bad);
-            return false;
-        }
-        if (checks.CheckNode(request, view, IsDraining, InFlight, capacity.Limit) is { } refusal)
-        {
-            Refuse(client, request, refusal);
-            return false;
-        }
-        // One that was passed on has waited at the first node.
-        if (request is not PutRequest { IsLarge: true, IsForwarded: false } put) return true;
-        _waiting.Enqueue(new WaitingPut(put, client, now, checks.DeadlineOf(put, now)));
-        return false;
+        if (IsDuplicate(request)) return null;
+        var (settings, now) = (_context.Settings, _context.Now);
+        var timeout = request.TimeoutMs > 0 ? TimeSpan.FromMilliseconds(request.TimeoutMs) : settings.Request.Timeout;
+        var deadline = Coordination.DeadlineOf(now, timeout, settings.Tombstones.Grace);
+        var call = new ClientCall(request, client, now, deadline);
+        if (WhyInvalid(request) is { } invalid) Reject(call, FailureKind.BadRequest, invalid);
+        else if (WhyUnavailable() is { } why) Reject(call, FailureKind.WrongNode, $"node {settings.Node.Id} {why}");
+        else if (InFlight >= Capacity.Limit) Reject(call, FailureKind.Overloaded, DescribeOverload());
+        // A relayed put has already waited at the first node.
+        else if (request is PutRequest { IsLarge: true, IsForwarded: false }) Waiting.Enqueue(call);
+        else return call;
+        return null;
     }
 
-    /// <summary>Takes the next waiting put that may begin now.</summary>
-    public bool TryTakeWaiting(TimeSpan now, [NotNullWhen(true)] out WaitingPut? next)
+    /// <returns>The next large put, if it may start now.</returns>
+    public ClientCall? TakeWaiting()
     {
-        while (_waiting.TryPeek(out next) && largePuts.MayBegin(next.Request.Value.Length, LargePuts.LimitOf(next.Came, next.Deadline), now))
+        while (!_context.View.IsInDoubt && Waiting.TryPeek(out var call) && _largePuts.MayBegin(
+            ((PutRequest)call.Request).Value.Length, LargePuts.LimitOf(call.ArrivedAt, call.Deadline), _context.Now))
         {
-            _waiting.Dequeue();
-            if (IsRepeated(next.Request)) continue;
-            if (now < next.Deadline) return true;
-            Refuse(next.Client, next.Request, new RequestFailed(next.Request.Id, FailureKind.Overloaded, "the put timed out in the queue and was not started"));
+            if (IsDuplicate(Waiting.Dequeue().Request)) continue;
+            if (_context.Now < call.Deadline) return call;
+            Reject(call, FailureKind.Overloaded, "the put timed out in the queue and was not started");
         }
-        next = null;
-        return false;
+        return null;
     }
 
-    public bool IsRepeated(PutRequest put) => recentWrites.IsRepeated(put.WriteId, put.Id);
+    public bool IsDuplicate(ClientRequest request) =>
+        request is PutRequest put && RecentWrites.IsRepeated(put.WriteId, put.Id);
 
-    public void Refuse(IActorRef client, ClientRequest request, RequestFailed refusal)
+    public void Reject(ClientCall call, FailureKind kind, string reason)
     {
-        if (request is PutRequest put) recentWrites.Refused(put.WriteId, put.Id);
-        replies.Add(client, refusal);
+        if (call.Request is PutRequest put) RecentWrites.Refused(put.WriteId, put.Id);
+        _context.Replies.Add(call.Client, new RequestFailed(call.Request.Id, kind, reason));
     }
+
+    public void Acquire(ClientCall call)
+    {
+        var now = _context.Now;
+        Capacity.Began(now);
+        if (call.Request is PutRequest { IsLarge: true } put) _largePuts.Began(call.Client, put.Value.Length, now);
+    }
+
+    /// <param name="outcome">Null: the put was relayed.</param>
+    public void Release(ClientCall call, TimeSpan acquiredAt, Outcome? outcome)
+    {
+        Capacity.Ended(acquiredAt, isAnswered: outcome is { IsRefusal: false });
+        if (call.Request is PutRequest { IsLarge: true }) _largePuts.Ended(_context.Now);
+        else if (outcome is not Outcome.Found { Merged.ValueBytes: >= LargePuts.LeastBytes })
+            _largePuts.AnsweredSmall(call.Client, _context.Now);
+    }
+
+    private string? WhyInvalid(ClientRequest request)
+    {
+        var limits = _context.Settings.Limits.Requests;
+        if (request is ListRequest { Prefix.Length: var bytes } && bytes > limits.MaxKeyBytes)
+            return $"the prefix has {bytes} bytes: {limits.MaxKeyBytes} is the limit of a key (dynamo.limits.key-bytes)";
+        if (request is ListRequest list) return list.Bucket.Length > 0 ? StorageKey.WhyNotBucket(list.Bucket) : null;
+        if (request is not PutRequest put) return limits.Check(request.Key, 0);
+        var valueBytes = (int)Math.Min(put.Terms?.Operation?.Bytes ?? put.Value.Length, int.MaxValue);
+        if (limits.Check(put.Key, valueBytes) is { } tooLarge) return tooLarge;
+        if (put.Terms is not { } terms) return null;
+        if (terms.TtlMs is { } ttl && BucketOptions.WhyNotTtl(ttl) is { } badTtl) return badTtl;
+        if (terms.Operation is null) return terms.KeepsExpiry ? "only an update of a data type can keep expiry" : null;
+        if (put.IsDelete || terms.Condition != PutCondition.None)
+            return "an update of a data type can be neither a delete nor conditional";
+        return _context.OptionsOf(put.Key.Bucket).Conflicts != ConflictMode.LastWriteWins ? null
+            : $"the bucket {put.Key.Bucket} keeps only the last write, and data types need siblings: use another bucket";
+    }
+
+    private string? WhyUnavailable() =>
+        IsDraining ? "is being drained"
+        : _context.View.Ring.IsNone ? "has no ring yet"
+        : _context.View.IsInDoubt ? "may have been removed and is confirming its membership"
+        : null;
+
+    private string DescribeOverload() =>
+        (_context.Settings.Request.Coordinators > 1 ? "a coordinator of " : "")
+        + $"node {_context.View.Self} has {InFlight} requests in flight: {Capacity.Limit} is the limit"
+        + (Capacity.Limit < _maxInFlight ? ", lowered because of high latency" : "") + " (dynamo.limits.in-flight)";
 }

@@ -2,49 +2,25 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Actors.Membership;
 
-/// <summary>
-/// Outcomes of requests to peers: the coordinator records them and the gossiper collects them. No field has two writers: the coordinator counts, and
-/// the gossiper remembers the count it has read, so no concurrent note is lost. A note costs the request path one look-up per batch.
-/// </summary>
+/// <summary>Outcomes of asks to peers, which coordinators record for the failure detector. Thread-safe.</summary>
 public sealed class PeerTraffic
 {
-    // Copy on write: new peers are rare.
-    private volatile Dictionary<NodeId, Notes> _peers = [];
-    private long _noted;
-    private long _taken;
+    private readonly Lock _lock = new();
+    private readonly HashSet<(NodeId Peer, bool IsAnswered)> _notes = [];
+    private bool _isNoted;
 
-    /// <summary>Called only by the coordinator.</summary>
     public void Note(NodeId peer, bool isAnswered)
     {
-        var peers = _peers;
-        if (!peers.TryGetValue(peer, out var notes)) _peers = new Dictionary<NodeId, Notes>(peers) { [peer] = notes = new Notes() };
-        if (isAnswered) Count(ref notes.Answers);
-        else Count(ref notes.Failures);
-        Count(ref _noted);
+        lock (_lock) _notes.Add((peer, isAnswered));
+        Volatile.Write(ref _isNoted, true);
     }
 
-    /// <summary>Whether anything was noted since the last call. Called only by the gossiper.</summary>
-    public bool TakeNoted() => Take(ref _noted, ref _taken);
+    /// <summary>Whether anything was noted since the last call.</summary>
+    public bool TakeNoted() => Interlocked.Exchange(ref _isNoted, false);
 
-    /// <summary>The outcomes noted for a peer since the last call. Called only by the gossiper.</summary>
-    public (bool IsAnswered, bool IsFailed) Take(NodeId peer) => _peers.TryGetValue(peer, out var notes)
-        ? (Take(ref notes.Answers, ref notes.AnswersTaken), Take(ref notes.Failures, ref notes.FailuresTaken)) : (false, false);
-
-    private static void Count(ref long counter) => Volatile.Write(ref counter, counter + 1);
-
-    private static bool Take(ref long counter, ref long taken)
+    /// <summary>The outcomes noted for a peer since the last call.</summary>
+    public (bool IsAnswered, bool IsFailed) Take(NodeId peer)
     {
-        var count = Volatile.Read(ref counter);
-        if (count == taken) return false;
-        taken = count;
-        return true;
-    }
-
-    private sealed class Notes
-    {
-        public long Answers;
-        public long Failures;
-        public long AnswersTaken;
-        public long FailuresTaken;
+        lock (_lock) return (_notes.Remove((peer, true)), _notes.Remove((peer, false)));
     }
 }

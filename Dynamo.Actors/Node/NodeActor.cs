@@ -28,7 +28,7 @@ namespace Dynamo.Actors.Node;
 /// /user/dynamo              this actor: starts the others and answers for the node
 /// its children, named with the node's name as a suffix (/coordinator-n1), except the gossiper:
 ///             /gossiper     membership and failure detection; sends each change to the others
-///             /coordinator  gets and puts of clients: asks replicas, counts quorums
+///             /coordinator  gets and puts of clients: asks replicas, counts quorums; or a router to /coordinator1, …
 ///             /replica      the node's own store
 ///             /reader       reads records that are not cached, for gets; also /reader2 to /reader4
 ///             /scanner      reads for listings, verification and other nodes' maintenance
@@ -63,6 +63,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly StoreFailures _storeFailures;
     private readonly StoreDamage _storeDamage;
+    private IActorRef[] _coordinators = [];
     private ViewChanged? _last;
     private ClockMeasured _clock = new(0, IsOff: false);
     private ImmutableArray<string> _warnings = [];
@@ -128,6 +129,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             case NodeGone gone: CoordinatedShutdown.Get(Context.System).Run(gone); break;
             case StatusRequest: Sender.Tell(Status()); break;
             case GaugesDue:
+                _pace.Tick();
                 if (_last is { } last) _gauges.Take(Status(), last.View);
                 break;
             case ServesHttp serves: _http = serves.Address; break;
@@ -159,7 +161,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var expiry = Start(NodePaths.Expiry, NearStore(ExpiryActor.Props(_settings, _engine)));
         var replica = Start(NodePaths.Replica, StorageReplica.Props(_self.Id, _engine, readers, scanner, _settings.Limits.BatchBytes).WithDispatcher(WireConfig.Dispatcher));
         var hints = Start(NodePaths.Hints, NearStore(HintBuffer.Props(_settings, _engine, hintsUnderWay, _pace), WireConfig.Dispatcher));
-        var coordinator = Start(NodePaths.Coordinator, CoordinatorActor.Props(_settings, replica, hints, _pace, _traffic, _requests).WithDispatcher(WireConfig.Dispatcher));
+        StartCoordinators(new NodeServices(_settings, replica, hints, _pace, _traffic, _requests));
         var antiEntropy = Start(NodePaths.AntiEntropy, NearStore(AntiEntropyActor.Props(_settings, _engine, replica, _pace)));
         var reaper = Start(NodePaths.Reaper, NearStore(ReaperActor.Props(_settings, _engine, _pace)));
         var transfers = Start(NodePaths.Transfers, NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace)));
@@ -168,10 +170,26 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _engine, _pace, _settings.Limits.BatchBytes)));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
         Context.Watch(Context.ActorOf(
-            Gossiper.Props(_settings, _self, _engine, random, _traffic, [Self, coordinator, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff, _receptionist])
+            Gossiper.Props(_settings, _self, _engine, random, _traffic, [Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff, _receptionist])
                 .WithDispatcher(NodeDispatchers.Gossip),
             NodePaths.Gossiper));
         Context.Watch(_receptionist);
+    }
+
+    // A single coordinator runs on the thread that receives its messages. Several run in parallel on the thread pool.
+    private void StartCoordinators(NodeServices node)
+    {
+        var count = _settings.Request.Coordinators;
+        if (count == 1)
+        {
+            _coordinators = [StartEntry(CoordinatorActor.Props(node))];
+            return;
+        }
+        _coordinators = [.. Enumerable.Range(0, count)
+            .Select(i => Start($"{NodePaths.Coordinator}{i + 1}", CoordinatorActor.Props(node, i)))];
+        StartEntry(CoordinatorRouter.Props(_coordinators, _settings.Partitions));
+
+        IActorRef StartEntry(Props props) => Start(NodePaths.Coordinator, props.WithDispatcher(WireConfig.Dispatcher));
     }
 
     private IActorRef Start(string actor, Props props) => Context.Watch(Context.ActorOf(props, Named(actor)));
@@ -204,7 +222,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     {
         var name = actor.Path.Name;
         if (_last is { } last && name != NodePaths.Gossiper) actor.Tell(last);
-        if (_isDraining && (name == NodePaths.Gossiper || name == Named(NodePaths.Coordinator) || name == Named(NodePaths.Hints)))
+        if (_isDraining && (name == NodePaths.Gossiper || _coordinators.Contains(actor) || name == Named(NodePaths.Hints)))
             actor.Tell(new DrainRequest(IsOn: true), ActorRefs.NoSender);
     }
 
@@ -253,8 +271,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         _isDraining = drain.IsOn;
         Context.Child(Named(NodePaths.Hints)).Tell(drain);
         Context.Child(NodePaths.Gossiper).Tell(drain);
-        Context.Child(Named(NodePaths.Coordinator)).Ask<DrainState>(drain, _settings.Request.Timeout)
-            .PipeTo(Sender, success: state => state with { HintsHeld = _engine.Figures.Hints });
+        Task.WhenAll(_coordinators.Select(coordinator => coordinator.Ask<DrainState>(drain, _settings.Request.Timeout)))
+            .PipeTo(Sender, success: all => new DrainState(drain.IsOn, all.Sum(s => s.InFlight), _engine.Figures.Hints));
     }
 
     private NodeStatus Status()

@@ -22,7 +22,14 @@ public sealed record ClusterSettings(string Name, ImmutableArray<byte> Secret, I
 
 public sealed record LimitSettings(RequestLimits Requests, int InFlight, int ReplicaQueue, int BatchBytes, int RecordBytes);
 
-public sealed record TimeoutSettings(TimeSpan ReplicaTimeout, TimeSpan Timeout);
+public sealed record TimeoutSettings(TimeSpan ReplicaTimeout, TimeSpan Timeout)
+{
+    /// <summary>The number of coordinator actors.</summary>
+    public int Coordinators { get; init; } = 1;
+
+    /// <summary>One coordinator's share of a node-wide limit: at least 1.</summary>
+    internal int PerCoordinator(int limit) => Math.Max(1, limit / Coordinators);
+}
 
 /// <param name="ProbePeers">Other nodes that are asked to ping a silent peer before it is suspected.</param>
 /// <param name="SuspicionPeers">Peers to which a node forwards each new suspicion at once.</param>
@@ -112,7 +119,8 @@ public sealed partial record DynamoSettings(
             ReadLimits(all.Section("limits")),
             new TimeoutSettings(
                 all.Section("request").Duration("replica-timeout", Millisecond, Minute),
-                all.Section("request").Duration("timeout", Millisecond, Minute)),
+                all.Section("request").Duration("timeout", Millisecond, Minute))
+            { Coordinators = ReadCoordinators(all.Section("request")) },
             ReadGossip(all.Section("gossip")),
             new ClockSettings(all.Section("clock").Duration("max-skew", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1))),
             new HintSettings(
@@ -257,6 +265,9 @@ public sealed partial record DynamoSettings(
             storage.Size("recent-bytes", 1, 1 << 30),
             storage.Number("queue-writes", 1, 10_000_000),
             storage.LongSize("queue-bytes", 1, 1L << 40)));
+
+    private static int ReadCoordinators(SettingsReader request) => request.Text("coordinators") == "auto"
+        ? Math.Clamp(Environment.ProcessorCount / 4, 1, 8) : request.Number("coordinators", 1, 64);
 
     private static StorageSettings WithMemory(StorageSettings storage, SettingsReader all)
     {

@@ -63,6 +63,6 @@ internal static class LargeSets
     }
 
     /// <summary>The outcome of two parts of one write.</summary>
-    public static WriteOutcome And(this WriteOutcome one, WriteOutcome other) =>
+    private static WriteOutcome And(this WriteOutcome one, WriteOutcome other) =>
         one == WriteOutcome.Refused || other == WriteOutcome.Refused ? WriteOutcome.Refused : one == other ? one : WriteOutcome.Stored;
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Actor;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -20,8 +21,11 @@ public readonly record struct MintItem(Mint Mint)
     public TraceParent? Trace { get; init; }
 }
 
-/// <param name="Named">See <see cref="IStorageEngine.WriteAsync"/>.</param>
-public sealed record MintBatch(ImmutableArray<MintItem> Items, Action<ImmutableArray<Applied>>? Named = null);
+/// <param name="Notify">Gets <see cref="DotsAssigned"/> before the fsync.</param>
+public sealed record MintBatch(ImmutableArray<MintItem> Items, IActorRef? Notify = null);
+
+/// <summary>The store has applied the batch and is syncing it. <see cref="Minted"/> or a failure follows.</summary>
+internal sealed record DotsAssigned(MintBatch Batch, ImmutableArray<Applied> Applied);
 
 /// <summary>The result of each write of a <see cref="MintBatch"/>, in the same order.</summary>
 public sealed record Minted(ImmutableArray<Applied> Applied, bool Synced);

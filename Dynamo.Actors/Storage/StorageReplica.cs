@@ -53,9 +53,7 @@ internal sealed class StorageReplica : UntypedActor
                 Note(writes);
                 Write(StoreBatches.Merges(writes), applied => StoreBatches.Outcomes(_engine, writes, applied), _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, _self));
                 break;
-            case MintBatch mints:
-                Write(StoreBatches.Mints(mints), applied => new Minted(applied, _engine.IsSynced), e => new Status.Failure(e), BatchSpans.Begin(mints, _self), mints.Named);
-                break;
+            case MintBatch mints: Mint(mints); break;
             case ReapBatch reap:
                 Write([.. reap.Items.Select(i => new DropIf(new RecordKey(i.Key), i.Set))], applied => StoreBatches.Outcomes(_engine, applied.Length), _ => StoreBatches.All(reap.Items.Length, WriteOutcome.Refused));
                 break;
@@ -67,6 +65,11 @@ internal sealed class StorageReplica : UntypedActor
             default: Unhandled(message); break;
         }
     }
+
+    private void Mint(MintBatch mints) => Write(
+        StoreBatches.Mints(mints), applied => new Minted(applied, _engine.IsSynced), e => new Status.Failure(e),
+        BatchSpans.Begin(mints, _self),
+        mints.Notify is { } actor ? applied => actor.Tell(new DotsAssigned(mints, applied), ActorRefs.NoSender) : null);
 
     // Almost all are puts, which are counted together.
     private void Note(WriteBatch writes)

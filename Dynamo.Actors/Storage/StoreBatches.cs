@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
-using Dynamo.Core.Wire;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Storage;
@@ -13,23 +12,11 @@ internal sealed record StoreDone(IActorRef ReplyTo, object Reply, ImmutableArray
 /// <summary>Shared by the storage replica and the hint buffer: turns batches from the wire into mutations, and outcomes into replies.</summary>
 internal static class StoreBatches
 {
-    public static ImmutableArray<Mutation> Merges(WriteBatch batch)
-    {
-        var mutations = Arrays.New(batch.Items.Length, out Span<Mutation> places);
-        for (var i = 0; i < places.Length; i++)
-        {
-            ref readonly var item = ref batch.Items.ItemRef(i);
-            places[i] = new MergeIn(new RecordKey(item.Key, item.HintFor), item.Set, item.Conflicts);
-        }
-        return mutations;
-    }
+    public static ImmutableArray<Mutation> Merges(WriteBatch batch) => ImmutableArray.CreateRange(
+        batch.Items, Mutation (item) => new MergeIn(new RecordKey(item.Key, item.HintFor), item.Set, item.Conflicts));
 
-    public static ImmutableArray<Mutation> Mints(MintBatch batch)
-    {
-        var mutations = Arrays.New(batch.Items.Length, out Span<Mutation> places);
-        for (var i = 0; i < places.Length; i++) places[i] = batch.Items[i].Mint;
-        return mutations;
-    }
+    public static ImmutableArray<Mutation> Mints(MintBatch batch) =>
+        ImmutableArray.CreateRange(batch.Items, Mutation (item) => item.Mint);
 
     public static long BytesOf(ImmutableArray<Mutation> mutations) => mutations.Sum(m => m.Bytes);
 
@@ -50,12 +37,7 @@ internal static class StoreBatches
     public static WriteAnswers Outcomes(IStorageEngine engine, int count) =>
         All(count, engine.IsSynced ? WriteOutcome.Synced : WriteOutcome.Stored);
 
-    public static WriteAnswers All(int count, WriteOutcome outcome)
-    {
-        var outcomes = Arrays.New(count, out Span<WriteOutcome> places);
-        places.Fill(outcome);
-        return new WriteAnswers(outcomes, []);
-    }
+    public static WriteAnswers All(int count, WriteOutcome outcome) => new([.. Enumerable.Repeat(outcome, count)]);
 
     /// <summary>
     /// Writes the batch and replies to the asker: in this turn if the engine completes synchronously (memory), otherwise through the actor's

@@ -5,7 +5,4 @@ namespace Dynamo.Actors.Telemetry;
 /// <param name="InFlight">Requests that the node coordinates.</param>
 /// <param name="Limit">Of the requests that it coordinates at a time.</param>
 /// <param name="Queues">For each node, how many reads and writes wait for it or are under way to it.</param>
-public sealed record CoordinatorLoad(int InFlight, int Limit, IReadOnlyDictionary<NodeId, int> Queues)
-{
-    public static readonly CoordinatorLoad None = new(0, 0, new Dictionary<NodeId, int>());
-}
+public sealed record CoordinatorLoad(int InFlight, int Limit, IReadOnlyDictionary<NodeId, int> Queues);

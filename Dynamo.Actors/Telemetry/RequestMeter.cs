@@ -1,19 +1,21 @@
+using System.Collections.Concurrent;
 using Dynamo.Core.Measurement;
 using Dynamo.Core.Requests;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Telemetry;
 
-/// <summary>Measures the requests of clients that the node coordinates. One writer, the coordinator; anyone may read.</summary>
+/// <summary>Measures the requests of clients that the node coordinates. Thread-safe.</summary>
 public sealed class RequestMeter
 {
     /// <summary>Buckets that metrics name. Clients make buckets as they like, and each name costs a monitor some dozens of series.</summary>
     public const int MaxBuckets = 50;
 
     private const string OtherBuckets = "(other)";
-    private readonly HashSet<string> _buckets = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> _buckets = new(StringComparer.Ordinal);
     private readonly long[] _latencies = new long[LatencyClasses.BoundsMs.Length];
-    private volatile CoordinatorLoad _load = CoordinatorLoad.None;
+    private readonly ConcurrentDictionary<int, CoordinatorLoad> _loads = [];
+    private int _named;
     private long _gets;
     private long _puts;
     private long _failed;
@@ -21,32 +23,38 @@ public sealed class RequestMeter
     /// <summary>Requests since the node started.</summary>
     public RequestFigures Now => new(Volatile.Read(ref _gets), Volatile.Read(ref _puts), Volatile.Read(ref _failed), [.. _latencies]);
 
-    /// <summary>As of the last second.</summary>
-    public CoordinatorLoad Load
-    {
-        get => _load;
-        set => _load = value;
-    }
+    /// <summary>The sum of the coordinators' latest reports.</summary>
+    public CoordinatorLoad Load => new(
+        _loads.Values.Sum(load => load.InFlight), _loads.Values.Sum(load => load.Limit),
+        _loads.Values.SelectMany(load => load.Queues).AggregateBy(q => q.Key, 0, (sum, q) => sum + q.Value).ToDictionary());
+
+    public void Report(int coordinator, CoordinatorLoad load) => _loads[coordinator] = load;
 
     /// <summary>A client is told the outcome of its request.</summary>
-    /// <param name="count">So many requests of the same kind and bucket had this outcome together.</param>
-    public void Answered(ClientRequest request, Outcome outcome, TimeSpan latency, int count = 1)
+    public void Answered(ClientRequest request, Outcome outcome, TimeSpan latency)
     {
         // The client asks another node.
         if (outcome.IsRefusal) return;
-        Count(ref request is PutRequest ? ref _puts : ref _gets, count);
-        if (outcome.IsFailure) Count(ref _failed, count);
-        Count(ref _latencies[LatencyClasses.Of(latency)], count);
+        Interlocked.Increment(ref request is PutRequest ? ref _puts : ref _gets);
+        if (outcome.IsFailure) Interlocked.Increment(ref _failed);
+        Interlocked.Increment(ref _latencies[LatencyClasses.Of(latency)]);
         if (!NodeMetrics.RequestDuration.Enabled) return;
         var bucket = BucketTag(request.Key.Bucket);
         ReadOnlySpan<KeyValuePair<string, object?>> tags = [new("operation", request.Operation), bucket, new("outcome", WordOf(outcome))];
-        for (var i = 0; i < count; i++) NodeMetrics.RequestDuration.Record(latency.TotalSeconds, tags);
+        NodeMetrics.RequestDuration.Record(latency.TotalSeconds, tags);
         if (outcome is Outcome.Found found && request is GetRequest) NodeMetrics.Siblings.Record(found.Merged.Siblings.Length, bucket);
     }
 
     /// <summary>The bucket's name, or one name for all beyond the first <see cref="MaxBuckets"/>.</summary>
     public KeyValuePair<string, object?> BucketTag(string bucket) =>
-        new("bucket", _buckets.Contains(bucket) || (_buckets.Count < MaxBuckets && _buckets.Add(bucket)) ? bucket : OtherBuckets);
+        new("bucket", _buckets.ContainsKey(bucket) || TryName(bucket) ? bucket : OtherBuckets);
+
+    private bool TryName(string bucket)
+    {
+        if (Volatile.Read(ref _named) >= MaxBuckets) return false;
+        if (_buckets.TryAdd(bucket, true)) Interlocked.Increment(ref _named);
+        return true;
+    }
 
     private static string WordOf(Outcome outcome) => outcome switch
     {
@@ -55,6 +63,4 @@ public sealed class RequestMeter
         Outcome.NotStored => "not-stored",
         _ => "rejected",
     };
-
-    private static void Count(ref long counter, int more) => Volatile.Write(ref counter, counter + more);
 }

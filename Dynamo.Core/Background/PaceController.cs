@@ -21,7 +21,8 @@ public sealed class PaceController(TimeSpan target)
     /// <summary>The pace since the last tick.</summary>
     public Pace Pace { get; private set; } = Pace.Full;
 
-    public void Record(TimeSpan latency, int requests = 1) => _now[LatencyClasses.Of(latency)] += requests;
+    /// <summary>Thread-safe.</summary>
+    public void Record(TimeSpan latency) => Interlocked.Increment(ref _now[LatencyClasses.Of(latency)]);
 
     /// <summary>Call once a second.</summary>
     /// <param name="processors">In that second.</param>

@@ -6,18 +6,14 @@ namespace Dynamo.Core.Membership;
 /// <summary>One node's view of the cluster: the agreed state, and the nodes that it believes down now.</summary>
 public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashSet<NodeId> Unreachable)
 {
-    // Partitions with the same participants share them, so that those of a small cluster stay in the processor's cache.
-    private const int MaxShared = 16;
-
     // By partition. Chosen on first use: two threads may both choose, with equal results.
     private Choice?[] _choices = [];
-    private ImmutableArray<Choice> _shared = [];
 
     // What was chosen may not hold for a changed copy.
     private ClusterView(ClusterView original)
     {
         (Self, State, Unreachable, IsReversed, IsInDoubt) = (original.Self, original.State, original.Unreachable, original.IsReversed, original.IsInDoubt);
-        (_choices, _shared) = ([], []);
+        _choices = [];
     }
 
     /// <summary>
@@ -54,16 +50,7 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
     private Choice Choose(int partition, int n)
     {
         var chosen = PreferenceList.Choose(Ring, partition, n, IsHealthy);
-        var (first, participants) = (chosen[0].Node, InOrder(chosen));
-        foreach (var shared in _shared)
-        {
-            if (!shared.Participants.SequenceEqual(participants)) continue;
-            if (shared.N == n && shared.First == first) return shared;
-            participants = shared.Participants;
-        }
-        var choice = new Choice(n, first, participants);
-        if (_shared.Length < MaxShared) _shared = _shared.Add(choice);
-        return choice;
+        return new Choice(n, chosen[0].Node, InOrder(chosen));
     }
 
     // Fallbacks, which may hold nothing to read, and nodes that are believed down come last.

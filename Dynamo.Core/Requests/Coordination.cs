@@ -28,10 +28,6 @@ public abstract class Coordination
         _quorum = new RequestQuorum(choice.Participants, needed.CheckedWith(choice.Participants.Length));
     }
 
-    /// <summary>That of another key with the same participants, as far as this one is.</summary>
-    private protected Coordination(Coordination original, StorageKey key, TimeSpan deadline, ClusterView view)
-        : this(key, original._n, original.Quorum.Needed, deadline, view) => (_quorum, IsReplied, IsOver) = (original._quorum, original.IsReplied, original.IsOver);
-
     /// <summary>The coordinator first, if it is one of them; fallbacks for participants that fail are added at the end.</summary>
     public ImmutableArray<Participant> Participants => Quorum.Participants;
 
@@ -63,7 +59,7 @@ public abstract class Coordination
 
     /// <summary>A participant refused, cannot be reached, or did not answer in time.</summary>
     /// <param name="isLate">There was no answer in time; one may still come.</param>
-    public void Failed(int place, bool isLate, TimeSpan now, ClusterView view, Effects effects)
+    public void Failed(int place, bool isLate, TimeSpan now, ClusterView view, List<Effect> effects)
     {
         if (HasAnswered(place)) return;
         var failed = Participants[place];
@@ -81,10 +77,10 @@ public abstract class Coordination
     }
 
     /// <summary>The participant was not asked, since too much waits for it already.</summary>
-    public void NoRoom(int place, TimeSpan now, ClusterView view, Effects effects) => Failed(place, isLate: false, now, view, effects);
+    public void NoRoom(int place, TimeSpan now, ClusterView view, List<Effect> effects) => Failed(place, isLate: false, now, view, effects);
 
     /// <summary>Call now and then: at the deadline, a client without an answer gets one.</summary>
-    public void TimePassed(TimeSpan now, Effects effects)
+    public void TimePassed(TimeSpan now, List<Effect> effects)
     {
         if (!IsReplied && !IsOver && !IsInTime(now)) Reply(NotMet(" in time"), effects);
     }
@@ -94,7 +90,7 @@ public abstract class Coordination
     /// <summary>Further answers of the participant no longer count.</summary>
     private protected bool HasAnswered(int place) => IsOver || Quorum.HasAnswered(place);
 
-    private protected void Settle(Effects effects)
+    private protected void Settle(List<Effect> effects)
     {
         if (!IsReplied && CurrentVerdict is var verdict and not Verdict.Pending) Reply(verdict == Verdict.Met ? Success() : NotMet(""), effects);
         if (!Quorum.IsComplete) return;
@@ -102,14 +98,14 @@ public abstract class Coordination
         End(effects);
     }
 
-    private protected void Reply(Outcome outcome, Effects effects)
+    private protected void Reply(Outcome outcome, List<Effect> effects)
     {
         if (IsReplied) return;
         IsReplied = true;
         effects.Add(new Effect.Reply(outcome));
     }
 
-    private protected void End(Effects effects)
+    private protected void End(List<Effect> effects)
     {
         IsOver = true;
         effects.Add(Effect.Done.Instance);
@@ -125,10 +121,10 @@ public abstract class Coordination
 
     private protected virtual bool CanWaitFor(int place) => true;
 
-    private protected virtual void Fail(int place, Effects effects) => Quorum.Fail(place);
+    private protected virtual void Fail(int place, List<Effect> effects) => Quorum.Fail(place);
 
     /// <summary>All participants have answered.</summary>
-    private protected virtual void Finish(Effects effects)
+    private protected virtual void Finish(List<Effect> effects)
     {
     }
 

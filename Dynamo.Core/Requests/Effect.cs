@@ -1,4 +1,3 @@
-using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 
@@ -7,33 +6,8 @@ namespace Dynamo.Core.Requests;
 /// <summary>A coordinator's next action for one request. A place is a participant's index in <see cref="Coordination.Participants"/>.</summary>
 public abstract record Effect
 {
-    private static readonly Effect[] Wholes = OfPlaces(place => new AskWhole(place));
-    private static readonly Effect[] Digests = OfPlaces(place => new AskDigest(place));
-    private static readonly Effect[] Stores = OfPlaces(place => new Store(place));
-    private static readonly Effect[] Renewals = OfPlaces(place => new Renew(place));
-    private static readonly Effect[] Repairs = OfPlaces(place => new Repair(place));
-
     private Effect()
     {
-    }
-
-    // These effects hold only a place, so all requests share them: a usual request allocates one effect, its reply.
-
-    internal static Effect WholeFrom(int place) => Wholes[place];
-
-    internal static Effect DigestFrom(int place) => Digests[place];
-
-    internal static Effect StoreAt(int place) => Stores[place];
-
-    internal static Effect RenewalOf(int place) => Renewals[place];
-
-    internal static Effect RepairOf(int place) => Repairs[place];
-
-    private static Effect[] OfPlaces(Func<int, Effect> of)
-    {
-        var effects = new Effect[RequestQuorum.MaxParticipants];
-        for (var place = 0; place < effects.Length; place++) effects[place] = of(place);
-        return effects;
     }
 
     /// <summary>Ask the participant for its whole set.</summary>

@@ -62,7 +62,7 @@ public sealed class GetCoordination : Coordination
         return new GetCoordination(key, read, ConflictMode.Siblings, deadline, view) { IsBeforeUpdate = true };
     }
 
-    public void Begun(Effects effects)
+    public void Begun(List<Effect> effects)
     {
         for (var place = 0; place < Participants.Length; place++) effects.Add(Question(place));
         // With too many primaries down, PR cannot be met from the start.
@@ -70,7 +70,7 @@ public sealed class GetCoordination : Coordination
     }
 
     /// <summary>A participant's whole set came.</summary>
-    public void AnsweredWhole(int place, VersionSet set, Effects effects)
+    public void AnsweredWhole(int place, VersionSet set, List<Effect> effects)
     {
         if (HasAnswered(place)) return;
         Know(new Known(place, VersionCodec.Digest(_key, set), set));
@@ -81,7 +81,7 @@ public sealed class GetCoordination : Coordination
     }
 
     /// <summary>A participant's digest came.</summary>
-    public void AnsweredDigest(int place, ulong digest, TimeSpan now, ClusterView view, Effects effects)
+    public void AnsweredDigest(int place, ulong digest, TimeSpan now, ClusterView view, List<Effect> effects)
     {
         if (HasAnswered(place)) return;
         if (!IsInTime(now))
@@ -103,12 +103,12 @@ public sealed class GetCoordination : Coordination
     }
 
     /// <summary>A write of the key has overtaken this get, which is answered: what replicas hold now does not show what they had missed.</summary>
-    public void Overtaken(Effects effects)
+    public void Overtaken(List<Effect> effects)
     {
         if (!IsOver) End(effects);
     }
 
-    private protected override Effect Question(int place) => IsAskedWhole(place) ? Effect.WholeFrom(place) : Effect.DigestFrom(place);
+    private protected override Effect Question(int place) => IsAskedWhole(place) ? new Effect.AskWhole(place) : new Effect.AskDigest(place);
 
     private protected override Outcome Success() => new Outcome.Found(Merged, Quorum.AckCount);
 
@@ -118,26 +118,26 @@ public sealed class GetCoordination : Coordination
     // The others' digests cannot be compared before the first place is settled: it must not keep them waiting.
     private protected override bool CanWaitFor(int place) => place > 0 && Quorum.Verdict != Verdict.Met;
 
-    private protected override void Fail(int place, Effects effects)
+    private protected override void Fail(int place, List<Effect> effects)
     {
         base.Fail(place, effects);
         Compare(effects);
     }
 
     // Section 5: primaries that hold less than the merged set are sent it. A fallback keeps its set only until it can hand it over.
-    private protected override void Finish(Effects effects)
+    private protected override void Finish(List<Effect> effects)
     {
         if (Merged.IsEmpty) return;
         var whole = VersionCodec.Digest(_key, Merged);
         foreach (var known in _known)
         {
             var lags = known.Digest != whole || (known.Set is { } set && Merged.Revives(set));
-            if (lags && Participants[known.Place].IsPrimary) effects.Add(Effect.RepairOf(known.Place));
+            if (lags && Participants[known.Place].IsPrimary) effects.Add(new Effect.Repair(known.Place));
         }
     }
 
     // Counts the digests that equal that of a set in hand, and fetches the sets of the others.
-    private void Compare(Effects effects)
+    private void Compare(List<Effect> effects)
     {
         foreach (var known in _known)
         {

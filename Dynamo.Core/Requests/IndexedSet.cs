@@ -10,8 +10,7 @@ public abstract class Indexed
 public sealed class IndexedSet<T>
     where T : Indexed
 {
-    // Structs, for the same reason as in Effects.
-    private readonly List<Held> _all = [];
+    private readonly List<T> _all = [];
 
     public int Count => _all.Count;
 
@@ -20,26 +19,24 @@ public sealed class IndexedSet<T>
     {
         get
         {
-            for (var i = _all.Count - 1; i >= 0; i--) yield return _all[i].Item;
+            for (var i = _all.Count - 1; i >= 0; i--) yield return _all[i];
         }
     }
 
-    public bool Contains(T item) => item.Index < _all.Count && ReferenceEquals(_all[item.Index].Item, item);
+    public bool Contains(T item) => item.Index < _all.Count && ReferenceEquals(_all[item.Index], item);
 
     /// <param name="item">In no other set.</param>
     public void Add(T item)
     {
         item.Index = _all.Count;
-        _all.Add(new Held(item));
+        _all.Add(item);
     }
 
     public void Remove(T item)
     {
         if (!Contains(item)) return;
         var last = _all[^1];
-        (_all[item.Index], last.Item.Index) = (last, item.Index);
+        (_all[item.Index], last.Index) = (last, item.Index);
         _all.RemoveAt(_all.Count - 1);
     }
-
-    private readonly record struct Held(T Item);
 }

@@ -1,5 +1,4 @@
 using Dynamo.Core.Ring;
-using Dynamo.Core.Storage;
 
 namespace Dynamo.Core.Requests;
 
@@ -12,9 +11,6 @@ public sealed class LastWrites
 {
     private const int PlaceBits = 12;
     private readonly long[] _ticks = new long[1 << PlaceBits];
-
-    /// <summary>A write of the key follows: see <see cref="Expected"/>.</summary>
-    public void Expect(StorageKey key) => Expected.Touch(in PlaceOf(key));
 
     public void Wrote(StorageKey key, TimeSpan now) => PlaceOf(key) = now.Ticks;
 

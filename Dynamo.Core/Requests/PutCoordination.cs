@@ -35,12 +35,6 @@ public sealed class PutCoordination : Coordination
         _context = context;
     }
 
-    private PutCoordination(PutCoordination shared, StorageKey key, CausalContext context, Applied? applied, TimeSpan deadline, ClusterView view)
-        : base(shared, key, deadline, view)
-    {
-        (_context, _applied, _mayBeElsewhere, _ownFailure) = (context, applied, shared._mayBeElsewhere, shared._ownFailure);
-    }
-
     /// <summary>The coordinator's set after its store took the write; null before that.</summary>
     public VersionSet? Stored => _applied?.Versions;
 
@@ -50,16 +44,12 @@ public sealed class PutCoordination : Coordination
     // Even after the reply: the hint brings the write to an owner that failed.
     private protected override bool WantsFallback => true;
 
-    /// <summary>The coordination of a put that has shared this one so far: see <see cref="SharedCoordination"/>.</summary>
-    /// <param name="applied">What the own store made of that put; null if and only if <see cref="Stored"/> is.</param>
-    public PutCoordination CopyFor(StorageKey key, CausalContext context, Applied? applied, TimeSpan deadline, ClusterView view) => new(this, key, context, applied, deadline, view);
-
     /// <param name="isForwarded">Another node passed the write on; it is not passed on a second time.</param>
     /// <param name="isConditional">
     /// The write goes to the first node of the preference list. While all agree on who that is, it alone coordinates the conditional writes of the key, so that
     /// of two with conditions that exclude each other only one is carried out.
     /// </param>
-    public void Begun(bool isForwarded, bool isConditional, ClusterView view, Effects effects)
+    public void Begun(bool isForwarded, bool isConditional, ClusterView view, List<Effect> effects)
     {
         var first = isConditional && !isForwarded ? First : Participants[0].Node;
         if (first == view.Self)
@@ -74,7 +64,7 @@ public sealed class PutCoordination : Coordination
     }
 
     /// <summary>The own store was not asked, since too many writes wait for it already.</summary>
-    public void NoRoomToMint(Effects effects)
+    public void NoRoomToMint(List<Effect> effects)
     {
         if (_restamping is { IsUnderWay: true })
         {
@@ -88,7 +78,7 @@ public sealed class PutCoordination : Coordination
     /// <summary>The own store has applied the write and still syncs it: the others can sync it at the same time.</summary>
     /// <param name="maySpread">False: the others have to wait for the own store.</param>
     /// <inheritdoc cref="Minted" path="/param"/>
-    public void Named(Applied applied, bool maySpread, BucketOptions bucket, ClusterView view, Effects effects)
+    public void Named(Applied applied, bool maySpread, BucketOptions bucket, ClusterView view, List<Effect> effects)
     {
         _mayBeElsewhere = Participants.Length > 1 || view.State.Ring.Incoming(Partition).Length > 0;
         if (maySpread && !HasAnswered(0) && applied.Minted is not null) Spread(applied, bucket, view, effects);
@@ -97,7 +87,7 @@ public sealed class PutCoordination : Coordination
     /// <summary>The own store answered.</summary>
     /// <param name="applied">Without a dot, nothing was stored: the siblings would have been too large together.</param>
     /// <param name="bucket">The current options of the key's bucket.</param>
-    public void Minted(Applied applied, bool isSynced, BucketOptions bucket, ClusterView view, Effects effects)
+    public void Minted(Applied applied, bool isSynced, BucketOptions bucket, ClusterView view, List<Effect> effects)
     {
         if (_restamping is { IsUnderWay: true }) Restamped(_restamping, applied, bucket, view, effects);
         if (HasAnswered(0)) return;
@@ -122,7 +112,7 @@ public sealed class PutCoordination : Coordination
     /// <summary>The own store did not take the write. Without a dot there is nothing to send to the others; if they have it already, they decide.</summary>
     /// <param name="isLate">The store did not answer in time, and may still take the write.</param>
     /// <param name="mayHaveCommitted">The commit failed, and may be on disk all the same.</param>
-    public void NotMinted(string reason, bool isLate, Effects effects, bool mayHaveCommitted = false)
+    public void NotMinted(string reason, bool isLate, List<Effect> effects, bool mayHaveCommitted = false)
     {
         if (_restamping is { IsUnderWay: true }) NotRestamped(_restamping, effects);
         if (HasAnswered(0)) return;
@@ -139,7 +129,7 @@ public sealed class PutCoordination : Coordination
 
     /// <summary>A participant merged the write in.</summary>
     /// <param name="keptMs">The stamp of a write that it keeps in this one's place, in a last-write-wins bucket; null: it took this one.</param>
-    public void StoredAt(int place, bool isSynced, Effects effects, long? keptMs = null)
+    public void StoredAt(int place, bool isSynced, List<Effect> effects, long? keptMs = null)
     {
         if (HasAnswered(place)) return;
         if (keptMs is not null) _restamping ??= new Restamping(_applied!.Minted!.Value);
@@ -148,7 +138,7 @@ public sealed class PutCoordination : Coordination
             case Restamping.Next.Send: effects.Add(Question(place)); return;
             case Restamping.Next.Wait: return;
             case Restamping.Next.Restamp: effects.Add(new Effect.Restamp(_restamping.Begin())); return;
-            case Restamping.Next.TakeAndRenew: effects.Add(Effect.RenewalOf(place)); break;
+            case Restamping.Next.TakeAndRenew: effects.Add(new Effect.Renew(place)); break;
             default: break;
         }
         Quorum.Ack(place, isSynced);
@@ -156,7 +146,7 @@ public sealed class PutCoordination : Coordination
     }
 
     /// <summary>A node that will own the partition answered. Its transfer may have passed the key already, so a refused write becomes a hint.</summary>
-    public void IncomingAnswered(NodeId node, bool isTaken, Effects effects)
+    public void IncomingAnswered(NodeId node, bool isTaken, List<Effect> effects)
     {
         if (!isTaken) effects.Add(new Effect.KeepHint(node));
     }
@@ -164,7 +154,7 @@ public sealed class PutCoordination : Coordination
     private protected override Effect Question(int place)
     {
         _restamping?.Sent(place);
-        return Effect.StoreAt(place);
+        return new Effect.Store(place);
     }
 
     private protected override Outcome Success() => new Outcome.Stored(Quorum.Needed.Answers, Quorum.Acks);
@@ -177,7 +167,7 @@ public sealed class PutCoordination : Coordination
     // The own store was asked first, and may still take the write even if it is late.
     private string ReasonOf(string when) => $"{Quorum.Shortfall()}{when}{_ownFailure}; the write may still take effect";
 
-    private void Spread(Applied applied, BucketOptions bucket, ClusterView view, Effects effects)
+    private void Spread(Applied applied, BucketOptions bucket, ClusterView view, List<Effect> effects)
     {
         _applied = applied;
         for (var place = 1; place < Participants.Length; place++) effects.Add(Question(place));
@@ -186,7 +176,7 @@ public sealed class PutCoordination : Coordination
     }
 
     // Those that hold the write under its former stamp get the new one too: a later write would win over the former.
-    private void Restamped(Restamping restamping, Applied applied, BucketOptions bucket, ClusterView view, Effects effects)
+    private void Restamped(Restamping restamping, Applied applied, BucketOptions bucket, ClusterView view, List<Effect> effects)
     {
         var waiting = restamping.End();
         if (applied.Minted is not { } dot)
@@ -199,20 +189,20 @@ public sealed class PutCoordination : Coordination
         _applied = applied;
         restamping.Stamped(dot);
         for (var place = 1; place < Participants.Length; place++)
-            if (Quorum.HasAcked(place)) effects.Add(Effect.RenewalOf(place));
+            if (Quorum.HasAcked(place)) effects.Add(new Effect.Renew(place));
         foreach (var (place, _) in waiting) effects.Add(Question(place));
         Forward(bucket.Quorum.N, view, effects);
     }
 
     // A participant that keeps another write has not stored this one.
-    private void NotRestamped(Restamping restamping, Effects effects)
+    private void NotRestamped(Restamping restamping, List<Effect> effects)
     {
         foreach (var (place, _) in restamping.End()) Quorum.Fail(place);
         Settle(effects);
     }
 
     // While a partition moves, its new owners get every write: a write to a key that their transfer has passed would reach them late otherwise.
-    private void Forward(int n, ClusterView view, Effects effects)
+    private void Forward(int n, ClusterView view, List<Effect> effects)
     {
         foreach (var node in view.State.Ring.Incoming(Partition))
             if (view.State.Ring.To.IsPrimary(node, Partition, n) && !IsPrimaryHere(node)) effects.Add(new Effect.ForwardToIncoming(node));

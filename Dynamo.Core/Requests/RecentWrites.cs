@@ -1,5 +1,3 @@
-using Dynamo.Core.Storage;
-
 namespace Dynamo.Core.Requests;
 
 /// <summary>
@@ -17,15 +15,6 @@ public sealed class RecentWrites
 
     // Lines of ids, the latest first. All ids of a write are in one line, so that a request costs one access to memory that is in no cache.
     private readonly ulong[] _ids = new ulong[MaxIds];
-
-    /// <summary>Questions about the write follow: see <see cref="Expected"/>.</summary>
-    public void Expect(ulong writeId)
-    {
-        // A line's ids may be in two lines of the processor's.
-        var line = LineOf(writeId);
-        Expected.Touch(in line[0]);
-        Expected.Touch(in line[^1]);
-    }
 
     /// <summary>Whether this delivery is a repeat, or the write was begun here.</summary>
     /// <param name="writeId">0: the client gave it none.</param>

@@ -71,7 +71,7 @@ public sealed class HashRing : IEquatable<HashRing>
         return new HashRing(1, [.. owners]);
     }
 
-    public int PartitionOf(Token token) => PartitionCount <= 1 ? 0 : (int)(token.Value >> _shift);
+    public int PartitionOf(Token token) => token.PartitionOf(PartitionCount);
 
     /// <summary>The token range of a partition, both ends included.</summary>
     public (Token First, Token Last) Tokens(int partition)

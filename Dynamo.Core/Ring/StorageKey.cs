@@ -5,6 +5,9 @@ namespace Dynamo.Core.Ring;
 /// <summary>A place on the ring: the first 8 bytes, big-endian, of MD5 of the key (section 4.2 of the paper).</summary>
 public readonly record struct Token(ulong Value) : IComparable<Token>
 {
+    /// <summary>The index of the token's range, when the ring is cut into equal ranges.</summary>
+    public int PartitionOf(int partitions) => (int)Math.BigMul(Value, (ulong)partitions, out _);
+
     public int CompareTo(Token other) => Value.CompareTo(other.Value);
 
     public override string ToString() => Value.ToString("x16");
@@ -102,9 +105,6 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     /// <summary>A key as stored, with the token under which it was stored.</summary>
     /// <inheritdoc cref="FromEncoded(ReadOnlySpan{byte})"/>
     public static StorageKey FromEncoded(ReadOnlySpan<byte> encoded, Token token) => new(Checked(encoded), token);
-
-    /// <summary>Whether both keys have the same <see cref="Bucket"/>, without the text of either.</summary>
-    public bool SharesBucket(StorageKey other) => Encoded[0] == other.Encoded[0] && (Encoded[0] == 0 || other.Encoded.AsSpan().StartsWith(Encoded.AsSpan(0, 1 + Encoded[0])));
 
     /// <summary>The order of a store's scan: by token, then by bytes.</summary>
     public static int Compare(StorageKey a, StorageKey b)

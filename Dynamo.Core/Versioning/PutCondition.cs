@@ -14,6 +14,15 @@ public enum PutCondition : byte
 
 public static class PutConditions
 {
+    /// <summary>Widens the context of a put whose condition holds, so that the put leaves no false sibling.</summary>
+    public static Write Extend(this PutCondition condition, Write write, VersionSet held)
+    {
+        // A resent put replaces the copy that another coordinator stored, and everything that copy replaced.
+        if (held.Holding(write.WriteId) is { } copy) return write with { Context = held.SeenBy(write.Context, copy.Dot) };
+        // An absent key may still have tombstones.
+        return condition == PutCondition.IfAbsent ? write with { Context = write.Context.Join(held.Clock) } : write;
+    }
+
     /// <summary>Why the condition does not hold; null: it holds, or the write is here already and met it when it came.</summary>
     /// <param name="held">The key's set, as far as it is known here.</param>
     public static string? WhyNot(this PutCondition condition, VersionSet held, Write write, long nowMs)

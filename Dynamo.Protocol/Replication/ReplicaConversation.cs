@@ -36,32 +36,12 @@ public sealed record SliceRequest(StorageKey Key, NodeId? HintFor, Dot? After) :
 public sealed record SetSlice(VersionSet? Set, Dot? Last) : IWireMessage;
 
 /// <summary>A set for a replica to merge in.</summary>
-public readonly record struct WriteItem
+/// <param name="HintFor">Keep the set as a hint for this node; null: the receiver is a replica itself.</param>
+public readonly record struct WriteItem(
+    StorageKey Key, VersionSet Set, NodeId? HintFor, ConflictMode Conflicts, WriteCause Cause)
 {
-    // One reference for what few items have: with a fourth one, .NET would copy each item by a call into the runtime.
-    private readonly Rare? _rare;
-
-    public WriteItem(StorageKey key, VersionSet set, NodeId? hintFor, ConflictMode conflicts, WriteCause cause) =>
-        (Key, Set, HintFor, Conflicts, Cause) = (key, set, hintFor, conflicts, cause);
-
-    public StorageKey Key { get; init; }
-
-    public VersionSet Set { get; init; }
-
-    /// <summary>Keep it as a hint for this node, which is down; null: the receiver is a replica itself.</summary>
-    public NodeId? HintFor { get => _rare?.HintFor; init => _rare = Rare.Of(value, Trace); }
-
-    public ConflictMode Conflicts { get; init; }
-
-    public WriteCause Cause { get; init; }
-
     /// <inheritdoc cref="ClientRequest.Trace"/>
-    public TraceParent? Trace { get => _rare?.Trace; init => _rare = Rare.Of(HintFor, value); }
-
-    private sealed record Rare(NodeId? HintFor, TraceParent? Trace)
-    {
-        public static Rare? Of(NodeId? hintFor, TraceParent? trace) => hintFor is null && trace is null ? null : new Rare(hintFor, trace);
-    }
+    public TraceParent? Trace { get; init; }
 }
 
 /// <summary>Sets for one replica to merge in; answered by one <see cref="WriteAnswers"/>, in the same order.</summary>
@@ -93,10 +73,6 @@ public sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, Immutab
         : this(outcomes, [])
     {
     }
-
-    /// <summary>Whether so many items from a place on were all stored, and all in the same way. False too if any item of the batch is <see cref="Kept"/>.</summary>
-    public bool AreTakenAlike(int first, int count) =>
-        Kept.IsEmpty && Outcomes[first] != WriteOutcome.Refused && !Outcomes.AsSpan(first, count).ContainsAnyExcept(Outcomes[first], comparer: null);
 
     /// <summary>The stamp of the write that was kept in the item's place; null: the item was taken, or refused.</summary>
     public long? KeptMsOf(int item)

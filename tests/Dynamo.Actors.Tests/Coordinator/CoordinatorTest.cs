@@ -59,7 +59,8 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
     protected void Start(int nodes = 3, string hocon = "", params NodeId[] down)
     {
         Settings = Given.Settings($"dynamo.request {{ replica-timeout = 20s, timeout = 60s }}\ndynamo.tombstones.grace = 5m\n{hocon}");
-        Coordinator = Sys.ActorOf(CoordinatorActor.Props(Settings, Replica, Hints, Given.Pace(), new PeerTraffic(), Requests));
+        var node = new NodeServices(Settings, Replica, Hints, Given.Pace(), new PeerTraffic(), Requests);
+        Coordinator = Sys.ActorOf(CoordinatorActor.Props(node));
         var own = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;
         var members = _peers.First(nodes - 1).Select(p => p.Member).Prepend(Given.Member(Given.N1, new NodeAddress(own.Host, own.Port!.Value)));
         var state = Given.State([.. members]).WithRing(Partitions);
@@ -69,7 +70,7 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
     }
 
     /// <summary>The replicas that were asked and have not answered are late. Requests still have time.</summary>
-    protected void LetReplicasTimeOut() => SkippingClock.Skip(Sys, Settings.Request.ReplicaTimeout);
+    protected void LetReplicasTimeOut() => SkippingClock.SkipAndExpireAsks(Sys, Settings.Request.ReplicaTimeout);
 
     /// <summary>A ring change in progress gives the node every partition, in place of the last owner.</summary>
     protected void GiveAllTo(NodeId node)

@@ -16,7 +16,7 @@ public sealed class EarlyPutTests(Peers peers) : CoordinatorTest(peers)
         Ask(Put(KeyOf(Given.N1), "apple"));
         var batch = Replica.ExpectMsg<MintBatch>(Given.Long);
         var minted = MintAll(batch);
-        batch.Named!(minted.Applied);
+        batch.Notify!.Tell(new DotsAssigned(batch, minted.Applied));
         ExpectWrite(n2);
         ExpectWrite(n3);
         Assert.Equal([Given.N2, Given.N3], ExpectReply<PutReply>().Took.Select(t => t.Node).Order());
@@ -32,7 +32,7 @@ public sealed class EarlyPutTests(Peers peers) : CoordinatorTest(peers)
         Ask(Put(KeyOf(Given.N1), "apple"));
         var batch = Replica.ExpectMsg<MintBatch>(Given.Long);
         var minted = MintAll(batch);
-        batch.Named!(minted.Applied);
+        batch.Notify!.Tell(new DotsAssigned(batch, minted.Applied));
         ExpectNoMoreReplies();
         Assert.False(n2.HasMessages);
         Replica.Reply(minted);

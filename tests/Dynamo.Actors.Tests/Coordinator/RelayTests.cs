@@ -81,6 +81,18 @@ public sealed class RelayTests(Peers peers) : CoordinatorTest(peers)
     }
 
     [Fact]
+    public void A_write_without_a_reply_may_have_taken_effect_and_is_not_passed_on_again()
+    {
+        Start(nodes: 4);
+        var (n2, n3) = (Played(Given.N2, NodePaths.Coordinator), Played(Given.N3, NodePaths.Coordinator));
+        Ask(Put(KeyOf(Given.N2), "apple"));
+        ExpectPassed(n2);
+        SkippingClock.SkipAndExpireAsks(Sys, 2 * Settings.Request.Timeout);
+        Assert.True(ExpectFailure(FailureKind.QuorumNotMet).MayBeWritten);
+        n3.ExpectNoMsg(TimeSpan.Zero);
+    }
+
+    [Fact]
     public void A_write_that_the_network_delivers_twice_is_passed_on_once()
     {
         Start(nodes: 4);
@@ -131,7 +143,7 @@ public sealed class RelayTests(Peers peers) : CoordinatorTest(peers)
         var request = Put(KeyOf(Given.N2), "apple");
         Ask(request);
         ExpectPassed(n2);
-        Coordinator.Tell(new MintsCame(null!, null, null));
+        Coordinator.Tell(new AskCompleted(null!, null, null));
         Assert.Equal(request.Id, ExpectFailure(FailureKind.QuorumNotMet).Id);
     }
 

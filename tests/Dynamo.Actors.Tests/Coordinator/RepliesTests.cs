@@ -1,9 +1,6 @@
-using System.Text;
 using Dynamo.Actors.Coordinator;
-using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
-using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 using Dynamo.Tests.Support;
 
@@ -23,8 +20,7 @@ public sealed class RepliesTests : Akka.TestKit.Xunit2.TestKit
     public void Replies_go_in_messages_of_bounded_size(string kind)
     {
         var settings = Given.Settings();
-        using var contexts = new ContextToken(Encoding.UTF8.GetBytes("secret"));
-        var replies = new Replies(settings, contexts, new TurnClock(Sys.Scheduler), new RequestMeter());
+        var replies = new Replies(settings);
         for (var id = 0; id < Count; id++) replies.Add(TestActor, Reply(kind, id));
         replies.Flush(1, TestActor);
         for (var came = 0; came < Count;)

@@ -3,7 +3,6 @@ using Dynamo.Actors.Coordinator;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Listing;
-using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
@@ -100,18 +99,6 @@ public sealed class RestartTests(Peers peers) : CoordinatorTest(peers)
         Assert.Equal(0, Client.ExpectMsg<DrainState>(Given.Long).InFlight);
     }
 
-    [Fact]
-    public void A_put_whose_condition_was_read_before_may_go_to_another_node()
-    {
-        Start();
-        var key = KeyOf(Given.N1);
-        var put = Put(key, "x") with { Terms = new PutTerms(PutCondition.IfAbsent) };
-        var check = new GetCoordination(key, QuorumRules.Default, ConflictMode.Siblings, Given.Long, View);
-        Fail();
-        Coordinator.Tell(new ConditionRead(new PendingGet(put, Client, TimeSpan.Zero, check), new Outcome.Found(VersionSet.Empty, 2)));
-        Assert.Equal(FailureKind.WrongNode, Assert.IsType<RequestFailed>(Assert.Single(Client.ExpectMsg<ClientReplies>(Given.Long).Replies)).Kind);
-    }
-
     // A message that the coordinator cannot handle.
-    private void Fail() => Coordinator.Tell(new MintsCame(null!, null, null));
+    private void Fail() => Coordinator.Tell(new AskCompleted(null!, null, null));
 }

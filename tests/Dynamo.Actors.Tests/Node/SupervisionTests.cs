@@ -37,6 +37,34 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
         Sys.EventStream.Subscribe(_errors, typeof(Error));
     }
 
+    [Fact]
+    public void Four_coordinators_split_a_batch_by_partition_and_all_stay_drained_after_a_restart()
+    {
+        Start("dynamo.request.coordinators = 4");
+        var gets = Enumerable.Range(0, 40).Select(i => new GetRequest(i, StorageKey.Of($"{i}"), QuorumOverrides.None, 0)).ToArray();
+        AwaitAssert(() => Assert.All(AskAll(), reply => Assert.IsType<GetReply>(reply)), Given.Long, Given.Often);
+
+        _node.Tell(new DrainRequest(IsOn: true), TestActor);
+        Assert.Equal(0, ExpectMsg<DrainState>(Given.Long).InFlight);
+        Actor("coordinator3").Tell(new AskCompleted(null!, null, null), TestActor);
+        ExpectRestart("coordinator3-n1 failed and is restarted");
+        Assert.All(AskAll(), reply => Assert.Equal("node n1 is being drained", Assert.IsType<RequestFailed>(reply).Reason));
+
+        List<ClientReply> AskAll()
+        {
+            var all = new List<ClientReply>();
+            Actor(NodePaths.Coordinator).Tell(new ClientBatch([.. gets]), TestActor);
+            while (all.Count < gets.Length)
+            {
+                var replies = ExpectMsg<ClientReplies>(Given.Long).Replies;
+                var expected = replies.Select(r => $"coordinator{(gets[r.Id].Key.Token.PartitionOf(256) % 4) + 1}-n1");
+                Assert.Equal(LastSender.Path.Name, Assert.Single(expected.Distinct()));
+                all.AddRange(replies);
+            }
+            return all;
+        }
+    }
+
     // ---- failures that end the node
 
     [Fact]
@@ -203,9 +231,9 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
     private IActorRef Receptionist { get; set; } = ActorRefs.Nobody;
 
     // Gossip rounds are rare, so that no round restores what an actor has forgotten.
-    private void StartNode()
+    private void StartNode(string hocon = "")
     {
-        var settings = Given.Settings("dynamo { bucket { n = 1, r = 1, w = 1 }\n gossip.interval = 60s }");
+        var settings = Given.Settings("dynamo { bucket { n = 1, r = 1, w = 1 }\n gossip.interval = 60s }\n" + hocon);
         _node = DynamoNode.Start(Sys, settings, _engine);
         Receptionist = Sys.ActorSelection($"/system/{NodePaths.Receptionist}").ResolveOne(Given.Long).GetAwaiter().GetResult();
     }
@@ -225,9 +253,9 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
         }
     }
 
-    private void Start()
+    private void Start(string hocon = "")
     {
-        StartNode();
+        StartNode(hocon);
         // A node that answers has started its actors.
         _node.Tell(StatusRequest.Instance, TestActor);
         ExpectMsg<NodeStatus>(Given.Long);
@@ -246,7 +274,7 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
 
     private void FailCoordinator()
     {
-        Actor(NodePaths.Coordinator).Tell(new MintsCame(null!, null, null), TestActor);
+        Actor(NodePaths.Coordinator).Tell(new AskCompleted(null!, null, null), TestActor);
         ExpectRestart("coordinator-n1 failed and is restarted");
     }
 

@@ -163,7 +163,7 @@ public sealed class AnyOrderTests
         private readonly List<Effect> _open = [];
         private bool _isDone;
 
-        public Effects Effects { get; } = new();
+        public List<Effect> Effects { get; } = [];
 
         public Outcome? Outcome { get; private set; }
 

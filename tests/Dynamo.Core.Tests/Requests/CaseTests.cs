@@ -13,7 +13,7 @@ public sealed class CaseTests
     private static readonly StorageKey Key = StorageKey.Of("k");
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
     private readonly Surroundings _around = new();
-    private readonly Effects _effects = new();
+    private readonly List<Effect> _effects = [];
     private TimeSpan _now;
     private GetCoordination? _get;
     private PutCoordination? _put;

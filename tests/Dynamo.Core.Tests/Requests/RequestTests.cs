@@ -30,7 +30,7 @@ public sealed class RequestTests
         var (apple, pear) = (Notation.Set("apple"), Notation.Set("pear"));
         var stored = apple.Merge(pear).Put(new Write(apple.Clock, "plum"u8.ToArray(), false, 0, 0), Notation.Set("plum").Siblings[0].Dot);
         var put = new PutCoordination(Key, around.Rules, apple.Clock, TimeSpan.FromSeconds(10), around.View);
-        var effects = new Effects();
+        var effects = new List<Effect>();
         put.Minted(
             new Applied(new RecordKey(Key), Record.None, new Record(0, stored), Notation.Set("plum").Siblings[0].Dot),
             isSynced: true, BucketOptions.Default, around.View, effects);

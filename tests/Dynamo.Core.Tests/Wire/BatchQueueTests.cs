@@ -34,27 +34,4 @@ public sealed class BatchQueueTests
         queue.Add('e', 1);
         Assert.Equal(["ab", "cd", "e", ""], new[] { first, second, queue.Take(), queue.Take() }.Select(batch => string.Concat(batch)));
     }
-
-    [Theory]
-    [InlineData("abc", "abc")]
-    [InlineData("abc d", "abcd")]
-    [InlineData("a bcd e", "abcd|e")]
-    [InlineData("ab cde f", "ab|cdef")]
-    [InlineData("abcdefghijk l mn", "abcdefghijk|lmn")]
-    public void Items_that_are_added_together_stay_in_one_batch(string added, string batches)
-    {
-        var queue = new BatchQueue<char>(4);
-        for (var round = 0; round < 2; round++)
-        {
-            foreach (var items in added.Split(' '))
-            {
-                if (items is [var lone]) queue.Add(lone, 1);
-                else queue.Add([.. items], items.Length);
-            }
-            Assert.Equal((added[0], added[^1]), (queue[0], queue[^1]));
-            var taken = new List<string>();
-            while (queue.Count > 0) taken.Add(string.Concat(queue.Take()));
-            Assert.Equal(batches, string.Join('|', taken));
-        }
-    }
 }

@@ -179,6 +179,7 @@ public sealed class SimCluster : IDisposable
           }
           ring.partitions = {{Shape.Partitions}}
           bucket { n = {{Shape.Default.Quorum.N}}, r = {{Shape.Default.Quorum.R}}, w = {{Shape.Default.Quorum.W}} }
+          request.coordinators = {{(_nodes.IndexOf(node) % 4 == 1 ? 4 : 1)}}
           gossip.watchers = {{_watchers}}
           background.rate = {{_options.MoveRate}}
           tombstones { grace = {{_options.Grace.TotalMilliseconds}}ms, interval = 300ms }

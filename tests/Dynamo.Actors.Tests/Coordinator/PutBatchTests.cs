@@ -12,17 +12,15 @@ using static Dynamo.Protocol.WriteOutcome;
 
 namespace Dynamo.Actors.Tests.Coordinator;
 
-/// <summary>Puts of one message share a coordination. Each must end as it would on its own.</summary>
-public sealed class PutGroupTests : CoordinatorTest
+/// <summary>Each put of a batch ends as it would on its own.</summary>
+public sealed class PutBatchTests : CoordinatorTest
 {
     // A sweep splits all groups. At a moment of its own, it would leave the tests nothing to show.
-    public PutGroupTests(Peers peers)
+    public PutBatchTests(Peers peers)
         : base(peers) => SkippingClock.StopPeriodicTimers(Sys);
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Each_writer_gets_its_own_context(bool isSplit)
+    [Fact]
+    public void Each_writer_gets_its_own_context()
     {
         Start();
         var (n2, keys) = (ReplicaOf(Given.N2), Keys(2));
@@ -30,7 +28,6 @@ public sealed class PutGroupTests : CoordinatorTest
         Ask([.. puts]);
         var minted = ExpectMints(3);
         var sent = n2.ExpectMsg<WriteBatch>(Given.Long);
-        if (isSplit) Coordinator.Tell(Sweep.Instance);
         n2.Reply(StoreBatches.All(3, Synced));
 
         Assert.Equal(minted.Applied.Select(a => (a.Key.Key, a.Versions)), sent.Items.Select(i => (i.Key, i.Set)));
@@ -63,7 +60,7 @@ public sealed class PutGroupTests : CoordinatorTest
         ExpectMints(2);
         n2.ExpectMsg<WriteBatch>(Given.Long);
         SkippingClock.Skip(Sys, TimeSpan.FromSeconds(10));
-        Coordinator.Tell(Sweep.Instance);
+        Coordinator.Tell(new CoordinatorActor.Sweep());
 
         Assert.Equal(2, ExpectFailure(FailureKind.QuorumNotMet).Id);
         n2.Reply(StoreBatches.All(2, Synced));
@@ -162,7 +159,7 @@ public sealed class PutGroupTests : CoordinatorTest
         Ask([.. puts]);
         var batch = Replica.ExpectMsg<MintBatch>(Given.Long);
         var minted = MintAll(batch);
-        batch.Named!(minted.Applied);
+        batch.Notify!.Tell(new DotsAssigned(batch, minted.Applied));
         Answer(n2, Synced, Synced);
         Replica.Reply(new Status.Failure(new IOException("the disk is full")));
         Answer(n3, Synced, Synced);
@@ -202,7 +199,7 @@ public sealed class PutGroupTests : CoordinatorTest
         var keys = Keys(2);
         Ask([.. keys.Select(key => Put(key, "apple"))]);
         Replica.ExpectMsg<MintBatch>(Given.Long);
-        Ask([.. keys.Select(key => Put(key, "pear")), Get(keys[0]) with { Quorum = null! }]);
+        Ask([Get(keys[0]) with { Quorum = null! }, .. keys.Select(key => Put(key, "pear"))]);
 
         Assert.Equal([FailureKind.QuorumNotMet, FailureKind.QuorumNotMet, FailureKind.WrongNode, FailureKind.WrongNode], Replies<RequestFailed>(4).Select(r => r.Kind));
     }
@@ -233,21 +230,6 @@ public sealed class PutGroupTests : CoordinatorTest
 
         Assert.Equal(puts.Select(put => put.Key), ExpectMints(2).Applied.Select(applied => applied.Key.Key));
         ExpectNoMoreReplies();
-    }
-
-    [Fact]
-    public void Ordinary_puts_are_gathered_by_their_bucket_and_their_participants()
-    {
-        Start(nodes: 5);
-        using var contexts = NewContexts();
-        var (gathering, keys) = (new PutGathering(new RequestChecks(Settings, contexts)), Keys(2));
-        var ofBucket = Enumerable.Range(0, 255).Select(i => StorageKey.Of("other", [(byte)i])).First(key => Ring.PartitionOf(key.Token) == Ring.PartitionOf(keys[0].Token));
-        PutRequest[] puts = [Put(keys[0], "1"), Put(KeyOf(new NodeId("n5")), "2"), Put(ofBucket, "3"), Put(keys[1], "4"), Put(ofBucket, "5")];
-        ClientRequest[] others = [Get(keys[0]), puts[0] with { IsDelete = true }, puts[0] with { Terms = new PutTerms(TtlMs: 1) }, Put(KeyOf(Given.N2), "passed on")];
-
-        Assert.All(puts, put => Assert.True(gathering.TryAdd(put, View)));
-        Assert.All(others, other => Assert.False(gathering.TryAdd(other, View)));
-        Assert.Equal([[puts[0], puts[3]], [puts[1]], [puts[2], puts[4]], null], Enumerable.Range(0, 4).Select(_ => gathering.Take()).ToArray());
     }
 
     // All have the same preference list, which begins at n1.

@@ -6,14 +6,16 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Actors.Tests.Coordinator;
 
-public sealed class QuestionsTests : Akka.TestKit.Xunit2.TestKit
+public sealed class PendingAsksTests : Akka.TestKit.Xunit2.TestKit
 {
-    private readonly Questions _questions;
+    private readonly PendingAsks _asks;
+    private readonly Queue<string> _handled = [];
     private readonly TestProbe _asked;
 
-    public QuestionsTests()
+    public PendingAsksTests()
+        : base(SkippingClock.Config)
     {
-        _questions = new Questions(Sys, TestActor);
+        _asks = new PendingAsks(TestActor);
         _asked = CreateTestProbe();
     }
 
@@ -22,11 +24,11 @@ public sealed class QuestionsTests : Akka.TestKit.Xunit2.TestKit
     {
         var first = Ask("one");
         first.Tell("1");
-        ExpectMsg("one: 1", Given.Long);
+        ExpectHandled("one: 1");
         var second = Ask("two");
         first.Tell("1");
         second.Tell("2");
-        ExpectMsg("two: 2", Given.Long);
+        ExpectHandled("two: 2");
     }
 
     [Fact]
@@ -35,29 +37,28 @@ public sealed class QuestionsTests : Akka.TestKit.Xunit2.TestKit
         var (first, second) = (Ask("one"), Ask("two"));
         second.Tell("2");
         first.Tell("1");
-        ExpectMsg("two: 2", Given.Long);
-        ExpectMsg("one: 1", Given.Long);
+        ExpectHandled("two: 2");
+        ExpectHandled("one: 1");
     }
 
     [Fact]
     public void A_late_answer_is_not_taken_for_that_of_the_next_question()
     {
         var late = Ask("one");
-        _questions.TimePassed(Sys.Scheduler.MonotonicClock);
         ExpectNoMsg(TimeSpan.Zero);
-        _questions.TimePassed(Sys.Scheduler.MonotonicClock + Given.Long);
-        ExpectMsg($"one: {nameof(AskTimeoutException)}", Given.Long);
+        SkippingClock.SkipAndExpireAsks(Sys, Given.Long);
+        ExpectHandled($"one: {nameof(AskTimeoutException)}");
         var next = Ask("two");
         late.Tell("1");
         next.Tell("2");
-        ExpectMsg("two: 2", Given.Long);
+        ExpectHandled("two: 2");
     }
 
     [Fact]
     public void A_failure_comes_as_its_cause()
     {
         Ask("one").Tell(new Status.Failure(new InvalidOperationException("no")));
-        ExpectMsg($"one: {nameof(InvalidOperationException)}", Given.Long);
+        ExpectHandled($"one: {nameof(InvalidOperationException)}");
     }
 
     [Fact]
@@ -68,10 +69,18 @@ public sealed class QuestionsTests : Akka.TestKit.Xunit2.TestKit
         Assert.NotEqual(ReplyAddresses.Of(before).NextPath(), ReplyAddresses.Of(after).NextPath());
     }
 
+    private void ExpectHandled(string result)
+    {
+        _asks.Take(ExpectMsg<AskCompleted>(Given.Long));
+        Assert.Equal(result, _handled.Dequeue());
+    }
+
     /// <returns>The question's sender.</returns>
     private IActorRef Ask(string question)
     {
-        _questions.Ask(_asked, question, Given.Long, (answer, failure) => $"{question}: {answer ?? failure!.GetType().Name}");
+        _asks.Await(
+            question, _asked.Ref.Ask<string>(question, Given.Long),
+            (answer, failure) => _handled.Enqueue($"{question}: {answer ?? failure!.GetType().Name}"));
         _asked.ExpectMsg(question, Given.Long);
         return _asked.LastSender;
     }

@@ -1,0 +1,75 @@
+using Dynamo.Core.Requests;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Coordinator;
+
+/// <summary>A get: ask the preference list, reply at R responses, then repair stale primaries.</summary>
+internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoordination coordination)
+    : QuorumRequest(context, call)
+{
+    public override GetCoordination Coordination { get; } = coordination;
+
+    /// <param name="call">A get, or a put that has to read first.</param>
+    /// <param name="read">Null: read with the request's own quorum.</param>
+    public static void Start(RequestContext context, ClientCall call, GetCoordination? read = null)
+    {
+        var (request, bucket) = (call.Request, context.OptionsOf(call.Request.Key.Bucket));
+        read ??= new(request.Key, request.Quorum.Over(bucket.Quorum), bucket.Conflicts, call.Deadline, context.View);
+        var get = new QuorumGet(context, call, read);
+        read.Begun(get.Effects);
+        get.Begin();
+    }
+
+    protected override void Run(Effect effect)
+    {
+        switch (effect)
+        {
+            case Effect.AskWhole ask: Read(ask.Place); break;
+            case Effect.AskDigest ask: Read(ask.Place, digestOnly: true); break;
+            case Effect.AskSlices ask: Read(ask.Place, inSlices: true); break;
+            case Effect.Repair repair:
+                var merged = new WriteItem(Key, Coordination.Merged, null, Bucket.Conflicts, WriteCause.ReadRepair);
+                Context.Replicas.TryWrite(Coordination.Participants[repair.Place].Node, merged);
+                break;
+            default: throw new NotSupportedException($"{effect} is not an effect of a get");
+        }
+    }
+
+    private void Read(int place, bool digestOnly = false, bool inSlices = false)
+    {
+        var (from, (span, trace)) = (Coordination.Participants[place], TraceAsk("read", place));
+        var item = new ReadItem(Key, from.FallbackFor, digestOnly) { Trace = trace };
+        if (inSlices) Context.Replicas.ReadInSlices(from.Node, item, OnRead);
+        else if (!Context.Replicas.TryRead(from.Node, item, OnRead, Coordination.IsAwaited(place)))
+            Coordination.NoRoom(place, Context.Now, Context.View, Effects);
+
+        void OnRead(ReadAnswer answer, bool isLate)
+        {
+            if (!Resume(span, answer.IsFailed)) return;
+            if (Coordination.IsReplied && Context.LastWrites.MayBeSince(Key, StartedAt)) Coordination.Overtaken(Effects);
+            else if (answer.IsFailed) Coordination.Failed(place, isLate, Context.Now, Context.View, Effects);
+            else if (answer.Set is { } set) Coordination.AnsweredWhole(place, set, Effects);
+            else Coordination.AnsweredDigest(place, answer.Digest, Context.Now, Context.View, Effects);
+            RunEffects();
+        }
+    }
+
+    protected override void Decided(Outcome outcome)
+    {
+        switch (Call.Request, outcome)
+        {
+            case (PutRequest, Outcome.Found found):
+                if (QuorumPut.StartAfterRead(Context, Call, found, Coordination.First) is { } failed) Reply(failed);
+                break;
+            case (PutRequest put, Outcome.NotMet notMet):
+                var cause = put.Terms?.Operation is null ? RequestFailed.NotChecked : RequestFailed.NotRead;
+                Reply(notMet with { Reason = $"{cause}: {notMet.Reason}" });
+                break;
+            case (_, Outcome.Found found): Reply(found, ReplyOf(found, Context.Clock.NowMs)); break;
+            default: Reply(outcome); break;
+        }
+    }
+
+    private GetReply ReplyOf(Outcome.Found found, long nowMs) =>
+        new(Call.Request.Id, found.Values(nowMs), Seal(found.Merged), found.Answered) { Data = found.Data(nowMs) };
+}

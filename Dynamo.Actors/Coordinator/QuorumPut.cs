@@ -1,0 +1,203 @@
+using System.Numerics;
+using Akka.Actor;
+using Akka.Event;
+using Dynamo.Actors.Storage;
+using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.DataTypes;
+using Dynamo.Core.Requests;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Coordinator;
+
+/// <summary>
+/// A put or delete: the local store assigns the dot, the rest of the preference list merges the result, and the client
+/// gets its reply at W acknowledgements. A fallback replaces each replica that fails, and keeps a hint.
+/// </summary>
+internal sealed class QuorumPut : QuorumRequest
+{
+    private readonly PutRequest _put;
+    private readonly Write _write;
+    private readonly ConflictMode _conflicts;
+    private VersionSet _observed = VersionSet.Empty;
+    private ConditionCheck? _check;
+
+    private QuorumPut(RequestContext context, ClientCall call, BucketOptions bucket, Write write)
+        : base(context, call)
+    {
+        (_put, _write) = ((PutRequest)call.Request, write);
+        // The bucket may have become last-write-wins since admission, and an update must never be restamped.
+        _conflicts = _put.Terms?.Operation is null ? bucket.Conflicts : ConflictMode.Siblings;
+        Coordination = new(Key, _put.Quorum.Over(bucket.Quorum), write.Context, call.Deadline, context.View);
+    }
+
+    public override PutCoordination Coordination { get; }
+
+    private bool IsConditional => _put.Terms is { Condition: not PutCondition.None };
+
+    /// <summary>Starts the put, or the read that a conditional put or a data type update needs first.</summary>
+    public static void Start(RequestContext context, ClientCall call)
+    {
+        var (request, view) = ((PutRequest)call.Request, context.View);
+        var bucket = context.OptionsOf(request.Key.Bucket);
+        var put = new QuorumPut(context, call, bucket, WriteOf(context, request, bucket));
+        var read = request.Terms?.Operation is null || put.Coordination.Participants[0].Node != view.Self ? null
+            : GetCoordination.BeforeUpdate(request.Key, request.Quorum.Over(bucket.Quorum), call.Deadline, view);
+        var checksHere = put.IsConditional && (request.IsForwarded || put.Coordination.First == view.Self);
+        if (checksHere || read is not null) QuorumGet.Start(context, call, read);
+        else put.Begin(mayRelay: !request.IsForwarded);
+    }
+
+    /// <param name="first">The first node of the read's preference list.</param>
+    /// <returns>Null, unless the put's condition does not hold.</returns>
+    public static Outcome? StartAfterRead(RequestContext context, ClientCall call, Outcome.Found found, NodeId first)
+    {
+        var (request, self) = ((PutRequest)call.Request, context.View.Self);
+        var (condition, bucket) = (request.Terms!.Condition, context.OptionsOf(request.Key.Bucket));
+        var write = WriteOf(context, request, bucket);
+        if (condition.WhyNot(found.Merged, write, context.Clock.NowMs) is { } reason)
+            return new Outcome.ConditionFailed(reason, found.Merged);
+        try
+        {
+            if (condition != PutCondition.None)
+            {
+                var put = new QuorumPut(context, call, bucket, condition.Extend(write, found.Merged));
+                put._check = new ConditionCheck(self, first == self, found.Answered);
+                put.Begin(mayRelay: false);
+            }
+            // A duplicate of an update may have been admitted during the read.
+            else if (!context.Admission.IsDuplicate(request))
+            {
+                new QuorumPut(context, call, bucket, write) { _observed = found.Merged }.Begin(!request.IsForwarded);
+            }
+        }
+        catch (BadQuorumException e)
+        {
+            // The bucket or the ring changed during the read.
+            context.Admission.Reject(call, FailureKind.BadRequest, e.Message);
+        }
+        return null;
+    }
+
+    private static Write WriteOf(RequestContext context, PutRequest put, BucketOptions bucket)
+    {
+        var ttlMs = put.IsDelete ? 0 : put.Terms?.TtlMs ?? bucket.TtlMs;
+        return new Write(
+            context.Tokens.Open(put.Context, put.Key), put.Value, put.IsDelete, put.WriteId,
+            context.System.Scheduler.Now.ToUnixTimeMilliseconds(), ttlMs == 0 ? 0 : context.Clock.TtlStartMs + ttlMs);
+    }
+
+    private void Begin(bool mayRelay)
+    {
+        Coordination.Begun(isForwarded: !mayRelay, IsConditional, Context.View, Effects);
+        Begin();
+    }
+
+    protected override void Run(Effect effect)
+    {
+        switch (effect)
+        {
+            case Effect.Mint: Mint(again: null); break;
+            case Effect.Store store: Replicate(store.Place); break;
+            case Effect.Restamp restamp: Mint(restamp.Again); break;
+            case Effect.Renew renew:
+                var to = Coordination.Participants[renew.Place];
+                Context.Replicas.TryWrite(to.Node, Item(to.FallbackFor));
+                break;
+            case Effect.ForwardToIncoming forward: CopyToFutureOwner(forward.Node); break;
+            case Effect.KeepHint keep: Context.Replicas.TryWrite(Context.View.Self, Item(keep.Node)); break;
+            case Effect.PassOn pass:
+                Context.Admission.RecentWrites.PassedOn(_put.WriteId, _put.Id);
+                Context.Delegate(Call, Relay.StartAsync(Context, Call, pass.Node, Coordination.Participants.Length));
+                break;
+            case Effect.WarnOfSiblings warning: Warn(warning.Siblings, warning.Limit); break;
+            default: throw new NotSupportedException($"{effect} is not an effect of a put");
+        }
+    }
+
+    private void Mint(StampAgain? again)
+    {
+        var (limits, (span, trace)) = (Context.Settings.Limits, TraceAsk("mint", 0));
+        var terms = _put.Terms is not { } asked ? null : new MintTerms(
+            Context.Clock.NowMs, asked.Condition, asked.Operation, limits.Requests.MaxValueBytes, asked.IsAgain)
+        { Observed = _observed, KeepsExpiry = asked.KeepsExpiry, MaxMergedBytes = Context.MaxSiblingBytes };
+        var key = new RecordKey(Key, Coordination.Participants[0].FallbackFor);
+        var item = new MintItem(new Mint(key, _write, _conflicts, limits.RecordBytes, again, terms)) { Trace = trace };
+        Context.LastWrites.Wrote(Key, Context.Now);
+        if (Context.Replicas.TryMint(item, OnAssigned, OnCommitted)) Context.Admission.RecentWrites.Begun(_put.WriteId);
+        else Coordination.NoRoomToMint(Effects);
+
+        // Replication starts here, so that all replicas fsync at the same time.
+        void OnAssigned(Applied applied)
+        {
+            if (!Resume(span: null, isFailed: false)) return;
+            Coordination.Named(applied, item.MaySpreadEarly, Bucket, Context.View, Effects);
+            RunEffects();
+        }
+
+        void OnCommitted(Applied? applied, bool isSynced, Exception? failure)
+        {
+            if (!Resume(span, applied is null)) return;
+            var mayHaveCommitted = failure?.GetBaseException() is StoreException { MayHaveCommitted: true };
+            if (applied is not null) Coordination.Minted(applied, isSynced, Bucket, Context.View, Effects);
+            else Coordination.NotMinted(failure!.Message, failure is AskTimeoutException, Effects, mayHaveCommitted);
+            RunEffects();
+        }
+    }
+
+    private void Replicate(int place)
+    {
+        var (to, (span, trace)) = (Coordination.Participants[place], TraceAsk("write", place));
+        if (!Context.Replicas.TryWrite(to.Node, Item(to.FallbackFor, trace), OnWritten, Coordination.IsAwaited(place)))
+            Coordination.NoRoom(place, Context.Now, Context.View, Effects);
+
+        void OnWritten(WriteOutcome outcome, long? keptMs, bool isLate)
+        {
+            if (!Resume(span, outcome == WriteOutcome.Refused)) return;
+            if (outcome == WriteOutcome.Refused) Coordination.Failed(place, isLate, Context.Now, Context.View, Effects);
+            else Coordination.StoredAt(place, outcome == WriteOutcome.Synced, Effects, keptMs);
+            RunEffects();
+        }
+    }
+
+    // The copy counts in no quorum, and its response may arrive after the put is over.
+    private void CopyToFutureOwner(NodeId node)
+    {
+        var isQueued = Context.Replicas.TryWrite(node, Item(hintFor: null), (outcome, _, _) =>
+        {
+            Coordination.IncomingAnswered(node, isTaken: outcome != WriteOutcome.Refused, Effects);
+            RunEffects();
+        });
+        if (!isQueued) Coordination.IncomingAnswered(node, isTaken: false, Effects);
+    }
+
+    protected override void Decided(Outcome outcome)
+    {
+        if (outcome.IsRefusal) Context.Admission.RecentWrites.Refused(_put.WriteId, _put.Id);
+        Reply(outcome, outcome is Outcome.Stored stored ? ReplyOf(stored) : null);
+    }
+
+    private PutReply ReplyOf(Outcome.Stored stored) =>
+        new(_put.Id, Context.Tokens.Seal(Coordination.Seen, Key), stored.Needed, stored.Receipt())
+        {
+            Check = _check,
+            Counter = _put.Terms?.Operation is not DataOperation.Add ? null
+                : TypedSiblings.Of(Coordination.Stored!, Context.Clock.NowMs).Values
+                    .Select(value => value.View).OfType<DataView.Counter>().FirstOrDefault()?.Value,
+        };
+
+    private WriteItem Item(NodeId? hintFor, TraceParent? trace = null) =>
+        new(Key, Coordination.Stored!, hintFor, _conflicts, WriteCause.Put) { Trace = trace };
+
+    private void Warn(int siblings, int limit)
+    {
+        NodeMetrics.SiblingWarnings.Add(1, Context.Node.Meter.BucketTag(Key.Bucket));
+        // Logs with exponential back-off: at 1, 2, 4, … siblings over the limit.
+        if (!BitOperations.IsPow2(siblings - limit)) return;
+        Context.Log.Warning(
+            "key {0} has {1} siblings, more than {2}: check that writers send contexts", Key, siblings, limit);
+    }
+}

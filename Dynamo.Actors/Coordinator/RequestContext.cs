@@ -1,0 +1,78 @@
+using Akka.Actor;
+using Akka.Event;
+using Dynamo.Actors.Background;
+using Dynamo.Actors.Membership;
+using Dynamo.Actors.Settings;
+using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Requests;
+using Dynamo.Core.Versioning;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Coordinator;
+
+/// <summary>The parts of a node that its coordinators share. All are thread-safe.</summary>
+public sealed record NodeServices(
+    DynamoSettings Settings, IActorRef Replica, IActorRef Hints, BackgroundPace Pace, PeerTraffic Traffic,
+    RequestMeter Meter);
+
+/// <summary>The state of one coordinator that its requests use. Only the coordinator's turns may touch it.</summary>
+internal sealed class RequestContext : IDisposable
+{
+    public RequestContext(NodeServices node, IActorContext actor)
+    {
+        (Node, System, Log) = (node, actor.System, actor.GetLogger());
+        View = new ClusterView(Settings.Node.Id, ClusterState.Empty, []);
+        Clock = new ExpiryClock(System.Scheduler);
+        Tokens = new ContextToken(Settings.Cluster.Secret.AsSpan());
+        Asks = new PendingAsks(actor.Self);
+        Replicas = new Replicas(node, System, Asks, View);
+        Replies = new Replies(Settings);
+        Admission = new RequestAdmission(this);
+        var frameBytes = System.Settings.Config.GetByteSize(AgreedSettings.FrameSize, null) ?? 0;
+        MaxSiblingBytes = (int)frameBytes - DynamoSettings.MessageOverhead;
+        BeginTurn();
+    }
+
+    public NodeServices Node { get; }
+    public DynamoSettings Settings => Node.Settings;
+    public ActorSystem System { get; }
+    public ILoggingAdapter Log { get; }
+    public ClusterView View { get; set; }
+    public ExpiryClock Clock { get; }
+    public ContextToken Tokens { get; }
+    public RequestAdmission Admission { get; }
+    public IndexedSet<QuorumRequest> Quorums { get; } = new();
+    public PendingAsks Asks { get; }
+    public Replicas Replicas { get; }
+    public Replies Replies { get; }
+    public LastWrites LastWrites { get; } = new();
+
+    /// <summary>The largest value that fits a frame.</summary>
+    public int MaxSiblingBytes { get; }
+
+    /// <summary>The monotonic clock at the start of the turn.</summary>
+    public TimeSpan Now { get; private set; }
+
+    /// <summary>The request being processed, which is blamed if the actor fails.</summary>
+    public QuorumRequest? Current { get; set; }
+
+    public void BeginTurn() => (Now, Current) = (System.Scheduler.MonotonicClock, null);
+
+    public BucketOptions OptionsOf(string bucket) => View.State.OptionsOf(bucket, Settings.Bucket);
+
+    /// <summary>Replies with the result of a listing or relay. The call counts as in flight until then.</summary>
+    public void Delegate(ClientCall call, Task<ClientReply> work)
+    {
+        Admission.Delegated.Add(call);
+        Asks.Await(call, work, (reply, failure) =>
+        {
+            Admission.Delegated.Remove(call);
+            if (reply is not null) Replies.Add(call.Client, reply);
+            else Replies.AddFailure(call, failure!);
+        });
+    }
+
+    public void Dispose() => Tokens.Dispose();
+}
