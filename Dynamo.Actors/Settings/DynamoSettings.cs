@@ -5,7 +5,6 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Akka.Configuration;
 using Akka.Remote;
-using Dynamo.Actors.Storage;
 using Dynamo.Core.Background;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
@@ -97,6 +96,9 @@ public sealed partial record DynamoSettings(
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
+    // A larger set travels in slices. With the largest value and batch (8 MiB each), a slice fits a 16 MiB frame.
+    internal const int SliceBytes = 4 << 20;
+
     // Room in a message for keys, names of writes and the envelope.
     internal const int MessageOverhead = 1 << 20;
 
@@ -161,7 +163,7 @@ public sealed partial record DynamoSettings(
     private static void CheckFrame(Config given, DynamoSettings settings)
     {
         if (!given.HasPath(AgreedSettings.FrameSize)) return;
-        int[] bounds = [RecordSizes.SliceBytes, settings.Limits.Requests.MaxValueBytes, settings.Limits.BatchBytes, settings.Transfers.ChunkBytes, settings.Gossip.MaxMessageBytes];
+        int[] bounds = [SliceBytes, settings.Limits.Requests.MaxValueBytes, settings.Limits.BatchBytes, settings.Transfers.ChunkBytes, settings.Gossip.MaxMessageBytes];
         var needed = bounds.Max() + MessageOverhead;
         if (new SettingsReader(given, Transport).Size("maximum-frame-size", 0, int.MaxValue) < needed)
             throw new SettingsException($"{AgreedSettings.FrameSize} = {given.GetString(AgreedSettings.FrameSize)} is less than {needed} bytes, which the largest value and batch need (dynamo.limits)");

@@ -1,3 +1,4 @@
+using Dynamo.Actors.Settings;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -8,8 +9,7 @@ namespace Dynamo.Actors.Storage;
 /// <summary>Estimated sizes of records in messages between nodes.</summary>
 internal static class RecordSizes
 {
-    /// <summary>A set larger than this travels in slices. With the largest value (8 MiB) and batch (8 MiB) it stays below the frame of 16 MiB.</summary>
-    public const int SliceBytes = 4 << 20;
+    public const int SliceBytes = DynamoSettings.SliceBytes;
 
     private const int RecordOverhead = 32;
 
