@@ -196,7 +196,8 @@ public sealed partial class DynamoClient : IAsyncDisposable
         var asked = settings ?? RequestSettings.Default;
         try
         {
-            return AskAsync(form, new GetRequest(0, key.Unplaced(), asked, 0), asked, cancellation);
+            var get = new GetRequest(0, key.Unplaced(), asked, 0) { WantsMetadata = true };
+            return AskAsync(form, get, asked, cancellation);
         }
         catch (Exception e)
         {
@@ -212,12 +213,33 @@ public sealed partial class DynamoClient : IAsyncDisposable
         try
         {
             if (asked.Ttl is { } ttl && !isDelete) terms = (terms ?? new PutTerms()) with { TtlMs = Checked(ttl) };
-            return AskAsync(form, new PutRequest(0, key.Unplaced(), context.Token, value, isDelete, NextWriteId(), asked, 0, Terms: terms), asked, cancellation);
+            var put = new PutRequest(
+                0, key.Unplaced(), context.Token, value, isDelete, NextWriteId(), asked, 0, Terms: terms);
+            if (isDelete || terms?.Operation is not null || ContentOf(asked) is not { } content)
+                return AskAsync(form, put, asked, cancellation);
+            var first = AskAsync(form, put with { Content = content }, asked, cancellation);
+            return OrWithoutContentAsync(first, form, put, asked, cancellation);
         }
         catch (Exception e)
         {
             return form.Failed(e);
         }
+    }
+
+    private static ContentHeaders? ContentOf(RequestSettings settings) =>
+        ContentHeaders.WhyNot(settings.ContentType, settings.ContentEncoding) is { } reason
+            ? throw new DynamoBadRequestException(reason)
+            : ContentHeaders.Of(settings.ContentType, settings.ContentEncoding);
+
+    // A node of e485c56 rejects content headers as an invalid TTL (see ClientCodec), and gets the bare value instead.
+    private async Task<T> OrWithoutContentAsync<T>(
+        Task<T> first, ResultForm<T> form, PutRequest bare, RequestSettings asked, CancellationToken cancellation)
+    {
+        await ((Task)first).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var error = first.IsCompletedSuccessfully
+            ? (await first.ConfigureAwait(false) as DynamoResult<PutResult>)?.Error : first.Exception?.InnerException;
+        var isOld = error is DynamoBadRequestException && error.Message.StartsWith("ttl = ", StringComparison.Ordinal);
+        return await (isOld ? AskAsync(form, bare, asked, cancellation) : first).ConfigureAwait(false);
     }
 
     private ulong NextWriteId()

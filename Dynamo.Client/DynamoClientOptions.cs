@@ -99,4 +99,10 @@ public sealed record RequestSettings(
 {
     /// <summary>Keeps everything the bucket and the client set.</summary>
     public static readonly RequestSettings Default = new();
+
+    /// <summary>The media type to store with the value of a put: up to 255 printable ASCII characters.</summary>
+    public string? ContentType { get; init; }
+
+    /// <summary>As <see cref="ContentType"/>, for a coding such as gzip that the caller has applied.</summary>
+    public string? ContentEncoding { get; init; }
 }

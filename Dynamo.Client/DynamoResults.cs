@@ -15,8 +15,31 @@ public sealed record GetResult(IReadOnlyList<ReadOnlyMemory<byte>> Values, Dynam
     /// </summary>
     public IReadOnlyList<DynamoData> Data { get; init; } = [];
 
+    /// <summary>The content type, encoding and remaining TTL of each of the <see cref="Values"/>, in order.</summary>
+    public IReadOnlyList<ValueMetadata> Metadata
+    {
+        get => field.Count == Values.Count ? field : [.. Values.Select(_ => ValueMetadata.None)];
+        init;
+    } = [];
+
+    /// <summary>Time until the last part of <see cref="Data"/> expires; null: never.</summary>
+    public TimeSpan? DataTtl { get; init; }
+
+    /// <summary>False if a node of an older release answered: content types and TTLs are unknown, and null.</summary>
+    public bool HasMetadata { get; init; } = true;
+
     /// <summary>True when there is at least one value.</summary>
     public bool IsFound => Values.Count + Data.Count > 0;
+}
+
+/// <summary>What is stored with a value.</summary>
+/// <param name="ContentType">The put's <see cref="RequestSettings.ContentType"/>.</param>
+/// <param name="ContentEncoding">The put's <see cref="RequestSettings.ContentEncoding"/>.</param>
+/// <param name="Ttl">Time from the get until the value expires; null: never.</param>
+public sealed record ValueMetadata(string? ContentType, string? ContentEncoding, TimeSpan? Ttl)
+{
+    /// <summary>No content type, encoding or expiry.</summary>
+    public static readonly ValueMetadata None = new(null, null, null);
 }
 
 /// <summary>The receipt of a put or a delete.</summary>

@@ -39,8 +39,17 @@ internal static class ResultForm
     private static GetResult GetOf(ClientReply reply)
     {
         var got = (GetReply)reply;
-        return new GetResult(got.Values, new DynamoContext(got.Context), got.Answered) { Data = got.Data.IsEmpty ? [] : [.. got.Data.Select(DynamoData.Of)] };
+        return new GetResult(got.Values, new DynamoContext(got.Context), got.Answered)
+        {
+            Data = got.Data.IsEmpty ? [] : [.. got.Data.Select(DynamoData.Of)],
+            Metadata = got.Metadata is { Values: { IsEmpty: false } values }
+                ? [.. values.Select(v => new ValueMetadata(v.Content?.Type, v.Content?.Encoding, TtlOf(v.TtlMs)))] : [],
+            DataTtl = TtlOf(got.Metadata?.DataTtlMs ?? 0),
+            HasMetadata = got.Metadata is not null,
+        };
     }
+
+    private static TimeSpan? TtlOf(long ms) => ms == 0 ? null : TimeSpan.FromMilliseconds(ms);
 
     private static PutResult PutOf(ClientReply reply)
     {

@@ -28,7 +28,7 @@ public static class SetSlices
         var siblings = set.Siblings;
         var start = after is { } dot ? siblings.Count(s => s.Dot.CompareTo(dot) <= 0) : 0;
         var (end, room) = (start, new ByteBudget(maxBytes));
-        while (end < siblings.Length && room.TryTake(VersionSet.SiblingBytes + siblings[end].Value.Length)) end++;
+        while (end < siblings.Length && room.TryTake(siblings[end].Bytes)) end++;
         if (after is null && end == siblings.Length) return (set, null);
 
         var taken = siblings[start..end];

@@ -11,12 +11,18 @@ namespace Dynamo.Core.Versioning;
 public sealed record Sibling(
     Dot Dot, ReadOnlyMemory<byte> Value, bool IsTombstone, ulong WriteId, long TimestampMs, long ExpiresMs = 0, bool IsTyped = false)
 {
+    public ContentHeaders? Content { get; init; }
+
+    /// <summary>Approximate encoded size.</summary>
+    internal int Bytes => VersionSet.SiblingBytes + Value.Length + (Content?.Bytes ?? 0);
+
     public bool IsLive(long nowMs) => !IsTombstone && !IsExpired(nowMs);
 
     public bool IsExpired(long nowMs) => ExpiresMs != 0 && nowMs >= ExpiresMs;
 
     /// <summary>The sibling without its value. It keeps its dot, so that replicas that do this at different times still hold the same set.</summary>
-    public Sibling Buried() => this with { Value = default, IsTombstone = true, ExpiresMs = 0, IsTyped = false };
+    public Sibling Buried() =>
+        this with { Value = default, IsTombstone = true, ExpiresMs = 0, IsTyped = false, Content = null };
 
     public bool Equals(Sibling? other) => other is not null && Dot == other.Dot;
 

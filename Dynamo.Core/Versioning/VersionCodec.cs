@@ -26,9 +26,11 @@ public static class VersionCodec
         All = 31,
     }
 
-    public static void Write(ByteWriter to, CausalContext context)
+    public static void Write(ByteWriter to, CausalContext context) => Write(to, context, []);
+
+    private static void Write(ByteWriter to, CausalContext context, ImmutableArray<Dot> extraEntries)
     {
-        WriteDots(to, context.Vector);
+        WriteDots(to, context.Vector.AddRange(extraEntries));
         to.Varint((ulong)context.Cloud.Length);
         foreach (var run in context.Cloud)
         {
@@ -37,9 +39,10 @@ public static class VersionCodec
         }
     }
 
-    public static CausalContext ReadContext(ref ByteReader from)
+    public static CausalContext ReadContext(ref ByteReader from) => ReadContext(ref from, ReadDots(ref from));
+
+    private static CausalContext ReadContext(ref ByteReader from, ImmutableArray<Dot> vector)
     {
-        var vector = ReadDots(ref from);
         var runs = from.ListLength(StoreBytes + 3);
         if (runs == 0) return CausalContext.OfSorted(vector, []);
         var cloud = new DotRun[runs];
@@ -54,18 +57,21 @@ public static class VersionCodec
 
     public static void Write(ByteWriter to, VersionSet set)
     {
-        Write(to, set.Clock);
+        Write(to, set.Clock, ContentEntries.Of(set.Siblings));
         to.Varint((ulong)set.Siblings.Length);
         foreach (var sibling in set.Siblings) Write(to, sibling);
     }
 
     public static VersionSet ReadVersionSet(ref ByteReader from)
     {
-        var clock = ReadContext(ref from);
+        var vector = ReadDots(ref from);
+        var contents = ByteReader.OfLent(ContentEntries.Take(ref vector));
+        var clock = ReadContext(ref from, vector);
         var siblings = new Sibling[from.ListLength(StoreBytes)];
         for (var i = 0; i < siblings.Length; i++)
         {
             siblings[i] = ReadSibling(ref from);
+            if (!contents.AtEnd) siblings[i] = siblings[i] with { Content = ContentHeaders.Read(ref contents) };
             if (!clock.Covers(siblings[i].Dot)) throw new MalformedBytesException("a sibling that its own clock has not seen");
         }
         return new VersionSet(clock, ImmutableCollectionsMarshal.AsImmutableArray(siblings));

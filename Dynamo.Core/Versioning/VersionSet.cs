@@ -8,8 +8,11 @@ namespace Dynamo.Core.Versioning;
 public sealed record Write(
     CausalContext Context, ReadOnlyMemory<byte> Value, bool IsTombstone, ulong WriteId, long TimestampMs, long ExpiresMs = 0, bool IsTyped = false)
 {
+    public ContentHeaders? Content { get; init; }
+
     /// <summary>The sibling that the write makes.</summary>
-    public Sibling Under(Dot dot) => new(dot, Value, IsTombstone, WriteId, TimestampMs, ExpiresMs, IsTyped);
+    public Sibling Under(Dot dot) =>
+        new(dot, Value, IsTombstone, WriteId, TimestampMs, ExpiresMs, IsTyped) { Content = Content };
 }
 
 /// <summary>
@@ -55,7 +58,8 @@ public sealed class VersionSet : IEquatable<VersionSet>
     }
 
     /// <summary>Approximate bytes of the set in its binary form, names of writes included.</summary>
-    public long Bytes => ValueBytes + ((long)SiblingBytes * Siblings.Length) + (DotBytes * (Clock.Vector.Length + (2L * Clock.Cloud.Length)));
+    public long Bytes => Siblings.Aggregate(0L, (sum, sibling) => sum + sibling.Bytes)
+        + (DotBytes * (Clock.Vector.Length + (2L * Clock.Cloud.Length)));
 
     /// <summary>True when a sibling is a delete or was buried.</summary>
     public bool HasTombstone => Siblings.Any(s => s.IsTombstone);
@@ -72,6 +76,16 @@ public sealed class VersionSet : IEquatable<VersionSet>
     /// <summary>When the last living sibling expires; 0: never; null: none lives.</summary>
     internal long? LatestExpiry(long nowMs) =>
         Siblings.Where(s => s.IsLive(nowMs)).MaxBy(s => s.ExpiresMs == 0 ? long.MaxValue : s.ExpiresMs)?.ExpiresMs;
+
+    /// <summary>The live siblings that are not data types. A resent write may have two dots, but counts once.</summary>
+    internal ImmutableArray<Sibling> PlainValues(long nowMs)
+    {
+        if (Siblings is [{ IsTyped: false } lone] && lone.IsLive(nowMs)) return Siblings;
+        var (values, writes) = (ImmutableArray.CreateBuilder<Sibling>(Siblings.Length), new HashSet<ulong>());
+        foreach (var s in Siblings)
+            if (s.IsLive(nowMs) && !s.IsTyped && (s.WriteId == 0 || writes.Add(s.WriteId))) values.Add(s);
+        return values.DrainToImmutable();
+    }
 
     public bool HasExpired(long nowMs) => Siblings.Any(s => s.IsExpired(nowMs));
 

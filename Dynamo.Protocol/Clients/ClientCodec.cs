@@ -19,6 +19,15 @@ internal static class ClientCodec
     // request for its TTL, whereas an unknown flag would make them drop its whole batch.
     private const long KeepExpiry = 1L << 62;
 
+    // Likewise in the TTL field: content headers precede the context, inside its length.
+    private const long HasContent = 1L << 61;
+    private const long TtlFlags = KeepExpiry | HasContent;
+
+    // Prefix of a get's reply.
+    private const byte WithMetadata = 9;
+
+    private static readonly PutTerms NoTerms = new();
+
     [Flags]
     private enum Terms : byte
     {
@@ -80,22 +89,44 @@ internal static class ClientCodec
             to.Count(list.TimeoutMs);
             return;
         }
-        to.Byte(request switch { PutRequest { Terms: not null } => PutOnTerms, PutRequest { IsDelete: true } => Delete, PutRequest => Put, _ => Get });
+        to.Byte(request switch { PutRequest { Terms: not null } or PutRequest { Content: not null } => PutOnTerms, PutRequest { IsDelete: true } => Delete, PutRequest => Put, _ => Get });
         to.Count(request.Id);
         to.Key(request.Key);
         to.Count(request.TimeoutMs);
-        to.Bool(request.IsForwarded);
+        // Gets are never forwarded, so older nodes ignore this byte in them.
+        to.Bool(request is GetRequest get ? get.WantsMetadata : request.IsForwarded);
         Write(to, request.Quorum);
         if (request is not PutRequest put) return;
         to.Fixed64(put.WriteId);
-        to.Bytes(put.Context.Span);
-        if (put.Terms is { } terms) Write(to, put, terms);
+        to.Bytes(ContextField(put));
+        if (put is not { Terms: null, Content: null }) Write(to, put, put.Terms ?? NoTerms);
         if (!put.IsDelete && put.Terms?.Operation is null) to.Bytes(put.Value.Span);
+    }
+
+    private static ReadOnlySpan<byte> ContextField(PutRequest put)
+    {
+        if (put.Content is null) return put.Context.Span;
+        var field = new ByteWriter(put.Content.Bytes + put.Context.Length);
+        ContentHeaders.Write(field, put.Content);
+        field.Append(put.Context.Span);
+        return field.Written;
+    }
+
+    private static PutRequest SplitContextField(PutRequest put)
+    {
+        var field = new ByteReader(put.Context);
+        return put with
+        {
+            Content = ContentHeaders.Read(ref field),
+            Context = put.Context[^field.Left..],
+            Terms = put.Terms == NoTerms ? null : put.Terms,
+        };
     }
 
     private static void Write(ByteWriter to, PutRequest put, PutTerms terms)
     {
-        var ttlField = terms.KeepsExpiry ? KeepExpiry + (terms.TtlMs + 1 ?? 0) : terms.TtlMs;
+        var flags = (terms.KeepsExpiry ? KeepExpiry : 0) | (put.Content is null ? 0 : HasContent);
+        var ttlField = flags != 0 ? flags + (terms.TtlMs + 1 ?? 0) : terms.TtlMs;
         to.Byte((byte)(
             (put.IsDelete ? Terms.IsDelete : Terms.None) | (ttlField is null ? Terms.None : Terms.HasTtl)
             | (terms.Operation is null ? Terms.None : Terms.HasOperation) | (terms.IsAgain ? Terms.IsAgain : Terms.None)));
@@ -121,16 +152,17 @@ internal static class ClientCodec
         var timeout = from.Int();
         var forwarded = from.Bool();
         var quorum = ReadQuorum(ref from);
-        if (kind == Get) return new GetRequest(id, key, quorum, timeout, forwarded);
+        if (kind == Get) return new GetRequest(id, key, quorum, timeout) { WantsMetadata = forwarded };
         var writeId = from.Fixed64();
         var context = from.Bytes();
-        var isDelete = kind == Delete;
-        var terms = kind == PutOnTerms ? ReadTerms(ref from, out isDelete) : null;
+        var (isDelete, hasContent) = (kind == Delete, false);
+        var terms = kind == PutOnTerms ? ReadTerms(ref from, out isDelete, out hasContent) : null;
         var value = isDelete || terms?.Operation is not null ? default : from.KeptBytes();
-        return new PutRequest(id, key, context, value, isDelete, writeId, quorum, timeout, forwarded, terms);
+        var put = new PutRequest(id, key, context, value, isDelete, writeId, quorum, timeout, forwarded, terms);
+        return hasContent ? SplitContextField(put) : put;
     }
 
-    private static PutTerms ReadTerms(ref ByteReader from, out bool isDelete)
+    private static PutTerms ReadTerms(ref ByteReader from, out bool isDelete, out bool hasContent)
     {
         var terms = (Terms)from.Byte();
         if (terms > Terms.All) throw new MalformedBytesException($"unknown terms {(byte)terms}");
@@ -138,12 +170,14 @@ internal static class ClientCodec
         var condition = from.Byte() is var asked && asked <= (byte)PutCondition.IfContext
             ? (PutCondition)asked : throw new MalformedBytesException($"unknown condition {asked}");
         long? ttl = terms.HasFlag(Terms.HasTtl) ? from.Count() : null;
+        var flags = (ttl ?? 0) & TtlFlags;
+        hasContent = (flags & HasContent) != 0;
         return new PutTerms(
             condition,
-            ttl switch { KeepExpiry => null, > KeepExpiry => ttl - KeepExpiry - 1, _ => ttl },
+            flags == 0 ? ttl : ttl == flags ? null : ttl - flags - 1,
             terms.HasFlag(Terms.HasOperation) ? DataCodec.ReadOperation(ref from) : null,
             terms.HasFlag(Terms.IsAgain),
-            KeepsExpiry: ttl >= KeepExpiry);
+            KeepsExpiry: (flags & KeepExpiry) != 0);
     }
 
     // One byte for the common request that overrides nothing.
@@ -168,6 +202,7 @@ internal static class ClientCodec
         switch (reply)
         {
             case GetReply got:
+                if (got.Metadata is { } metadata) Write(to, metadata);
                 to.Byte(!got.Data.IsEmpty ? GotData : got.HasMore ? GotPart : Got);
                 to.Count(got.Id);
                 to.Count(got.Answered);
@@ -214,6 +249,8 @@ internal static class ClientCodec
     private static ClientReply ReadReply(ref ByteReader from, ref ReceiptReader receipts)
     {
         var kind = from.Byte();
+        var metadata = kind == WithMetadata ? ReadMetadataOf(ref from) : null;
+        if (metadata is not null) kind = from.Byte();
         var id = from.Count();
         switch (kind)
         {
@@ -222,7 +259,10 @@ internal static class ClientCodec
                 var context = from.Bytes();
                 var values = ImmutableArray.CreateBuilder<ReadOnlyMemory<byte>>(from.ListLength());
                 while (values.Count < values.Capacity) values.Add(from.Bytes());
-                var got = new GetReply(id, values.MoveToImmutable(), context, answered, kind == GotPart || (kind == GotData && from.Bool()));
+                var got = new GetReply(id, values.MoveToImmutable(), context, answered, kind == GotPart || (kind == GotData && from.Bool()))
+                {
+                    Metadata = metadata,
+                };
                 return kind == GotData ? got with { Data = ReadData(ref from) } : got;
             case Done or DoneOnTerms:
                 var w = from.Int();
@@ -239,6 +279,27 @@ internal static class ClientCodec
             default:
                 throw new MalformedBytesException($"unknown reply kind {kind}");
         }
+    }
+
+    private static void Write(ByteWriter to, ReadMetadata metadata)
+    {
+        to.Byte(WithMetadata);
+        to.Count(metadata.DataTtlMs);
+        to.Count(metadata.Values.Length);
+        foreach (var value in metadata.Values)
+        {
+            ContentHeaders.Write(to, value.Content);
+            to.Count(value.TtlMs);
+        }
+    }
+
+    private static ReadMetadata ReadMetadataOf(ref ByteReader from)
+    {
+        var (dataTtlMs, count) = (from.Count(), from.ListLength(3));
+        if (dataTtlMs == 0 && count == 0) return ReadMetadata.None;
+        var values = ImmutableArray.CreateBuilder<SiblingMetadata>(count);
+        while (values.Count < count) values.Add(new SiblingMetadata(ContentHeaders.Read(ref from), from.Count()));
+        return new ReadMetadata(values.MoveToImmutable(), dataTtlMs);
     }
 
     private static ImmutableArray<DataView> ReadData(ref ByteReader from)

@@ -53,6 +53,9 @@ public sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quorum,
     : ClientRequest(Id, Key, Quorum, TimeoutMs, IsForwarded)
 {
     public override string Operation => "get";
+
+    /// <summary>The client can read <see cref="GetReply.Metadata"/>.</summary>
+    public bool WantsMetadata { get; init; }
 }
 
 /// <summary>A put, or with <paramref name="IsDelete"/> a delete.</summary>
@@ -65,6 +68,8 @@ public sealed record PutRequest(
     : ClientRequest(Id, Key, Quorum, TimeoutMs, IsForwarded)
 {
     public override string Operation => IsDelete ? "delete" : Terms?.Operation is null ? "put" : "update";
+
+    public ContentHeaders? Content { get; init; }
 
     /// <inheritdoc cref="LargePuts"/>
     public bool IsLarge => Value.Length >= LargePuts.LeastBytes;
@@ -105,6 +110,9 @@ public sealed record GetReply(long Id, ImmutableArray<ReadOnlyMemory<byte>> Valu
 {
     /// <summary>The values of data types, one of each kind: usually none, or the only value.</summary>
     public ImmutableArray<DataView> Data { get; init; } = [];
+
+    /// <summary>In the last reply, for the values of all replies. Null: not requested, or the node is older.</summary>
+    public ReadMetadata? Metadata { get; init; }
 }
 
 /// <param name="W">The number of nodes needed.</param>

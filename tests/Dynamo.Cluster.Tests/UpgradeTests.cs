@@ -92,6 +92,9 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
 internal sealed class UpgradeLoad
 {
     private const int Writers = 4;
+
+    // Old nodes must take values with a content type as coordinators, as replicas, and after a rollback.
+    private static readonly RequestSettings Text = new() { ContentType = "text/plain" };
     private readonly DynamoClient _dynamo;
     private readonly CancellationTokenSource _over = new();
     private readonly ConcurrentDictionary<string, string> _acknowledged = new();
@@ -138,7 +141,7 @@ internal sealed class UpgradeLoad
         for (var i = 0; !_over.IsCancellationRequested; i++)
         {
             var value = $"{i}";
-            await CallAsync($"new:{writer}:{i}", value, async key => await _dynamo.PutAsync(key, Encoding.UTF8.GetBytes(value), DynamoContext.None));
+            await CallAsync($"new:{writer}:{i}", value, async key => await _dynamo.PutAsync(key, Encoding.UTF8.GetBytes(value), DynamoContext.None, Text));
             await CallAsync($"again:{writer}", value, async key => context = (await _dynamo.PutAsync(key, Encoding.UTF8.GetBytes(value), context)).Context);
             await CallAsync($"count:{writer}", $"{i + 1}", async key => await _dynamo.ApplyAsync(key, DynamoUpdate.Increment()));
             await CallAsync($"again:{writer}", value, async key => Assert.Equal(value, await ReadAsync(key)));

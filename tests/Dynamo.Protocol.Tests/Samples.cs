@@ -49,7 +49,7 @@ internal static class Samples
     {
         ["get"] = new ClientBatch([new GetRequest(1, Cart, QuorumOverrides.None, 3000)]),
         ["get, traced"] = new ClientBatch([new GetRequest(1, Cart, QuorumOverrides.None, 3000) { Trace = Trace }]),
-        ["get, all said"] = new ClientBatch([new GetRequest(long.MaxValue, StorageKey.Of("logs", [0, 255]), new QuorumOverrides(3, 2, 1, 0, null, 16), 1, true)]),
+        ["get, all said"] = new ClientBatch([new GetRequest(long.MaxValue, StorageKey.Of("logs", [0, 255]), new QuorumOverrides(3, 2, 1, 0, null, 16), 1) { WantsMetadata = true }]),
         ["put"] = new ClientBatch([new PutRequest(2, Cart, default, "apple"u8.ToArray(), false, 0x1122334455667788, QuorumOverrides.None, 3000)]),
         ["put of nothing"] = new ClientBatch([new PutRequest(3, Cart, new byte[] { 1, 2 }, default, false, 1, QuorumOverrides.None, 0)]),
         ["delete"] = new ClientBatch([new PutRequest(4, Cart, new byte[] { 1, 2 }, default, true, 1, QuorumOverrides.None, 0, true)]),
@@ -57,6 +57,12 @@ internal static class Samples
         ["two requests"] = new ClientBatch([new GetRequest(1, Cart, QuorumOverrides.None, 1), new GetRequest(2, StorageKey.Of("ü"), QuorumOverrides.None, 1)]),
         ["got"] = new ClientReplies([new GetReply(1, [Bytes("apple"), Bytes("")], new byte[] { 1 }, 2)], 0xAABBCCDDEEFF0011),
         ["got, more follow"] = new ClientReplies([new GetReply(1, [Bytes("apple")], new byte[] { 1 }, 2, HasMore: true)], 0xAABBCCDDEEFF0011),
+        ["put with content"] = new ClientBatch(
+            [Put with { Context = new byte[] { 1, 2 }, Content = ContentHeaders.Of("a/b", "br") }]),
+        ["put with content, never expires"] = new ClientBatch(
+            [Put with { Terms = new PutTerms(TtlMs: 0), Content = ContentHeaders.Of("a/b", null) }]),
+        ["got with metadata"] = new ClientReplies(
+            [new GetReply(1, [Bytes("a")], default, 2) { Metadata = new([new(ContentHeaders.Of("a/b", "br"), 5)], 7) }], 0),
         ["got nothing"] = new ClientReplies([new GetReply(1, [], default, 0)], 0),
         ["stored"] = new ClientReplies([new PutReply(2, new byte[] { 1, 2 }, 2, [new ReceiptLine(N1, null, true), new ReceiptLine(N2, new NodeId("n3"), false)])], 5),
         ["failed"] = new ClientReplies([new RequestFailed(300, FailureKind.QuorumNotMet, "1 of the 2 needed answered", 2, 1)], 5),

@@ -1,0 +1,39 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Core.Versioning;
+
+/// <summary>
+/// Encodes the siblings' content headers as version vector entries with a count of 0, eight bytes in each store id.
+/// Such entries name no write, so older releases skip them, whereas a new sibling flag would make them reject the
+/// whole message (docs/decisions/compatibility.md). They exist only in the encoded set, never in a clock or digest.
+/// </summary>
+internal static class ContentEntries
+{
+    /// <returns>The entries to append to the vector; empty if no sibling has content headers.</returns>
+    public static ImmutableArray<Dot> Of(ImmutableArray<Sibling> siblings)
+    {
+        if (siblings.All(sibling => sibling.Content is null)) return [];
+        var payload = new ByteWriter(64);
+        foreach (var sibling in siblings) ContentHeaders.Write(payload, sibling.Content);
+        while (payload.Length % sizeof(ulong) != 0) payload.Byte(0);
+
+        var words = ByteReader.OfLent(payload.Written);
+        var entries = ImmutableArray.CreateBuilder<Dot>(payload.Length / sizeof(ulong));
+        while (!words.AtEnd) entries.Add(new Dot(new Tenure(new StoreId(words.Fixed64()), 0), 0));
+        return entries.MoveToImmutable();
+    }
+
+    /// <summary>Removes the entries from the end of a decoded vector.</summary>
+    /// <returns>The encoded content headers of each sibling, in order; empty if there are none.</returns>
+    public static ReadOnlySpan<byte> Take(scoped ref ImmutableArray<Dot> vector)
+    {
+        var start = vector.Length;
+        while (start > 0 && vector[start - 1].Count == 0) start--;
+        if (start == vector.Length) return [];
+        var payload = new ByteWriter((vector.Length - start) * sizeof(ulong));
+        foreach (var entry in vector.AsSpan()[start..]) payload.Fixed64(entry.Tenure.Store.Value);
+        vector = vector[..start];
+        return payload.Written;
+    }
+}
