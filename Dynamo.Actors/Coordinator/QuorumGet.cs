@@ -1,4 +1,5 @@
 using Dynamo.Core.Requests;
+using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Coordinator;
@@ -71,5 +72,9 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
     }
 
     private GetReply ReplyOf(Outcome.Found found, long nowMs) =>
-        new(Call.Request.Id, found.Values(nowMs), Seal(found.Merged), found.Answered) { Data = found.Data(nowMs) };
+        new(Call.Request.Id, found.Values(nowMs), Seal(found.Merged), found.Answered)
+        {
+            Data = found.Data(nowMs),
+            Metadata = Call.Request is GetRequest { WantsMetadata: true } ? ReadMetadata.Of(found.Merged, nowMs) : null,
+        };
 }

@@ -87,7 +87,10 @@ internal sealed class QuorumPut : QuorumRequest
         var ttlMs = put.IsDelete ? 0 : put.Terms?.TtlMs ?? bucket.TtlMs;
         return new Write(
             context.Tokens.Open(put.Context, put.Key), put.Value, put.IsDelete, put.WriteId,
-            context.System.Scheduler.Now.ToUnixTimeMilliseconds(), ttlMs == 0 ? 0 : context.Clock.TtlStartMs + ttlMs);
+            context.System.Scheduler.Now.ToUnixTimeMilliseconds(), ttlMs == 0 ? 0 : context.Clock.TtlStartMs + ttlMs)
+        {
+            Content = put.Content,
+        };
     }
 
     private void Begin(bool mayRelay)

@@ -72,22 +72,22 @@ internal sealed class Replies(DynamoSettings settings)
         _ => throw new NotSupportedException($"{outcome} is not a failure"),
     };
 
-    // Data type values follow the plain values, in a message of their own.
+    // Data type values and metadata follow the plain values, in a message of their own.
     private static IEnumerable<GetReply> PartsOf(GetReply whole)
     {
         for (int start = 0, end; start < whole.Values.Length; start = end)
         {
             end = ByteSlices.End(whole.Values.AsSpan(), start, RecordSizes.SliceBytes, SizeOf);
-            var isLast = end == whole.Values.Length && whole.Data.IsEmpty;
-            yield return whole with { Values = whole.Values[start..end], HasMore = !isLast, Data = [] };
+            var isLast = end == whole.Values.Length && whole is { Data.IsEmpty: true, Metadata: null };
+            yield return whole with { Values = whole.Values[start..end], HasMore = !isLast, Data = [], Metadata = null };
         }
-        if (!whole.Data.IsEmpty) yield return whole with { Values = [] };
+        if (whole is not { Data.IsEmpty: true, Metadata: null }) yield return whole with { Values = [] };
     }
 
     private static int SizeOf(ClientReply reply) => ReplyBytes + reply switch
     {
         GetReply get => get.Context.Length + get.Values.Aggregate(0, (sum, value) => sum + SizeOf(value))
-            + (int)get.Data.Aggregate(0L, (sum, data) => sum + data.Bytes),
+            + (int)get.Data.Aggregate(0L, (sum, data) => sum + data.Bytes) + (get.Metadata?.Bytes ?? 0),
         PutReply put => put.Context.Length + (put.Took.Length * MaxReceiptLineBytes),
         ListReply list => list.Keys.Sum(key => key.Encoded.Length + 4),
         RequestFailed failed => failed.Context.Length + Encoding.UTF8.GetByteCount(failed.Reason),

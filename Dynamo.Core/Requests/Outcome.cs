@@ -36,15 +36,8 @@ public abstract record Outcome
         public override bool IsMeasured => true;
 
         /// <summary>The plain values that are neither deleted nor expired. A write that a client sent twice may have two dots, but is one value.</summary>
-        public ImmutableArray<ReadOnlyMemory<byte>> Values(long nowMs)
-        {
-            var siblings = Merged.Siblings;
-            var values = ImmutableArray.CreateBuilder<ReadOnlyMemory<byte>>(siblings.Length);
-            var writes = siblings.Length > 1 ? new HashSet<ulong>(siblings.Length) : null;
-            foreach (var sibling in siblings)
-                if (sibling.IsLive(nowMs) && !sibling.IsTyped && (sibling.WriteId == 0 || writes is null || writes.Add(sibling.WriteId))) values.Add(sibling.Value);
-            return values.ToImmutable();
-        }
+        public ImmutableArray<ReadOnlyMemory<byte>> Values(long nowMs) =>
+            ImmutableArray.CreateRange(Merged.PlainValues(nowMs), sibling => sibling.Value);
 
         /// <summary>The values of data types, merged: one of each kind, and usually one or none.</summary>
         public ImmutableArray<DataView> Data(long nowMs) =>
