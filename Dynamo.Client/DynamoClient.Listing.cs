@@ -30,7 +30,7 @@ public sealed partial class DynamoClient
     {
         for (string? token = ""; token is not null;)
         {
-            (var keys, token) = await ListPageAsync(bucket, prefix, token, KeysPerPage, settings, cancellation);
+            (var keys, token) = await ListPageAsync(bucket, prefix, token, KeysPerPage, settings, cancellation).ConfigureAwait(false);
             foreach (var key in keys) yield return key;
         }
     }
@@ -56,7 +56,7 @@ public sealed partial class DynamoClient
             try
             {
                 // A node answers for one partition at a time.
-                var reply = await PageAsync(place.Value, bucket, prefix, max - keys.Count, settings, cancellation);
+                var reply = await PageAsync(place.Value, bucket, prefix, max - keys.Count, settings, cancellation).ConfigureAwait(false);
                 keys.AddRange(reply.Keys.Select(k => new DynamoKey(k.Key.ToArray(), bucket)));
                 place = reply.Next;
             }
@@ -79,7 +79,7 @@ public sealed partial class DynamoClient
         var met = new HashSet<string>();
         for (ListPlace? place = ListPlace.Start; place is { } at;)
         {
-            var reply = await PageAsync(at, "", default, KeysPerPage, settings, cancellation);
+            var reply = await PageAsync(at, "", default, KeysPerPage, settings, cancellation).ConfigureAwait(false);
             foreach (var key in reply.Keys)
                 if (met.Add(key.Bucket)) yield return key.Bucket;
             place = reply.Next;

@@ -23,7 +23,7 @@ namespace Dynamo.Client;
 /// var cart = await dynamo.GetAsync("cart:1");
 /// await dynamo.PutAsync("cart:1", "apple"u8.ToArray(), cart.Context);
 /// </code></example>
-public sealed partial class DynamoClient : IAsyncDisposable
+public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDisposable
 {
     /// <summary>The longest allowed timeout of a request.</summary>
     public static readonly TimeSpan LongestTimeout = TimeSpan.FromHours(1);
@@ -51,12 +51,12 @@ public sealed partial class DynamoClient : IAsyncDisposable
     }
 
     /// <summary>Connects to the cluster that one or more nodes belong to.</summary>
-    /// <param name="contacts">host:port of some nodes.</param>
+    /// <param name="contacts">host:port of some nodes, or a connection string.</param>
     /// <exception cref="FormatException">A contact is not host:port.</exception>
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     /// <exception cref="DynamoUnavailableException">No contact answered within the options' timeout.</exception>
     public static Task<DynamoClient> ConnectAsync(params string[] contacts) =>
-        ConnectAsync(new DynamoClientOptions { Contacts = [.. contacts.Select(Core.Membership.NodeAddress.Parse)] });
+        ConnectAsync(DynamoClientOptions.Of(contacts));
 
     /// <inheritdoc cref="ConnectAsync(string[])"/>
     public static async Task<DynamoClient> ConnectAsync(DynamoClientOptions options, CancellationToken cancellation = default)
@@ -64,17 +64,17 @@ public sealed partial class DynamoClient : IAsyncDisposable
         var client = Create(options);
         try
         {
-            await client._callers.WhenConnected.WaitAsync(options.Timeout, cancellation);
+            await client._callers.WhenConnected.WaitAsync(options.Timeout, cancellation).ConfigureAwait(false);
             return client;
         }
         catch (TimeoutException)
         {
-            await client.DisposeAsync();
-            throw await DynamoUnavailableException.NoAnswerAsync(options.Contacts, options.Timeout, options.Tls);
+            await client.DisposeAsync().ConfigureAwait(false);
+            throw await DynamoUnavailableException.NoAnswerAsync(options.Contacts, options.Timeout, options.Tls).ConfigureAwait(false);
         }
         catch
         {
-            await client.DisposeAsync();
+            await client.DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -182,13 +182,21 @@ public sealed partial class DynamoClient : IAsyncDisposable
         }
         try
         {
-            await _proxy.GracefulStop(StopTimeout);
+            await _proxy.GracefulStop(StopTimeout).ConfigureAwait(false);
         }
         catch (TaskCanceledException)
         {
             // The actor system is terminated regardless.
         }
-        await _system.Terminate();
+        await _system.Terminate().ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="DisposeAsync"/>
+    public void Dispose()
+    {
+        var closing = DisposeAsync().AsTask();
+        // With inline continuations the caller may be on the I/O thread, which the shutdown needs.
+        if (!_options.ContinuesInline) closing.GetAwaiter().GetResult();
     }
 
     private Task<T> ReadAsync<T>(ResultForm<T> form, DynamoKey key, RequestSettings? settings, CancellationToken cancellation)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Configuration;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -11,7 +12,17 @@ namespace Dynamo.Client;
 public sealed record DynamoClientOptions
 {
     /// <summary>Addresses of some nodes. One that answers is enough: the client learns the rest of the cluster from it.</summary>
+    [ConfigurationKeyName("ParsedContacts")]
     public ImmutableArray<NodeAddress> Contacts { get; init; } = [];
+
+    /// <summary><see cref="Contacts"/> as host:port. The configuration key "Contacts" binds to this.</summary>
+    /// <exception cref="FormatException">An address is not host:port.</exception>
+    [ConfigurationKeyName(nameof(Contacts))]
+    public string[] ContactAddresses
+    {
+        get => Contacts.IsDefault ? [] : [.. Contacts.Select(contact => contact.ToString())];
+        init => Contacts = [.. value.Select(NodeAddress.Parse)];
+    }
 
     /// <summary>Time limit for a request, including attempts at other nodes. More than 0, at most 1 h.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(3);
@@ -65,6 +76,18 @@ public sealed record DynamoClientOptions
 
     /// <summary>Overrides of the client's own Akka.NET configuration.</summary>
     public Config AkkaConfig { get; init; } = Config.Empty;
+
+    /// <summary>Parses a connection string: <c>host1:7100,host2:7100,Timeout=2s</c>.</summary>
+    /// <exception cref="FormatException">There is no contact, or an option is unknown or malformed.</exception>
+    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    public static DynamoClientOptions Parse(string connectionString) => OptionsParser.Parse(connectionString);
+
+    /// <summary>Reads a configuration section that holds options by name, or a connection string.</summary>
+    /// <inheritdoc cref="Parse" path="/exception"/>
+    public static DynamoClientOptions From(IConfiguration section) => OptionsParser.Read(section);
+
+    internal static DynamoClientOptions Of(string[] contacts) =>
+        contacts.Length == 0 ? new DynamoClientOptions() : Parse(string.Join(',', contacts));
 
     /// <exception cref="ArgumentException">An option is out of its range.</exception>
     internal DynamoClientOptions Checked()

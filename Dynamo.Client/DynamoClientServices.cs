@@ -1,4 +1,4 @@
-using Dynamo.Core.Membership;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
@@ -12,12 +12,13 @@ public static class DynamoClientServices
     /// <summary>
     /// Adds a singleton <see cref="DynamoClient"/>, created on first use and disposed with the services. It connects in the background; requests wait for
     /// the connection, each no longer than its timeout. It logs to the program's logging, unless the options say otherwise.
+    /// It is also the <see cref="IDynamoClient"/>.
     /// </summary>
     /// <param name="services">The program's services.</param>
-    /// <param name="contacts">host:port of some nodes.</param>
+    /// <param name="contacts">host:port of some nodes, or a connection string.</param>
     /// <exception cref="FormatException">A contact is not host:port.</exception>
     public static IServiceCollection AddDynamoClient(this IServiceCollection services, params string[] contacts) =>
-        services.AddDynamoClient(new DynamoClientOptions { Contacts = [.. contacts.Select(NodeAddress.Parse)] });
+        services.AddDynamoClient(DynamoClientOptions.Of(contacts));
 
     /// <inheritdoc cref="AddDynamoClient(IServiceCollection, string[])"/>
     public static IServiceCollection AddDynamoClient(this IServiceCollection services, DynamoClientOptions options) => services.AddDynamoClient(_ => options);
@@ -25,11 +26,29 @@ public static class DynamoClientServices
     /// <param name="services">The program's services.</param>
     /// <param name="optionsOf">Makes the options, of the program's configuration for example.</param>
     /// <inheritdoc cref="AddDynamoClient(IServiceCollection, string[])"/>
-    public static IServiceCollection AddDynamoClient(this IServiceCollection services, Func<IServiceProvider, DynamoClientOptions> optionsOf) => services.AddSingleton(provider =>
-    {
-        var options = optionsOf(provider);
-        return DynamoClient.Create(options.Loggers is NullLoggerFactory && provider.GetService<ILoggerFactory>() is { } loggers ? options with { Loggers = loggers } : options);
-    });
+    public static IServiceCollection AddDynamoClient(this IServiceCollection services, Func<IServiceProvider, DynamoClientOptions> optionsOf) => services
+        .AddSingleton(provider => Create(provider, optionsOf(provider)))
+        .AddSingleton<IDynamoClient>(provider => provider.GetRequiredService<DynamoClient>());
+
+    /// <summary>Adds a singleton client with the options of <see cref="DynamoClientOptions.From"/>.</summary>
+    public static IServiceCollection AddDynamoClient(this IServiceCollection services, IConfiguration section) =>
+        services.AddDynamoClient(DynamoClientOptions.From(section));
+
+    /// <summary>Adds a singleton client of one of several clusters, for <c>[FromKeyedServices(key)]</c>.</summary>
+    public static IServiceCollection AddKeyedDynamoClient(
+        this IServiceCollection services, object key, DynamoClientOptions options) => services
+        .AddKeyedSingleton(key, (provider, _) => Create(provider, options))
+        .AddKeyedSingleton<IDynamoClient>(key, (provider, _) => provider.GetRequiredKeyedService<DynamoClient>(key));
+
+    /// <inheritdoc cref="AddKeyedDynamoClient(IServiceCollection, object, DynamoClientOptions)"/>
+    public static IServiceCollection AddKeyedDynamoClient(
+        this IServiceCollection services, object key, string connectionString) =>
+        services.AddKeyedDynamoClient(key, DynamoClientOptions.Parse(connectionString));
+
+    /// <inheritdoc cref="AddKeyedDynamoClient(IServiceCollection, object, DynamoClientOptions)"/>
+    public static IServiceCollection AddKeyedDynamoClient(
+        this IServiceCollection services, object key, IConfiguration section) =>
+        services.AddKeyedDynamoClient(key, DynamoClientOptions.From(section));
 
     /// <summary>Adds a check that reads a key with the program's <see cref="DynamoClient"/>: it fails when the program's own gets would.</summary>
     /// <param name="checks">The program's health checks.</param>
@@ -38,4 +57,16 @@ public static class DynamoClientServices
     /// <param name="timeout">Null: the client's own timeout.</param>
     public static IHealthChecksBuilder AddDynamo(this IHealthChecksBuilder checks, string name = "dynamo", HealthStatus? failureStatus = null, TimeSpan? timeout = null) =>
         checks.Add(new HealthCheckRegistration(name, provider => new DynamoHealthCheck(provider.GetRequiredService<DynamoClient>()), failureStatus, null, timeout));
+
+    /// <summary>As <see cref="AddDynamo"/>, for a keyed client. The default name is "dynamo-" and the key.</summary>
+    public static IHealthChecksBuilder AddKeyedDynamo(
+        this IHealthChecksBuilder checks, object key, string? name = null, HealthStatus? failureStatus = null,
+        TimeSpan? timeout = null) => checks.Add(new HealthCheckRegistration(
+            name ?? $"dynamo-{key}",
+            provider => new DynamoHealthCheck(provider.GetRequiredKeyedService<DynamoClient>(key)),
+            failureStatus, null, timeout));
+
+    private static DynamoClient Create(IServiceProvider provider, DynamoClientOptions options) => DynamoClient.Create(
+        options.Loggers is NullLoggerFactory && provider.GetService<ILoggerFactory>() is { } loggers
+            ? options with { Loggers = loggers } : options);
 }

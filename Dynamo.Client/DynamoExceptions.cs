@@ -88,7 +88,7 @@ public sealed class DynamoUnavailableException(string message) : DynamoException
     internal static async Task<DynamoUnavailableException> NoAnswerAsync(IReadOnlyCollection<NodeAddress> contacts, TimeSpan timeout, DynamoTls? tls)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        var reasons = await Task.WhenAll(contacts.Select(contact => OwnAddress.WhyNotAsync(contact.Host, contact.Port, tls?.Section, limit.Token)));
+        var reasons = await Task.WhenAll(contacts.Select(contact => OwnAddress.WhyNotAsync(contact.Host, contact.Port, tls?.Section, limit.Token))).ConfigureAwait(false);
         var all = string.Join("; ", reasons.OfType<string>().Distinct());
         return NoAnswer(contacts, timeout, all.Length > 0 ? $": {all}" : "");
     }

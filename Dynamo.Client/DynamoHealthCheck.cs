@@ -9,7 +9,7 @@ internal sealed class DynamoHealthCheck(DynamoClient dynamo) : IHealthCheck
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var got = await dynamo.TryGetAsync(Key, cancellation: cancellationToken);
+        var got = await dynamo.TryGetAsync(Key, cancellation: cancellationToken).ConfigureAwait(false);
         return got.IsDone ? HealthCheckResult.Healthy($"{got.Value.Answered} replicas answered") : new HealthCheckResult(context.Registration.FailureStatus, got.Error.Message, got.Error);
     }
 }

@@ -21,7 +21,7 @@ internal static class DynamoResult
         where T : class
     {
         // A failure is looked at, not thrown again: under overload there are many, and each throw costs more than a request.
-        await ((Task)request).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        return request.Exception?.InnerException is DynamoException e ? new DynamoResult<T>(null, e) : new DynamoResult<T>(await request, null);
+        await ((Task)request).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return request.Exception?.InnerException is DynamoException e ? new DynamoResult<T>(null, e) : new DynamoResult<T>(await request.ConfigureAwait(false), null);
     }
 }

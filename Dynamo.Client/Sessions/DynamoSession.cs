@@ -26,12 +26,12 @@ public sealed class DynamoSession
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(200);
-    private readonly DynamoClient _client;
+    private readonly IDynamoClient _client;
     private readonly Dictionary<StorageKey, (SeenKey Seen, DynamoContext Context)> _keys = [];
     private readonly Lock _gate = new();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
-    internal DynamoSession(DynamoClient client) => _client = client;
+    internal DynamoSession(IDynamoClient client) => _client = client;
 
     /// <summary>Reads a key; the result has seen all that this session has seen of it.</summary>
     /// <param name="key">At least 1 byte.</param>
@@ -43,13 +43,13 @@ public sealed class DynamoSession
     {
         // Refuses one key too many before anything is sent.
         ContextOf(key);
-        var limit = settings?.Timeout ?? _client.Timeout;
+        var limit = settings?.Timeout ?? (_client as DynamoClient)?.Timeout ?? new DynamoClientOptions().Timeout;
         var deadline = _clock.Elapsed + limit;
-        var got = await _client.GetAsync(key, settings, cancellation);
+        var got = await _client.GetAsync(key, settings, cancellation).ConfigureAwait(false);
         for (var pause = FirstPause; !TrySee(key, got); pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
-            await Task.Delay(pause, cancellation);
-            got = await GetAgainAsync(key, settings ?? RequestSettings.Default, deadline - _clock.Elapsed, cancellation) ?? throw new DynamoStaleException(key, limit);
+            await Task.Delay(pause, cancellation).ConfigureAwait(false);
+            got = await GetAgainAsync(key, settings ?? RequestSettings.Default, deadline - _clock.Elapsed, cancellation).ConfigureAwait(false) ?? throw new DynamoStaleException(key, limit);
         }
         return got;
     }
@@ -61,7 +61,7 @@ public sealed class DynamoSession
     /// <param name="cancellation">Cancels the wait; the write may still take effect.</param>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public async Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        Seen(key, await _client.PutAsync(key, value, ContextOf(key), settings, cancellation), isFound: true);
+        Seen(key, await _client.PutAsync(key, value, ContextOf(key), settings, cancellation).ConfigureAwait(false), isFound: true);
 
     /// <summary>Deletes everything that this session has seen of the key; other values stay.</summary>
     /// <remarks>A key that the session has not used yet is read first, so its current values are deleted.</remarks>
@@ -73,8 +73,8 @@ public sealed class DynamoSession
     {
         bool isKnown;
         lock (_gate) isKnown = _keys.ContainsKey(DynamoClient.Stored(key));
-        if (!isKnown) await GetAsync(key, settings, cancellation);
-        return Seen(key, await _client.DeleteAsync(key, ContextOf(key), settings, cancellation), isFound: false);
+        if (!isKnown) await GetAsync(key, settings, cancellation).ConfigureAwait(false);
+        return Seen(key, await _client.DeleteAsync(key, ContextOf(key), settings, cancellation).ConfigureAwait(false), isFound: false);
     }
 
     /// <summary>Updates a value of one of the data types; the next get of this session shows it.</summary>
@@ -86,7 +86,7 @@ public sealed class DynamoSession
     public async Task<PutResult> ApplyAsync(DynamoKey key, DynamoUpdate update, RequestSettings? settings = null, CancellationToken cancellation = default)
     {
         ContextOf(key);
-        return Seen(key, await _client.ApplyAsync(key, update, settings, cancellation), isFound: true);
+        return Seen(key, await _client.ApplyAsync(key, update, settings, cancellation).ConfigureAwait(false), isFound: true);
     }
 
     /// <summary>The context of what this session has seen of the key, for a put outside of it.</summary>
@@ -109,7 +109,7 @@ public sealed class DynamoSession
         if (left <= TimeSpan.Zero) return null;
         try
         {
-            return await _client.GetAsync(key, settings with { Timeout = left }, cancellation);
+            return await _client.GetAsync(key, settings with { Timeout = left }, cancellation).ConfigureAwait(false);
         }
         catch (DynamoUnavailableException e) when (e.IsTimeout)
         {
@@ -145,4 +145,7 @@ public static class Sessions
     /// <summary>Begins a session: its gets show all that it has written and read before.</summary>
     /// <param name="client">The client.</param>
     public static DynamoSession Session(this DynamoClient client) => new(client);
+
+    /// <inheritdoc cref="Session(DynamoClient)"/>
+    public static DynamoSession Session(this IDynamoClient client) => new(client);
 }

@@ -51,7 +51,7 @@ internal sealed class MeasuredRequest
         var thrown = "";
         try
         {
-            return await result;
+            return await result.ConfigureAwait(false);
         }
         catch (Exception e)
         {

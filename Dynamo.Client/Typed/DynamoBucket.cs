@@ -4,7 +4,7 @@ using System.Threading.Channels;
 
 namespace Dynamo.Client.Typed;
 
-/// <summary>A bucket of values of one type, with keys of text; made by <see cref="TypedBuckets.Bucket{T}"/>.</summary>
+/// <summary>A bucket of values of one type, with keys of text; made by <see cref="TypedBuckets"/>.</summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed class DynamoBucket<T>
 {
@@ -12,11 +12,11 @@ public sealed class DynamoBucket<T>
     private const int AtOnce = 64;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
-    private readonly DynamoClient _client;
+    private readonly IDynamoClient _client;
     private readonly IDynamoCodec<T> _codec;
     private readonly IConflictResolver<T> _resolver;
 
-    internal DynamoBucket(DynamoClient client, string name, IDynamoCodec<T> codec, IConflictResolver<T> resolver) =>
+    internal DynamoBucket(IDynamoClient client, string name, IDynamoCodec<T> codec, IConflictResolver<T> resolver) =>
         (_client, Name, _codec, _resolver) = (client, name, codec, resolver);
 
     /// <summary>The bucket's name.</summary>
@@ -30,7 +30,7 @@ public sealed class DynamoBucket<T>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public async Task<Versioned<T>> GetAsync(string key, RequestSettings? settings = null, CancellationToken cancellation = default)
     {
-        var got = await _client.GetAsync(Key(key), settings, cancellation);
+        var got = await _client.GetAsync(Key(key), settings, cancellation).ConfigureAwait(false);
         if (got.Data.Count > 0) throw new DynamoFormatException($"the key {key} holds a value of a data type", got.Context);
         var siblings = Decoded(key, got);
         return siblings.Length switch
@@ -45,6 +45,16 @@ public sealed class DynamoBucket<T>
     /// <inheritdoc cref="DynamoClient.PutAsync"/>
     public Task<PutResult> PutAsync(string key, T value, DynamoContext context, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         _client.PutAsync(Key(key), Encoded(value), context, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoClient.OverwriteAsync"/>
+    public Task<PutResult> OverwriteAsync(
+        string key, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        _client.OverwriteAsync(Key(key), Encoded(value), settings, cancellation);
+
+    /// <inheritdoc cref="DynamoClient.RemoveAsync"/>
+    public Task<bool> RemoveAsync(
+        string key, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        _client.RemoveAsync(Key(key), settings, cancellation);
 
     /// <summary>Writes a value if the key has none.</summary>
     /// <inheritdoc cref="DynamoClient.PutIfAbsentAsync"/>
@@ -96,18 +106,18 @@ public sealed class DynamoBucket<T>
     {
         for (var tries = 1; ; tries++)
         {
-            var read = await GetAsync(key, settings, cancellation);
+            var read = await GetAsync(key, settings, cancellation).ConfigureAwait(false);
             var next = mutate(read.Value);
             try
             {
-                var put = await _client.PutIfUnchangedAsync(Key(key), Encoded(next), read.Context, settings, cancellation);
+                var put = await _client.PutIfUnchangedAsync(Key(key), Encoded(next), read.Context, settings, cancellation).ConfigureAwait(false);
                 return new Versioned<T>(true, next, put.Context, 1);
             }
             catch (DynamoConditionException) when (tries < maxTries)
             {
                 // Drawn anew each time, so that two writers do not meet again and again.
                 var pause = FirstPause * Math.Pow(2, Math.Min(tries, 8) * Random.Shared.NextDouble());
-                await Task.Delay(pause, cancellation);
+                await Task.Delay(pause, cancellation).ConfigureAwait(false);
             }
         }
     }
@@ -131,7 +141,7 @@ public sealed class DynamoBucket<T>
     /// <inheritdoc cref="DynamoClient.ListAsync"/>
     public async IAsyncEnumerable<string> ListAsync(string prefix = "", RequestSettings? settings = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        await foreach (var key in _client.ListAsync(Name, Encoding.UTF8.GetBytes(prefix), settings, cancellation))
+        await foreach (var key in _client.ListAsync(Name, Encoding.UTF8.GetBytes(prefix), settings, cancellation).ConfigureAwait(false))
             if (System.Text.Unicode.Utf8.IsValid(key.Bytes.Span)) yield return Encoding.UTF8.GetString(key.Bytes.Span);
     }
 
@@ -144,17 +154,17 @@ public sealed class DynamoBucket<T>
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var acting = Parallel.ForEachAsync(items, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = ended.Token }, async (item, token) =>
         {
-            var (value, error) = await DynamoResult.OfAsync(act(item, token));
-            await results.Writer.WriteAsync(new KeyResult<TResult>(keyOf(item), value, error), token);
+            var (value, error) = await DynamoResult.OfAsync(act(item, token)).ConfigureAwait(false);
+            await results.Writer.WriteAsync(new KeyResult<TResult>(keyOf(item), value, error), token).ConfigureAwait(false);
         }).ContinueWith(done => results.Writer.Complete(CauseOf(done.Exception)), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
         try
         {
-            await foreach (var result in results.Reader.ReadAllAsync(cancellation)) yield return result;
+            await foreach (var result in results.Reader.ReadAllAsync(cancellation).ConfigureAwait(false)) yield return result;
         }
         finally
         {
-            await ended.CancelAsync();
-            await acting;
+            await ended.CancelAsync().ConfigureAwait(false);
+            await acting.ConfigureAwait(false);
         }
     }
 
