@@ -1,0 +1,93 @@
+using System.Security.Cryptography;
+using Dynamo.Client;
+using Microsoft.Extensions.Caching.Distributed;
+
+namespace Dynamo.Caching;
+
+/// <summary>
+/// Sliding expiry makes a reader write the value again. All writes are therefore conditional: otherwise a renewal
+/// could survive a concurrent remove as a sibling, and bring back a session after its logout.
+/// </summary>
+internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvider time) : IDistributedCache
+{
+    private const int MaxKeyBytes = 512;
+    private const int MaxConflicts = 4;
+    private const int MaxFailures = 3;
+
+    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
+
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
+        SetAsync(key, value, options).GetAwaiter().GetResult();
+
+    public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
+
+    public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
+
+    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
+        (await ReadAsync(KeyOf(key), token).ConfigureAwait(false))?.Value.ToArray();
+
+    public Task RefreshAsync(string key, CancellationToken token = default) => ReadAsync(KeyOf(key), token);
+
+    public Task SetAsync(
+        string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        ArgumentNullException.ThrowIfNull(options);
+        return ReplaceAsync(KeyOf(key), CacheEntry.Of(value, options, NowMs), token);
+    }
+
+    public Task RemoveAsync(string key, CancellationToken token = default) => ReplaceAsync(KeyOf(key), null, token);
+
+    private async Task<CacheEntry?> ReadAsync(DynamoKey key, CancellationToken token)
+    {
+        var got = await client.GetAsync(key, null, token).ConfigureAwait(false);
+        var nowMs = NowMs;
+        var entry = CacheEntry.Current(got.Values, nowMs);
+        if (entry is null || (got.Values.Count == 1 && !entry.NeedsRenewal(nowMs))) return entry;
+
+        // Also resolves siblings. After a conflict the other write stands; after a failure the next read tries again.
+        var next = entry.NeedsRenewal(nowMs) ? entry.Renewed(nowMs) : entry;
+        await WriteAsync(key, next, got.Context, isConditional: true, token).ConfigureAwait(false);
+        return entry;
+    }
+
+    // Each attempt reads first, so it replaces an earlier one that took effect without a response.
+    private async Task ReplaceAsync(DynamoKey key, CacheEntry? entry, CancellationToken token)
+    {
+        for (int conflicts = 0, failures = 0; ;)
+        {
+            var got = await client.GetAsync(key, null, token).ConfigureAwait(false);
+            if (entry is null && !got.IsFound) return;
+            // Renewals are rare. Repeated conflicts are with other sets, and any of those may win.
+            var put = await WriteAsync(key, entry, got.Context, conflicts < MaxConflicts, token).ConfigureAwait(false);
+            if (put.IsDone) return;
+            if (put.Error is DynamoConditionException) conflicts++;
+            else if (put.Error is not (DynamoUnavailableException or DynamoQuorumException)) throw put.Error;
+            else if (++failures == MaxFailures) throw put.Error;
+        }
+    }
+
+    private Task<DynamoResult<PutResult>> WriteAsync(
+        DynamoKey key, CacheEntry? entry, DynamoContext context, bool isConditional, CancellationToken token)
+    {
+        var settings = new RequestSettings(Ttl: entry?.Ttl(NowMs));
+        return (entry?.Encode(), isConditional) switch
+        {
+            (null, true) => client.TryDeleteIfUnchangedAsync(key, context, settings, token),
+            (null, false) => client.TryDeleteAsync(key, context, settings, token),
+            (var bytes, true) => client.TryPutIfUnchangedAsync(key, bytes, context, settings, token),
+            (var bytes, false) => client.TryPutAsync(key, bytes, context, settings, token),
+        };
+    }
+
+    // Long and empty keys are hashed. UTF-8 never contains 0xFF, so a hash cannot collide with a plain key.
+    private DynamoKey KeyOf(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        var plain = new DynamoKey(key, bucket);
+        return plain.Bytes.Length is > 0 and <= MaxKeyBytes
+            ? plain : new DynamoKey((byte[])[0xFF, .. SHA256.HashData(plain.Bytes.Span)], bucket);
+    }
+}

@@ -1,0 +1,26 @@
+using Dynamo.Client;
+using Dynamo.Core.Ring;
+using Microsoft.Extensions.Caching.Distributed;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Dynamo.Caching;
+
+/// <summary>Registers the cache in a program's services.</summary>
+public static class DynamoCacheServices
+{
+    /// <summary>Adds an <see cref="IDistributedCache"/> on the registered <see cref="IDynamoClient"/>.</summary>
+    /// <param name="services">The program's services.</param>
+    /// <param name="bucket">The bucket for the entries. Store nothing else in it.</param>
+    /// <param name="clientKey">The service key of a keyed client; null: the default client.</param>
+    /// <exception cref="ArgumentException">The bucket name is invalid.</exception>
+    public static IServiceCollection AddDynamoCache(
+        this IServiceCollection services, string bucket = "cache", object? clientKey = null)
+    {
+        if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new ArgumentException(reason, nameof(bucket));
+        return services.AddSingleton<IDistributedCache>(provider => new DynamoCache(
+            clientKey is null
+                ? provider.GetRequiredService<IDynamoClient>()
+                : provider.GetRequiredKeyedService<IDynamoClient>(clientKey),
+            bucket, provider.GetService<TimeProvider>() ?? TimeProvider.System));
+    }
+}

@@ -1,0 +1,75 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using Dynamo.Client;
+
+namespace Dynamo.Cluster.Tests;
+
+/// <summary>samples/WebApp on three nodes.</summary>
+[Collection(Crowd.Nodes)]
+public sealed class WebAppTests : IDisposable
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+    private readonly Cli _dynamo = new();
+    private readonly List<Process> _apps = [];
+
+    [Fact]
+    public async Task Sessions_and_HybridCache_lose_nothing_when_a_node_is_killed()
+    {
+        var up = await _dynamo.RunAsync("up", "--nodes", "3", "-d", "--engine", "memory", "--port", $"{Cli.FreePorts(3)}");
+        Assert.True(up.Status == 0, up.Errors);
+        var contacts = await _dynamo.AddressesAsync();
+        await using var client = await Cli.ConnectAsync(contacts);
+        using var http = new HttpClient();
+        var first = await StartAppAsync(contacts);
+        var price = await http.GetStringAsync($"{first}/prices/apple");
+        var key = new DynamoKey("price:apple", "cache");
+        await Waiting.UntilAsync(async () => (await client.TryGetAsync(key)).Value?.IsFound == true, Limit);
+
+        await Task.WhenAll(Enumerable.Range(0, 12).Select(async user =>
+        {
+            using var browser = new HttpClient();
+            for (var visit = 1; visit <= 10; visit++)
+            {
+                Assert.Equal($"{visit}", await browser.GetStringAsync($"{first}/visits"));
+                if ((user, visit) == (0, 3)) Cli.Kill(_dynamo.Processes()[0]);
+            }
+        }));
+
+        // A new process has nothing in memory.
+        Assert.Equal(price, await http.GetStringAsync($"{await StartAppAsync(contacts)}/prices/apple"));
+    }
+
+    public void Dispose()
+    {
+        foreach (var app in _apps)
+        {
+            app.Kill();
+            app.WaitForExit();
+            app.Dispose();
+        }
+        _dynamo.Dispose();
+    }
+
+    private async Task<string> StartAppAsync(IEnumerable<string> contacts, [CallerFilePath] string here = "")
+    {
+        var dll = Path.GetFullPath($"{here}/../../../samples/WebApp/bin/{Programs.Configuration}/net10.0/WebApp.dll");
+        var app = Process.Start(new ProcessStartInfo("dotnet", [dll, "--urls", "http://127.0.0.1:0"])
+        {
+            RedirectStandardOutput = true,
+            Environment =
+            {
+                ["ConnectionStrings__dynamo"] = $"{string.Join(',', contacts)},Timeout=6s",
+                // For the keys that protect the session cookie.
+                ["HOME"] = _dynamo.Folder,
+            },
+        })!;
+        _apps.Add(app);
+        var address = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        app.OutputDataReceived += (_, line) =>
+        {
+            if (line.Data?.Split("Now listening on: ") is [_, var url]) address.TrySetResult(url);
+        };
+        app.BeginOutputReadLine();
+        return await address.Task.WaitAsync(Limit);
+    }
+}
