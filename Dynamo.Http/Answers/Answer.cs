@@ -11,6 +11,7 @@ namespace Dynamo.Http.Answers;
 internal static class Answer
 {
     public const string ContextHeader = "X-Dynamo-Context";
+    public const string TtlHeader = "X-Dynamo-TTL-Ms";
     private const int RetryAfterSeconds = 1;
 
     public static Task JsonAsync<T>(HttpContext http, T document, JsonTypeInfo<T> type, int status = StatusCodes.Status200OK) =>
@@ -32,11 +33,13 @@ internal static class Answer
         response.Headers.ETag = $"\"{context}\"";
     }
 
-    /// <summary>Adds the context of a read, and the entity tag if the key has a value.</summary>
-    public static void AddContext(HttpResponse response, GetResult got)
+    /// <summary>Adds the context of a read, and the entity tag and TTL if the key has a value.</summary>
+    public static void AddContext(HttpResponse response, GetResult got, bool isDocument = false)
     {
         if (!got.Context.IsNone) response.Headers[ContextHeader] = got.Context.ToString();
-        if (EntityTags.Of(got) is { } tag) response.Headers.ETag = $"\"{tag}\"";
+        if (EntityTags.Of(got, isDocument) is { } tag) response.Headers.ETag = $"\"{tag}\"";
+        if (got.Values.Count + got.Data.Count == 1 && (got.Metadata is [var one] ? one.Ttl : got.DataTtl) is { } ttl)
+            response.Headers[TtlHeader] = $"{(long)ttl.TotalMilliseconds}";
     }
 
     public static Task ProblemAsync(HttpContext http, Problem problem)

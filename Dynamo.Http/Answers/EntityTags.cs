@@ -14,11 +14,12 @@ internal static class EntityTags
 {
     private const int HashBytes = 8;
 
+    /// <param name="isDocument">For the JSON document: representations differ in their tags (RFC 9110, 8.8.1).</param>
     /// <returns>The tag without quotes; null if the key has no value.</returns>
-    public static string? Of(GetResult key) => key switch
+    public static string? Of(GetResult key, bool isDocument = false) => key switch
     {
         { IsFound: false } => null,
-        { Values.Count: 1, Data.Count: 0 } => $"{key.Context}",
+        { Values.Count: 1, Data.Count: 0 } => isDocument ? $"{key.Context}.json" : $"{key.Context}",
         _ => $"{key.Context}.{key.Values.Count}{string.Concat(key.Data.Select(TypedValue.Of).Select(HashOf))}",
     };
 

@@ -13,6 +13,9 @@ internal static class Failures
     public static readonly RouteAnswer TooLarge = Problem(413, "The body is longer than the limit.");
     public static readonly RouteAnswer OtherType = Problem(409, "The request conflicts with the key's current value.");
 
+    public static readonly RouteAnswer NotFound =
+        Problem(404, "Never written, deleted or expired.") with { Headers = [ResponseHeaders.Context] };
+
     /// <summary>Of each request to the cluster.</summary>
     public static readonly ImmutableArray<RouteAnswer> Request =
     [
@@ -22,7 +25,10 @@ internal static class Failures
         Problem(504, "Timeout. A write may have taken effect."),
     ];
 
-    public static RouteAnswer Problem(int status, string description) => new(status, description, typeof(Problem), MediaTypes.Problem);
+    public static RouteAnswer Problem(int status, string description) => new(status, description, typeof(Problem), MediaTypes.Problem)
+    {
+        Headers = status switch { 412 => ResponseHeaders.Version, 429 or 503 => [ResponseHeaders.RetryAfter], _ => [] },
+    };
 
     public static ProblemException NoValue(DynamoKey key) => new(404, $"the key {key} has no value");
 }

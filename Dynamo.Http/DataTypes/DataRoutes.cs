@@ -39,8 +39,9 @@ internal sealed class DataRoutes(NodeAccess node)
                 Parameters = [.. Names.Key, .. RequestOptions.Read],
                 Answers =
                 [
-                    new(200, "The value.", typeof(DataDocument), MediaTypes.Json), Failures.Problem(404, "The key has no value."), Failures.OtherType,
-                    new(304, "If-None-Match names the current ETag."), Failures.Condition, .. Failures.Request,
+                    new(200, "The value.", typeof(DataDocument), MediaTypes.Json) { Headers = ResponseHeaders.Read },
+                    new(304, "If-None-Match names the current ETag.") { Headers = ResponseHeaders.Read },
+                    Failures.NotFound, Failures.OtherType, Failures.Condition, .. Failures.Request,
                 ],
             },
             new("POST", pattern, $"update{name}", "data types", summary, PostAsync)
@@ -50,7 +51,8 @@ internal sealed class DataRoutes(NodeAccess node)
                 Body = new(typeof(TUpdate), example, "Text in it is UTF-8; {\"base64\":\"…\"} stands for other bytes.", IsRequired: otherwise is null),
                 Answers =
                 [
-                    new(200, "The receipt.", typeof(ReceiptDocument), MediaTypes.Json), Failures.OtherType, Failures.TooLarge, Failures.Problem(415, "The body is not application/json."),
+                    new(200, "The receipt.", typeof(ReceiptDocument), MediaTypes.Json) { Headers = ResponseHeaders.Version },
+                    Failures.OtherType, Failures.TooLarge, Failures.Problem(415, "The body is not application/json."),
                     .. Failures.Request,
                 ],
             },
@@ -69,9 +71,9 @@ internal sealed class DataRoutes(NodeAccess node)
 
         async Task PostAsync(HttpContext http)
         {
-            Preconditions.Refuse(http.Request);
+            Preconditions.Refuse(http.Request, "an update of a data type");
             var (key, query) = (PathNames.KeyOf(http), new QueryText(http.Request, Writes));
-            var (settings, keepsTtl) = (RequestOptions.Of(query), RequestOptions.KeepsTtl(query));
+            var (settings, keepsTtl) = (RequestOptions.Of(query), query.Flag("keep-ttl"));
             var update = read(await Body.JsonAsync(http, node.MaxValueBytes, json, example, otherwise));
             if (keepsTtl) update = update.KeepTtl();
             var put = await node.Client.ApplyAsync(key, update, settings, http.RequestAborted);

@@ -11,7 +11,26 @@ internal sealed record KeyDocument(ByteText Key, IReadOnlyList<ByteText> Values,
 {
     public static KeyDocument Of(DynamoKey key, GetResult got) => new(
         new ByteText(key.Bytes), [.. got.Values.Select(v => new ByteText(v))], got.Values.Count + got.Data.Count,
-        got.Data.Count > 0 ? [.. got.Data.Select(TypedValue.Of)] : null, got.Context.ToString());
+        got.Data.Count > 0 ? [.. got.Data.Select(TypedValue.Of)] : null, got.Context.ToString())
+    {
+        Metadata = MetadataDocument.Of(got.Metadata),
+        DataTtlMs = (long?)got.DataTtl?.TotalMilliseconds,
+    };
+
+    /// <summary>One per value, in order; absent if all would be empty.</summary>
+    public IReadOnlyList<MetadataDocument>? Metadata { get; init; }
+
+    public long? DataTtlMs { get; init; }
+}
+
+/// <param name="TtlMs">Milliseconds until the value expires; absent: never.</param>
+internal sealed record MetadataDocument(string? ContentType, string? ContentEncoding, long? TtlMs)
+{
+    public static MetadataDocument[]? Of(IReadOnlyList<ValueMetadata> all) =>
+        all.All(ValueMetadata.None.Equals) ? null : [.. all.Select(Of)];
+
+    private static MetadataDocument Of(ValueMetadata value) =>
+        new(value.ContentType, value.ContentEncoding, (long?)value.Ttl?.TotalMilliseconds);
 }
 
 /// <param name="Type">counter, set, register, flag or map.</param>
@@ -50,7 +69,9 @@ internal sealed record ConditionDocument(string CheckedBy, bool First, int Answe
 
 /// <summary>One page of a listing.</summary>
 /// <param name="Next">The token of the next page, for `after`; absent: this is the last one.</param>
-internal sealed record KeysDocument(IReadOnlyList<ByteText> Keys, string? Next);
+/// <param name="Results">With values=true: one per key. They are streamed, so this only describes them.</param>
+internal sealed record KeysDocument(
+    IReadOnlyList<ByteText> Keys, string? Next, IReadOnlyList<KeyResult>? Results = null);
 
 /// <summary>One line of a streamed listing.</summary>
 internal sealed record KeyLine(ByteText Key);

@@ -21,8 +21,17 @@ internal sealed class KeyRoutes(NodeAccess node)
     private static readonly RouteParameter IfNoneMatch = new("If-None-Match", ParameterPlace.Header, typeof(string), "ETags, or *: 412 if a value matches.");
     private static readonly RouteParameter Prefer = new("Prefer", ParameterPlace.Header, typeof(string), "return=minimal: 204 without the receipt; the new context is in the headers.");
 
+    private static readonly RouteParameter Encoding =
+        ResponseHeaders.Encoding with { Description = "Stored with the value, which is not decoded." };
+
+    private static readonly ImmutableArray<RouteAnswer> Receipts =
+    [
+        new(200, "The receipt.", typeof(ReceiptDocument), MediaTypes.Json) { Headers = ResponseHeaders.Version },
+        new(204, "As 200, without the receipt.") { Headers = ResponseHeaders.Version },
+    ];
+
     private static readonly string[] Reads = RequestOptions.NamesOf(RequestOptions.Read);
-    private static readonly string[] Writes = RequestOptions.NamesOf(RequestOptions.Write);
+    private static readonly string[] Writes = RequestOptions.NamesOf(RequestOptions.Put);
     private static readonly string[] Deletes = RequestOptions.NamesOf(RequestOptions.Delete);
 
     public IEnumerable<Route> All =>
@@ -34,18 +43,25 @@ internal sealed class KeyRoutes(NodeAccess node)
             HasHead = true,
             Answers =
             [
-                new(200, "The value. text/plain only if it is UTF-8; application/json: with the context, as for 300.", null, MediaTypes.Bytes, MediaTypes.Text, MediaTypes.Json),
-                new(300, "Siblings: concurrent writes. Put one value with this context to resolve them.", typeof(KeyDocument), MediaTypes.Json, MediaTypes.Multipart),
-                new(304, "The key is unchanged."), Failures.Problem(404, "Never written, deleted or expired; the context is in the header."),
-                Failures.Condition, .. Failures.Request,
+                new(
+                    200, "The value with its stored Content-Type, or the document if Accept is application/json.",
+                    typeof(KeyDocument), MediaTypes.Bytes, MediaTypes.Text, MediaTypes.Json, MediaTypes.Any)
+                {
+                    Headers = [.. ResponseHeaders.Read, ResponseHeaders.Encoding],
+                },
+                new(
+                    300, "Siblings: concurrent writes. Put one value with this context to resolve them.",
+                    typeof(KeyDocument), MediaTypes.Json, MediaTypes.Multipart) { Headers = ResponseHeaders.Version },
+                new(304, "The key is unchanged.") { Headers = ResponseHeaders.Read },
+                Failures.NotFound, Failures.Condition, .. Failures.Request,
             ],
         },
         new("PUT", Pattern, "putKey", "keys", "Writes a key", PutAsync)
         {
-            Description = "Without a context or condition the put is blind: existing values remain as siblings.",
-            Parameters = [.. Names.Key, .. RequestOptions.Write, Context, IfMatch, IfNoneMatch, Prefer],
-            Body = new(null, "apple", $"Any bytes, up to dynamo.limits.value-bytes ({node.MaxValueBytes} on this node). The Content-Type is not kept.", IsRequired: false),
-            Answers = [new(200, "The receipt.", typeof(ReceiptDocument), MediaTypes.Json), new(204, "As 200, without the receipt."), Failures.Condition, Failures.TooLarge, .. Failures.Request],
+            Description = "Without overwrite, a context or a condition the put is blind: existing values remain as siblings.",
+            Parameters = [.. Names.Key, .. RequestOptions.Put, Encoding, Context, IfMatch, IfNoneMatch, Prefer],
+            Body = new(null, "apple", $"Any bytes, up to dynamo.limits.value-bytes ({node.MaxValueBytes} on this node). The Content-Type is stored with them.", IsRequired: false),
+            Answers = [.. Receipts, Failures.Condition, Failures.TooLarge, .. Failures.Request],
         },
         new("DELETE", Pattern, "deleteKey", "keys", "Deletes a key", DeleteAsync)
         {
@@ -53,7 +69,7 @@ internal sealed class KeyRoutes(NodeAccess node)
             Parameters = [.. Names.Key, .. RequestOptions.Delete, Context, IfMatch, IfNoneMatch, Prefer],
             Answers =
             [
-                new(200, "The receipt.", typeof(ReceiptDocument), MediaTypes.Json), new(204, "As 200, without the receipt."),
+                .. Receipts,
                 Failures.Problem(404, "The key has no value, and no context was given."), Failures.Condition, .. Failures.Request,
             ],
         },
@@ -63,18 +79,24 @@ internal sealed class KeyRoutes(NodeAccess node)
     {
         var key = PathNames.KeyOf(http);
         var got = await node.Client.GetAsync(key, RequestOptions.Of(new QueryText(http.Request, Reads)), http.RequestAborted);
-        Answer.AddContext(http.Response, got);
-        if (!got.IsFound) throw Failures.NoValue(key);
-        http.Response.Headers.Vary = "Accept";
-        // Siblings are a 300, which takes precedence over preconditions.
-        if (got.Values.Count + got.Data.Count > 1 || Preconditions.Of(http.Request).Enforce(http.Response, got))
-            await Values.SendAsync(http, key, got);
+        if (!got.IsFound)
+        {
+            Answer.AddContext(http.Response, got);
+            throw Failures.NoValue(key);
+        }
+        await Values.SendAsync(http, key, got);
     }
 
     private async Task PutAsync(HttpContext http)
     {
-        var write = new KeyWrite(node.Client, http, RequestOptions.Of(new QueryText(http.Request, Writes)));
-        await ReceiptAsync(http, await write.PutAsync(await Body.ValueAsync(http, node.MaxValueBytes)));
+        var query = new QueryText(http.Request, Writes);
+        var settings = RequestOptions.Of(query) with
+        {
+            ContentType = http.Request.ContentType,
+            ContentEncoding = http.Request.Headers.ContentEncoding,
+        };
+        var (write, overwrites) = (new KeyWrite(node.Client, http, settings), query.Flag("overwrite"));
+        await ReceiptAsync(http, await write.PutAsync(await Body.ValueAsync(http, node.MaxValueBytes), overwrites));
     }
 
     private async Task DeleteAsync(HttpContext http)

@@ -14,9 +14,11 @@ internal sealed class KeyWrite(DynamoClient client, HttpContext http, RequestSet
     private readonly Preconditions _conditions = Preconditions.Of(http.Request);
     private readonly CancellationToken _aborted = http.RequestAborted;
 
-    public Task<PutResult> PutAsync(ReadOnlyMemory<byte> value)
+    public Task<PutResult> PutAsync(ReadOnlyMemory<byte> value, bool overwrites)
     {
         var given = _conditions.GivenContext(http.Request);
+        RequestOptions.CheckOverwrite(overwrites, given);
+        if (_conditions.IsEmpty && overwrites) return client.OverwriteAsync(_key, value, settings, _aborted);
         if (_conditions.IsEmpty) return client.PutAsync(_key, value, given, settings, _aborted);
         if (_conditions.IsCreateOnly) return client.PutIfAbsentAsync(_key, value, settings, _aborted);
         return CompareAndSetAsync(

@@ -4,8 +4,10 @@ using System.Text.Unicode;
 using Dynamo.Client;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
+using Dynamo.Http.Requests;
 using Dynamo.Http.Routing;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Net.Http.Headers;
 
 namespace Dynamo.Http.Keys;
 
@@ -15,18 +17,44 @@ internal static class Values
     private static readonly ImmutableArray<string> OfOne = [MediaTypes.Bytes, MediaTypes.Json];
     private static readonly ImmutableArray<string> OfText = [MediaTypes.Bytes, MediaTypes.Text, MediaTypes.Json];
 
+    // Stored HTML and SVG get an opaque origin and run no script, so they cannot use the admin page's credentials.
+    private const string Sandbox = "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:";
+
+    /// <param name="got">Has at least one value.</param>
     public static Task SendAsync(HttpContext http, DynamoKey key, GetResult got)
     {
-        if (got.Values.Count + got.Data.Count > 1) return SiblingsAsync(http, key, got);
+        var headers = http.Response.Headers;
+        (headers.Vary, headers.ContentSecurityPolicy) = ("Accept", Sandbox);
         // A data type has no bytes of its own.
-        if (got.Values is not [var value]) return DocumentAsync(http, key, got, StatusCodes.Status200OK);
-        return MediaTypes.Preferred(http.Request, Utf8.IsValid(value.Span) ? OfText : OfOne) switch
-        {
-            MediaTypes.Json => DocumentAsync(http, key, got, StatusCodes.Status200OK),
-            MediaTypes.Text => Answer.SendAsync(http, value, $"{MediaTypes.Text}; charset=utf-8"),
-            var other => Answer.SendAsync(http, value, other),
-        };
+        var type = got is { Values: [var value], Data: [] } ? TypeOf(http.Request, value.Span, got.Metadata[0]) : null;
+        Answer.AddContext(http.Response, got, isDocument: type is null);
+        // Siblings are a 300, which takes precedence over preconditions.
+        if (got.Values.Count + got.Data.Count > 1) return SiblingsAsync(http, key, got);
+        var conditions = Preconditions.Of(http.Request) with { IsDocument = type is null };
+        if (!conditions.Enforce(http.Response, got)) return Task.CompletedTask;
+        if (type is null) return DocumentAsync(http, key, WithoutTtl(got), StatusCodes.Status200OK);
+        headers.ContentEncoding = got.Metadata[0].ContentEncoding;
+        return Answer.SendAsync(http, got.Values[0], type);
     }
+
+    /// <returns>The Content-Type for the value's own bytes; null if the request prefers the JSON document.</returns>
+    private static string? TypeOf(HttpRequest request, ReadOnlySpan<byte> value, ValueMetadata stored)
+    {
+        var isText = stored.ContentEncoding is null && Utf8.IsValid(value);
+        var generic = MediaTypes.Preferred(request, isText ? OfText : OfOne);
+        var own = MediaTypeHeaderValue.TryParse(stored.ContentType, out var parsed)
+            ? parsed.MediaType.ToString().Replace(" ", "", StringComparison.Ordinal) : MediaTypes.Bytes;
+        // A request for application/json gets the document, even if the value is JSON itself.
+        var preferred = generic == MediaTypes.Json
+            ? MediaTypes.Preferred(request, generic, own) : MediaTypes.Preferred(request, own, generic);
+        if (generic == MediaTypes.Json && preferred == generic) return null;
+        if (preferred == own) return stored.ContentType ?? own;
+        return generic == MediaTypes.Text ? $"{MediaTypes.Text}; charset=utf-8" : generic;
+    }
+
+    // A body must not change under its ETag, so the TTL of a 200 is only in the header.
+    private static GetResult WithoutTtl(GetResult got) =>
+        got with { Metadata = [.. got.Metadata.Select(m => m with { Ttl = null })], DataTtl = null };
 
     private static Task DocumentAsync(HttpContext http, DynamoKey key, GetResult got, int status) =>
         Answer.JsonAsync(http, KeyDocument.Of(key, got), HttpJson.Plain.KeyDocument, status);
@@ -41,13 +69,16 @@ internal static class Values
         var boundary = $"dynamo-{Guid.NewGuid():n}";
         http.Response.StatusCode = StatusCodes.Status300MultipleChoices;
         http.Response.ContentType = $"{MediaTypes.Multipart}; boundary={boundary}";
-        foreach (var value in got.Values) await PartAsync(MediaTypes.Bytes, value);
-        foreach (var data in got.Data) await PartAsync(MediaTypes.Json, JsonSerializer.SerializeToUtf8Bytes(TypedValue.Of(data), HttpJson.Plain.TypedValue));
+        foreach (var (value, metadata) in got.Values.Zip(got.Metadata)) await PartAsync(metadata, value);
+        foreach (var data in got.Data) await PartAsync(new(MediaTypes.Json, null, got.DataTtl), JsonSerializer.SerializeToUtf8Bytes(TypedValue.Of(data), HttpJson.Plain.TypedValue));
         await http.Response.WriteAsync($"--{boundary}--\r\n", http.RequestAborted);
 
-        async Task PartAsync(string type, ReadOnlyMemory<byte> body)
+        async Task PartAsync(ValueMetadata metadata, ReadOnlyMemory<byte> body)
         {
-            await http.Response.WriteAsync($"--{boundary}\r\nContent-Type: {type}\r\n\r\n", http.RequestAborted);
+            var head = $"Content-Type: {metadata.ContentType ?? MediaTypes.Bytes}\r\n"
+                + (metadata.ContentEncoding is { } encoding ? $"Content-Encoding: {encoding}\r\n" : "")
+                + (metadata.Ttl is { } ttl ? $"{Answer.TtlHeader}: {(long)ttl.TotalMilliseconds}\r\n" : "");
+            await http.Response.WriteAsync($"--{boundary}\r\n{head}\r\n", http.RequestAborted);
             await http.Response.Body.WriteAsync(body, http.RequestAborted);
             await http.Response.WriteAsync("\r\n", http.RequestAborted);
         }

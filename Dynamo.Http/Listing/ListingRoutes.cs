@@ -3,6 +3,7 @@ using System.Text.Json;
 using Dynamo.Client;
 using Dynamo.Core.Listing;
 using Dynamo.Http.Answers;
+using Dynamo.Http.Batches;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Requests;
 using Dynamo.Http.Routing;
@@ -15,7 +16,7 @@ internal sealed class ListingRoutes(NodeAccess node)
 {
     private const int KeysPerPage = PageMerge.MaxKeys;
     private static readonly string[] Buckets = ["r", "timeout"];
-    private static readonly string[] Keys = ["prefix", "after", "limit", "r", "timeout"];
+    private static readonly string[] Keys = ["prefix", "after", "limit", "values", "r", "timeout"];
 
     private static readonly RouteParameter R = new("r", ParameterPlace.Query, typeof(int), "Replicas of each partition that must answer, 1 to N. Default: the bucket's.");
 
@@ -35,6 +36,7 @@ internal sealed class ListingRoutes(NodeAccess node)
                 Names.Bucket, new("prefix", ParameterPlace.Query, typeof(string), "Key prefix, percent-encoded. Default: all keys."),
                 new("after", ParameterPlace.Query, typeof(string), "The `next` token of the previous page. Default: from the start."),
                 new("limit", ParameterPlace.Query, typeof(int), $"Maximum keys per page, 1 to {KeysPerPage}. Any page may be short or empty. Default {KeysPerPage}."),
+                new("values", ParameterPlace.Query, typeof(bool), "true: add each key's result, as in batch-get."),
                 R, .. RequestOptions.Timeout,
             ],
             Answers = [new(200, "A page, or a line for each key.", typeof(KeysDocument), MediaTypes.Json, MediaTypes.Lines), .. Failures.Request],
@@ -44,6 +46,7 @@ internal sealed class ListingRoutes(NodeAccess node)
     private async Task BucketsAsync(HttpContext http)
     {
         var settings = RequestOptions.Of(new QueryText(http.Request, Buckets));
+        http.Response.Headers.Vary = "Accept";
         var isLines = MediaTypes.Preferred(http.Request, MediaTypes.Json, MediaTypes.Lines) == MediaTypes.Lines;
         await using var names = node.Client.ListBucketsAsync(settings, http.RequestAborted).GetAsyncEnumerator(http.RequestAborted);
         // A listing that fails at once is a problem with a status of its own.
@@ -65,29 +68,42 @@ internal sealed class ListingRoutes(NodeAccess node)
     {
         var (bucket, query) = (PathNames.BucketOf(http), new QueryText(http.Request, Keys));
         var (settings, prefix, token) = (RequestOptions.Of(query), query.Bytes("prefix"), query.Text("after") ?? "");
-        var limit = query.Number("limit", 1, KeysPerPage);
+        var (limit, hasValues) = (query.Number("limit", 1, KeysPerPage), query.Flag("values"));
+        http.Response.Headers.Vary = "Accept";
         if (MediaTypes.Preferred(http.Request, MediaTypes.Json, MediaTypes.Lines) == MediaTypes.Lines)
         {
-            await LinesAsync(http, bucket, prefix, token, limit ?? KeysPerPage, settings);
+            await LinesAsync(http, bucket, prefix, token, limit ?? KeysPerPage, hasValues, settings);
             return;
         }
         var page = await node.Client.ListPageAsync(bucket, prefix, token, limit ?? KeysPerPage, settings, http.RequestAborted);
-        await Answer.JsonAsync(http, new KeysDocument([.. page.Keys.Select(k => new ByteText(k.Bytes))], page.Next), HttpJson.Plain.KeysDocument);
+        var document = JsonSerializer.SerializeToUtf8Bytes(
+            new KeysDocument([.. page.Keys.Select(k => new ByteText(k.Bytes))], page.Next), HttpJson.Plain.KeysDocument);
+        if (hasValues) await KeyResults.SendAsync(http, Read(http, page.Keys, settings), document.AsMemory(1..^1));
+        else await Answer.SendAsync(http, document, MediaTypes.Json);
     }
 
     // One page is in memory at a time, and a reader that is slow slows the listing.
-    private async Task LinesAsync(HttpContext http, string bucket, byte[] prefix, string? token, int limit, RequestSettings settings)
+    private async Task LinesAsync(HttpContext http, string bucket, byte[] prefix, string? token, int limit, bool hasValues, RequestSettings settings)
     {
         while (token is not null)
         {
             (var keys, token) = await node.Client.ListPageAsync(bucket, prefix, token, limit, settings, http.RequestAborted);
             if (!http.Response.HasStarted) http.Response.ContentType = MediaTypes.Lines;
-            foreach (var key in keys)
-            {
-                http.Response.BodyWriter.Write(JsonSerializer.SerializeToUtf8Bytes(new KeyLine(new ByteText(key.Bytes)), HttpJson.Plain.KeyLine));
-                http.Response.BodyWriter.Write("\n"u8);
-            }
+            if (hasValues) await KeyResults.WriteAsync(http, Read(http, keys, settings), isLines: true);
+            else WriteLines(http.Response.BodyWriter, keys);
             await http.Response.BodyWriter.FlushAsync(http.RequestAborted);
         }
     }
+
+    private static void WriteLines(IBufferWriter<byte> to, IEnumerable<DynamoKey> keys)
+    {
+        foreach (var key in keys)
+        {
+            to.Write(JsonSerializer.SerializeToUtf8Bytes(new KeyLine(new ByteText(key.Bytes)), HttpJson.Plain.KeyLine));
+            to.Write("\n"u8);
+        }
+    }
+
+    private IEnumerable<Task<KeyResult>> Read(HttpContext http, IEnumerable<DynamoKey> keys, RequestSettings asked) =>
+        KeyResults.Read(node.Client, keys, asked, http.RequestAborted);
 }

@@ -32,22 +32,29 @@ internal static class Body
         if (bytes.IsEmpty) return otherwise ?? throw new ProblemException(400, $"the body is empty: expected {example}", "body", example);
         if (!MediaTypeHeaderValue.TryParse(http.Request.ContentType, out var given) || !given.MediaType.Equals(MediaTypes.Json, StringComparison.OrdinalIgnoreCase))
             throw new ProblemException(415, $"Content-Type: '{http.Request.ContentType}' is not {MediaTypes.Json}", "Content-Type", MediaTypes.Json);
+        var json = JsonEncoding.ToUtf8(bytes.Span, HeaderUtilities.RemoveQuotes(given.Charset).ToString());
         try
         {
-            return JsonSerializer.Deserialize(bytes.Span, type) ?? throw new ProblemException(400, $"the body is null: expected {example}", "body", example);
+            return JsonSerializer.Deserialize(json, type) ?? throw new ProblemException(400, $"the body is null: expected {example}", "body", example);
         }
         catch (JsonException e)
         {
             var field = e.Path is { Length: > 2 } path ? path[2..] : "body";
-            throw new ProblemException(400, $"{field}: {CauseOf(e)}. Expected {example}", field, example);
+            throw new ProblemException(400, $"{field}: {CauseOf(e, json)}. Expected {example}", field, example);
         }
     }
 
     // System.Text.Json has one exception type for all causes, and its messages name .NET types.
-    private static string CauseOf(JsonException e) => e.InnerException is JsonException ? "invalid JSON"
+    private static string CauseOf(JsonException e, ReadOnlySpan<byte> json) =>
+        e.InnerException is JsonException ? $"invalid JSON at line {e.LineNumber + 1}{QuotingHint(json)}"
         : e.Message.Contains("could not be mapped", StringComparison.Ordinal) ? "unknown field"
         : e.Message.Contains("Duplicate", StringComparison.Ordinal) ? "duplicate field"
         : "missing value or wrong type";
+
+    // cmd.exe keeps single quotes, and it and Windows PowerShell strip double quotes from an argument of curl.
+    private static string QuotingHint(ReadOnlySpan<byte> json) =>
+        json.StartsWith("'"u8) || (json.Contains((byte)':') && !json.Contains((byte)'"'))
+            ? " (if the shell changed the quotes, send a file: --data-binary @body.json)" : "";
 
     private static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpContext http, int limit, Func<string, string> tooLong)
     {
@@ -56,7 +63,7 @@ internal static class Body
             throw new ProblemException(400, "Content-Range is not supported: send the whole value", "Content-Range");
         if (http.Request.ContentLength > limit) throw TooLong($"{http.Request.ContentLength}");
         using var all = new MemoryStream((int)Math.Min(http.Request.ContentLength ?? 0, Step));
-        var step = new byte[Step];
+        var step = new byte[Math.Clamp(http.Request.ContentLength ?? Step, 1, Step)];
         for (int read; (read = await http.Request.Body.ReadAsync(step, http.RequestAborted)) > 0;)
         {
             if (all.Length + read > limit) throw TooLong($"more than {limit}");

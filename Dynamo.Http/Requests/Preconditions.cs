@@ -23,6 +23,9 @@ internal enum Verdict
 internal sealed record Preconditions(
     bool IsRead, IList<EntityTagHeaderValue>? IfMatch, IList<EntityTagHeaderValue>? IfNoneMatch)
 {
+    /// <summary>The read selected the JSON document, not the value's bytes.</summary>
+    public bool IsDocument { get; init; }
+
     public bool IsEmpty => IfMatch is null && IfNoneMatch is null or [];
 
     /// <summary>Only <c>If-None-Match: *</c>, which the coordinator can check without a read by this node.</summary>
@@ -44,27 +47,27 @@ internal sealed record Preconditions(
     }
 
     /// <exception cref="ProblemException">The request has a precondition.</exception>
-    public static void Refuse(HttpRequest request)
+    public static void Refuse(HttpRequest request, string operation)
     {
         if (Array.Find([HeaderNames.IfMatch, HeaderNames.IfNoneMatch], request.Headers.ContainsKey) is { } name)
-            throw new ProblemException(400, $"{name}: an update of a data type has no condition", name);
+            throw new ProblemException(400, $"{name}: {operation} has no condition", name);
     }
 
     /// <summary>Section 13.2.2. By section 13.2.1, it is only for requests that would otherwise get a 2xx.</summary>
     public Verdict Evaluate(GetResult key)
     {
         if (IfMatch is not null && MatchedContext(key) is null) return Verdict.IfMatchFailed;
-        if (IfNoneMatch is null || EntityTags.Of(key) is not { } current) return Verdict.Proceed;
-        if (!IfNoneMatch.Any(tag => IsAny(tag) || TextOf(tag) == current)) return Verdict.Proceed;
+        if (IfNoneMatch is null || !key.IsFound) return Verdict.Proceed;
+        if (!IfNoneMatch.Any(tag => IsAny(tag) || IsCurrent(TextOf(tag), key))) return Verdict.Proceed;
         return IsRead ? Verdict.NotModified : Verdict.IfNoneMatchFailed;
     }
 
     /// <summary>The context by which If-Match holds; null if it is absent or fails.</summary>
     public DynamoContext? MatchedContext(GetResult key)
     {
-        if (IfMatch is null || EntityTags.Of(key) is not { } current) return null;
+        if (IfMatch is null || !key.IsFound) return null;
         var strong = IfMatch.Where(tag => !tag.IsWeak && !IsAny(tag)).Select(TextOf).ToArray();
-        if (IfMatch.Any(IsAny) || strong.Contains(current) || strong.Contains($"{key.Context}")) return key.Context;
+        if (IfMatch.Any(IsAny) || strong.Any(tag => IsCurrent(tag, key) || tag == $"{key.Context}")) return key.Context;
         // A writer's context may be newer than a read from lagging replicas. The write verifies its seal.
         return !IsRead && Array.Find(strong, tag => EntityTags.Covers(tag, key)) is { } newer
             ? DynamoContext.Parse(newer) : null;
@@ -103,6 +106,10 @@ internal sealed record Preconditions(
         var other = IfMatch is null ? HeaderNames.IfNoneMatch : HeaderNames.IfMatch;
         throw new ProblemException(400, $"{other} and {name} disagree on what the write replaces: give one", other);
     }
+
+    // A write may name either representation.
+    private bool IsCurrent(string tag, GetResult key) =>
+        tag == EntityTags.Of(key, IsDocument) || (!IsRead && tag == EntityTags.Of(key, isDocument: true));
 
     private static bool IsAny(EntityTagHeaderValue tag) => tag.Tag == "*";
 

@@ -30,6 +30,10 @@ internal sealed class QueryText
 
     public byte[] Bytes(string name) => _values.GetValueOrDefault(name) ?? [];
 
+    /// <exception cref="ProblemException">It is neither true nor false, in any case: Python sends True.</exception>
+    public bool Flag(string name) => Text(name) is { } text
+        && (bool.TryParse(text, out var isSet) ? isSet : throw ProblemException.Wrong(name, text, "true or false"));
+
     /// <returns>Null: it is not given.</returns>
     /// <exception cref="ProblemException">It is not UTF-8.</exception>
     public string? Text(string name) => _values.TryGetValue(name, out var bytes) ? PercentText.Text(bytes, name) : null;

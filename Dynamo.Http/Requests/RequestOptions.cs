@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using Dynamo.Client;
 using Dynamo.Core.Buckets;
 using Dynamo.Http.Errors;
@@ -40,13 +39,18 @@ internal static class RequestOptions
         Query("keep-ttl", typeof(bool), "true: an existing value keeps its expiry, and ttl applies only to a new one."),
     ];
 
-    /// <exception cref="ProblemException">The parameter is neither true nor false.</exception>
-    public static bool KeepsTtl(QueryText query) => query.Text("keep-ttl") switch
+    public static readonly ImmutableArray<RouteParameter> Put =
+    [
+        Query("overwrite", typeof(bool), "true: replace what R replicas hold. A concurrent write stays as a sibling."),
+        .. Write,
+    ];
+
+    /// <exception cref="ProblemException">A put has both overwrite and a context.</exception>
+    public static void CheckOverwrite(bool overwrites, DynamoContext context)
     {
-        null or "false" => false,
-        "true" => true,
-        var text => throw ProblemException.Wrong("keep-ttl", text, "true or false"),
-    };
+        if (overwrites && !context.IsNone)
+            throw new ProblemException(400, "overwrite and a context both say what to replace: give one", "overwrite");
+    }
 
     public static string[] NamesOf(ImmutableArray<RouteParameter> parameters) => [.. parameters.Where(p => p.Place == ParameterPlace.Query).Select(p => p.Name)];
 
@@ -54,25 +58,18 @@ internal static class RequestOptions
     public static RequestSettings Of(QueryText query) => new(
         query.Number("n", 1, QuorumRules.MaxN), query.Number("r", 1, QuorumRules.MaxN), query.Number("w", 1, QuorumRules.MaxN),
         query.Number("pr", 0, QuorumRules.MaxN), query.Number("pw", 0, QuorumRules.MaxN), query.Number("dw", 0, QuorumRules.MaxN),
-        TimeoutOf(query), TtlOf(query));
+        TimeoutOf(query), TtlOf(query.Text("ttl")));
 
     public static TimeSpan? TimeoutOf(QueryText query) => query.Text("timeout") is not { } text ? null
-        : Milliseconds(text) is { } ms && ms >= 1 && ms <= LongestMs ? TimeSpan.FromMilliseconds(ms) : throw ProblemException.Wrong("timeout", text, "a duration from 1ms to 60m");
+        : DurationText.Milliseconds(text) is { } ms && ms >= 1 && ms <= LongestMs ? TimeSpan.FromMilliseconds(ms) : throw ProblemException.Wrong("timeout", text, "a duration from 1ms to 60m");
 
     private static RouteParameter Query(string name, Type type, string description) => new(name, ParameterPlace.Query, type, description);
 
-    private static TimeSpan? TtlOf(QueryText query) => query.Text("ttl") switch
+    public static TimeSpan? TtlOf(string? given) => given switch
     {
         null => null,
         "never" => TimeSpan.Zero,
-        var text => Milliseconds(text) is { } ms && ms >= BucketOptions.MinTtlMs && ms <= BucketOptions.MaxTtlMs
+        var text => DurationText.Milliseconds(text) is { } ms && ms >= BucketOptions.MinTtlMs && ms <= BucketOptions.MaxTtlMs
             ? TimeSpan.FromMilliseconds(ms) : throw ProblemException.Wrong("ttl", text, "a time from 1s to 36500d, with ms, s, m, h or d, or never"),
     };
-
-    private static double? Milliseconds(string text)
-    {
-        var digits = text.TrimEnd('m', 's', 'h', 'd');
-        double? scale = text[digits.Length..] switch { "ms" => 1, "s" => 1000, "m" => 60_000, "h" => 3_600_000, "d" => 86_400_000, _ => null };
-        return scale is { } unit && double.TryParse(digits, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) ? number * unit : null;
-    }
 }

@@ -7,6 +7,7 @@ namespace Dynamo.Http.Routing;
 /// <summary>The media types that are spoken here, and which of them a request prefers.</summary>
 internal static class MediaTypes
 {
+    public const string Any = "*/*";
     public const string Bytes = "application/octet-stream";
     public const string Text = "text/plain";
     public const string Json = "application/json";

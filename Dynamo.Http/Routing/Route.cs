@@ -38,4 +38,7 @@ internal sealed record RouteParameter(string Name, ParameterPlace Place, Type Ty
 internal sealed record RouteBody(Type? Type, string Example, string Description, bool IsRequired = true);
 
 /// <param name="Type">Null: no body, or any bytes.</param>
-internal sealed record RouteAnswer(int Status, string Description, Type? Type = null, params ImmutableArray<string> MediaTypes);
+internal sealed record RouteAnswer(int Status, string Description, Type? Type = null, params ImmutableArray<string> MediaTypes)
+{
+    public ImmutableArray<RouteParameter> Headers { get; init; } = [];
+}

@@ -3,6 +3,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Http.Access;
 using Dynamo.Http.Admin;
 using Dynamo.Http.Answers;
+using Dynamo.Http.Batches;
 using Dynamo.Http.DataTypes;
 using Dynamo.Http.Health;
 using Dynamo.Http.Keys;
@@ -61,10 +62,17 @@ internal static class HttpApp
                 json.SerializerOptions.TypeInfoResolverChain.Insert(0, HttpJson.Default);
                 json.SerializerOptions.NumberHandling = HttpJson.Default.Options.NumberHandling;
             })
-            .AddOpenApi(OpenApiText.Set);
+            .AddOpenApi(options => OpenApiText.Set(options, hasTokens: door.Tokens is not null));
 
         var app = builder.Build();
         var isLoopback = IPAddress.IsLoopback(address);
+        app.Use(next => http =>
+        {
+            // Caches may otherwise reuse a 200, 300 or 404 without revalidating it (RFC 9111, 4.2.2).
+            http.Response.Headers.CacheControl = "no-cache";
+            http.Response.Headers.XContentTypeOptions = "nosniff";
+            return next(http);
+        });
         app.UseMiddleware<ErrorAnswers>();
         app.Use(next => BrowserGuard.Guarding(next, isLoopback));
         app.Use(next => http =>
@@ -87,7 +95,8 @@ internal static class HttpApp
         var readings = new ClusterReadings(node);
         return
         [
-            .. new KeyRoutes(node).All, .. new DataRoutes(node).All, .. new ListingRoutes(node).All, .. new AdminReads(node, readings).All, .. new AdminOrders(node).All,
+            .. new KeyRoutes(node).All, .. new BatchRoutes(node).All,
+            .. new DataRoutes(node).All, .. new ListingRoutes(node).All, .. new AdminReads(node, readings).All, .. new AdminOrders(node).All,
             .. new LiveRoutes(new ClusterWatch(readings), stopping).All, .. new HealthRoutes(node, settings.Node.Id.Name).All,
         ];
     }

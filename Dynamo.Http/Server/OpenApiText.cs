@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Dynamo.Http.Access;
+using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Routing;
 using Microsoft.AspNetCore.OpenApi;
@@ -9,7 +11,15 @@ namespace Dynamo.Http.Server;
 /// <summary>Says in the OpenAPI document what the routes say of themselves.</summary>
 internal static class OpenApiText
 {
-    public static void Set(OpenApiOptions options)
+    private const string Bearer = "bearer";
+
+    private static readonly RouteAnswer[] Refusals =
+    [
+        Failures.Problem(401, "The token is missing, unknown or expired."),
+        Failures.Problem(403, "The token lacks the role, or a browser sent a cross-site request."),
+    ];
+
+    public static void Set(OpenApiOptions options, bool hasTokens)
     {
         options.AddDocumentTransformer((document, context, _) =>
         {
@@ -19,6 +29,15 @@ internal static class OpenApiText
                 Version = "v1",
                 Description = "A node of a Dynamo-style key-value store. Examples: docs/http.md. Failures are RFC 9457 problems.",
             };
+            document.AddComponent<IOpenApiSecurityScheme>(Bearer, new OpenApiSecurityScheme
+            {
+                Type = SecuritySchemeType.Http,
+                Scheme = Bearer,
+                Description = "A token of dynamo.http.tokens. Routes under /admin need the admin role.",
+            });
+            document.Security = [new() { [new OpenApiSecuritySchemeReference(Bearer, document)] = [] }];
+            // The empty requirement makes the token optional: a client generated here still fits a secured cluster.
+            if (!hasTokens) document.Security.Add([]);
             // Paths are appended to it, and begin with a slash.
             foreach (var server in document.Servers ?? []) server.Url = server.Url?.TrimEnd('/');
             // In place of the names of classes, which the generator puts there.
@@ -29,9 +48,7 @@ internal static class OpenApiText
         options.AddOperationTransformer(FillAsync);
         options.AddSchemaTransformer((schema, context, _) =>
         {
-            // Their converters hide their shapes.
-            if (context.JsonTypeInfo.Type == typeof(ByteText)) schema.Description = "Text, where the bytes are UTF-8; otherwise {\"base64\": \"…\"}.";
-            else if (context.JsonTypeInfo.Type == typeof(DataValue)) schema.Description = "Counter: a number. Set: a list. Register: bytes or null. Flag: true or false. Map: a list of {field, type, value}.";
+            OpenApiSchemas.Describe(schema, context.JsonTypeInfo.Type);
             // What is null is left out of an answer.
             foreach (var property in context.JsonTypeInfo.Properties)
                 if (property.IsGetNullable) schema.Required?.Remove(property.Name);
@@ -50,7 +67,7 @@ internal static class OpenApiText
         {
             Name = p.Name, Description = p.Description, Required = p.Place == ParameterPlace.Path,
             In = p.Place switch { ParameterPlace.Path => ParameterLocation.Path, ParameterPlace.Query => ParameterLocation.Query, _ => ParameterLocation.Header },
-            Schema = new OpenApiSchema { Type = p.Type == typeof(int) ? JsonSchemaType.Integer : JsonSchemaType.String },
+            Schema = OpenApiSchemas.Scalar(p.Type),
         })];
         operation.RequestBody = route.Body is not { } body ? null : new OpenApiRequestBody
         {
@@ -61,6 +78,7 @@ internal static class OpenApiText
                 {
                     [MediaTypes.Text] = new() { Schema = new OpenApiSchema { Type = JsonSchemaType.String }, Example = JsonValue.Create(body.Example) },
                     [MediaTypes.Bytes] = new() { Schema = await SchemaAsync(null, context, cancellation) },
+                    [MediaTypes.Any] = new() { Schema = await SchemaAsync(null, context, cancellation) },
                 }
                 : new Dictionary<string, OpenApiMediaType>
                 {
@@ -68,7 +86,9 @@ internal static class OpenApiText
                 },
         };
         operation.Responses = [];
-        foreach (var answer in route.Answers)
+        var isPublic = TokenGuard.RoleFor(route.Pattern) == AccessRole.Nobody;
+        if (isPublic) operation.Security = [[]];
+        foreach (var answer in route.Answers.Concat(isPublic ? [] : Refusals))
         {
             var content = new Dictionary<string, OpenApiMediaType>();
             foreach (var type in answer.MediaTypes)
@@ -76,9 +96,17 @@ internal static class OpenApiText
                 var isDocument = type is MediaTypes.Json or MediaTypes.Problem or MediaTypes.Events;
                 content[type] = new OpenApiMediaType { Schema = await SchemaAsync(isDocument ? answer.Type ?? typeof(KeyDocument) : null, context, cancellation) };
             }
-            operation.Responses[$"{answer.Status}"] = new OpenApiResponse { Description = answer.Description, Content = content };
+            operation.Responses[$"{answer.Status}"] = new OpenApiResponse
+            {
+                Description = answer.Description,
+                Content = content,
+                Headers = answer.Headers.IsEmpty ? null : answer.Headers.ToDictionary(h => h.Name, HeaderOf),
+            };
         }
     }
+
+    private static IOpenApiHeader HeaderOf(RouteParameter header) =>
+        new OpenApiHeader { Description = header.Description, Schema = OpenApiSchemas.Scalar(header.Type) };
 
     // Each document is described once, and referred to.
     private static async Task<IOpenApiSchema> SchemaAsync(Type? type, OpenApiOperationTransformerContext context, CancellationToken cancellation)

@@ -15,7 +15,7 @@ public sealed class KeyTests(HttpNode node) : IClassFixture<HttpNode>
         Assert.Equal(200, put.Status);
         Assert.Equal("n1", put.Json.GetProperty("took")[0].GetProperty("node").GetString());
         var got = await node.GetAsync(path);
-        Assert.Equal((200, "apple", "application/octet-stream", $"\"{got.Context}\""), (got.Status, got.Text, got.Type, got.Message.Headers.ETag!.Tag));
+        Assert.Equal((200, "apple", "text/plain", $"\"{got.Context}\""), (got.Status, got.Text, got.Type, got.Message.Headers.ETag!.Tag));
         Assert.Equal("text/plain", (await node.GetAsync(path, ("Accept", "text/plain"))).Type);
         Assert.Equal("apple", (await node.GetAsync(path, ("Accept", "application/json"))).Json.GetProperty("values")[0].GetString());
         foreach (var known in new[] { "\"TAG\"", "W/\"TAG\"", "\"other\", \"TAG\"", "*" })

@@ -137,7 +137,7 @@ public sealed class OtherRoutesTests(HttpNode node) : IClassFixture<HttpNode>
     {
         var paths = (await node.GetAsync("/openapi/v1.json")).Json.GetProperty("paths");
         var operations = paths.EnumerateObject().SelectMany(p => p.Value.EnumerateObject()).ToArray();
-        Assert.Equal(30, operations.Length);
+        Assert.Equal(32, operations.Length);
         Assert.All(operations, o => Assert.NotEqual("", o.Value.GetProperty("summary").GetString()));
         Assert.Contains(
             "dynamo.limits.value-bytes (65536", paths.GetProperty("/buckets/{bucket}/keys/{key}").GetProperty("put").GetProperty("requestBody").GetProperty("description").GetString(),
@@ -151,6 +151,7 @@ public sealed class OtherRoutesTests(HttpNode node) : IClassFixture<HttpNode>
         var document = (await node.GetAsync("/openapi/v1.json")).Json;
         var receipt = document.GetProperty("components").GetProperty("schemas").GetProperty("ReceiptDocument");
         Assert.Equal(["context", "w", "took"], receipt.GetProperty("required").EnumerateArray().Select(r => r.GetString()));
+        Assert.True(document.GetProperty("security")[0].TryGetProperty("bearer", out _));
         Assert.Equal(node.Address, document.GetProperty("servers")[0].GetProperty("url").GetString());
         Assert.DoesNotContain("\"integer\",\"string\"", document.GetRawText().Replace(" ", "", StringComparison.Ordinal).Replace("\n", "", StringComparison.Ordinal), StringComparison.Ordinal);
     }

@@ -1,0 +1,101 @@
+using System.Collections.Immutable;
+using Dynamo.Client;
+using Dynamo.Http.Answers;
+using Dynamo.Http.Documents;
+using Dynamo.Http.Errors;
+using Dynamo.Http.Requests;
+using Dynamo.Http.Routing;
+using Microsoft.AspNetCore.Http;
+
+namespace Dynamo.Http.Batches;
+
+/// <summary>Gets and puts of many keys in one request. Each key succeeds or fails by itself.</summary>
+internal sealed class BatchRoutes(NodeAccess node)
+{
+    private const int MaxKeys = 1000;
+    private const string GetExample = """{"keys":["cart:1","cart:2"]}""";
+    private const string PutExample = """{"items":[{"key":"cart:1","value":"apple","ttl":"30m"}]}""";
+    private static readonly string[] Reads = RequestOptions.NamesOf(RequestOptions.Read);
+    private static readonly string[] Puts = RequestOptions.NamesOf(RequestOptions.Put);
+
+    private static readonly ImmutableArray<RouteAnswer> Responses =
+    [
+        new(200, "A result per key, in order. Check each status.", typeof(BatchDocument), MediaTypes.Json),
+        Failures.Problem(400, "The batch is malformed or has too many keys. Nothing was done."),
+        Failures.TooLarge, Failures.Problem(415, "The body is not application/json."),
+    ];
+
+    public IEnumerable<Route> All =>
+    [
+        new("POST", "/buckets/{bucket}/batch-get", "batchGet", "keys", "Reads many keys", GetAsync)
+        {
+            Parameters = [Names.Bucket, .. RequestOptions.Read],
+            Body = new(typeof(BatchGet), GetExample, $"Up to {MaxKeys} keys."),
+            Answers = Responses,
+        },
+        new("POST", "/buckets/{bucket}/batch-put", "batchPut", "keys", "Writes many keys", PutAsync)
+        {
+            Description = "Not atomic. Without overwrite, an item without a context is a blind put.",
+            Parameters = [Names.Bucket, .. RequestOptions.Put],
+            Body = new(typeof(BatchPut), PutExample, $"Up to {MaxKeys} distinct keys."),
+            Answers = Responses,
+        },
+    ];
+
+    private async Task GetAsync(HttpContext http)
+    {
+        Preconditions.Refuse(http.Request, "a batch");
+        var (bucket, settings) = (PathNames.BucketOf(http), RequestOptions.Of(new QueryText(http.Request, Reads)));
+        var batch = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.BatchGet, GetExample);
+        var keys = Checked(batch.Keys, "keys", GetExample).Select(key => new DynamoKey(key.Bytes, bucket));
+        await KeyResults.SendAsync(http, KeyResults.Read(node.Client, keys, settings, http.RequestAborted));
+    }
+
+    private async Task PutAsync(HttpContext http)
+    {
+        Preconditions.Refuse(http.Request, "a batch");
+        var (bucket, query) = (PathNames.BucketOf(http), new QueryText(http.Request, Puts));
+        var (settings, overwrites) = (RequestOptions.Of(query), query.Flag("overwrite"));
+        var batch = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.BatchPut, PutExample);
+        var keys = Checked(batch.Items, "items", PutExample).Select(i => new DynamoKey(i.Key.Bytes, bucket)).ToArray();
+        // The puts run concurrently, so two of one key would become siblings.
+        if (keys.CountBy(key => key).FirstOrDefault(count => count.Value > 1) is { Value: > 1, Key: var repeated })
+            throw new ProblemException(400, $"items: the key {repeated} is given more than once", "items", "once");
+        await KeyResults.SendAsync(
+            http, keys.Zip(batch.Items, (key, item) => PutAsync(key, item, settings, overwrites, http.RequestAborted)));
+    }
+
+    private async Task<KeyResult> PutAsync(
+        DynamoKey key, PutItem item, RequestSettings defaults, bool overwrites, CancellationToken aborted)
+    {
+        try
+        {
+            var context = DynamoContext.Parse(item.Context ?? "");
+            RequestOptions.CheckOverwrite(overwrites, context);
+            var settings = defaults with
+            {
+                Ttl = RequestOptions.TtlOf(item.Ttl) ?? defaults.Ttl,
+                ContentType = item.ContentType,
+                ContentEncoding = item.ContentEncoding,
+            };
+            var put = await (overwrites
+                ? node.Client.TryOverwriteAsync(key, item.Value.Bytes, settings, aborted)
+                : node.Client.TryPutAsync(key, item.Value.Bytes, context, settings, aborted));
+            return put.IsDone
+                ? new KeyResult(item.Key, StatusCodes.Status200OK, Context: put.Value.Context.ToString())
+                : KeyResults.Failed(item.Key, put.Error);
+        }
+        catch (Exception e) when (e is ProblemException or DynamoException)
+        {
+            return KeyResults.Failed(item.Key, e);
+        }
+    }
+
+    private static IReadOnlyList<T> Checked<T>(IReadOnlyList<T>? list, string field, string example)
+    {
+        if (list is null || list.Any(item => item is null))
+            throw new ProblemException(400, $"{field}: missing, or contains null. Expected {example}", field, example);
+        return list.Count <= MaxKeys ? list : throw new ProblemException(
+            400, $"{field}: the batch has {list.Count} keys: {MaxKeys} is the limit", field, $"{MaxKeys} keys");
+    }
+}
