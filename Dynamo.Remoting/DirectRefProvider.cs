@@ -8,12 +8,10 @@ namespace Dynamo.Remoting;
 /// Akka.Remote's provider of references to actors, for <see cref="SocketTransport"/>: with <c>akka.actor.provider = "Dynamo.Remoting.DirectRefProvider, Dynamo.Remoting"</c>, messages to other systems
 /// are written to the connection where they are sent. The settings are Akka.Remote's.
 /// </summary>
-public sealed class DirectRefProvider : RemoteActorRefProvider
+public sealed class DirectRefProvider(string systemName, Settings settings, EventStream eventStream)
+    : RemoteActorRefProvider(systemName, settings, eventStream)
 {
-    public DirectRefProvider(string systemName, Settings settings, EventStream eventStream)
-        : base(systemName, settings, eventStream) => Connections = new DirectConnections(this);
-
-    internal DirectConnections Connections { get; }
+    internal DirectConnections Connections { get; } = new();
 
     protected override IInternalActorRef CreateRemoteRef(ActorPath actorPath, Address localAddress) => new DirectRef(this, localAddress, actorPath);
 }

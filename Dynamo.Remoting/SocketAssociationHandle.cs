@@ -14,7 +14,6 @@ namespace Dynamo.Remoting;
 internal sealed class SocketAssociationHandle : AssociationHandle
 {
     private const int UsualAtFirst = 1000;
-    private readonly bool _isDialled;
     private readonly Wire _wire;
     private readonly SocketTransportSettings _settings;
     private readonly RemotingMetrics _metrics;
@@ -29,10 +28,6 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     private volatile IHandleEventListener? _listener;
     private volatile bool _leaving;
     private volatile Address? _guest;
-
-    // The system at the other end, if it connected itself and is one that this side dials too.
-    private Address? _peer;
-    private bool _isInvited;
     private bool _awaitsHandshake;
     private int _usual;
     private volatile bool _isInUse;
@@ -50,7 +45,6 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         : base(local, remote)
     {
         _awaitsHandshake = !isDialled && settings.DialOnly.Count > 0;
-        _isDialled = isDialled;
         _wire = wire;
         _settings = settings;
         _metrics = metrics;
@@ -72,9 +66,6 @@ internal sealed class SocketAssociationHandle : AssociationHandle
 
     /// <summary>Whose connection it is: the name of the certificate, and the address of the socket.</summary>
     public string Holder => $"{_wire.Certificate?.GetNameInfo(X509NameType.SimpleName, forIssuer: false) ?? "anyone"} at {_wire.RemoteEndPoint.Address}";
-
-    /// <summary>Another connection with the same system: while it is open, it takes what <see cref="TryWrite"/> is given.</summary>
-    public SocketAssociationHandle? Instead { get; set; }
 
     /// <summary>Bytes written but not sent yet.</summary>
     public long Waiting => _writer.Waiting;
@@ -113,11 +104,8 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     /// <returns>
     /// False: much waits to be sent, the frame is too large, or the connection is closing. Akka.Remote knows what to do then, and finds room for what it has kept.
     /// </returns>
-    public bool TryWrite(OutgoingFrame frame)
-    {
-        var writer = Instead is { IsOpen: true } other ? other._writer : _writer;
-        return frame.Length <= _settings.MaximumPayloadBytes && writer.Write(frame, _settings.HighWaterMark / 2);
-    }
+    public bool TryWrite(OutgoingFrame frame) =>
+        frame.Length <= _settings.MaximumPayloadBytes && _writer.Write(frame, _settings.HighWaterMark / 2);
 
     [Obsolete("Akka.Remote calls the overload with a reason, which calls this one.")]
     public override void Disassociate() => Leave();
@@ -136,10 +124,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     {
         if (!MessageFrame.TryRead(payload.Span, out var first) || !ActorPath.TryParse(Encoding.UTF8.GetString(first.Recipient), out var recipient)) return;
         _isKnown = true;
-        if (_connections is null) return;
-        _connections.Add(recipient.Address, this);
-        // An empty frame invites the other system to write here. It must not do so by itself: Akka.Remote reads only one of two connections.
-        if (_isDialled && _connections.Leads(recipient.Address)) _writer.Write(OutgoingFrame.Of(ReadOnlyMemory<byte>.Empty), long.MaxValue);
+        _ = _connections?.AddUntilClosed(recipient.Address, this);
     }
 
     private async Task Run()
@@ -173,11 +158,8 @@ internal sealed class SocketAssociationHandle : AssociationHandle
 
     private void Deliver(ReadOnlySpan<byte> payload, ByteString? kept)
     {
-        if (payload.IsEmpty)
-        {
-            _isInvited = _peer is not null;
-            return;
-        }
+        // Older nodes send an empty frame to offer their connection for writing. They do not depend on its use.
+        if (payload.IsEmpty) return;
         ByteString? refusal = null;
         if (_guard?.LetsIn(payload, kept, out refusal) == false)
         {
@@ -191,7 +173,6 @@ internal sealed class SocketAssociationHandle : AssociationHandle
             if (Handshake.OriginOf(payload) is { } origin) Receive(origin);
             else _guard?.DemandNode(system: null);
         }
-        if (_isInvited && !_isInUse) _connections?.Follow(_peer!, this);
         if (_leaving || (IsSettled() && _direct.TryDeliver(payload, kept))) return;
         _usual++;
         _listener?.Notify(new InboundPayload(kept ?? ByteString.CopyFrom(payload)));
@@ -202,7 +183,6 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         if (_settings.DialOnly.Contains(origin.System))
         {
             _guard?.DemandNode(origin.System);
-            _peer = Addresses.InAkka(origin);
             return;
         }
         _guest = origin;

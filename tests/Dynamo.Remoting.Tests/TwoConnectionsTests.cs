@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport;
@@ -9,69 +8,45 @@ namespace Dynamo.Remoting.Tests;
 /// <summary>Systems that have dialled each other. Without passive connections they always do; nodes do when they start together.</summary>
 public sealed class TwoConnectionsTests : TransportTest
 {
-    // The order of these names settles which system leads.
-    private const string Leader = "127.0.0.1", Follower = "localhost";
+    private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(20);
 
-    [Fact]
-    public async Task One_of_the_systems_writes_to_the_connection_of_the_other()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Each_system_writes_to_the_connection_that_it_dialled(bool otherIsStock)
     {
-        using var leader = Direct(Leader);
-        using var follower = Direct(Follower);
-        await TalkAsync(leader, follower);
-        Assert.NotNull(ConnectionOf(follower, to: leader).Instead);
-        Assert.Null(ConnectionOf(leader, to: follower).Instead);
+        using var one = Direct();
+        using var other = otherIsStock ? Stock() : Direct();
+        await TalkAsync(one, other);
+        Assert.Equal(Given.AddressOf(other).Port, ConnectionOf(one, to: other).RemoteAddress.Port);
     }
 
     [Fact]
-    public async Task The_systems_find_together_again_when_the_connection_has_ended()
+    public async Task A_closed_connection_is_replaced()
     {
-        using var leader = Direct(Leader);
-        using var follower = Direct(Follower);
-        await TalkAsync(leader, follower);
-        var first = ConnectionOf(follower, to: leader).Instead!;
-        await ProviderOf(leader).Transport.ManagementCommand(new ForceDisassociate(Given.AddressOf(follower)));
+        using var one = Direct();
+        using var other = Direct();
+        await TalkAsync(one, other);
+        var first = ConnectionOf(one, to: other);
+        await ProviderOf(one).Transport.ManagementCommand(new ForceDisassociate(Given.AddressOf(other)));
         await first.Closed.WaitAsync(Given.Long);
-        var clock = Stopwatch.StartNew();
-        while (!await Echo.AnswersAsync(EchoOf(follower, seenFrom: leader)) || ProviderOf(follower).Connections.To(Given.AddressOf(leader))?.Instead is not { IsOpen: true })
-            Assert.True(clock.Elapsed < Given.Long, "they have no common connection");
+        await AwaitConditionAsync(() => Echo.AnswersAsync(EchoOf(other, seenFrom: one)), Given.Long, Often);
+        Assert.True(ConnectionOf(one, to: other).IsOpen);
     }
 
     [Fact]
-    public async Task Nothing_is_written_to_the_connection_that_DotNetty_has_made()
+    public async Task The_empty_frame_of_an_older_node_is_ignored()
     {
-        using var leader = Stock(Leader);
-        using var follower = Direct(Follower);
-        await TalkAsync(leader, follower);
-        Assert.Null(ConnectionOf(follower, to: leader).Instead);
+        var (peer, _, inbox) = await (await Start()).RawPeer();
+        await Send(peer, [.. Header(0), .. Header(8), .. Numbered(1, 8)]);
+        AssertNumbered(1, 8, await inbox.Next());
     }
 
-    [Fact]
-    public async Task DotNetty_ignores_the_invitation()
-    {
-        using var leader = Direct(Leader);
-        using var follower = Stock(Follower);
-        await TalkAsync(leader, follower);
-    }
-
-    [Fact]
-    public async Task A_connection_is_written_to_in_place_of_another_until_it_ends()
-    {
-        var (here, there) = (await Start(), await Start());
-        var (own, other) = (await here.TalkTo(there), await there.TalkTo(here));
-        var (connection, instead) = ((SocketAssociationHandle)own.Here, (SocketAssociationHandle)other.There);
-        connection.Instead = instead;
-        Assert.True(connection.TryWrite(OutgoingFrame.Of(Numbered(1, 8).Memory)));
-        Assert.Equal(1, NumberOf(await other.HereInbox.Next()));
-        instead.Leave();
-        Assert.True(connection.TryWrite(OutgoingFrame.Of(Numbered(2, 8).Memory)));
-        Assert.Equal(2, NumberOf(await own.ThereInbox.Next()));
-    }
-
-    private static ActorSystem Direct(string name) =>
+    private static ActorSystem Direct() =>
         SystemOf(ConfigurationFactory.ParseString("akka.actor.provider = \"Dynamo.Remoting.DirectRefProvider, Dynamo.Remoting\"")
-            .WithFallback(Given.Ours($"public-hostname = \"{name}\"\ndial-only = [twins]")));
+            .WithFallback(Given.Ours("dial-only = [twins]")));
 
-    private static ActorSystem Stock(string name) => SystemOf(Given.Stock($"public-hostname = \"{name}\""));
+    private static ActorSystem Stock() => SystemOf(Given.Stock());
 
     private static ActorSystem SystemOf(Config config)
     {
