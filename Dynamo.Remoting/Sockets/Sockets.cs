@@ -16,13 +16,13 @@ internal static class Sockets
     /// <returns>The stream owns the socket.</returns>
     public static async Task<Stream> Connect(Socket socket, IPEndPoint to, SocketTransportSettings settings, CancellationToken cancellation)
     {
-        if (!ReadySockets.AreSupported)
+        if (!EpollLoop.AreSupported)
         {
             await socket.ConnectAsync(to, cancellation);
             return StreamOf(socket, settings);
         }
         // .NET's own way to connect would leave the socket among those that its thread waits for, and each message would wake that as well.
-        var stream = new ReadyStream(socket, ReadySockets.Next(settings.Polls));
+        var stream = new EpollStream(socket, EpollLoop.Next(settings.Polls));
         try
         {
             await stream.ConnectAsync(to, cancellation);
@@ -37,7 +37,7 @@ internal static class Sockets
 
     /// <inheritdoc cref="Connect"/>
     public static Stream StreamOf(Socket connected, SocketTransportSettings settings) =>
-        ReadySockets.AreSupported ? new ReadyStream(connected, ReadySockets.Next(settings.Polls)) : new NetworkStream(connected, ownsSocket: true);
+        EpollLoop.AreSupported ? new EpollStream(connected, EpollLoop.Next(settings.Polls)) : new NetworkStream(connected, ownsSocket: true);
 
     /// <summary>For a listening socket too: the window that a connection offers is settled before it is accepted.</summary>
     public static void SetBuffers(Socket socket, SocketTransportSettings settings)

@@ -10,7 +10,7 @@ namespace Dynamo.Remoting;
 /// The actors of the paths that came last, as bytes. To find an actor by its path takes longer than to read a small message. It keeps no actor alive: those that wait for one
 /// answer would stay, with the answer.
 /// </summary>
-internal sealed class KnownPaths(ExtendedActorSystem system)
+internal sealed class ActorRefCache(ExtendedActorSystem system)
 {
     // Two paths that share a place are looked for again and again, and a busy node has some dozens.
     private const int PlaceBits = 13;

@@ -6,9 +6,9 @@ using Dynamo.Remoting.Tests.Support;
 namespace Dynamo.Remoting.Tests;
 
 /// <summary>Sockets that one thread waits for.</summary>
-public sealed class ReadyStreamTests : IDisposable
+public sealed class EpollStreamTests : IDisposable
 {
-    private static readonly ReadySockets Others = new(polls: true);
+    private static readonly EpollLoop Others = new(polls: true);
     private readonly ConcurrentQueue<string> _seen = new();
     private readonly List<IDisposable> _open = [];
 
@@ -114,7 +114,7 @@ public sealed class ReadyStreamTests : IDisposable
         using var bound = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         bound.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        await using var stream = new ReadyStream(socket, Others);
+        await using var stream = new EpollStream(socket, Others);
         var refused = await Assert.ThrowsAsync<SocketException>(() => stream.ConnectAsync((IPEndPoint)bound.LocalEndPoint!, CancellationToken.None).WaitAsync(Given.Long));
         Assert.Equal(SocketError.ConnectionRefused, refused.SocketErrorCode);
     }
@@ -122,7 +122,7 @@ public sealed class ReadyStreamTests : IDisposable
     public void Dispose() => _open.ForEach(o => o.Dispose());
 
     // Without the context of the test, the code after a read runs where its bytes came.
-    private async Task Read(ReadyStream stream, string name)
+    private async Task Read(EpollStream stream, string name)
     {
         await stream.ReadExactlyAsync(new byte[1]).ConfigureAwait(false);
         _seen.Enqueue(name);
@@ -135,14 +135,14 @@ public sealed class ReadyStreamTests : IDisposable
         await done.Task;
     }
 
-    private (ReadyStream Stream, Socket Peer) Pair()
+    private (EpollStream Stream, Socket Peer) Pair()
     {
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen(1);
         var peer = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         peer.Connect(listener.LocalEndPoint!);
-        var stream = new ReadyStream(listener.Accept(), Others);
+        var stream = new EpollStream(listener.Accept(), Others);
         _open.AddRange([stream, peer]);
         return (stream, peer);
     }

@@ -23,7 +23,7 @@ internal enum Readiness
 /// The sockets that one thread waits for (epoll, so Linux alone). It reads all that are ready before the actors take their turns: those then find what several peers have
 /// sent, and their answers share messages. .NET's own thread knows no such moment: it ends with each socket.
 /// </summary>
-internal sealed partial class ReadySockets
+internal sealed partial class EpollLoop
 {
     private const int MostAtOnce = 256;
     private const int CloseOnExec = 0x80000;
@@ -31,7 +31,7 @@ internal sealed partial class ReadySockets
     // An event is a flag word and this side's number of the socket; only on x64 without a gap between them.
     private static readonly int EventBytes = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 12 : 16;
     private static readonly Lock Gate = new();
-    private static readonly Dictionary<bool, ReadySockets[]> ByPolling = [];
+    private static readonly Dictionary<bool, EpollLoop[]> ByPolling = [];
     private static int s_turn;
     private readonly ConcurrentDictionary<long, Action<Readiness>> _ready = new();
     private readonly int _epoll = CreatePoll(CloseOnExec);
@@ -39,7 +39,7 @@ internal sealed partial class ReadySockets
     private long _last;
 
     /// <param name="polls">See <see cref="Polling"/>. False: the thread sleeps whenever no socket is ready.</param>
-    public ReadySockets(bool polls)
+    public EpollLoop(bool polls)
     {
         if (_epoll < 0) throw new IOException(Marshal.GetLastPInvokeErrorMessage());
         _polling = polls ? new Polling() : null;
@@ -59,11 +59,11 @@ internal sealed partial class ReadySockets
 
     /// <summary>For a further socket: its thread is one of half as many as there are processors.</summary>
     /// <exception cref="IOException">The process has no descriptors left.</exception>
-    public static ReadySockets Next(bool polls)
+    public static EpollLoop Next(bool polls)
     {
         lock (Gate)
         {
-            if (!ByPolling.TryGetValue(polls, out var all)) ByPolling[polls] = all = [.. Enumerable.Range(0, BurstExecutor.UsualThreads).Select(_ => new ReadySockets(polls))];
+            if (!ByPolling.TryGetValue(polls, out var all)) ByPolling[polls] = all = [.. Enumerable.Range(0, BurstExecutor.UsualThreads).Select(_ => new EpollLoop(polls))];
             s_turn = (s_turn + 1) % all.Length;
             return all[s_turn];
         }

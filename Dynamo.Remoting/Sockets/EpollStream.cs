@@ -4,13 +4,13 @@ using System.Threading.Tasks.Sources;
 
 namespace Dynamo.Remoting;
 
-/// <summary>The bytes of a socket that waits among the <see cref="ReadySockets"/>. One read and one write may be pending at once; they go on on the thread that waits.</summary>
-internal sealed class ReadyStream : Stream, IValueTaskSource<int>
+/// <summary>The bytes of a socket that waits among the <see cref="EpollLoop"/>. One read and one write may be pending at once; they go on on the thread that waits.</summary>
+internal sealed class EpollStream : Stream, IValueTaskSource<int>
 {
     // Then other sockets have their turn, and the actors theirs.
     private const int MostBytesAtOnce = 256 << 10;
     private readonly Socket _socket;
-    private readonly ReadySockets _others;
+    private readonly EpollLoop _others;
     private readonly Lock _gate = new();
     private ManualResetValueTaskSourceCore<int> _read;
     private Memory<byte> _buffer;
@@ -25,7 +25,7 @@ internal sealed class ReadyStream : Stream, IValueTaskSource<int>
     private bool _isDisposed;
 
     /// <param name="others">Those whose thread waits for this one too.</param>
-    public ReadyStream(Socket socket, ReadySockets others)
+    public EpollStream(Socket socket, EpollLoop others)
     {
         _socket = socket;
         _others = others;
@@ -121,7 +121,7 @@ internal sealed class ReadyStream : Stream, IValueTaskSource<int>
         // What the peer has not taken until now, it must not get later: it may have forgotten what that was about.
         if (writable is not null) _socket.LingerState = new LingerOption(enable: true, seconds: 0);
         _socket.Dispose();
-        var reason = new ObjectDisposedException(nameof(ReadyStream));
+        var reason = new ObjectDisposedException(nameof(EpollStream));
         EndRead(reason);
         if (writable is not null) ThreadPool.UnsafeQueueUserWorkItem(_ => EndWrite(writable, reason), null);
         base.Dispose(disposing);

@@ -12,7 +12,7 @@ internal sealed class DirectDelivery(ExtendedActorSystem system)
 {
     // When the transport is made, the system has no serializers yet.
     private readonly Lazy<IDirectSerializer[]> _serializers = new(() => [.. Bound(system)]);
-    private readonly KnownPaths _paths = new(system);
+    private readonly ActorRefCache _paths = new(system);
 
     /// <param name="frame">Gone after the call.</param>
     /// <param name="kept">The same, if it is in memory of its own.</param>
