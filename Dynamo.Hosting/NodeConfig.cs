@@ -46,9 +46,11 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
                 if (!ushort.TryParse(port, out _)) throw new SettingsException($"{key} = '{port}': expected a whole number from 0 to {ushort.MaxValue}");
             }
             DemandReach(akka, settings);
+            if (SocketTransport.IgnoredTlsSetting(akka) is { } ignored)
+                throw new SettingsException($"DotNetty ignores {ignored}: turn it off, or use the default transport");
             return new NodeConfig(settings, akka);
         }
-        catch (SettingsException e)
+        catch (Exception e) when (e is SettingsException or ConfigurationException)
         {
             throw new BadConfigException($"{name}: {e.Message}");
         }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Remoting;
 
 namespace Dynamo.Protocol;
 
@@ -15,23 +16,19 @@ public static class Asking
     public static Task<T> Ask<T>(this IActorRef target, object message, TimeSpan timeout, CancellationToken cancellation = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
-        var provider = ((IInternalActorRef)target).Provider;
         var answer = new TaskCompletionSource<T>();
-        var system = provider.Guardian.Underlying.System;
-        var asker = new FutureActorRef<T>(answer, ReplyAddresses.Of(system).NextPath(), provider);
-        provider.RegisterTempActor(asker, asker.Path);
+        var system = ActorInternals.SystemOf(target);
         var timer = system.Scheduler.Advanced.ScheduleOnceCancelable(
             timeout, () => answer.TrySetException(NoAnswer(target, timeout)));
         var canceling = cancellation.CanBeCanceled ? cancellation.Register(() => answer.TrySetCanceled(cancellation)) : default;
         answer.Task.ContinueWith(
             _ =>
             {
-                provider.UnregisterTempActor(asker.Path);
                 timer.Cancel();
                 canceling.Unregister();
             },
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-        asker.DeliverAsk(message, target);
+        ActorInternals.Request(target, message, ReplyAddresses.Of(system).NextPath(), answer);
         return answer.Task;
     }
 

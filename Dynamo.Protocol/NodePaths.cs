@@ -45,6 +45,10 @@ public static class NodePaths
     /// <summary>An actor's name under its node's root.</summary>
     public static string NameOf(string actor, NodeId node) => $"{actor}-{node}";
 
+    /// <summary>A node's Akka.Remote address, with the protocol of the local system.</summary>
+    public static Address AddressOf(ActorSystem system, NodeAddress node) =>
+        AddressOf(((ExtendedActorSystem)system).Provider.DefaultAddress, node);
+
     private static IActorRef Resolve(ActorSystem system, NodeAddress node, params IEnumerable<string> path)
     {
         var provider = ((ExtendedActorSystem)system).Provider;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Dynamo.Remoting;
 
 namespace Dynamo.Protocol;
 
@@ -17,7 +18,7 @@ public sealed class ReplyAddresses
 
     private ReplyAddresses(ActorSystem system, Random random)
     {
-        _temp = ((ExtendedActorSystem)system).Provider.TempContainer.Path;
+        _temp = ActorInternals.TempRoot(system);
         _random = random;
         _nonce = random.NextInt64();
     }

@@ -8,6 +8,7 @@ using Dynamo.Core.FailureDetection;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Actors.Gossip;
 
@@ -131,7 +132,9 @@ internal sealed class Detection
             case FailureEffect.Spread(var to, var suspicions): Tell(to, new SpreadSuspicions(origin, suspicions)); break;
             case FailureEffect.RefuteSelf(var incarnation): _node.Refute(incarnation); break;
             case FailureEffect.TellSender(var of): sender.Tell(new GossipDelta(origin, ClusterState.Empty.With(_node.State.Members[of]), null)); break;
-            case FailureEffect.Reconnect(var peer): Links.Renew(_system, peer.Address); break;
+            case FailureEffect.Reconnect(var peer):
+                TransportCommands.Reconnect(_system, NodePaths.AddressOf(_system, peer.Address));
+                break;
             default: Log(effect); break;
         }
     }

@@ -6,6 +6,7 @@ using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Actors.Gossip;
 
@@ -307,7 +308,9 @@ internal sealed class PeerAdmission
     private void Dial(NodeAddress to, long number)
     {
         var gossiper = _gossiper;
-        Links.Dial(_system, to, isReached => gossiper.Tell(new DialEnded(number, isReached), ActorRefs.NoSender));
+        TransportCommands.CheckDial(
+            _system, NodePaths.AddressOf(_system, to),
+            isReached => gossiper.Tell(new DialEnded(number, isReached), ActorRefs.NoSender));
     }
 
     private IActorRef GossiperAt(NodeAddress address) => NodePaths.GossiperAt(_system, address);

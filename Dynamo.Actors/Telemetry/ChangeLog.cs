@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using Akka.Remote;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
@@ -20,20 +19,8 @@ internal static class ChangeLog
         var from = sender.Path.Address;
         if (from.HasLocalScope && !sender.Equals(system.DeadLetters)) return;
         var (what, outcome) = (InWords(change), result is AdminRefused refused ? $"refused: {refused.Reason}" : "done");
-        if (((ExtendedActorSystem)system).Provider is not IRemoteActorRefProvider { Transport: { } transport })
-        {
-            Write(null);
-            return;
-        }
-        transport.ManagementCommand(new WhoIs(from, Write)).ContinueWith(
-            asked =>
-            {
-                // Another transport does not know.
-                if (!asked.IsCompletedSuccessfully || !asked.GetAwaiter().GetResult()) Write(null);
-            },
-            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-
-        void Write(string? who) => log.Info("{0}: {1}: {2}", who ?? from.ToString(), what, outcome);
+        TransportCommands.Identify(
+            system, from, who => log.Info("{0}: {1}: {2}", who ?? from.ToString(), what, outcome));
     }
 
     private static string InWords(IWireMessage change) => change switch

@@ -28,7 +28,7 @@ internal static partial class GivenSetting
     private const string OwnDispatchers = "akka.actor.dynamo-";
 
     private static readonly Lazy<Config> Runtime = new(() => WireConfig.Fallback
-        .WithFallback(ConfigurationFactory.FromResource("Akka.Remote.Configuration.Remote.conf", typeof(RemoteActorRefProvider).Assembly))
+        .WithFallback(ConfigurationFactory.FromResource("Akka.Remote.Configuration.Remote.conf", typeof(RemoteSettings).Assembly))
         .WithFallback(ConfigurationFactory.Default()));
 
     /// <exception cref="UsageException">It is not KEY=VALUE, or not a setting that can be given.</exception>

@@ -7,6 +7,7 @@ using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Client.Proxy;
 
@@ -125,7 +126,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _callers.Flush();
         if (_isFlushQueued || _outbox.Waiting == 0) return;
         // What is in the mailbox joins the same batches. If nothing is, the turn for a message would only delay them.
-        _isFlushQueued = ((ActorCell)Context).HasMessages;
+        _isFlushQueued = Context.HasMessages();
         if (_isFlushQueued) Self.Tell(Flush.Instance);
         else if (!OnFlush()) MoveOn();
     }
@@ -260,7 +261,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         List<ClientBatch>? unsent = null;
         foreach (var (node, batch) in _outbox.Flush(Now))
         {
-            if (_cluster.CoordinatorOf(node) is { } coordinator) coordinator.Tell(coordinator is IActorRefScope { IsLocal: true } ? WithOwnValues(batch) : batch);
+            if (_cluster.CoordinatorOf(node) is { } coordinator) coordinator.Tell(coordinator.IsLocal() ? WithOwnValues(batch) : batch);
             else (unsent ??= []).Add(batch);
         }
         unsent?.ForEach(OnUnsent);

@@ -7,18 +7,18 @@ using Akka.Actor;
 namespace Dynamo.Remoting;
 
 /// <summary>
-/// The actors of the paths that came last, as bytes. To find an actor by its path takes longer than to read a small message. It keeps no actor alive: those that wait for one
-/// answer would stay, with the answer.
+/// A direct-mapped cache from UTF-8 actor paths to references: resolving a path costs more than decoding a small
+/// message. References are weak, so that a completed ask does not keep its response alive.
 /// </summary>
 internal sealed class ActorRefCache(ExtendedActorSystem system)
 {
-    // Two paths that share a place are looked for again and again, and a busy node has some dozens.
-    private const int PlaceBits = 13;
+    // A busy node has dozens of hot paths. The table is sparse because colliding paths evict each other.
+    private const int SlotBits = 13;
 
     private static readonly SearchValues<byte> PlainName = SearchValues.Create("0123456789abcdef-"u8);
 
-    // Never changed, only replaced: several connections share them.
-    private readonly Known?[] _places = new Known[1 << PlaceBits];
+    // Entries are immutable, so connections share the table without a lock.
+    private readonly Entry?[] _slots = new Entry[1 << SlotBits];
 
     public IActorRef Resolve(ReadOnlySpan<byte> path) => ResolveReplyAddress(path) ?? ResolveCached(path);
 
@@ -39,17 +39,17 @@ internal sealed class ActorRefCache(ExtendedActorSystem system)
 
     private IActorRef ResolveCached(ReadOnlySpan<byte> path)
     {
-        ref var place = ref _places[HashOf(path) >> (32 - PlaceBits)];
+        ref var slot = ref _slots[HashOf(path) >> (32 - SlotBits)];
         // Another actor may have the path of one that has ended.
-        if (place is { } last && last.Path.AsSpan().SequenceEqual(path) && last.Actor.TryGetTarget(out var known) && known is not ActorRefWithCell { Underlying.IsTerminated: true })
+        if (slot is { } last && last.Path.AsSpan().SequenceEqual(path) && last.Actor.TryGetTarget(out var known) && known is not ActorRefWithCell { Underlying.IsTerminated: true })
             return known;
         var actor = system.Provider.ResolveActorRef(Encoding.UTF8.GetString(path));
         // There may be an actor at the path later.
-        if (actor is not EmptyLocalActorRef) place = new Known(path.ToArray(), new WeakReference<IActorRef>(actor));
+        if (actor is not EmptyLocalActorRef) slot = new Entry(path.ToArray(), new WeakReference<IActorRef>(actor));
         return actor;
     }
 
-    // One instruction for eight bytes. Paths that a peer makes share a place cost no more than unknown ones.
+    // CRC-32C is one instruction per eight bytes. Deliberate collisions only cause cache misses.
     private static uint HashOf(ReadOnlySpan<byte> path)
     {
         var hash = 0u;
@@ -58,5 +58,5 @@ internal sealed class ActorRefCache(ExtendedActorSystem system)
         return hash;
     }
 
-    private sealed record Known(byte[] Path, WeakReference<IActorRef> Actor);
+    private sealed record Entry(byte[] Path, WeakReference<IActorRef> Actor);
 }

@@ -5,8 +5,8 @@ using Google.Protobuf;
 namespace Dynamo.Remoting;
 
 /// <summary>
-/// Hands messages to their actors as soon as they arrive. Akka.Remote's own way leads through two actors and copies the bytes three times more, which for a small
-/// message is most of the work. All else takes that way: handshakes, heartbeats, system messages, and whatever cannot be read.
+/// Delivers inbound messages of an <see cref="IDirectSerializer"/> straight to their actors, which saves two actor hops
+/// and three copies. Handshakes, heartbeats, system messages and malformed frames are left to Akka.Remote.
 /// </summary>
 internal sealed class DirectDelivery(ExtendedActorSystem system)
 {
@@ -14,8 +14,11 @@ internal sealed class DirectDelivery(ExtendedActorSystem system)
     private readonly Lazy<IDirectSerializer[]> _serializers = new(() => [.. Bound(system)]);
     private readonly ActorRefCache _paths = new(system);
 
-    /// <param name="frame">Gone after the call.</param>
-    /// <param name="kept">The same, if it is in memory of its own.</param>
+    /// <summary>The outbound half of the fast path, or null if the system has another provider.</summary>
+    public DirectRefProvider? Provider => system.Provider as DirectRefProvider;
+
+    /// <param name="frame">Valid only during the call.</param>
+    /// <param name="kept">The same bytes, if they have a buffer that the message may keep.</param>
     /// <returns>False: the frame was not delivered.</returns>
     public bool TryDeliver(ReadOnlySpan<byte> frame, ByteString? kept)
     {

@@ -5,18 +5,19 @@ using Akka.Remote;
 namespace Dynamo.Remoting;
 
 /// <summary>
-/// An actor of another system. Messages of an <see cref="IDirectSerializer"/> are written to the connection at once, in the form of Akka.Remote, whose own way leads through two actors and
-/// copies the bytes four times. All else takes that way, and so do messages until Akka.Remote has opened the connection, or while too much waits in it.
+/// A remote actor ref that writes messages of an <see cref="IDirectSerializer"/> straight to the connection, in
+/// Akka.Remote's format. That saves two actor hops and four copies. It falls back to Akka.Remote for other messages,
+/// before the association is up, and under backpressure.
 /// </summary>
 internal sealed class DirectRef(DirectRefProvider provider, Address local, ActorPath path, byte[]? encodedPath = null)
     : RemoteActorRef(provider.Transport, local, path, ActorRefs.Nobody, Props.None, Deploy.None)
 {
-    private const int UsuallyAround = 512;
+    private const int MaxStackBytes = 512;
     private readonly byte[] _path = encodedPath ?? Encoding.UTF8.GetBytes(path.ToSerializationFormat());
     private SocketAssociationHandle? _connection;
 
-    // Most messages to an actor come from one other.
-    private KnownSender? _lastSender;
+    // Consecutive messages usually have the same sender.
+    private CachedSender? _lastSender;
 
     /// <param name="encoded">The child's whole path, as a frame has it.</param>
     public DirectRef Child(string name, ReadOnlySpan<byte> encoded) =>
@@ -29,7 +30,7 @@ internal sealed class DirectRef(DirectRefProvider provider, Address local, Actor
 
     private bool TrySend(object message, IActorRef? sender)
     {
-        if (_connection is not { IsOpen: true }) _connection = provider.Connections.To(Path.Address);
+        if (_connection is not { IsOpen: true }) _connection = provider.ConnectionTo(Path.Address);
         if (message is null || _connection is not { } connection || provider.Transport.System.Serialization.FindSerializerFor(message) is not IDirectSerializer serializer) return false;
         string manifest;
         DirectBytes content;
@@ -47,7 +48,7 @@ internal sealed class DirectRef(DirectRefProvider provider, Address local, Actor
         Span<byte> name = stackalloc byte[Encoding.UTF8.GetMaxByteCount(manifest.Length)];
         name = name[..Encoding.UTF8.GetBytes(manifest, name)];
         var most = MessageFrame.MostAround(_path, from, name);
-        var around = most <= UsuallyAround ? stackalloc byte[UsuallyAround] : new byte[most];
+        var around = most <= MaxStackBytes ? stackalloc byte[MaxStackBytes] : new byte[most];
         var (before, after) = MessageFrame.WriteAround(_path, from, serializer.Identifier, name, content.Length, around);
         return connection.TryWrite(new OutgoingFrame(around[..before], content, around.Slice(before, after)));
     }
@@ -57,9 +58,9 @@ internal sealed class DirectRef(DirectRefProvider provider, Address local, Actor
         if (_lastSender is { } last && ReferenceEquals(last.Sender, sender)) return last.Path;
         var isRemote = !string.IsNullOrEmpty(sender.Path.Address.Host);
         var text = isRemote ? sender.Path.ToSerializationFormat() : sender.Path.ToSerializationFormatWithAddress(LocalAddressToUse);
-        var known = _lastSender = new KnownSender(sender, Encoding.UTF8.GetBytes(text));
+        var known = _lastSender = new CachedSender(sender, Encoding.UTF8.GetBytes(text));
         return known.Path;
     }
 
-    private sealed record KnownSender(IActorRef Sender, byte[] Path);
+    private sealed record CachedSender(IActorRef Sender, byte[] Path);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
@@ -5,13 +6,24 @@ using Akka.Remote;
 namespace Dynamo.Remoting;
 
 /// <summary>
-/// Akka.Remote's provider of references to actors, for <see cref="SocketTransport"/>: with <c>akka.actor.provider = "Dynamo.Remoting.DirectRefProvider, Dynamo.Remoting"</c>, messages to other systems
-/// are written to the connection where they are sent. The settings are Akka.Remote's.
+/// Akka.Remote's actor ref provider, with references that write straight to a <see cref="SocketTransport"/> connection.
+/// Select it with <c>akka.actor.provider = "Dynamo.Remoting.DirectRefProvider, Dynamo.Remoting"</c>.
 /// </summary>
-public sealed class DirectRefProvider(string systemName, Settings settings, EventStream eventStream)
+public class DirectRefProvider(string systemName, Settings settings, EventStream eventStream)
     : RemoteActorRefProvider(systemName, settings, eventStream)
 {
-    internal DirectConnections Connections { get; } = new();
+    private readonly ConcurrentDictionary<Address, SocketAssociationHandle> _connections = new();
 
-    protected override IInternalActorRef CreateRemoteRef(ActorPath actorPath, Address localAddress) => new DirectRef(this, localAddress, actorPath);
+    /// <summary>The connection that Akka.Remote currently writes to for a remote system, if any.</summary>
+    internal SocketAssociationHandle? ConnectionTo(Address system) => _connections.GetValueOrDefault(system);
+
+    internal async Task UseUntilClosed(Address system, SocketAssociationHandle connection)
+    {
+        _connections[system] = connection;
+        await connection.Closed.ConfigureAwait(false);
+        _connections.TryRemove(KeyValuePair.Create(system, connection));
+    }
+
+    protected override IInternalActorRef CreateRemoteRef(ActorPath actorPath, Address localAddress) =>
+        new DirectRef(this, localAddress, actorPath);
 }

@@ -12,9 +12,6 @@ internal static class Addresses
     public static Address Of(string scheme, string system, IPEndPoint endPoint, string? hostname = null, int? port = null) =>
         new(scheme, system, hostname is null ? Host(endPoint.Address) : Host(hostname), port ?? endPoint.Port);
 
-    /// <summary>The address as Akka.Remote knows a peer by it: with <c>akka.</c> before the transport's scheme.</summary>
-    public static Address InAkka(Address address) => address.WithProtocol($"akka.{address.Protocol}");
-
     /// <summary>The addresses to try in turn for a host name or an IP address.</summary>
     /// <returns>At least one, of the family that <c>dns-use-ipv6</c> prefers before the other.</returns>
     /// <exception cref="SocketException">There is no such host, or it has no address of an enforced family.</exception>

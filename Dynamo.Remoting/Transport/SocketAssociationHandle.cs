@@ -8,19 +8,18 @@ using Google.Protobuf;
 namespace Dynamo.Remoting;
 
 /// <summary>
-/// One connection. It begins to receive when it has its listener, and is over when the peer ends, when something fails, or when this side has left: then it
-/// sends what was written, tells the peer, and discards what still arrives until the peer ends too.
+/// One connection. It starts reading once it has a listener, and ends on EOF or an error. A local close flushes pending
+/// writes, half-closes the socket and discards input until the peer closes too.
 /// </summary>
 internal sealed class SocketAssociationHandle : AssociationHandle
 {
-    private const int UsualAtFirst = 1000;
+    private const int FramesUntilSettled = 1000;
     private readonly Wire _wire;
     private readonly SocketTransportSettings _settings;
     private readonly RemotingMetrics _metrics;
     private readonly ILoggingAdapter _log;
     private readonly Action<Address> _greet;
-    private readonly DirectDelivery _direct;
-    private readonly DirectConnections? _connections;
+    private readonly DirectDelivery? _direct;
     private readonly FrameWriter _writer;
     private readonly CertificateGuard? _guard;
     private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -29,19 +28,18 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     private volatile bool _leaving;
     private volatile Address? _guest;
     private bool _awaitsHandshake;
-    private int _usual;
-    private volatile bool _isInUse;
-    private volatile bool _isKnown;
+    private int _slowPathFrames;
+    private volatile bool _hasWritten;
+    private volatile bool _isRegistered;
 
     /// <param name="local">This end.</param>
     /// <param name="remote">The other end: as it was dialled, or as the socket says.</param>
     /// <param name="isDialled">False: the other end connected itself, and its handshake comes first.</param>
-    /// <param name="direct">Takes messages before Akka.Remote does.</param>
-    /// <param name="connections">Where senders of messages look for connections; null: they leave that to Akka.Remote.</param>
+    /// <param name="direct">The fast path. Null: every message goes through Akka.Remote.</param>
     /// <param name="greet">Called with a <see cref="Guest"/>'s address before its handshake is passed on.</param>
     public SocketAssociationHandle(
         Address local, Address remote, bool isDialled, Wire wire, SocketTransportSettings settings, RemotingMetrics metrics, ILoggingAdapter log,
-        Action<Address> greet, DirectDelivery direct, DirectConnections? connections)
+        Action<Address> greet, DirectDelivery? direct)
         : base(local, remote)
     {
         _awaitsHandshake = !isDialled && settings.DialOnly.Count > 0;
@@ -51,7 +49,6 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         _log = log;
         _greet = greet;
         _direct = direct;
-        _connections = connections;
         _guard = settings.Tls is { } tls && wire.Certificate is { } certificate ? new CertificateGuard(tls, certificate, log) : null;
         _writer = new FrameWriter(wire, settings, metrics, SendFailed);
         // Receiving must not begin on the thread of the actor that sets the listener.
@@ -87,8 +84,8 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         {
             if (Handshake.IsOver(payload))
             {
-                _isInUse = true;
-                if (!_isKnown) Announce(payload);
+                _hasWritten = true;
+                if (!_isRegistered) Register(payload);
             }
             // A full connection must not lose its heartbeats: the peer would take it for dead.
             return _writer.Write(OutgoingFrame.Of(payload.Memory), Handshake.IsControl(payload) ? long.MaxValue : _settings.HighWaterMark);
@@ -119,12 +116,12 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         CloseInTime();
     }
 
-    // The address by which this side knows the other system is in the first message that Akka.Remote writes to it.
-    private void Announce(ByteString payload)
+    // Offers this connection to the fast path, under the recipient address of the first message written to it.
+    private void Register(ByteString payload)
     {
         if (!MessageFrame.TryRead(payload.Span, out var first) || !ActorPath.TryParse(Encoding.UTF8.GetString(first.Recipient), out var recipient)) return;
-        _isKnown = true;
-        _ = _connections?.AddUntilClosed(recipient.Address, this);
+        _isRegistered = true;
+        _ = _direct?.Provider?.UseUntilClosed(recipient.Address, this);
     }
 
     private async Task Run()
@@ -163,7 +160,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         ByteString? refusal = null;
         if (_guard?.LetsIn(payload, kept, out refusal) == false)
         {
-            // Not by Write, which takes the recipients of messages for the system at the other end: the peer chose this one.
+            // Not through Write, which would register this connection under an address that the peer chose.
             if (refusal is not null) _writer.Write(OutgoingFrame.Of(refusal.Memory), _settings.HighWaterMark);
             return;
         }
@@ -173,8 +170,8 @@ internal sealed class SocketAssociationHandle : AssociationHandle
             if (Handshake.OriginOf(payload) is { } origin) Receive(origin);
             else _guard?.DemandNode(system: null);
         }
-        if (_leaving || (IsSettled() && _direct.TryDeliver(payload, kept))) return;
-        _usual++;
+        if (_leaving || (IsSettled() && _direct?.TryDeliver(payload, kept) == true)) return;
+        _slowPathFrames++;
         _listener?.Notify(new InboundPayload(kept ?? ByteString.CopyFrom(payload)));
     }
 
@@ -190,9 +187,9 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         _greet(origin);
     }
 
-    // An answer to the first message could find that Akka.Remote does not write to this connection yet, and dial another one. It does once it has written a
-    // message, and in any case after so many have come.
-    private bool IsSettled() => _isInUse || _usual >= UsualAtFirst;
+    // A response to the first request could reach Akka.Remote before it has registered this connection, and make it
+    // dial another. A write proves the registration; a read-only connection is trusted after a number of frames.
+    private bool IsSettled() => _hasWritten || _slowPathFrames >= FramesUntilSettled;
 
     /// <summary>Bytes that the peer sent before may still be received, so the socket stays open for a short time.</summary>
     private void SendFailed(Exception e)

@@ -16,7 +16,7 @@ namespace Dynamo.Remoting;
 public sealed class SocketTransport : Transport
 {
     private readonly SocketTransportSettings _settings;
-    private readonly DirectDelivery _direct;
+    private readonly DirectDelivery? _direct;
     private readonly Connector _connector;
     private readonly RemotingMetrics _metrics;
     private readonly ILoggingAdapter _log;
@@ -35,7 +35,9 @@ public sealed class SocketTransport : Transport
         _settings = SocketTransportSettings.From(system, config);
         SchemeIdentifier = _settings.Tls is null ? "tcp" : "ssl.tcp";
         _log = Logging.GetLogger(system, typeof(SocketTransport));
-        _direct = new DirectDelivery((ExtendedActorSystem)system);
+        // The fast path would bypass adapters, such as the throttle with which tests cut links.
+        var hasAdapters = config.GetStringList("applied-adapters", []).Count > 0;
+        _direct = hasAdapters ? null : new DirectDelivery((ExtendedActorSystem)system);
         _connector = new Connector(_settings, _log);
         _metrics = new RemotingMetrics(system.Name, _settings.Tls?.Own);
     }
@@ -48,6 +50,18 @@ public sealed class SocketTransport : Transport
         if (!config.IsOn("enable-ssl")) return;
         var tls = TlsSettings.From(config.GetConfig("ssl") ?? Config.Empty, NoLogger.Instance);
         if (tls.Roles is not null && tls.WhyNoRole(tls.Own(), ofServer: true) is { } reason) throw new ConfigurationException($"ssl.certificate cannot be used: {reason}");
+    }
+
+    /// <summary>Finds an active TLS setting that only this transport enforces, if DotNetty is selected.</summary>
+    /// <param name="config">An actor system's whole configuration.</param>
+    /// <returns>The setting's path, or null.</returns>
+    public static string? IgnoredTlsSetting(Config config)
+    {
+        const string tcp = "akka.remote.dot-netty.tcp", ssl = $"{tcp}.ssl";
+        if (!TransportCommands.IsStock(config) || !config.IsOn($"{tcp}.enable-ssl")) return null;
+        return config.IsOn($"{ssl}.use-roles") && config.IsOn($"{ssl}.require-mutual-authentication", usual: true)
+            ? $"{ssl}.use-roles"
+            : Array.Find([$"{ssl}.authorities", $"{ssl}.revoked"], key => config.GetString(key, "") is { Length: > 0 });
     }
 
     /// <summary><c>tcp</c>, and <c>ssl.tcp</c> with <c>enable-ssl</c>: as in DotNetty's transport, since a node must be known by one address.</summary>
@@ -170,20 +184,17 @@ public sealed class SocketTransport : Transport
         return new InvalidAssociationException($"Cannot associate with {remote}: only systems named {string.Join(", ", _settings.DialOnly)} are dialled (dial-only)");
     }
 
-    // A guest connects again when it has lost its connection. Akka.Remote may not know that yet, or have given up that connection itself as silent: either way it
-    // keeps the writer, and only reads from the new connection. Told so before it hears of the new connection, it forgets the writer and makes another.
-    private void Greet(Address guest)
-    {
-        if (((ExtendedActorSystem)System).Provider is IRemoteActorRefProvider { Transport: { } remoting })
-            remoting.Quarantine(Addresses.InAkka(guest.WithProtocol(SchemeIdentifier)), uid: null);
-    }
+    // When a client reconnects, Akka.Remote may keep the writer of the old connection and only read from the new one.
+    // Dropping the endpoint before the handshake arrives makes it write to the new connection.
+    private void Greet(Address guest) => TransportCommands.DropEndpoint(System, guest);
 
     private static (string Host, int? Port) Key(Address address) => (address.Host, address.Port);
 
     private SocketAssociationHandle Open(Wire wire, Address remote, bool isDialled)
     {
         var local = Addresses.Of(SchemeIdentifier, System.Name, wire.LocalEndPoint, _settings.Hostname);
-        var handle = new SocketAssociationHandle(local, remote, isDialled, wire, _settings, _metrics, _log, Greet, _direct, (((ExtendedActorSystem)System).Provider as DirectRefProvider)?.Connections);
+        var handle = new SocketAssociationHandle(
+            local, remote, isDialled, wire, _settings, _metrics, _log, Greet, _direct);
         _handles.TryAdd(handle, isDialled);
         handle.Closed.ContinueWith(
             (_, closed) => _handles.TryRemove((SocketAssociationHandle)closed!, out var _), handle,

@@ -12,7 +12,7 @@ public sealed class FolderTests
     ];
 
     // HOCON files and the manual name the types of these projects, so folders do not change their namespace.
-    private static readonly string[] OneNamespace = ["Dynamo.Protocol"];
+    private static readonly string[] OneNamespace = ["Dynamo.Protocol", "Dynamo.Remoting"];
 
     public static TheoryData<string> Projects => [.. Repository.Projects];
 
@@ -32,6 +32,21 @@ public sealed class FolderTests
         Assert.All(
             Repository.SourcesOf(project).Where(source => source.Namespace is not null),
             source => Assert.Equal(OneNamespace.Contains(project) ? project : source.Folder, source.Namespace));
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void Only_one_folder_uses_Akka_s_internal_types(string project)
+    {
+        string[] internals =
+        [
+            "ActorCell", "ActorRefWithCell", "ActorSystemImpl", "AkkaHostedService", "EmptyLocalActorRef",
+            "FutureActorRef", "IActorRefScope", "IInternalActorRef", "IRemoteActorRefProvider", "MinimalActorRef",
+            "RegisterTempActor", "RemoteActorRef", "RemoteActorRefProvider", "RemoteTransport", "TempContainer",
+        ];
+        Assert.Empty(Repository.SourcesOf(project)
+            .Where(source => source.Folder != "Dynamo.Remoting.AkkaInternals")
+            .SelectMany(source => source.Words.SelectMany(word => word.Split('.')).Intersect(internals)));
+    }
 
     /// <summary>One that is not is neither built nor tested.</summary>
     [Fact]
