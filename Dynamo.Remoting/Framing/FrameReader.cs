@@ -3,30 +3,24 @@ using Google.Protobuf;
 
 namespace Dynamo.Remoting;
 
-/// <param name="payload">Gone after the call.</param>
-/// <param name="kept">The same, if it is in memory of its own: a large payload is.</param>
+/// <param name="payload">Valid only during the call.</param>
+/// <param name="kept">The same bytes, if they have a buffer that the receiver may keep. Large payloads do.</param>
 internal delegate void DeliverFrame(ReadOnlySpan<byte> payload, ByteString? kept);
 
-/// <summary>Receives a connection's frames, as many at a time as have arrived, and copies none of them.</summary>
-/// <param name="isStranger">The first frame is a handshake, and a small one: whoever has not even said who it is can make this side take no memory.</param>
-internal sealed class FrameReader(Wire wire, SocketTransportSettings settings, RemotingMetrics metrics, bool isStranger = false)
+/// <summary>Splits a connection's input into frames, and delivers them from the receive buffer.</summary>
+/// <param name="isStranger">Limits the first frame to a handshake's size, to bound memory for unknown peers.</param>
+internal sealed class FrameReader(
+    Wire wire, SocketTransportSettings settings, RemotingMetrics metrics, bool isStranger = false)
 {
-    private const int LargestHandshake = 16 * 1024;
-    private const int SmallestBuffer = 16 * 1024;
-    private const int LargestBuffer = 256 * 1024;
+    private const int MaxHandshake = 16 * 1024;
 
-    /// <summary>Whoever only announces large frames takes little: a payload's memory is at first this large, and grows by the factor below when it is full.</summary>
+    // A large payload's buffer grows as bytes arrive, so that a length prefix alone allocates little.
     private const int FirstRoom = 64 * 1024;
     private const int Growth = 16;
-
-    /// <summary>After this many receives in a row that would have fitted into a quarter of the buffer, it is halved.</summary>
-    private const int ShrinkAfter = 64;
 
     private byte[] _buffer = [];
     private int _start;
     private int _end;
-    private int _wanted = SmallestBuffer;
-    private int _smallReceives;
     private bool _isFirst = true;
 
     /// <summary>Delivers frames until the peer sends no more.</summary>
@@ -51,7 +45,6 @@ internal sealed class FrameReader(Wire wire, SocketTransportSettings settings, R
                     var count = await wire.Receive(_buffer.AsMemory(_end));
                     if (count == 0) return _end - _start;
                     _end += count;
-                    Resize(count);
                     metrics.Received(count);
                 }
             }
@@ -63,7 +56,7 @@ internal sealed class FrameReader(Wire wire, SocketTransportSettings settings, R
         }
     }
 
-    // An idle connection takes no memory for what may come, and busy ones share a buffer that the processor has at hand.
+    // An idle connection holds no buffer, and busy ones reuse a pooled buffer that is still in the CPU cache.
     private ValueTask<int> WaitWithoutBuffer()
     {
         ReturnBuffer();
@@ -88,7 +81,7 @@ internal sealed class FrameReader(Wire wire, SocketTransportSettings settings, R
             while (_end - _start >= FrameFormat.HeaderSize)
             {
                 var length = FrameFormat.ReadLength(_buffer.AsSpan(_start), settings.BigEndian);
-                if (length < 0 || length > (isStranger && _isFirst ? LargestHandshake : settings.MaximumFrameSize) || IsTls()) Refuse(length);
+                if (length < 0 || length > (isStranger && _isFirst ? MaxHandshake : settings.MaximumFrameSize) || IsTls()) Refuse(length);
                 if (_end - _start - FrameFormat.HeaderSize < length) return needed + length;
                 deliver(_buffer.AsSpan(_start + FrameFormat.HeaderSize, length), null);
                 _start += FrameFormat.HeaderSize + length;
@@ -114,7 +107,7 @@ internal sealed class FrameReader(Wire wire, SocketTransportSettings settings, R
         throw new FrameRefusedException(length < 0
             ? $"it announced a frame of {length} bytes, which is not a valid length"
             : length > settings.MaximumFrameSize ? $"it announced a frame of {length} bytes, maximum-frame-size is {settings.MaximumFrameSize}"
-            : $"it announced a handshake of {length} bytes, {LargestHandshake} is the limit");
+            : $"it announced a handshake of {length} bytes, {MaxHandshake} is the limit");
     }
 
     /// <summary>Receives the rest of a payload straight into the memory that is delivered.</summary>
@@ -151,46 +144,14 @@ internal sealed class FrameReader(Wire wire, SocketTransportSettings settings, R
         return GC.AllocateUninitializedArray<byte>(length > 2 * room ? (int)room : length);
     }
 
-    /// <summary>Makes room for a frame of that size, or for as much as the buffer should hold.</summary>
+    /// <summary>Moves a partial frame to the start of a buffer that can hold all of it.</summary>
     private void MakeRoom(int needed)
     {
         var held = _end - _start;
-        var size = Math.Max(needed, _wanted);
-        if (_buffer.Length < needed)
-        {
-            var larger = ArrayPool<byte>.Shared.Rent(size);
-            _buffer.AsSpan(_start, held).CopyTo(larger);
-            ReturnBuffer();
-            _buffer = larger;
-        }
-        else if (_start > 0 && _buffer.Length - _start < Math.Max(needed, size / 2))
-        {
-            _buffer.AsSpan(_start, held).CopyTo(_buffer);
-        }
-        else
-        {
-            return;
-        }
-
-        _start = 0;
-        _end = held;
-    }
-
-    private void Resize(int received)
-    {
-        if (_end == _buffer.Length)
-        {
-            _wanted = Math.Min(_wanted * 2, LargestBuffer);
-            _smallReceives = 0;
-        }
-        else if (received > _wanted / 4 || _wanted == SmallestBuffer)
-        {
-            _smallReceives = 0;
-        }
-        else if (++_smallReceives == ShrinkAfter)
-        {
-            _wanted /= 2;
-            _smallReceives = 0;
-        }
+        var target = _buffer.Length >= needed ? _buffer
+            : ArrayPool<byte>.Shared.Rent(Math.Max(needed, _isFirst ? MaxHandshake : FrameFormat.Large));
+        _buffer.AsSpan(_start, held).CopyTo(target);
+        if (target != _buffer) ReturnBuffer();
+        (_buffer, _start, _end) = (target, 0, held);
     }
 }
