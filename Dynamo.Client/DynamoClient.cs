@@ -36,7 +36,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     private readonly bool _ownsSystem;
     private readonly IActorRef _proxy;
     private readonly Random _random;
-    private readonly Callers _callers;
+    private readonly CompletionQueue _completions;
     private volatile bool _isDisposed;
 
     private DynamoClient(DynamoClientOptions options, ActorSystem system, bool ownsSystem, Random random)
@@ -45,9 +45,9 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         _system = system;
         _ownsSystem = ownsSystem;
         _random = random;
-        _callers = new Callers(system.Dispatchers.DefaultGlobalDispatcher, options.ContinuesInline ? system.Dispatchers.Lookup(WireConfig.Dispatcher) : null);
-        _proxy = system.ActorOf(ClientProxy.Props(options, new Random(random.Next()), _callers, looksForContacts: ownsSystem));
-        _callers.Belong(_proxy);
+        _completions = new CompletionQueue(system.Dispatchers.DefaultGlobalDispatcher, options.ContinuesInline ? system.Dispatchers.Lookup(WireConfig.Dispatcher) : null);
+        _proxy = system.ActorOf(ClientProxy.Props(options, new Random(random.Next()), _completions, looksForContacts: ownsSystem));
+        _completions.Attach(_proxy);
     }
 
     /// <summary>Connects to the cluster that one or more nodes belong to.</summary>
@@ -64,7 +64,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         var client = Create(options);
         try
         {
-            await client._callers.WhenConnected.WaitAsync(options.Timeout, cancellation).ConfigureAwait(false);
+            await client._completions.WhenConnected.WaitAsync(options.Timeout, cancellation).ConfigureAwait(false);
             return client;
         }
         catch (TimeoutException)
@@ -204,7 +204,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         var asked = settings ?? RequestSettings.Default;
         try
         {
-            var get = new GetRequest(0, key.Unplaced(), asked, 0) { WantsMetadata = true };
+            var get = new GetRequest(0, Stored(key), asked, 0) { WantsMetadata = true };
             return AskAsync(form, get, asked, cancellation);
         }
         catch (Exception e)
@@ -222,7 +222,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         {
             if (asked.Ttl is { } ttl && !isDelete) terms = (terms ?? new PutTerms()) with { TtlMs = Checked(ttl) };
             var put = new PutRequest(
-                0, key.Unplaced(), context.Token, value, isDelete, NextWriteId(), asked, 0, Terms: terms);
+                0, Stored(key), context.Token, value, isDelete, NextWriteId(), asked, 0, Terms: terms);
             if (isDelete || terms?.Operation is not null || ContentOf(asked) is not { } content)
                 return AskAsync(form, put, asked, cancellation);
             var first = AskAsync(form, put with { Content = content }, asked, cancellation);
@@ -274,7 +274,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         if (asked.WhyNot() is { } reason) throw new DynamoBadRequestException(reason);
         var measured = MeasuredRequest.Begin(request);
         var call = new Call<T>(measured?.Marked(request) ?? request, form, _options, timeout, _system.Scheduler.MonotonicClock, cancellation);
-        _callers.Make(call);
+        _completions.Submit(call);
         // The call may have been made after the proxy ended.
         if (_isDisposed) call.EndAtOnce(new ObjectDisposedException(nameof(DynamoClient)));
         var result = cancellation.CanBeCanceled ? call.Result.WaitAsync(cancellation) : call.Result;

@@ -1,18 +1,16 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
-using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 using Dynamo.Remoting;
 
 namespace Dynamo.Client.Proxy;
 
 /// <summary>
-/// A local proxy for the cluster: takes <see cref="Call"/>s from its <see cref="Callers"/> and sends each to a replica of its key, and to the next one on
+/// A local proxy for the cluster: takes <see cref="Call"/>s from its <see cref="CompletionQueue"/> and sends each to a replica of its key, and to the next one on
 /// failure (client-driven coordination, section 6.4 of the paper). It learns ring and members through ClusterClient from any contact, and tracks their
 /// changes. Core/Calls makes the decisions.
 /// </summary>
@@ -20,49 +18,44 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(50);
 
-    // When a contact that is up has answered, by the address that the node has for itself.
-    private static readonly TimeSpan ContactPatience = TimeSpan.FromMilliseconds(300);
+    // Time for contacts to respond before their advertised addresses are looked up.
+    private static readonly TimeSpan ContactDelay = TimeSpan.FromMilliseconds(300);
 
-    // The scheduler's own step.
-    private static readonly TimeSpan LateInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan HedgeInterval = TimeSpan.FromMilliseconds(10);
     private readonly DynamoClientOptions _options;
-    private readonly Callers _callers;
+    private readonly CompletionQueue _completions;
     private readonly ClusterAccess _cluster;
     private readonly Router _router;
     private readonly IndexedSet<Call> _calls = new();
-
-    // Calls that were just taken, and their requests.
-    private readonly Queue<Call> _made = [];
-    private readonly List<ClientRequest> _unplaced = [];
     private readonly Dictionary<long, Attempt> _attempts = [];
 
     // Contacts may be given by other addresses than their own. Finding out takes connections beside those of the actor system.
     private readonly bool _looksForContacts;
     private readonly CallQueue _queue;
-    private readonly LateGets _late;
+    private readonly HedgedReads _hedges;
     private readonly Outbox _outbox = new();
 
-    // Kept, since each request would make one otherwise.
+    // Cached to avoid a delegate allocation per request.
     private readonly Func<NodeId, Backlog> _backlogOf;
     private readonly Throttle _throttle = new();
 
-    // Of requests that a busy node refused: whether they go on to another one.
-    private readonly Throttle _again = new();
+    // Limits retries of requests that an overloaded node rejected.
+    private readonly Throttle _retryBudget = new();
     private readonly Random _random;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private string _refusal = "";
     private long _lastId = ReplyAddresses.Of(Context.System).NextCounterStart();
     private bool _isFlushQueued;
-    private bool _isLateTimed;
+    private bool _isHedgeTimerSet;
 
-    public ClientProxy(DynamoClientOptions options, Random random, Callers callers, bool looksForContacts)
+    public ClientProxy(DynamoClientOptions options, Random random, CompletionQueue completions, bool looksForContacts)
     {
         _looksForContacts = looksForContacts;
         _options = options;
         _random = random;
-        _callers = callers;
+        _completions = completions;
         _queue = new CallQueue(options.MaxInFlight, options.AttemptTimeout / 2);
-        _late = new LateGets(options);
+        _hedges = new HedgedReads(options);
         _cluster = new ClusterAccess((ExtendedActorSystem)Context.System, options, random, Self);
         _router = _cluster.Router;
         _backlogOf = _outbox.BacklogOf;
@@ -72,37 +65,37 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(DynamoClientOptions options, Random random, Callers callers, bool looksForContacts) =>
-        Akka.Actor.Props.Create(() => new ClientProxy(options, random, callers, looksForContacts)).WithDispatcher(WireConfig.Dispatcher);
+    public static Props Props(DynamoClientOptions options, Random random, CompletionQueue completions, bool looksForContacts) =>
+        Akka.Actor.Props.Create(() => new ClientProxy(options, random, completions, looksForContacts)).WithDispatcher(WireConfig.Dispatcher);
 
     protected override void PreStart()
     {
-        _callers.Open();
+        _completions.Open();
         _cluster.Open(Context);
         Context.System.EventStream.Subscribe(Self, typeof(DeadLetter));
         Timers.StartPeriodicTimer("sweep", Due.Sweep, SweepInterval);
         Timers.StartPeriodicTimer("refresh", Due.Refresh, _options.RefreshInterval);
         _cluster.AskDirectory(Now);
-        if (_looksForContacts) Timers.StartPeriodicTimer("contacts", Due.Contacts, ContactPatience, _options.RefreshInterval);
+        if (_looksForContacts) Timers.StartPeriodicTimer("contacts", Due.Contacts, ContactDelay, _options.RefreshInterval);
     }
 
     // Runs at a restart too: the restarted proxy knows none of these calls, so nobody else would answer them.
     protected override void PostStop()
     {
-        _callers.Close();
-        foreach (var call in _callers.TakeMade().Concat(_made).Union(_calls.All).ToArray())
+        _completions.Close();
+        foreach (var call in _completions.TakeSubmitted().Union(_calls.All).ToArray())
         {
             call.EndWith(new DynamoUnavailableException($"the client stopped before a response arrived{call.Doubt}") { MayHaveTakenEffect = call.MayHaveTakenEffect });
             End(call);
         }
-        _callers.Unblock();
+        _completions.Unblock();
     }
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
-            case CallsMade: OnCallsMade(); break;
+            case CallsSubmitted: OnCallsSubmitted(); break;
             case ClientReplies replies: OnReplies(replies); break;
             case DeadLetter { Message: ClientBatch batch } unsent when unsent.Sender.Equals(Self): OnUnsent(batch); break;
             case DeadLetter: break;
@@ -110,67 +103,40 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
                 if (OnFlush()) return;
                 break;
             case Due.Sweep: OnSweep(); break;
-            case Due.Late: OnLate(); break;
+            case Due.Hedge: OnHedge(); break;
             case Due.Contacts: LookForContacts(); break;
             case Due.Refresh: _cluster.AskDirectory(Now); break;
             case ClusterDirectory directory: OnDirectory(directory); break;
             case DirectoryUnchanged unchanged: _cluster.Use(unchanged, Sender); break;
             default: Unhandled(message); return;
         }
-        MoveOn();
+        EndTurn();
     }
 
-    private void MoveOn()
+    private void EndTurn()
     {
         BeginWaiting();
-        _callers.Flush();
+        _completions.Flush();
         if (_isFlushQueued || _outbox.Waiting == 0) return;
-        // What is in the mailbox joins the same batches. If nothing is, the turn for a message would only delay them.
+        // Defer the flush while the mailbox has messages, so that their requests join the same batches.
         _isFlushQueued = Context.HasMessages();
         if (_isFlushQueued) Self.Tell(Flush.Instance);
-        else if (!OnFlush()) MoveOn();
+        else if (!OnFlush()) EndTurn();
     }
 
     // ---- calls
 
-    private void OnCallsMade()
+    private void OnCallsSubmitted()
     {
         var now = Now;
-        foreach (var call in _callers.TakeMade())
+        foreach (var call in _completions.TakeSubmitted())
         {
             if (call.IsOver || call.Cancellation.IsCancellationRequested) continue;
-            _made.Enqueue(call);
-            _unplaced.Add(call.Request);
+            _calls.Add(call);
+            if (now >= call.Deadline) End(call, Failures.Unsent(call, _queue.InFlight));
+            else if (!_throttle.Admits(_random.NextDouble())) Refuse(call, Failures.Throttled(_refusal), now);
+            else _queue.Add(call);
         }
-        // A caller's keys may be old, and a context is as old as the last read or write of its key, so they are in no cache: see Expected.
-        foreach (var request in CollectionsMarshal.AsSpan(_unplaced))
-        {
-            Expected.TouchItem(request.Key.Encoded, 0);
-            if (request is PutRequest { Context.IsEmpty: false } put) Expected.TouchBytes(put.Context);
-        }
-        ClientRequest.PlaceKeys(CollectionsMarshal.AsSpan(_unplaced));
-        _unplaced.Clear();
-        while (_made.TryPeek(out var call))
-        {
-            OnCall(call, now);
-            _made.Dequeue();
-        }
-    }
-
-    private void OnCall(Call call, TimeSpan now)
-    {
-        if (now >= call.Deadline)
-        {
-            End(call, Failures.Unsent(call, _queue.InFlight));
-            return;
-        }
-        if (!_throttle.Admits(_random.NextDouble()))
-        {
-            Refuse(call, Failures.Throttled(_refusal), now);
-            return;
-        }
-        _calls.Add(call);
-        _queue.Add(call);
     }
 
     private void BeginWaiting()
@@ -189,7 +155,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
                 Begin(call, _cluster.Directory!.Limits, now);
                 continue;
             }
-            // Requests that nobody answers keep their places for long; that is no overload.
+            // The queue also backs up when no node is reachable, which is not overload.
             if (_router.IsAlone)
             {
                 End(call, Failures.Alone(call));
@@ -217,8 +183,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _queue.Began(call, now);
         if (SharingNode(call) is { } node) Send(call, node, call.BeginAt(node), isAgain: false);
         else Do(call, call.Route.Next(_router, now));
-        _late.Began(call);
-        if (_late.AreOpen && !_isLateTimed) TimeLate();
+        _hedges.Began(call);
+        if (_hedges.HasPending && !_isHedgeTimerSet) SetHedgeTimer();
     }
 
     private NodeId? SharingNode(Call call)
@@ -268,7 +234,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         return unsent is null;
     }
 
-    // No wire copies the values for a node in this system. It still sends them to a replica when their callers have their answers, and may use the memory again.
+    // A local node gets no serialized copy, and may still replicate a value after the caller has reused its buffer.
     private static ClientBatch WithOwnValues(ClientBatch batch) =>
         new(ImmutableArray.CreateRange(batch.Requests, request => request is PutRequest put ? put with { Value = put.Value.ToArray() } : request));
 
@@ -289,26 +255,26 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         {
             // A node that does not serve yet has failed, and requests that it refused together are one failure.
             if (kind != RefusalKind.WrongNode) _router.Reach.Heard(attempt.Node);
-            var goesOn = kind != RefusalKind.Overloaded || GoesOn(attempt.Call, now);
-            Do(attempt.Call, attempt.Call.Route.Refused(attempt.Node, kind, ((RequestFailed)reply).Reason, _router, now, goesOn));
+            var mayRetry = kind != RefusalKind.Overloaded || MayRetry(attempt.Call, now);
+            Do(attempt.Call, attempt.Call.Route.Refused(attempt.Node, kind, ((RequestFailed)reply).Reason, _router, now, mayRetry));
             return;
         }
         if (Failures.IsWantOfAnswers(reply)) _cluster.Doubt(now);
         _router.Reach.Served(attempt.Node);
-        _late.Answered(attempt.Call, now);
+        _hedges.Answered(attempt.Call, now);
         _throttle.Ended(isOverload: false, now);
-        if (attempt.Call.IsRefused) _again.Ended(isOverload: false, now);
+        if (attempt.Call.IsRefused) _retryBudget.Ended(isOverload: false, now);
         if (reply is RequestFailed { MayBeWritten: false } refusal && attempt.Call.Route.MayBeDoneElsewhere) attempt.Call.EndWith(Failures.Unclear(refusal));
         else attempt.Call.EndWith(reply);
         End(attempt.Call);
     }
 
     // One busy node should fail no request. But when all are, each request would cost them three refusals.
-    private bool GoesOn(Call call, TimeSpan now)
+    private bool MayRetry(Call call, TimeSpan now)
     {
-        if (call.IsRefused) _again.Ended(isOverload: true, now);
+        if (call.IsRefused) _retryBudget.Ended(isOverload: true, now);
         call.IsRefused = true;
-        return _again.Admits(_random.NextDouble());
+        return _retryBudget.Admits(_random.NextDouble());
     }
 
     private void LookForContacts()
@@ -336,21 +302,21 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         if (due is not null && _router.HasNoRing) _cluster.AskDirectory(now);
         _queue.Tick(now);
         _cluster.Probe(now);
-        if (_callers.Unblock()) OnCallsMade();
+        if (_completions.Unblock()) OnCallsSubmitted();
     }
 
-    private void OnLate()
+    private void OnHedge()
     {
         var now = Now;
-        foreach (var call in _late.Take(_attempts, now))
+        foreach (var call in _hedges.Take(_attempts, now))
             if (call.Route.Hedge(_router, now) is { } step) Do(call, step);
-        TimeLate();
+        SetHedgeTimer();
     }
 
-    private void TimeLate()
+    private void SetHedgeTimer()
     {
-        _isLateTimed = _late.AreOpen;
-        if (_isLateTimed) Timers.StartSingleTimer("late", Due.Late, LateInterval);
+        _isHedgeTimerSet = _hedges.HasPending;
+        if (_isHedgeTimerSet) Timers.StartSingleTimer("hedge", Due.Hedge, HedgeInterval);
     }
 
     // A message that remoting could not send had no effect, so its requests go to another replica at once.
@@ -373,14 +339,14 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _calls.Remove(call);
         _queue.Ended(call, isRefused: false);
         for (var attempt = call.Open; attempt is not null; attempt = attempt.Before) _attempts.Remove(attempt.Id);
-        _callers.End(call);
+        _completions.End(call);
     }
 
     private void OnDirectory(ClusterDirectory directory)
     {
         var isFirst = _cluster.Directory is null;
         if (!_cluster.TryUse(directory)) return;
-        if (isFirst) _callers.Connected();
+        if (isFirst) _completions.Connected();
         _queue.Open(Now);
         _log.Debug("node {0} sent the directory: {1} members, ring epoch {2}", directory.Node, directory.State.Members.Count, directory.State.Ring.Epoch);
     }
@@ -396,6 +362,6 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         Sweep,
         Refresh,
         Contacts,
-        Late,
+        Hedge,
     }
 }

@@ -11,18 +11,18 @@ namespace Dynamo.Client.Proxy;
 /// </summary>
 internal sealed class Outbox
 {
-    // Batches in flight to a node from which the next one waits. Fewer add only delay, more save no messages (docs/decisions/flow-control.md).
+    // Max batches in flight per node. Fewer add latency; more save no messages (docs/decisions/flow-control.md).
     private const int Window = 4;
 
-    // A free node gets the next batch too, but only so many times. Then a key chooses the node, so all coordinate their share over time. Each such change slows some batches.
+    // An idle node is preferred for this many batches. Then a key picks the node, which spreads coordination.
     private const int BatchesInARow = 1024;
 
-    // A node that takes longer is delayed by something, so its batches in flight say nothing about its pace.
+    // A batch older than this no longer counts against the window.
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(20);
     private const int BatchBytes = 512 << 10;
     private const int RequestBytes = 128;
     private const int LargeBytes = 32 << 10;
-    private readonly NodeTable<Lane> _lanes = new();
+    private readonly NodeTable<PeerQueue> _queues = new();
 
     /// <summary>Number of requests not sent yet.</summary>
     public int Waiting { get; private set; }
@@ -30,45 +30,45 @@ internal sealed class Outbox
     /// <summary>What is queued for the node.</summary>
     public Backlog BacklogOf(NodeId node)
     {
-        if (_lanes.Find(node) is not { } lane) return new Backlog(Waiting: 0);
-        return lane.IsOpen && !lane.HasLarge ? new Backlog(lane.Requests.Count, lane.IsFree) : Backlog.Full;
+        if (_queues.Find(node) is not { } queue) return new Backlog(Waiting: 0);
+        return queue.IsOpen && !queue.HasLarge ? new Backlog(queue.Requests.Count, queue.IsFree) : Backlog.Full;
     }
 
-    /// <summary>Other requests that shared its message would wait for it.</summary>
+    /// <summary>A large request would delay the others in its batch.</summary>
     public static bool IsLarge(ClientRequest request) => request is PutRequest { Value.Length: > LargeBytes };
 
     public void Add(NodeId node, ClientRequest request)
     {
-        var lane = _lanes.Find(node) ?? _lanes.Add(node, new Lane());
-        lane.Requests.Add(request, SizeOf(request));
-        lane.HasLarge |= IsLarge(request);
+        var queue = _queues.Find(node) ?? _queues.Add(node, new PeerQueue());
+        queue.Requests.Add(request, SizeOf(request));
+        queue.HasLarge |= IsLarge(request);
         Waiting++;
     }
 
     /// <summary>Notes that a request was answered, or will not be.</summary>
-    public void Answered(NodeId node, long id) => _lanes.Find(node)?.Answered(id);
+    public void Answered(NodeId node, long id) => _queues.Find(node)?.Answered(id);
 
-    /// <summary>Empties the lanes that are ready into messages of bounded size.</summary>
+    /// <summary>Empties the queues that are ready into messages of bounded size.</summary>
     public IEnumerable<(NodeId Node, ClientBatch Batch)> Flush(TimeSpan now)
     {
         if (Waiting == 0) yield break;
-        foreach (var (node, lane) in _lanes)
+        foreach (var (node, queue) in _queues)
         {
-            lane.IsFree = false;
-            if (!lane.IsReady(now)) continue;
-            Waiting -= lane.Requests.Count;
-            lane.Sent(now);
-            while (lane.Requests.Count > 0) yield return (node, new ClientBatch(lane.Requests.Take()));
-            lane.HasLarge = false;
+            queue.IsFree = false;
+            if (!queue.IsReady(now)) continue;
+            Waiting -= queue.Requests.Count;
+            queue.Sent(now);
+            while (queue.Requests.Count > 0) yield return (node, new ClientBatch(queue.Requests.Take()));
+            queue.HasLarge = false;
         }
     }
 
     private static int SizeOf(ClientRequest request) =>
         RequestBytes + request.Key.Encoded.Length + (request is PutRequest put ? put.Context.Length + put.Value.Length : 0);
 
-    private sealed class Lane
+    private sealed class PeerQueue
     {
-        private readonly List<Batch> _underWay = [];
+        private readonly List<Batch> _inFlight = [];
         private long _sent;
 
         public BatchQueue<ClientRequest> Requests { get; } = new(BatchBytes);
@@ -78,27 +78,26 @@ internal sealed class Outbox
         /// <summary>Its last batch was answered since the last flush.</summary>
         public bool IsFree { get; set; }
 
-        public bool IsOpen => _underWay.Count < Window;
+        public bool IsOpen => _inFlight.Count < Window;
 
-        public bool IsReady(TimeSpan now) => Requests.Count > 0 && (IsOpen || now - _underWay[^1].SentAt >= MaxWait);
+        public bool IsReady(TimeSpan now) => Requests.Count > 0 && (IsOpen || now - _inFlight[^1].SentAt >= MaxWait);
 
         public void Sent(TimeSpan now)
         {
-            // A batch that takes this long says nothing about the pace.
-            _underWay.RemoveAll(batch => now - batch.SentAt >= MaxWait);
-            _underWay.Add(new Batch(Requests[0].Id, Requests[^1].Id, Requests.Count, now));
+            _inFlight.RemoveAll(batch => now - batch.SentAt >= MaxWait);
+            _inFlight.Add(new Batch(Requests[0].Id, Requests[^1].Id, Requests.Count, now));
             _sent++;
         }
 
         // Ids only grow, so a batch is a range of ids. Three quarters of the answers free its place: a few requests may have to wait for a node that is down.
         public void Answered(long id)
         {
-            for (var i = 0; i < _underWay.Count; i++)
+            for (var i = 0; i < _inFlight.Count; i++)
             {
-                var batch = _underWay[i];
+                var batch = _inFlight[i];
                 if (id < batch.First || id > batch.Last) continue;
-                if (--batch.Unanswered <= batch.Requests / 4) _underWay.RemoveAt(i);
-                IsFree = _underWay.Count == 0 && _sent % BatchesInARow != 0;
+                if (--batch.Unanswered <= batch.Requests / 4) _inFlight.RemoveAt(i);
+                IsFree = _inFlight.Count == 0 && _sent % BatchesInARow != 0;
                 return;
             }
         }

@@ -19,7 +19,7 @@ public sealed class FailureDetector
     // Heartbeats between reconnections to a peer that is cut off: the time that a dial has to succeed.
     private const int BeatsToReconnect = 10;
 
-    // The same for a peer that is believed down. If it is up after all, it may read from a connection that only this node can close (Actors/Gossip/Links.cs).
+    // The same for a peer that is believed down. If it is up after all, it may read from a connection that only this node can close (TransportCommands.Reconnect).
     private const int BeatsToReconnectDown = 20;
 
     // Heartbeats between questions to a peer that is cut off: its answer ends the cut.
@@ -37,7 +37,7 @@ public sealed class FailureDetector
     private readonly Dictionary<NodeId, long> _reconnectedMs = [];
     private readonly Dictionary<NodeId, long> _askedMs = [];
 
-    // Peers that have begun a new life, and have not answered a probe since. They may be deaf to this node, or it to them (Actors/Gossip/Links.cs): no request
+    // Peers that have begun a new life, and have not answered a probe since. They may be deaf to this node, or it to them (TransportCommands.Reconnect): no request
     // should be the first to learn of it.
     private readonly SortedSet<NodeId> _reborn = [];
     private ClusterState _state = ClusterState.Empty;

@@ -6,7 +6,7 @@ namespace Dynamo.Simulation.Tests;
 
 /// <summary>
 /// A node dials another that is away. The other comes back in a new incarnation and dials first; the first dial then succeeds after all. It belongs to
-/// nobody at the dialler, but the other node reads from it from then on (<see cref="Actors.Gossip.Links"/>).
+/// nobody at the dialler, but the other node reads from it from then on (<see cref="Remoting.TransportCommands.Reconnect"/>).
 /// </summary>
 public sealed class DeafNodeTests(ITestOutputHelper output)
 {

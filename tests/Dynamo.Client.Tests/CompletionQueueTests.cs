@@ -7,27 +7,27 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Client.Tests;
 
-public sealed class CallersTests : TestKit
+public sealed class CompletionQueueTests : TestKit
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
-    private readonly Callers _callers;
+    private readonly CompletionQueue _completions;
 
-    public CallersTests()
+    public CompletionQueueTests()
     {
-        _callers = new Callers(Sys.Dispatchers.DefaultGlobalDispatcher);
-        _callers.Belong(TestActor);
+        _completions = new CompletionQueue(Sys.Dispatchers.DefaultGlobalDispatcher);
+        _completions.Attach(TestActor);
     }
 
     [Fact]
     public void Calls_that_come_together_wake_the_proxy_once()
     {
         var calls = new[] { New(), New() };
-        foreach (var call in calls) _callers.Make(call);
-        ExpectMsg<CallsMade>(Limit);
-        Assert.Equal(calls, _callers.TakeMade());
+        foreach (var call in calls) _completions.Submit(call);
+        ExpectMsg<CallsSubmitted>(Limit);
+        Assert.Equal(calls, _completions.TakeSubmitted());
         // Only now does the next call send a message again.
-        _callers.Make(New());
-        ExpectMsg<CallsMade>(Limit);
+        _completions.Submit(New());
+        ExpectMsg<CallsSubmitted>(Limit);
         ExpectNoMsg(TimeSpan.Zero);
     }
 
@@ -36,13 +36,13 @@ public sealed class CallersTests : TestKit
     {
         var (first, second) = (New(), New());
         var next = new[] { New(), New() };
-        _ = first.Result.ContinueWith(_ => _callers.Make(next[0]), TaskContinuationOptions.ExecuteSynchronously);
-        _ = second.Result.ContinueWith(_ => _callers.Make(next[1]), TaskContinuationOptions.ExecuteSynchronously);
+        _ = first.Result.ContinueWith(_ => _completions.Submit(next[0]), TaskContinuationOptions.ExecuteSynchronously);
+        _ = second.Result.ContinueWith(_ => _completions.Submit(next[1]), TaskContinuationOptions.ExecuteSynchronously);
         End(first);
         End(second);
-        _callers.Flush();
-        ExpectMsg<CallsMade>(Limit);
-        Assert.Equal(next, _callers.TakeMade());
+        _completions.Flush();
+        ExpectMsg<CallsSubmitted>(Limit);
+        Assert.Equal(next, _completions.TakeSubmitted());
         ExpectNoMsg(TimeSpan.Zero);
     }
 
@@ -53,12 +53,12 @@ public sealed class CallersTests : TestKit
         var waited = first.Result.ContinueWith(_ => second.Result.Wait(Limit), TaskContinuationOptions.ExecuteSynchronously);
         End(first);
         End(second);
-        _callers.Flush();
+        _completions.Flush();
         // The proxy calls this for as long as a reply is waiting.
         AwaitCondition(
             () =>
             {
-                _callers.Unblock();
+                _completions.Unblock();
                 return second.Result.IsCompleted;
             },
             Limit, Given.Often);
@@ -74,23 +74,23 @@ public sealed class CallersTests : TestKit
         var blocked = ended.Result.ContinueWith(
             _ =>
             {
-                _callers.Make(made);
+                _completions.Submit(made);
                 isMade.Set();
                 release.Wait(Limit);
-                _callers.Make(next);
+                _completions.Submit(next);
             },
             TaskContinuationOptions.ExecuteSynchronously);
         End(ended);
-        _callers.Flush();
+        _completions.Flush();
         // Before that, it would replace the crew, and the call would be announced at once.
         Assert.True(isMade.Wait(Limit));
-        Assert.True(_callers.Unblock());
-        Assert.Equal([made], _callers.TakeMade());
+        Assert.True(_completions.Unblock());
+        Assert.Equal([made], _completions.TakeSubmitted());
         ExpectNoMsg(TimeSpan.Zero);
         // Its calls from now on are announced at once.
         release.Set();
-        ExpectMsg<CallsMade>(Limit);
-        Assert.Equal([next], _callers.TakeMade());
+        ExpectMsg<CallsSubmitted>(Limit);
+        Assert.Equal([next], _completions.TakeSubmitted());
         await blocked.WaitAsync(Limit);
     }
 
@@ -102,12 +102,12 @@ public sealed class CallersTests : TestKit
         _ = first.Result.ContinueWith(_ => release.Wait(Limit), TaskContinuationOptions.ExecuteSynchronously);
         End(first);
         End(second);
-        _callers.Flush();
+        _completions.Flush();
         AwaitCondition(() => first.Result.IsCompleted, Limit, Given.Often);
-        _callers.Unblock();
+        _completions.Unblock();
         AwaitCondition(() => second.Result.IsCompleted, Limit, Given.Often);
         End(third);
-        _callers.Flush();
+        _completions.Flush();
         AwaitCondition(() => third.Result.IsCompleted, Limit, Given.Often);
         release.Set();
     }
@@ -115,13 +115,13 @@ public sealed class CallersTests : TestKit
     [Fact]
     public async Task After_the_proxy_has_ended_calls_fail_at_once()
     {
-        _callers.Close();
+        _completions.Close();
         var call = New();
-        _callers.Make(call);
+        _completions.Submit(call);
         await Assert.ThrowsAsync<DynamoUnavailableException>(() => call.Result.WaitAsync(Limit));
-        _callers.Open();
+        _completions.Open();
         var next = New();
-        _callers.Make(next);
+        _completions.Submit(next);
         Assert.False(next.Result.IsCompleted);
     }
 
@@ -130,6 +130,6 @@ public sealed class CallersTests : TestKit
     private void End(Call<GetResult> call)
     {
         call.EndWith(new GetReply(1, [], default, 1));
-        _callers.End(call);
+        _completions.End(call);
     }
 }

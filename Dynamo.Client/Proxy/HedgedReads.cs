@@ -3,16 +3,16 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Client.Proxy;
 
-/// <summary>Finds the gets that take longer than most, in the order in which they began; <see cref="Hedging"/> decides which of them go to a second node.</summary>
-internal sealed class LateGets(DynamoClientOptions options)
+/// <summary>Tracks gets in start order, and picks the slow ones that <see cref="Hedging"/> lets go twice.</summary>
+internal sealed class HedgedReads(DynamoClientOptions options)
 {
     private readonly Hedging _hedging = new(options.HedgeBudget, options.AttemptTimeout);
 
-    // Numbers, so that no value of an answered get is kept.
+    // Holds ids, not calls, so that the value of a completed get can be collected.
     private readonly Queue<(long Attempt, TimeSpan Began)> _begun = [];
 
-    /// <summary>True: <see cref="Take"/> wants to be called again soon.</summary>
-    public bool AreOpen => _begun.Count > 0;
+    /// <summary>Whether <see cref="Take"/> must be called again.</summary>
+    public bool HasPending => _begun.Count > 0;
 
     public void Began(Call call)
     {
@@ -25,7 +25,7 @@ internal sealed class LateGets(DynamoClientOptions options)
     }
 
     /// <summary>The gets to send to a second node now.</summary>
-    /// <param name="attempts">Those without an outcome yet, by number.</param>
+    /// <param name="attempts">The attempts in flight, by id.</param>
     /// <param name="now">On the scheduler's monotonic clock.</param>
     public IEnumerable<Call> Take(IReadOnlyDictionary<long, Attempt> attempts, TimeSpan now)
     {

@@ -1,0 +1,122 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Dispatch;
+
+namespace Dynamo.Client.Proxy;
+
+/// <summary>
+/// The submission and completion queues between application threads and the proxy. Waking a thread costs more than a
+/// call, so a batch of responses wakes one worker, and the calls that its continuations submit wake the proxy once.
+/// </summary>
+/// <param name="outside">Runs application code, which may block.</param>
+/// <param name="inline">Runs continuations that are known not to block. Null: <paramref name="outside"/>.</param>
+internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatcher? inline = null)
+{
+    private const int BacklogPerWorker = 8;
+    private const int CompletionsPerNotification = 64;
+    private static readonly int MaxWorkers = Math.Max(1, Environment.ProcessorCount / 2);
+
+    [ThreadStatic]
+    private static Workers? t_workers;
+
+    private readonly ConcurrentQueue<Call> _submitted = new();
+    private readonly ConcurrentQueue<Call> _ended = new();
+    private readonly TaskCompletionSource _connected = new();
+    private volatile IActorRef _proxy = ActorRefs.Nobody;
+    private volatile bool _isOpen = true;
+    private volatile Workers _workers = new();
+    private int _isNotified;
+
+    /// <summary>Completes when the proxy has its first cluster directory.</summary>
+    public Task WhenConnected => _connected.Task;
+
+    public void Attach(IActorRef proxy) => _proxy = proxy;
+
+    public void Open() => _isOpen = true;
+
+    public void Close() => _isOpen = false;
+
+    public void Connected() => outside.Schedule(() => _connected.TrySetResult());
+
+    /// <summary>Queues a call from any thread. The call fails at once if the proxy has stopped.</summary>
+    public void Submit(Call call)
+    {
+        _submitted.Enqueue(call);
+        // Either the stopping proxy sees this call, or this thread sees the queue closed.
+        Interlocked.MemoryBarrier();
+        if (!_isOpen) call.EndAtOnce(new DynamoUnavailableException("the client has been stopped"));
+        if (t_workers != _workers) Notify();
+    }
+
+    public IEnumerable<Call> TakeSubmitted()
+    {
+        Interlocked.Exchange(ref _isNotified, 0);
+        while (_submitted.TryDequeue(out var call)) yield return call;
+    }
+
+    /// <summary>Queues a call that has its outcome, for the next <see cref="Flush"/>.</summary>
+    public void End(Call call) => _ended.Enqueue(call);
+
+    /// <summary>Completes the tasks of ended calls, outside the proxy's turn.</summary>
+    public void Flush()
+    {
+        if (_ended.IsEmpty) return;
+        // Either an exiting worker sees the ended call, or this thread sees that the worker has exited.
+        Interlocked.MemoryBarrier();
+        if (_workers is var workers && workers.TryAdd(_ended.Count)) StartWorker(workers);
+    }
+
+    /// <summary>
+    /// Replaces the workers, because a continuation may block its thread, even on a call that is queued behind it.
+    /// A replaced worker takes no more completions and notifies the proxy of each call. Call this periodically.
+    /// </summary>
+    /// <returns>True if calls were submitted without notifying the proxy.</returns>
+    public bool Unblock()
+    {
+        Interlocked.Exchange(ref _workers, new Workers());
+        var areUnnoticed = !_submitted.IsEmpty && Volatile.Read(ref _isNotified) == 0;
+        Flush();
+        return areUnnoticed;
+    }
+
+    private void Notify()
+    {
+        if (Interlocked.Exchange(ref _isNotified, 1) == 0) _proxy.Tell(CallsSubmitted.Instance, ActorRefs.NoSender);
+    }
+
+    private void StartWorker(Workers workers) => (inline ?? outside).Schedule(() =>
+    {
+        t_workers = workers;
+        // Even a worker that was replaced before it started completes one call, so that a slow pool makes progress.
+        for (var count = 1; (count == 1 || workers == _workers) && _ended.TryDequeue(out var call); count++)
+        {
+            call.Complete();
+            if (count % CompletionsPerNotification == 0 && !_submitted.IsEmpty) Notify();
+        }
+        t_workers = null;
+        workers.Remove();
+        if (!_submitted.IsEmpty) Notify();
+        Flush();
+    });
+
+    /// <summary>One generation of worker threads.</summary>
+    private sealed class Workers
+    {
+        private int _count;
+
+        public bool TryAdd(int backlog)
+        {
+            while (Volatile.Read(ref _count) is var count && count < MaxWorkers && backlog > count * BacklogPerWorker)
+                if (Interlocked.CompareExchange(ref _count, count + 1, count) == count) return true;
+            return false;
+        }
+
+        public void Remove() => Interlocked.Decrement(ref _count);
+    }
+}
+
+/// <summary>Tells the proxy that its <see cref="CompletionQueue"/> has new calls.</summary>
+internal sealed record CallsSubmitted
+{
+    public static readonly CallsSubmitted Instance = new();
+}
