@@ -42,6 +42,9 @@ internal static class ClientSystem
               coordinated-shutdown.run-by-clr-shutdown-hook = off
               # For so long nothing is sent to a node after its connection was lost: a client that was suspended has lost all of them, and its user waits.
               remote.retry-gate-closed-for = 100ms
+              # An idle client should wake no threads. It sends no system messages, so their timers can be slow.
+              scheduler.implementation = "Dynamo.Remoting.TicklessScheduler, Dynamo.Remoting"
+              remote { system-message-ack-piggyback-timeout = 20s, resend-interval = 20s }
               # Nodes answer over the connections that the client makes, so nobody needs to reach the port that Akka.Remote listens on.
               remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0, public-hostname = "{{Checked(options.Hostname)}}" }
             }

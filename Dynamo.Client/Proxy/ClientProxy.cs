@@ -17,6 +17,8 @@ namespace Dynamo.Client.Proxy;
 internal sealed class ClientProxy : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan IdleSweepInterval = TimeSpan.FromSeconds(1);
+    private const int SweepsUntilIdle = 20;
 
     // Time for contacts to respond before their advertised addresses are looked up.
     private static readonly TimeSpan ContactDelay = TimeSpan.FromMilliseconds(300);
@@ -45,6 +47,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private string _refusal = "";
     private long _lastId = ReplyAddresses.Of(Context.System).NextCounterStart();
+    private int _idleSweeps;
     private bool _isFlushQueued;
     private bool _isHedgeTimerSet;
 
@@ -128,6 +131,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void OnCallsSubmitted()
     {
+        LeaveIdle();
         var now = Now;
         foreach (var call in _completions.TakeSubmitted())
         {
@@ -303,6 +307,14 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _queue.Tick(now);
         _cluster.Probe(now);
         if (_completions.Unblock()) OnCallsSubmitted();
+        if (_calls.Count > 0 || _completions.HasBacklog) LeaveIdle();
+        else if (++_idleSweeps == SweepsUntilIdle) Timers.StartPeriodicTimer("sweep", Due.Sweep, IdleSweepInterval);
+    }
+
+    private void LeaveIdle()
+    {
+        if (_idleSweeps >= SweepsUntilIdle) Timers.StartPeriodicTimer("sweep", Due.Sweep, SweepInterval);
+        _idleSweeps = 0;
     }
 
     private void OnHedge()

@@ -30,6 +30,8 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
     /// <summary>Completes when the proxy has its first cluster directory.</summary>
     public Task WhenConnected => _connected.Task;
 
+    public bool HasBacklog => !_ended.IsEmpty;
+
     public void Attach(IActorRef proxy) => _proxy = proxy;
 
     public void Open() => _isOpen = true;
