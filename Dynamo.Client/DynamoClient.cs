@@ -46,7 +46,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         _ownsSystem = ownsSystem;
         _random = random;
         _completions = new CompletionQueue(system.Dispatchers.DefaultGlobalDispatcher, options.ContinuesInline ? system.Dispatchers.Lookup(WireConfig.Dispatcher) : null);
-        _proxy = system.ActorOf(ClientProxy.Props(options, new Random(random.Next()), _completions, looksForContacts: ownsSystem));
+        _proxy = system.ActorOf(ClientProxy.Props(options, new Random(random.Next()), _completions));
         _completions.Attach(_proxy);
     }
 
@@ -85,20 +85,21 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         new(options.Checked(), ClientSystem.Create(options), ownsSystem: true, Random.Shared);
 
     /// <summary>The configuration that an actor system needs to talk to nodes, for <c>WithFallback</c>.</summary>
-    public static Config ActorSystemConfig => WireConfig.Fallback;
+    public static Config ActorSystemConfig => ApplicationSystem.Fallback;
 
     /// <summary>Creates a client in the caller's actor system; its configuration must include <see cref="ActorSystemConfig"/>.</summary>
     /// <param name="system">
     /// The actor system; it keeps running when the client is disposed. Nodes know a client by the system's name, host and port together, so that of two systems
     /// with the same three one gets no answers: give the system a unique name, unless its host and port are unique in the network.
     /// </param>
-    /// <param name="options">How to find the cluster: its contacts by the addresses that the nodes have for themselves. The hostname and Akka.NET configuration are ignored: the system has its own.</param>
-    /// <exception cref="ArgumentException">An option is out of its range.</exception>
+    /// <param name="options">How to find the cluster. The hostname, TLS and Akka.NET configuration are ignored: the system has its own.</param>
+    /// <exception cref="ArgumentException">An option is out of its range, or the system lacks a setting.</exception>
     public static DynamoClient In(ActorSystem system, DynamoClientOptions options) => In(system, options, Random.Shared);
 
     /// <summary>Creates a client that draws its write ids from a given source, for repeatable simulations.</summary>
     /// <remarks>Never give two clients the same seed: writes of a key with equal ids count as one write.</remarks>
-    public static DynamoClient In(ActorSystem system, DynamoClientOptions options, Random random) => new(options.Checked(), system, ownsSystem: false, random);
+    public static DynamoClient In(ActorSystem system, DynamoClientOptions options, Random random) =>
+        new(options.Checked(), ApplicationSystem.Checked(system), ownsSystem: false, random);
 
     internal TimeSpan Timeout => _options.Timeout;
 

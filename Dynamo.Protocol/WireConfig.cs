@@ -10,8 +10,13 @@ public static class WireConfig
     /// <summary>The dispatcher of remoting and of the actors that it wakes most: they never block.</summary>
     public const string Dispatcher = "akka.remote.default-remote-dispatcher";
 
-    /// <summary>The fallback for a node's or a client's own settings.</summary>
-    public static Config Fallback { get; } = ConfigurationFactory.FromResource("wire.conf", typeof(WireConfig).Assembly)
+    /// <summary>Serializers and frame size alone (hocon/client.conf), for an application's actor system.</summary>
+    public static Config Minimal { get; } = Resource("client.conf")
         .WithFallback(ClusterClientReceptionist.DefaultConfig())
         .WithFallback(DistributedPubSub.DefaultConfig());
+
+    /// <summary>The fallback for a node's or a client's own settings.</summary>
+    public static Config Fallback { get; } = Resource("wire.conf").WithFallback(Minimal);
+
+    private static Config Resource(string name) => ConfigurationFactory.FromResource(name, typeof(WireConfig).Assembly);
 }

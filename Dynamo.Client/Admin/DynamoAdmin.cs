@@ -27,7 +27,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         new(ClientSystem.Create(options ?? new DynamoClientOptions()), ownsSystem: true);
 
     /// <summary>Creates an administrator in the caller's actor system; its configuration must include <see cref="DynamoClient.ActorSystemConfig"/>.</summary>
-    public static DynamoAdmin In(ActorSystem system) => new(system, ownsSystem: false);
+    public static DynamoAdmin In(ActorSystem system) => new(ApplicationSystem.Checked(system), ownsSystem: false);
 
     /// <summary>Asks a node for its status.</summary>
     /// <param name="node">The node's address.</param>

@@ -30,9 +30,6 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private readonly Router _router;
     private readonly IndexedSet<Call> _calls = new();
     private readonly Dictionary<long, Attempt> _attempts = [];
-
-    // Contacts may be given by other addresses than their own. Finding out takes connections beside those of the actor system.
-    private readonly bool _looksForContacts;
     private readonly CallQueue _queue;
     private readonly HedgedReads _hedges;
     private readonly Outbox _outbox = new();
@@ -51,9 +48,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private bool _isFlushQueued;
     private bool _isHedgeTimerSet;
 
-    public ClientProxy(DynamoClientOptions options, Random random, CompletionQueue completions, bool looksForContacts)
+    public ClientProxy(DynamoClientOptions options, Random random, CompletionQueue completions)
     {
-        _looksForContacts = looksForContacts;
         _options = options;
         _random = random;
         _completions = completions;
@@ -68,8 +64,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    public static Props Props(DynamoClientOptions options, Random random, CompletionQueue completions, bool looksForContacts) =>
-        Akka.Actor.Props.Create(() => new ClientProxy(options, random, completions, looksForContacts)).WithDispatcher(WireConfig.Dispatcher);
+    public static Props Props(DynamoClientOptions options, Random random, CompletionQueue completions) =>
+        Akka.Actor.Props.Create(() => new ClientProxy(options, random, completions)).WithDispatcher(WireConfig.Dispatcher);
 
     protected override void PreStart()
     {
@@ -79,7 +75,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         Timers.StartPeriodicTimer("sweep", Due.Sweep, SweepInterval);
         Timers.StartPeriodicTimer("refresh", Due.Refresh, _options.RefreshInterval);
         _cluster.AskDirectory(Now);
-        if (_looksForContacts) Timers.StartPeriodicTimer("contacts", Due.Contacts, ContactDelay, _options.RefreshInterval);
+        if (_cluster.UsesTcp) Timers.StartPeriodicTimer("contacts", Due.Contacts, ContactDelay, _options.RefreshInterval);
     }
 
     // Runs at a restart too: the restarted proxy knows none of these calls, so nobody else would answer them.

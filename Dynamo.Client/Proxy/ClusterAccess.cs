@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
+using Akka.Configuration;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Membership;
@@ -24,6 +25,9 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
 
     /// <summary>Null: no node has described the cluster yet.</summary>
     public ClusterDirectory? Directory { get; private set; }
+
+    /// <summary>Whether <see cref="LookForContacts"/>, which opens sockets of its own, can work.</summary>
+    public bool UsesTcp => system.Provider.DefaultAddress.Protocol.EndsWith(".tcp", StringComparison.Ordinal);
 
     /// <summary>Opens the way to the contacts. The entrance is a child of the proxy.</summary>
     public void Open(IUntypedActorContext context)
@@ -106,9 +110,17 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     private async Task LookForAsync(NodeAddress contact)
     {
         using var limit = new CancellationTokenSource(NameLimit);
-        // Awaited by nobody: a certificate that cannot be read any more fails the client's own connections too.
-        if (await OwnAddress.AskAsync(contact.Host, contact.Port, options.Tls?.Section, limit.Token) is { } own && own != (contact.Host, contact.Port))
-            NodePaths.GossiperAt(system, new NodeAddress(own.Host, own.Port)).Tell(new DirectoryRequest(0), proxy);
+        try
+        {
+            var ssl = TransportCommands.SslOf(system);
+            if (await OwnAddress.AskAsync(contact.Host, contact.Port, ssl, limit.Token) is not { } own) return;
+            var advertised = new NodeAddress(own.Host, own.Port);
+            if (advertised != contact) NodePaths.GossiperAt(system, advertised).Tell(new DirectoryRequest(0), proxy);
+        }
+        catch (ConfigurationException)
+        {
+            // Without a certificate file, only contacts that are given by their advertised address are found.
+        }
     }
 
     private void Ask(NodeAddress address) => NodePaths.GossiperAt(system, address).Tell(Question(), proxy);
