@@ -1,9 +1,11 @@
+using Akka.Actor;
+using Akka.DependencyInjection;
 using Akka.Hosting;
 using Akka.Hosting.Logging;
 using Dynamo.Hosting.Telemetry;
 using Dynamo.Protocol;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 
 namespace Dynamo.Hosting;
@@ -17,19 +19,28 @@ public static class DynamoNodeServices
     public static IServiceCollection AddDynamoNode(this IServiceCollection services, string path) => services.AddDynamoNode(NodeConfig.Load(path));
 
     /// <summary>
-    /// Adds a node, which starts and stops with the host. It uses the host's only actor system; a program that needs another one creates it itself. If the
-    /// node cannot start, the host fails with <see cref="NodeStartException"/>; if the node is removed from its cluster, or cannot go on, the host stops.
+    /// Adds a node, which starts and stops with the host. Its actor system is the service with the key "dynamo", and
+    /// also the default one unless the program calls <c>AddAkka</c>. If the node cannot start, the host fails with
+    /// <see cref="NodeStartException"/>. If it is removed from its cluster or cannot go on, the host stops.
     /// </summary>
     public static IServiceCollection AddDynamoNode(this IServiceCollection services, NodeConfig config)
     {
         services.AddSingleton(new RunningNode(config));
         if (config.Settings.Telemetry.OtlpEndpoint is not null) services.AddHostedService(provider => ActivatorUtilities.CreateInstance<OtlpExport>(provider, config.Settings));
-        return services.AddAkka<NodeService>(NodePaths.SystemName, (akka, provider) => Set(akka, provider, config));
+        services.AddKeyedSingleton(NodePaths.SystemName, (provider, _) => CreateSystem(provider, config));
+        // AddAkka registers the same services for the program's own system. Those win, whichever call comes first.
+        services.TryAddSingleton(provider => provider.GetRequiredKeyedService<ActorSystem>(NodePaths.SystemName));
+        services.TryAddSingleton(provider => ActorRegistry.For(provider.GetRequiredService<ActorSystem>()));
+        services.TryAddSingleton<IActorRegistry>(provider => provider.GetRequiredService<ActorRegistry>());
+        services.TryAddSingleton<IReadOnlyActorRegistry>(provider => provider.GetRequiredService<ActorRegistry>());
+        services.TryAddSingleton(typeof(IRequiredActor<>), typeof(RequiredActor<>));
+        return services.AddHostedService<NodeService>();
     }
 
-    private static void Set(AkkaConfigurationBuilder akka, IServiceProvider provider, NodeConfig config) => akka
-        .AddHocon(config.Akka, HoconAddMode.Prepend)
-        .AddHocon($"akka.loggers = [\"{typeof(AkkaLogger).AssemblyQualifiedName}\"]", HoconAddMode.Append)
-        .AddSetup(new LoggerFactorySetup(provider.GetRequiredService<ILoggerFactory>()))
-        .WithActors((system, registry) => provider.GetServices<IHostedService>().OfType<NodeService>().Single().StartNode(system, registry));
+    private static ActorSystem CreateSystem(IServiceProvider provider, NodeConfig config) => ActorSystem.Create(
+        NodePaths.SystemName,
+        BootstrapSetup.Create()
+            .WithConfig(config.Akka.WithFallback($"akka.loggers = [\"{typeof(AkkaLogger).AssemblyQualifiedName}\"]"))
+            .And(DependencyResolverSetup.Create(provider))
+            .And(new LoggerFactorySetup(provider.GetRequiredService<ILoggerFactory>())));
 }

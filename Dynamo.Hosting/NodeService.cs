@@ -7,6 +7,7 @@ using Dynamo.Actors.Receptionist;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
+using Dynamo.Protocol;
 using Dynamo.Remoting;
 using Dynamo.Storage;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,22 +20,20 @@ namespace Dynamo.Hosting;
 /// <param name="logger">How the node starts and ends, for which dynamo-host prints lines of its own.</param>
 /// <param name="warnings">What else the operator should know.</param>
 internal sealed class NodeService(
-    AkkaConfigurationBuilder builder, IServiceProvider services, ILogger<AkkaHostedService> akkaLogger, IHostApplicationLifetime lifetime,
-    RunningNode running, ILogger<NodeService> logger, ILogger<RunningNode> warnings)
-    : AkkaHostedService(builder, services, akkaLogger, lifetime), IDisposable, IAsyncDisposable
+    IServiceProvider services, IHostApplicationLifetime lifetime, RunningNode running, ILogger<NodeService> logger,
+    ILogger<RunningNode> warnings)
+    : IHostedService, IDisposable, IAsyncDisposable
 {
     private readonly NodeConfig _config = running.Config;
     private IStorageEngine? _engine;
     private IActorRef? _node;
-    private Exception? _failure;
 
-    public override async Task StartAsync(CancellationToken cancellationToken)
+    public async Task StartAsync(CancellationToken cancellationToken)
     {
         try
         {
             await OpenAsync();
-            await base.StartAsync(cancellationToken);
-            if (_failure is not null) throw _failure;
+            StartNode(running.System!);
         }
         catch (StoreException e)
         {
@@ -50,28 +49,11 @@ internal sealed class NodeService(
         if (_config.IsOpenToOthers) warnings.IsOpen(NodeConfig.HostKey, _config.Akka.GetString(NodeConfig.HostKey, ""));
     }
 
-    /// <summary>Starts the node's actors once the system is up; see <see cref="DynamoNode"/>.</summary>
-    public void StartNode(ActorSystem system, IActorRegistry registry)
-    {
-        try
-        {
-            _node = DynamoNode.Start(system, _config.Settings, _engine!, new ProcessorWatch().Measure);
-            registry.Register<DynamoNodeKey>(_node);
-            var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
-            running.Address = new NodeAddress(address.Host, address.Port ?? 0);
-            running.Engine = _engine!.Name;
-        }
-        catch (Exception e)
-        {
-            _failure = e;
-        }
-    }
-
-    public override async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync(CancellationToken cancellationToken)
     {
         if (running.System is not { } system || _node is null) return;
         if (CoordinatedShutdown.Get(system).ShutdownReason is null) await NodeDrain.RunAsync(system, _node, _config.Settings.Request.Timeout, cancellationToken);
-        await base.StopAsync(cancellationToken);
+        await CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
         await CloseAsync();
         if (running.Failed is { } failed) logger.HasFailed(failed.Words);
         else if (running.Gone is { } gone) logger.IsGone(gone.Words);
@@ -86,7 +68,6 @@ internal sealed class NodeService(
     // Opens store and actor system in parallel, as both are slow. If both fail, the store's error is reported.
     private async Task OpenAsync()
     {
-        // Not through the base class, which prints failures with their full stack trace.
         var starting = Task.Run(StartSystem, CancellationToken.None);
         Exception? refused = null;
         var settings = _config.Settings;
@@ -114,9 +95,19 @@ internal sealed class NodeService(
     // It listens at once, while the store may take a while. Clients that knew the node before its restart must not wait for it.
     private ActorSystem StartSystem()
     {
-        var system = ServiceProvider.GetRequiredService<ActorSystem>();
+        var system = services.GetRequiredKeyedService<ActorSystem>(NodePaths.SystemName);
         Reception.Open(system);
         return system;
+    }
+
+    private void StartNode(ActorSystem system)
+    {
+        _node = DynamoNode.Start(system, _config.Settings, _engine!, new ProcessorWatch().Measure);
+        var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
+        running.Address = new NodeAddress(address.Host, address.Port ?? 0);
+        running.Engine = _engine!.Name;
+        services.GetRequiredService<ActorRegistry>().Register<DynamoNodeKey>(_node);
+        system.WhenTerminated.ContinueWith(_ => lifetime.StopApplication(), TaskScheduler.Default);
     }
 
     private async Task CloseAsync()

@@ -25,7 +25,8 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        var system = services.GetRequiredService<ActorSystem>();
+        var system = services.GetKeyedService<ActorSystem>(NodePaths.SystemName)
+            ?? services.GetRequiredService<ActorSystem>();
         var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
         var self = new NodeAddress(address.Host, address.Port ?? 0);
         _client = DynamoClient.In(system, new DynamoClientOptions { Contacts = [self], Timeout = settings.Request.Timeout });

@@ -18,6 +18,10 @@ public static class DynamoProxy
     /// <param name="options">How to find the cluster; see <see cref="DynamoClient.In(ActorSystem, DynamoClientOptions)"/>.</param>
     public static Props Props(DynamoClientOptions options) => Akka.Actor.Props.Create(() => new ProxyActor(options));
 
+    /// <summary>Props of a proxy for an existing client. Its actor system needs no configuration or remoting.</summary>
+    /// <param name="client">Stays open when the actor stops.</param>
+    public static Props PropsFor(DynamoClient client) => Akka.Actor.Props.Create(() => new ProxyActor(client));
+
     /// <summary>Reads a key; answered by <see cref="Got"/>.</summary>
     /// <param name="Key">At least 1 byte.</param>
     /// <param name="Settings">Overrides of the bucket's options.</param>

@@ -3,9 +3,13 @@ using Akka.Actor;
 namespace Dynamo.Client.Messages;
 
 /// <summary>Passes the messages of <see cref="DynamoProxy"/> to a client, and its results to their senders.</summary>
-internal sealed class ProxyActor(DynamoClientOptions options) : UntypedActor
+internal sealed class ProxyActor(DynamoClient client) : UntypedActor
 {
-    private readonly DynamoClient _client = DynamoClient.In(Context.System, options);
+    private readonly DynamoClient _client = client;
+    private readonly bool _ownsClient;
+
+    public ProxyActor(DynamoClientOptions options)
+        : this(DynamoClient.In(Context.System, options)) => _ownsClient = true;
 
     protected override void OnReceive(object message)
     {
@@ -19,7 +23,10 @@ internal sealed class ProxyActor(DynamoClientOptions options) : UntypedActor
         }
     }
 
-    protected override void PostStop() => _ = _client.DisposeAsync().AsTask();
+    protected override void PostStop()
+    {
+        if (_ownsClient) _ = _client.DisposeAsync().AsTask();
+    }
 
     private void Answer(object request, Task<PutResult> result) => Answer(request, result, stored => new DynamoProxy.Stored(request, stored));
 
