@@ -1,5 +1,6 @@
 using System.Text;
 using Dynamo.Client;
+using Dynamo.Testing;
 
 namespace Dynamo.Actors.Tests.MultiNode;
 
@@ -9,9 +10,8 @@ public sealed class ConditionalPutTests : MultiNodeTest
     [Fact]
     public async Task Of_many_puts_if_absent_at_once_exactly_one_is_stored()
     {
-        await using var nodes = new NodesInProcess(5);
-        await AwaitAgreedAsync(nodes);
-        var clients = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => nodes.ConnectAsync()));
+        await using var cluster = await TestCluster.StartAsync(5);
+        var clients = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => cluster.ConnectAsync()));
         foreach (var key in Enumerable.Range(0, 20).Select(i => $"lock-{i}"))
         {
             var tries = await Task.WhenAll(clients.Select((client, i) => TryAsync(() => client.PutIfAbsentAsync(key, Encoding.UTF8.GetBytes($"{i}")))));
@@ -26,9 +26,8 @@ public sealed class ConditionalPutTests : MultiNodeTest
     [Fact]
     public async Task A_put_if_unchanged_with_a_stale_context_is_refused_and_the_context_of_the_refusal_resolves_the_key()
     {
-        await using var nodes = new NodesInProcess(3);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var dynamo = await cluster.ConnectAsync();
         var first = await dynamo.PutIfUnchangedAsync("key", "1"u8.ToArray(), DynamoContext.None);
         var second = await dynamo.PutIfUnchangedAsync("key", "2"u8.ToArray(), first.Context);
         var stale = await Assert.ThrowsAsync<DynamoConditionException>(() => dynamo.PutIfUnchangedAsync("key", "3"u8.ToArray(), first.Context));
@@ -48,12 +47,11 @@ public sealed class ConditionalPutTests : MultiNodeTest
     [Fact]
     public async Task When_the_first_replica_is_down_the_next_one_checks()
     {
-        await using var nodes = new NodesInProcess(5);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(5);
+        await using var dynamo = await cluster.ConnectAsync();
         await dynamo.PutIfAbsentAsync("key", "1"u8.ToArray());
-        var first = nodes.Ring.Primaries(nodes.Ring.PartitionOf(Core.Ring.StorageKey.Of("key").Token), 3)[0];
-        await nodes.StopAsync(first);
+        var first = cluster.Ring.Primaries(cluster.Ring.PartitionOf(Core.Ring.StorageKey.Of("key").Token), 3)[0];
+        await cluster.CrashAsync(first);
         await AwaitAssertAsync(
             async () =>
             {

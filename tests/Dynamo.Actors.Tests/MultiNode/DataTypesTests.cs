@@ -4,6 +4,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
+using Dynamo.Testing;
 
 namespace Dynamo.Actors.Tests.MultiNode;
 
@@ -16,9 +17,8 @@ public sealed class DataTypesTests : MultiNodeTest
     [Fact]
     public async Task Every_type_is_updated_without_reading_and_read_as_one_value()
     {
-        await using var nodes = new NodesInProcess(3);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var dynamo = await cluster.ConnectAsync();
 
         Assert.Equal(2, (await dynamo.ApplyAsync("likes", DynamoUpdate.Increment(2), AtAll)).Counter);
         Assert.Equal(-1, (await dynamo.ApplyAsync("likes", DynamoUpdate.Increment(-3), AtAll)).Counter);
@@ -53,11 +53,10 @@ public sealed class DataTypesTests : MultiNodeTest
     [Fact]
     public async Task Increments_of_eight_clients_are_all_counted_once_while_a_node_is_killed_and_comes_back()
     {
-        await using var nodes = new NodesInProcess(5);
-        await AwaitAgreedAsync(nodes);
-        var clients = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => nodes.ConnectAsync()));
+        await using var cluster = await TestCluster.StartAsync(5);
+        var clients = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => cluster.ConnectAsync()));
         var key = (DynamoKey)"likes";
-        var victim = nodes.Ring.Primaries(nodes.Ring.PartitionOf(StorageKey.Of("likes").Token), 3)[0];
+        var victim = cluster.Ring.Primaries(cluster.Ring.PartitionOf(StorageKey.Of("likes").Token), 3)[0];
         var (done, half) = (0, new TaskCompletionSource());
         var counting = clients.Select(client => Task.Run(async () =>
         {
@@ -68,12 +67,12 @@ public sealed class DataTypesTests : MultiNodeTest
             }
         })).ToArray();
         await half.Task;
-        await nodes.StopAsync(victim);
+        await cluster.CrashAsync(victim);
         await Task.WhenAll(counting);
 
         Assert.Equal([new CounterData(200)], (await clients[0].GetAsync(key)).Data);
-        nodes.Start(victim);
-        await AwaitAssertAsync(() => Assert.Equal(200L, CounterAt(nodes, victim)), Limit);
+        cluster.Start(victim);
+        await AwaitAssertAsync(() => Assert.Equal(200L, CounterAt(cluster, victim)), Limit);
         Assert.Equal([new CounterData(200)], (await clients[7].GetAsync(key, new RequestSettings(R: 3))).Data);
         foreach (var client in clients) await client.DisposeAsync();
     }
@@ -81,9 +80,8 @@ public sealed class DataTypesTests : MultiNodeTest
     [Fact]
     public async Task An_update_that_does_not_fit_is_refused_and_says_why()
     {
-        await using var nodes = new NodesInProcess(3);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var dynamo = await cluster.ConnectAsync();
         await dynamo.PutAsync("plain", "v"u8.ToArray(), DynamoContext.None, AtAll);
         var plain = await Assert.ThrowsAsync<DynamoUpdateException>(() => dynamo.ApplyAsync("plain", DynamoUpdate.Increment(), AtAll));
         Assert.Equal("the key holds a plain value, not only a counter: delete it first", plain.Message);
@@ -98,9 +96,9 @@ public sealed class DataTypesTests : MultiNodeTest
         Assert.Equal(1, (await dynamo.ApplyAsync("likes", DynamoUpdate.Increment(), AtAll)).Counter);
     }
 
-    private static long? CounterAt(NodesInProcess nodes, NodeId node)
+    private static long? CounterAt(TestCluster cluster, NodeId node)
     {
-        var set = nodes.EngineOf(node).Read(new RecordKey(StorageKey.Of("likes"))).Versions;
+        var set = cluster.EngineOf(node).Read(new RecordKey(StorageKey.Of("likes"))).Versions;
         return Core.DataTypes.TypedSiblings.Of(set, 0).Values.Select(v => v.View).OfType<Core.DataTypes.DataView.Counter>().FirstOrDefault()?.Value;
     }
 }

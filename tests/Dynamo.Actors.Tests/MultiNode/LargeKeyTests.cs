@@ -1,9 +1,9 @@
 using Dynamo.Client;
-using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
+using Dynamo.Testing;
 using Dynamo.Tests.Support;
 
 namespace Dynamo.Actors.Tests.MultiNode;
@@ -22,31 +22,31 @@ public sealed class LargeKeyTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public async Task Replicas_agree_and_a_get_returns_every_sibling()
     {
-        await using var nodes = await StartApartAsync();
-        await using var dynamo = await nodes.ConnectAsync();
-        await AwaitSiblingsAsync(nodes, PutsPerNode * nodes.Names.Count);
+        await using var cluster = await StartApartAsync();
+        await using var dynamo = await cluster.ConnectAsync();
+        await AwaitSiblingsAsync(cluster, PutsPerNode * cluster.Nodes.Count);
         var got = await dynamo.GetAsync("large");
-        Assert.Equal(Enumerable.Range(1, PutsPerNode * nodes.Names.Count), got.Values.Select(v => (int)v.Span[0]).Order());
+        Assert.Equal(Enumerable.Range(1, PutsPerNode * cluster.Nodes.Count), got.Values.Select(v => (int)v.Span[0]).Order());
         Assert.All(got.Values, value => Assert.Equal(ValueBytes, value.Length));
     }
 
     [Fact]
     public async Task A_put_with_the_context_of_a_get_replaces_every_sibling()
     {
-        await using var nodes = await StartApartAsync();
-        await using var dynamo = await nodes.ConnectAsync();
-        await AwaitSiblingsAsync(nodes, PutsPerNode * nodes.Names.Count);
+        await using var cluster = await StartApartAsync();
+        await using var dynamo = await cluster.ConnectAsync();
+        await AwaitSiblingsAsync(cluster, PutsPerNode * cluster.Nodes.Count);
         await dynamo.PutAsync("large", "one"u8.ToArray(), (await dynamo.GetAsync("large")).Context);
         Assert.Equal("one"u8.ToArray(), Assert.Single((await dynamo.GetAsync("large")).Values).ToArray());
-        await AwaitSiblingsAsync(nodes, 1);
+        await AwaitSiblingsAsync(cluster, 1);
     }
 
     [Fact]
     public async Task A_delete_with_the_context_of_a_get_deletes_every_sibling()
     {
-        await using var nodes = await StartApartAsync();
-        await using var dynamo = await nodes.ConnectAsync();
-        await AwaitSiblingsAsync(nodes, PutsPerNode * nodes.Names.Count);
+        await using var cluster = await StartApartAsync();
+        await using var dynamo = await cluster.ConnectAsync();
+        await AwaitSiblingsAsync(cluster, PutsPerNode * cluster.Nodes.Count);
         await dynamo.DeleteAsync("large", (await dynamo.GetAsync("large")).Context);
         Assert.False((await dynamo.GetAsync("large")).IsFound);
     }
@@ -55,44 +55,42 @@ public sealed class LargeKeyTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public async Task A_get_repairs_the_replicas_that_lag()
     {
-        await using var nodes = await StartApartAsync("dynamo { anti-entropy.interval = 1m, hints.interval = 1m }");
-        await using var dynamo = await nodes.ConnectAsync();
-        var held = Primaries(nodes).Sum(n => nodes.EngineOf(n).Read(new RecordKey(Key)).Versions.Siblings.Length);
+        await using var cluster = await StartApartAsync("dynamo { anti-entropy.interval = 1m, hints.interval = 1m }");
+        await using var dynamo = await cluster.ConnectAsync();
+        var held = Primaries(cluster).Sum(n => cluster.EngineOf(n).Read(new RecordKey(Key)).Versions.Siblings.Length);
         await AwaitAssertAsync(
             async () =>
             {
                 await dynamo.GetAsync("large", new RequestSettings(R: 3, Timeout: Limit));
-                Assert.All(Primaries(nodes), n => Assert.Equal(held, nodes.EngineOf(n).Read(new RecordKey(Key)).Versions.Siblings.Length));
+                Assert.All(Primaries(cluster), n => Assert.Equal(held, cluster.EngineOf(n).Read(new RecordKey(Key)).Versions.Siblings.Length));
             },
             Limit, Given.Often);
     }
 
-    private static NodeId[] Primaries(NodesInProcess nodes) => nodes.Ring.Primaries(nodes.Ring.PartitionOf(Key.Token), 3).ToArray();
+    private static NodeId[] Primaries(TestCluster cluster) => cluster.Ring.Primaries(cluster.Ring.PartitionOf(Key.Token), 3).ToArray();
 
-    private async Task<NodesInProcess> StartApartAsync(string hocon = "")
+    private async Task<TestCluster> StartApartAsync(string hocon = "")
     {
-        var nodes = new NodesInProcess(5, hocon: hocon);
-        await using var admin = DynamoAdmin.Open();
-        await AwaitConditionAsync(() => nodes.IsAgreedAsync(admin), Limit, Given.Often);
-        var (primaries, number) = (Primaries(nodes), 0);
-        foreach (var node in nodes.Names)
+        var cluster = await TestCluster.StartAsync(5, new() { Hocon = hocon });
+        var (primaries, number) = (Primaries(cluster), 0);
+        foreach (var node in cluster.Nodes)
         {
             var record = new RecordKey(Key, primaries.Contains(node) ? null : primaries[0]);
             for (var put = 0; put < PutsPerNode; put++)
             {
                 var value = new byte[ValueBytes];
                 value[0] = (byte)++number;
-                await nodes.EngineOf(node).WriteAsync([new Mint(record, new Write(CausalContext.Empty, value, IsTombstone: false, (ulong)number, TimestampMs: 0), ConflictMode.Siblings)]);
+                await cluster.EngineOf(node).WriteAsync([new Mint(record, new Write(CausalContext.Empty, value, IsTombstone: false, (ulong)number, TimestampMs: 0), ConflictMode.Siblings)]);
             }
         }
-        return nodes;
+        return cluster;
     }
 
-    private Task AwaitSiblingsAsync(NodesInProcess nodes, int siblings) => AwaitAssertAsync(
+    private Task AwaitSiblingsAsync(TestCluster cluster, int siblings) => AwaitAssertAsync(
         () =>
         {
-            Assert.All(Primaries(nodes), n => Assert.Equal(siblings, nodes.EngineOf(n).Read(new RecordKey(Key)).Versions.Siblings.Length));
-            Assert.Equal(0, nodes.Names.Sum(n => nodes.EngineOf(n).Figures.Hints));
+            Assert.All(Primaries(cluster), n => Assert.Equal(siblings, cluster.EngineOf(n).Read(new RecordKey(Key)).Versions.Siblings.Length));
+            Assert.Equal(0, cluster.Nodes.Sum(n => cluster.EngineOf(n).Figures.Hints));
         },
         Limit, Given.Often);
 }

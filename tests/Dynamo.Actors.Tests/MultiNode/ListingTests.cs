@@ -1,5 +1,6 @@
 using System.Text;
 using Dynamo.Client;
+using Dynamo.Testing;
 
 namespace Dynamo.Actors.Tests.MultiNode;
 
@@ -9,14 +10,13 @@ public sealed class ListingTests : MultiNodeTest
     [Fact]
     public async Task A_listing_shows_each_live_key_of_a_bucket_once_also_while_replicas_differ()
     {
-        await using var nodes = new NodesInProcess(5);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(5);
+        await using var dynamo = await cluster.ConnectAsync();
         var keys = Enumerable.Range(0, 300).Select(i => $"{(i % 3 == 0 ? "user" : "item")}-{i}").ToArray();
         await Task.WhenAll(keys.Select(key => dynamo.PutAsync(new DynamoKey(key, "shop"), "v"u8.ToArray(), DynamoContext.None)));
         await dynamo.PutAsync("other", "v"u8.ToArray(), DynamoContext.None);
         await DeleteAsync(dynamo, new DynamoKey("user-0", "shop"));
-        await nodes.StopAsync(nodes.Names.First());
+        await cluster.CrashAsync(cluster.Nodes.First());
         // Only some replicas hear of these.
         await Task.WhenAll(keys.Skip(100).Take(50).Select(key => DeleteAsync(dynamo, new DynamoKey(key, "shop"))));
         await Task.WhenAll(keys.Skip(150).Take(50).Select(key => dynamo.PutAsync(new DynamoKey($"new-{key}", "shop"), "v"u8.ToArray(), DynamoContext.None)));
@@ -31,10 +31,9 @@ public sealed class ListingTests : MultiNodeTest
     [Fact]
     public async Task Pages_go_on_at_another_client_and_a_foreign_token_is_refused()
     {
-        await using var nodes = new NodesInProcess(3);
-        await AwaitAgreedAsync(nodes);
-        await using var one = await nodes.ConnectAsync();
-        await using var other = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var one = await cluster.ConnectAsync();
+        await using var other = await cluster.ConnectAsync();
         var keys = Enumerable.Range(0, 40).Select(i => $"key-{i}").ToArray();
         await Task.WhenAll(keys.Select(key => one.PutAsync(key, "v"u8.ToArray(), DynamoContext.None)));
         var (listed, turn) = (new List<string>(), 0);
@@ -54,10 +53,9 @@ public sealed class ListingTests : MultiNodeTest
     [Fact]
     public async Task A_listing_with_too_few_replicas_fails_with_their_number()
     {
-        await using var nodes = new NodesInProcess(3);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
-        foreach (var node in nodes.Names.Take(2).ToArray()) await nodes.StopAsync(node);
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var dynamo = await cluster.ConnectAsync();
+        foreach (var node in cluster.Nodes.Take(2).ToArray()) await cluster.CrashAsync(node);
         var failed = await Assert.ThrowsAsync<DynamoQuorumException>(
             () => dynamo.ListPageAsync("default", default, "", settings: new RequestSettings(Timeout: TimeSpan.FromSeconds(10))));
         Assert.Equal((2, 1), (failed.Needed, failed.Had));

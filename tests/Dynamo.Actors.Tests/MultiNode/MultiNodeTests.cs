@@ -2,6 +2,7 @@ using System.Text;
 using Dynamo.Client;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Testing;
 using Dynamo.Tests.Support;
 
 namespace Dynamo.Actors.Tests.MultiNode;
@@ -12,9 +13,8 @@ public sealed class MultiNodeTests : MultiNodeTest
     [Fact]
     public async Task Three_nodes_answer_puts_gets_and_deletes()
     {
-        await using var nodes = new NodesInProcess(3);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var dynamo = await cluster.ConnectAsync();
         var put = await dynamo.PutAsync("cart:1", "apple"u8.ToArray(), DynamoContext.None);
         Assert.True(put.Took.Count >= 2);
         Assert.Equal(["apple"], Texts(await dynamo.GetAsync("cart:1")));
@@ -34,35 +34,33 @@ public sealed class MultiNodeTests : MultiNodeTest
     [Fact]
     public async Task Puts_and_gets_go_on_when_a_node_is_killed_and_it_catches_up_when_it_is_back()
     {
-        await using var nodes = new NodesInProcess(5);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
-        var lost = nodes.Names.First();
-        await nodes.StopAsync(lost);
+        await using var cluster = await TestCluster.StartAsync(5);
+        await using var dynamo = await cluster.ConnectAsync();
+        var lost = cluster.Nodes.First();
+        await cluster.CrashAsync(lost);
 
         var keys = Enumerable.Range(0, 40).Select(i => $"key-{i}").ToArray();
         foreach (var key in keys) await EventuallyPutAsync(dynamo, key);
         foreach (var key in keys) Assert.True((await dynamo.GetAsync(key)).IsFound);
 
-        nodes.Start(lost);
-        await AwaitReplicasEqualAsync(nodes, keys);
-        await AwaitAssertAsync(() => Assert.Equal(0, nodes.Names.Sum(n => nodes.EngineOf(n).Figures.Hints)), Limit, Given.Often);
+        cluster.Start(lost);
+        await AwaitReplicasEqualAsync(cluster, keys);
+        await AwaitAssertAsync(() => Assert.Equal(0, cluster.Nodes.Sum(n => cluster.EngineOf(n).Figures.Hints)), Limit, Given.Often);
     }
 
     [Fact]
     public async Task Anti_entropy_alone_refills_a_node_that_lost_its_disk()
     {
-        await using var nodes = new NodesInProcess(3);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var dynamo = await cluster.ConnectAsync();
         var keys = Enumerable.Range(0, 60).Select(i => $"key-{i}").ToArray();
         foreach (var key in keys) await dynamo.PutAsync(key, "v"u8.ToArray(), DynamoContext.None, new RequestSettings(W: 3));
 
-        var wiped = nodes.Names.Last();
-        await nodes.StopAsync(wiped);
-        nodes.Start(wiped, withData: false);
-        await AwaitReplicasEqualAsync(nodes, keys);
-        Assert.Equal(keys.Length, nodes.EngineOf(wiped).Figures.Keys);
+        var wiped = cluster.Nodes.Last();
+        await cluster.CrashAsync(wiped);
+        cluster.Start(wiped, withData: false);
+        await AwaitReplicasEqualAsync(cluster, keys);
+        Assert.Equal(keys.Length, cluster.EngineOf(wiped).Figures.Keys);
     }
 
     // A put that was in flight to the node when it died may fail; the caller then retries it.
@@ -82,13 +80,13 @@ public sealed class MultiNodeTests : MultiNodeTest
         }
     }
 
-    private Task AwaitReplicasEqualAsync(NodesInProcess nodes, string[] keys) => AwaitAssertAsync(
+    private Task AwaitReplicasEqualAsync(TestCluster cluster, string[] keys) => AwaitAssertAsync(
         () =>
         {
             foreach (var key in keys)
             {
                 var stored = StorageKey.Of(key);
-                var sets = nodes.Ring.Primaries(nodes.Ring.PartitionOf(stored.Token), 3).ToArray().Select(p => nodes.EngineOf(p).Read(new RecordKey(stored)).Versions).ToArray();
+                var sets = cluster.Ring.Primaries(cluster.Ring.PartitionOf(stored.Token), 3).ToArray().Select(p => cluster.EngineOf(p).Read(new RecordKey(stored)).Versions).ToArray();
                 Assert.False(sets[0].IsEmpty, $"{key} is missing");
                 Assert.All(sets, s => Assert.Equal(sets[0], s));
             }

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Client;
-using Dynamo.Client.Admin;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Testing;
 using Dynamo.Tests.Support;
 
 namespace Dynamo.Actors.Tests.MultiNode;
@@ -49,12 +49,10 @@ public sealed class SlowDiskTests : Akka.TestKit.Xunit2.TestKit
 
     private async Task<IReadOnlyList<string>> SuspicionsAsync(string hocon, params NodeId[] slow)
     {
-        await using var nodes = new NodesInProcess(3, Disk, hocon);
-        await using var admin = DynamoAdmin.Open();
-        await AwaitConditionAsync(() => nodes.IsAgreedAsync(admin), Limit, Given.Often);
-        await using var dynamo = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(3, new() { Disk = Disk, Hocon = hocon });
+        await using var dynamo = await cluster.ConnectAsync();
         var warnings = CreateTestProbe();
-        nodes.ListenTo(warnings);
+        foreach (var node in cluster.Nodes) cluster.SystemOf(node).EventStream.Subscribe(warnings, typeof(Warning));
         foreach (var node in slow) _disks[node].SlowDown(ReadTime);
         using var over = new CancellationTokenSource();
         var readers = Enumerable.Range(0, Readers).Select(i => ReadAsync(dynamo, $"key-{i}", over.Token)).ToArray();

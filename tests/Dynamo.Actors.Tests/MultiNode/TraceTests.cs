@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Dynamo.Client;
+using Dynamo.Testing;
 using Dynamo.Tests.Support;
 
 namespace Dynamo.Actors.Tests.MultiNode;
@@ -14,9 +15,8 @@ public sealed class TraceTests : MultiNodeTest
     [Fact]
     public async Task A_put_and_a_get_that_the_client_traces_have_a_span_at_each_node_that_takes_part()
     {
-        await using var nodes = new NodesInProcess(3);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var dynamo = await cluster.ConnectAsync();
         // All have it: for replicas that differ, a get reads once more.
         await dynamo.PutAsync("key", "before"u8.ToArray(), DynamoContext.None, new RequestSettings(W: 3));
         var ended = new ConcurrentQueue<Activity>();
@@ -52,7 +52,7 @@ public sealed class TraceTests : MultiNodeTest
         Assert.Equal(Enumerable.Repeat("apply read < ask read < coordinate get < dynamo get < caller", 3), Path(spans, "apply read"));
         Assert.Equal(["apply mint < ask mint < coordinate put < dynamo put < caller"], Path(spans, "apply mint"));
         Assert.Equal(Enumerable.Repeat("apply write < ask write < coordinate put < dynamo put < caller", 2), Path(spans, "apply write"));
-        Assert.Equal(nodes.Names.Select(n => n.Name).Order(), ended.Where(s => s.OperationName == "apply read").Select(s => (string)s.GetTagItem("dynamo.node")!).Order());
+        Assert.Equal(cluster.Nodes.Select(n => n.Name).Order(), ended.Where(s => s.OperationName == "apply read").Select(s => (string)s.GetTagItem("dynamo.node")!).Order());
     }
 
     /// <summary>The names from each span with the name up to the root.</summary>

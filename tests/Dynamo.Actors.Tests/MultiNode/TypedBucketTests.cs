@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Dynamo.Client;
 using Dynamo.Client.Typed;
+using Dynamo.Testing;
 
 namespace Dynamo.Actors.Tests.MultiNode;
 
@@ -10,9 +11,8 @@ public sealed class TypedBucketTests : MultiNodeTest
     [Fact]
     public async Task Concurrent_updates_of_one_key_are_all_in_it_and_make_no_siblings()
     {
-        await using var nodes = new NodesInProcess(3);
-        await AwaitAgreedAsync(nodes);
-        var clients = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => nodes.ConnectAsync()));
+        await using var cluster = await TestCluster.StartAsync(3);
+        var clients = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => cluster.ConnectAsync()));
         await Task.WhenAll(clients.Select((client, writer) => Task.Run(async () =>
         {
             var carts = Carts(client);
@@ -32,9 +32,8 @@ public sealed class TypedBucketTests : MultiNodeTest
     [Fact]
     public async Task Siblings_are_resolved_on_reading_and_replaced_by_the_next_put()
     {
-        await using var nodes = new NodesInProcess(3);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var dynamo = await cluster.ConnectAsync();
         var carts = Carts(dynamo);
         await carts.PutAsync("cart", new Cart(["apple"]), DynamoContext.None);
         await carts.PutAsync("cart", new Cart(["pear"]), DynamoContext.None);
@@ -58,9 +57,8 @@ public sealed class TypedBucketTests : MultiNodeTest
     [Fact]
     public async Task Many_keys_are_written_and_read_and_a_key_that_fails_does_not_end_the_others()
     {
-        await using var nodes = new NodesInProcess(3);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var dynamo = await cluster.ConnectAsync();
         var bucket = dynamo.Bucket("many", DynamoCodec.Bytes);
         var values = Enumerable.Range(0, 300).Select(i => KeyValuePair.Create($"key-{i}", new byte[i == 7 ? 2 << 20 : 10])).ToArray();
         var put = await bucket.PutManyAsync(values).ToArrayAsync();
@@ -86,9 +84,8 @@ public sealed class TypedBucketTests : MultiNodeTest
     [Fact]
     public async Task What_nobody_could_read_is_not_written()
     {
-        await using var nodes = new NodesInProcess(3);
-        await AwaitAgreedAsync(nodes);
-        await using var dynamo = await nodes.ConnectAsync();
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var dynamo = await cluster.ConnectAsync();
         var carts = Carts(dynamo);
         await Assert.ThrowsAsync<ArgumentNullException>(() => carts.PutAsync("cart", null!, DynamoContext.None));
         await Assert.ThrowsAsync<ArgumentNullException>(() => carts.UpdateAsync("cart", _ => null!));
