@@ -17,8 +17,9 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
     private const string Tcp = "akka.remote.dot-netty.tcp";
 
     /// <summary>The node's address for clients, as host:port. Not usable with port 0, where the system chooses the port.</summary>
-    public string Contact =>
-        $"{Akka.GetString(KnownHostKey(Akka), "")}:{Akka.GetString(Akka.GetString(PublicPortKey, "0") is "" or "0" ? PortKey : PublicPortKey, "")}";
+    public string Contact => new NodeAddress(
+        Akka.GetString(KnownHostKey(Akka), ""),
+        Akka.GetInt(Akka.GetString(PublicPortKey, "0") is "" or "0" ? PortKey : PublicPortKey)).ToString();
 
     /// <summary>Whoever reaches the node's port from another machine may do everything: no certificate is asked for.</summary>
     internal bool IsOpenToOthers => HostReach.Of(Akka.GetString(HostKey, "")) != AddressReach.Loopback

@@ -55,5 +55,6 @@ public static class NodePaths
         return provider.ResolveActorRef(new RootActorPath(AddressOf(provider.DefaultAddress, node)) / path);
     }
 
-    private static Address AddressOf(Address self, NodeAddress node) => new(self.Protocol, SystemName, node.Host, node.Port);
+    private static Address AddressOf(Address self, NodeAddress node) =>
+        new(self.Protocol, SystemName, node.UriHost(), node.Port);
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Membership;
@@ -29,7 +30,13 @@ public readonly record struct NodeAddress(string Host, int Port)
     // No name of DNS is longer.
     private const int MaxHostLength = 255;
 
-    public override string ToString() => Host.Contains(':') ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+    /// <summary>A name or an IP address. An IPv6 address is canonical and without brackets, however it was given.</summary>
+    public string Host { get; init => field = Canonical(value); } = Canonical(Host);
+
+    /// <summary>The host as URIs and Akka.NET addresses spell it: IPv6 in brackets.</summary>
+    public string UriHost() => Host.Contains(':') ? $"[{Host}]" : Host;
+
+    public override string ToString() => $"{UriHost()}:{Port}";
 
     /// <exception cref="FormatException">Not host:port with a port from 1 to 65535. An IPv6 address is in brackets.</exception>
     public static NodeAddress Parse(string text)
@@ -40,6 +47,11 @@ public readonly record struct NodeAddress(string Host, int Port)
             throw new FormatException($"'{(text.Length > MaxHostLength ? text[..MaxHostLength] + "…" : text)}' is not an address: use host:port with a port from 1 to 65535");
         return new NodeAddress(host, port);
     }
+
+    private static string Canonical(string host) =>
+        host.AsSpan().Contains(':') && IPAddress.TryParse(host, out var ip)
+            ? (ip.IsIPv4MappedToIPv6 ? ip.MapToIPv4() : ip).ToString()
+            : host;
 
     // Whether there is such a host is for the name's lookup to say; these characters would make it part of a path.
     private static bool IsHost(string host) => host.Length is > 0 and <= MaxHostLength && !host.Any(c => c is '[' or ']' or '/' or '@' or '\\' || char.IsWhiteSpace(c) || char.IsControl(c));

@@ -7,6 +7,8 @@ public sealed class NodeAddressTests
     [Theory]
     [InlineData("node_1.example:7100", "node_1.example", 7100)]
     [InlineData("[::1]:65535", "::1", 65535)]
+    [InlineData("[2001:DB8:0:0::1]:1", "2001:db8::1", 1)]
+    [InlineData("[::ffff:10.0.0.1]:1", "10.0.0.1", 1)]
     [InlineData("::1:1", "::1", 1)]
     public void An_address_is_a_host_and_a_port(string text, string host, int port) => Assert.Equal(new NodeAddress(host, port), NodeAddress.Parse(text));
 
