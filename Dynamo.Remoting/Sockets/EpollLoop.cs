@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 
 namespace Dynamo.Remoting;
 
-/// <summary>What a socket is ready for, in the numbers of Linux.</summary>
+/// <summary>The epoll event flags.</summary>
 [Flags]
 internal enum Readiness
 {
@@ -15,26 +15,28 @@ internal enum Readiness
     Error = 8,
     HangUp = 16,
 
-    /// <summary>Reported without being asked for: whoever reads or writes next learns what it is.</summary>
+    /// <summary>Always reported. The next read or write returns the cause.</summary>
     Failure = Error | HangUp,
 }
 
 /// <summary>
-/// The sockets that one thread waits for (epoll, so Linux alone). It reads all that are ready before the actors take their turns: those then find what several peers have
-/// sent, and their answers share messages. .NET's own thread knows no such moment: it ends with each socket.
+/// One thread's level-triggered epoll loop. It reads all ready sockets before any actor runs, so that requests from
+/// several peers share batches. .NET's own socket engine dispatches each socket separately.
 /// </summary>
 internal sealed partial class EpollLoop
 {
-    private const int MostAtOnce = 256;
+    private const int MaxEvents = 256;
     private const int CloseOnExec = 0x80000;
 
-    // An event is a flag word and this side's number of the socket; only on x64 without a gap between them.
+    // struct epoll_event is 32 bits of flags and 64 bits of data, packed only on x64.
     private static readonly int EventBytes = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 12 : 16;
     private static readonly Lock Gate = new();
     private static readonly Dictionary<bool, EpollLoop[]> ByPolling = [];
     private static int s_turn;
     private readonly ConcurrentDictionary<long, Action<Readiness>> _ready = new();
-    private readonly int _epoll = CreatePoll(CloseOnExec);
+    private readonly int _epoll = OperatingSystem.IsLinux()
+        ? CreatePoll(CloseOnExec)
+        : throw new PlatformNotSupportedException("epoll requires Linux");
     private readonly Polling? _polling;
     private long _last;
 
@@ -53,11 +55,9 @@ internal sealed partial class EpollLoop
         Set = 3,
     }
 
-    public static bool AreSupported { get; } = OperatingSystem.IsLinux();
-
     private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
 
-    /// <summary>For a further socket: its thread is one of half as many as there are processors.</summary>
+    /// <summary>Picks a loop for a new socket, round-robin. There is one loop per two CPUs.</summary>
     /// <exception cref="IOException">The process has no descriptors left.</exception>
     public static EpollLoop Next(bool polls)
     {
@@ -69,37 +69,37 @@ internal sealed partial class EpollLoop
         }
     }
 
-    /// <param name="ready">Called on the thread, until the number is forgotten.</param>
-    /// <returns>The number of the socket here.</returns>
+    /// <param name="ready">Called on the loop's thread until <see cref="Forget"/>.</param>
+    /// <returns>The socket's id in this loop.</returns>
     public long Add(Action<Readiness> ready)
     {
-        var number = Interlocked.Increment(ref _last);
-        _ready[number] = ready;
-        return number;
+        var id = Interlocked.Increment(ref _last);
+        _ready[id] = ready;
+        return id;
     }
 
-    public void Forget(long number) => _ready.TryRemove(number, out _);
+    public void Forget(long id) => _ready.TryRemove(id, out _);
 
-    /// <summary>Changes what the thread waits for. It reports that again and again, as long as it is so.</summary>
+    /// <summary>Changes the events that are reported for a socket.</summary>
     /// <exception cref="IOException">The system can watch no more sockets.</exception>
     /// <exception cref="ObjectDisposedException">The socket is closed.</exception>
-    public void Watch(Socket socket, long number, Readiness before, Readiness now)
+    public void Watch(Socket socket, long id, Readiness before, Readiness now)
     {
         if (before == now) return;
         Span<byte> wanted = stackalloc byte[EventBytes];
         MemoryMarshal.Write(wanted, (int)now);
-        MemoryMarshal.Write(wanted[^sizeof(long)..], number);
+        MemoryMarshal.Write(wanted[^sizeof(long)..], id);
         var change = before == Readiness.None ? Change.Add : now == Readiness.None ? Change.Remove : Change.Set;
         if (Control(_epoll, (int)change, socket.SafeHandle, ref MemoryMarshal.GetReference(wanted)) != 0) throw new IOException(Marshal.GetLastPInvokeErrorMessage());
     }
 
     private void Run()
     {
-        Span<byte> events = stackalloc byte[EventBytes * MostAtOnce];
+        Span<byte> events = stackalloc byte[EventBytes * MaxEvents];
         while (true)
         {
             var count = Poll(events);
-            if (count <= 0) count = Wait(_epoll, ref MemoryMarshal.GetReference(events), MostAtOnce, timeout: -1);
+            if (count <= 0) count = Wait(_epoll, ref MemoryMarshal.GetReference(events), MaxEvents, timeout: -1);
             if (count <= 0) continue;
             var began = Now;
             Burst.TryBegin();
@@ -119,7 +119,7 @@ internal sealed partial class EpollLoop
         {
             // What this thread has sent may have woken another one on its processor.
             Thread.Yield();
-            count = Wait(_epoll, ref MemoryMarshal.GetReference(events), MostAtOnce, timeout: 0);
+            count = Wait(_epoll, ref MemoryMarshal.GetReference(events), MaxEvents, timeout: 0);
         }
         _polling.Ended(hasFound: count > 0, began, Now);
         return count;
@@ -129,8 +129,8 @@ internal sealed partial class EpollLoop
     {
         for (; events.Length > 0; events = events[EventBytes..])
         {
-            var number = MemoryMarshal.Read<long>(events[(EventBytes - sizeof(long))..]);
-            if (_ready.TryGetValue(number, out var ready)) ready((Readiness)MemoryMarshal.Read<int>(events));
+            var id = MemoryMarshal.Read<long>(events[(EventBytes - sizeof(long))..]);
+            if (_ready.TryGetValue(id, out var ready)) ready((Readiness)MemoryMarshal.Read<int>(events));
         }
     }
 
@@ -141,5 +141,5 @@ internal sealed partial class EpollLoop
     private static partial int Control(int poll, int change, SafeHandle socket, ref byte wanted);
 
     [LibraryImport("libc", EntryPoint = "epoll_wait")]
-    private static partial int Wait(int poll, ref byte events, int most, int timeout);
+    private static partial int Wait(int poll, ref byte events, int maxEvents, int timeout);
 }

@@ -4,31 +4,33 @@ using System.Threading.Tasks.Sources;
 
 namespace Dynamo.Remoting;
 
-/// <summary>The bytes of a socket that waits among the <see cref="EpollLoop"/>. One read and one write may be pending at once; they go on on the thread that waits.</summary>
+/// <summary>
+/// A socket stream on an <see cref="EpollLoop"/>. One read and one write may be pending at a time, and both continue on
+/// the loop's thread.
+/// </summary>
 internal sealed class EpollStream : Stream, IValueTaskSource<int>
 {
-    // Then other sockets have their turn, and the actors theirs.
-    private const int MostBytesAtOnce = 256 << 10;
+    // Bytes read from one socket before other sockets and actors get their turn.
+    private const int MaxBytesPerTurn = 256 << 10;
     private readonly Socket _socket;
-    private readonly EpollLoop _others;
+    private readonly EpollLoop _loop;
     private readonly Lock _gate = new();
     private ManualResetValueTaskSourceCore<int> _read;
     private Memory<byte> _buffer;
     private TaskCompletionSource? _writable;
     private Readiness _watched;
 
-    // The last read filled its buffer: the next ones may try at once, until they have read so much.
+    // The last read filled its buffer, so the next one tries without waiting for epoll.
     private bool _hasMore;
     private int _bytesLeft;
-    private long _number;
+    private long _id;
     private bool _isReading;
     private bool _isDisposed;
 
-    /// <param name="others">Those whose thread waits for this one too.</param>
-    public EpollStream(Socket socket, EpollLoop others)
+    public EpollStream(Socket socket, EpollLoop loop)
     {
         _socket = socket;
-        _others = others;
+        _loop = loop;
         socket.Blocking = false;
     }
 
@@ -116,9 +118,9 @@ internal sealed class EpollStream : Stream, IValueTaskSource<int>
             if (_isDisposed) return;
             _isDisposed = true;
             writable = TakeWrite();
-            _others.Forget(_number);
+            _loop.Forget(_id);
         }
-        // What the peer has not taken until now, it must not get later: it may have forgotten what that was about.
+        // Reset a backed-up connection: a write that arrives much later could resurrect deleted data.
         if (writable is not null) _socket.LingerState = new LingerOption(enable: true, seconds: 0);
         _socket.Dispose();
         var reason = new ObjectDisposedException(nameof(EpollStream));
@@ -130,11 +132,11 @@ internal sealed class EpollStream : Stream, IValueTaskSource<int>
     private static void EndWrite(TaskCompletionSource writable, Exception reason)
     {
         writable.SetException(reason);
-        // Seen, should nobody wait any more.
+        // Marks the exception as observed.
         _ = writable.Task.Exception;
     }
 
-    // For handshakes, which take long and may ask others: not on the thread that all sockets wait for.
+    // Only TLS handshakes are cancellable. They are slow, so they continue off the loop's thread.
     private async ValueTask<int> ReadOrCancelAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
         var reading = ReadAsync(buffer, CancellationToken.None);
@@ -178,7 +180,7 @@ internal sealed class EpollStream : Stream, IValueTaskSource<int>
         if (mayRead) Receive();
     }
 
-    // What nobody waits for would be reported without end.
+    // Level-triggered events without a waiter would spin the loop.
     private void WatchLess()
     {
         try
@@ -193,7 +195,7 @@ internal sealed class EpollStream : Stream, IValueTaskSource<int>
 
     private void Receive()
     {
-        _bytesLeft = MostBytesAtOnce;
+        _bytesLeft = MaxBytesPerTurn;
         int count;
         try
         {
@@ -253,8 +255,8 @@ internal sealed class EpollStream : Stream, IValueTaskSource<int>
 
     private void Watch(Readiness now)
     {
-        if (_number == 0) _number = _others.Add(OnReady);
-        _others.Watch(_socket, _number, _watched, now);
+        if (_id == 0) _id = _loop.Add(OnReady);
+        _loop.Watch(_socket, _id, _watched, now);
         _watched = now;
     }
 }

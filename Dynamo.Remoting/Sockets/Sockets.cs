@@ -16,7 +16,7 @@ internal static class Sockets
     /// <returns>The stream owns the socket.</returns>
     public static async Task<Stream> Connect(Socket socket, IPEndPoint to, SocketTransportSettings settings, CancellationToken cancellation)
     {
-        if (!EpollLoop.AreSupported)
+        if (!settings.UsesEpoll)
         {
             await socket.ConnectAsync(to, cancellation);
             return StreamOf(socket, settings);
@@ -37,7 +37,7 @@ internal static class Sockets
 
     /// <inheritdoc cref="Connect"/>
     public static Stream StreamOf(Socket connected, SocketTransportSettings settings) =>
-        EpollLoop.AreSupported ? new EpollStream(connected, EpollLoop.Next(settings.Polls)) : new NetworkStream(connected, ownsSocket: true);
+        settings.UsesEpoll ? new EpollStream(connected, EpollLoop.Next(settings.Polls)) : new NetworkStream(connected, ownsSocket: true);
 
     /// <summary>For a listening socket too: the window that a connection offers is settled before it is accepted.</summary>
     public static void SetBuffers(Socket socket, SocketTransportSettings settings)

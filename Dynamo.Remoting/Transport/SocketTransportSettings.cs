@@ -31,6 +31,7 @@ internal sealed record SocketTransportSettings(
     bool BigEndian,
     int HighWaterMark,
     TimeSpan FlushWait,
+    bool UsesEpoll,
     bool Polls,
     IReadOnlyList<string> DialOnly,
     TlsSettings? Tls)
@@ -81,6 +82,7 @@ internal sealed record SocketTransportSettings(
             },
             HighWaterMark: Size(config, "write-buffer-high-water-mark") ?? DefaultHighWaterMark,
             FlushWait: system.Settings.Config.GetTimeSpan("akka.remote.flush-wait-on-shutdown", TimeSpan.FromSeconds(2)),
+            UsesEpoll: config.IsOn("epoll", usual: true) && OperatingSystem.IsLinux(),
             Polls: config.IsOn("polling"),
             DialOnly: [.. config.GetStringList("dial-only", [])],
             Tls: config.IsOn("enable-ssl") ? TlsSettings.From(system, config.GetConfig("ssl") ?? Config.Empty) : null);

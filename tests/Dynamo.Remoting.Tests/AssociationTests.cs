@@ -4,7 +4,7 @@ using Dynamo.Remoting.Tests.Support;
 
 namespace Dynamo.Remoting.Tests;
 
-public sealed class AssociationTests : TransportTest
+public class AssociationTests : TransportTest
 {
     [Fact]
     public async Task Payloads_that_came_before_the_reader_was_ready_are_not_lost()

@@ -4,7 +4,7 @@ using Google.Protobuf;
 
 namespace Dynamo.Remoting.Tests;
 
-public sealed class BackPressureTests() : TransportTest(flushWait: "2s")
+public class BackPressureTests() : TransportTest(flushWait: "2s")
 {
     private const int HighWaterMark = 256 * 1024;
     private const string Small = "write-buffer-high-water-mark = 256KiB\nsend-buffer-size = 64KiB\nreceive-buffer-size = 64KiB";

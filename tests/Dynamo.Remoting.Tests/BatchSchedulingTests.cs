@@ -1,11 +1,12 @@
+using Dynamo.Tests.Support;
+
 namespace Dynamo.Remoting.Tests;
 
 public sealed class BatchSchedulingTests
 {
-    [Fact]
+    [LinuxFact]
     public void Linux_takes_the_policy()
     {
-        if (!OperatingSystem.IsLinux()) return;
         var policy = "";
         // On a thread of its own: the others keep theirs.
         var thread = new Thread(() =>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Dynamo.Remoting.Tests.Support;
+using Dynamo.Tests.Support;
 
 namespace Dynamo.Remoting.Tests;
 
@@ -12,7 +13,7 @@ public sealed class EpollStreamTests : IDisposable
     private readonly ConcurrentQueue<string> _seen = new();
     private readonly List<IDisposable> _open = [];
 
-    [Fact]
+    [LinuxFact]
     public async Task All_that_has_come_is_read_before_what_it_causes_runs()
     {
         var ((first, toFirst), (second, toSecond), (third, toThird)) = (Pair(), Pair(), Pair());
@@ -38,7 +39,7 @@ public sealed class EpollStreamTests : IDisposable
         }
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task More_than_the_peer_has_room_for_arrives_while_it_reads()
     {
         var (stream, peer) = Pair();
@@ -52,7 +53,7 @@ public sealed class EpollStreamTests : IDisposable
         Assert.True(sent.AsSpan().SequenceEqual(received));
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_read_without_a_buffer_ends_when_something_has_come()
     {
         var (stream, peer) = Pair();
@@ -65,7 +66,7 @@ public sealed class EpollStreamTests : IDisposable
         Assert.Equal(7, buffer[0]);
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_read_and_a_write_that_wait_end_with_their_stream()
     {
         var (stream, _) = Pair();
@@ -77,7 +78,7 @@ public sealed class EpollStreamTests : IDisposable
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await stream.ReadExactlyAsync(new byte[1]));
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_cancelled_read_takes_nothing_from_the_next()
     {
         var (stream, peer) = Pair();
@@ -91,14 +92,14 @@ public sealed class EpollStreamTests : IDisposable
         Assert.Equal(7, next[0]);
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_read_that_is_cancelled_already_ends()
     {
         var (stream, _) = Pair();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stream.ReadAsync(new byte[1], new CancellationToken(canceled: true)).AsTask().WaitAsync(Given.Long));
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task What_the_peer_had_no_room_for_never_arrives_once_the_stream_is_closed()
     {
         var (stream, peer) = Pair();
@@ -108,7 +109,7 @@ public sealed class EpollStreamTests : IDisposable
         await Assert.ThrowsAnyAsync<IOException>(() => new NetworkStream(peer).CopyToAsync(Stream.Null).WaitAsync(Given.Long));
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_port_where_nobody_listens_refuses()
     {
         using var bound = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

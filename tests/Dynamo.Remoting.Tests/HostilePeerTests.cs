@@ -5,7 +5,7 @@ using Google.Protobuf;
 
 namespace Dynamo.Remoting.Tests;
 
-public sealed class HostilePeerTests : TransportTest
+public class HostilePeerTests : TransportTest
 {
     private const int Limit = 40_000;
 

@@ -2,7 +2,7 @@ using Dynamo.Remoting.Tests.Support;
 
 namespace Dynamo.Remoting.Tests;
 
-public sealed class StreamTests : TransportTest
+public class StreamTests : TransportTest
 {
     [Fact]
     public async Task A_million_frames_arrive_in_order_without_loss()

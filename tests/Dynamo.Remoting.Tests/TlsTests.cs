@@ -6,7 +6,7 @@ using Dynamo.Remoting.Tests.Support;
 
 namespace Dynamo.Remoting.Tests;
 
-public sealed class TlsTests(TestCertificate certificate) : TransportTest, IClassFixture<TestCertificate>
+public class TlsTests(TestCertificate certificate) : TransportTest, IClassFixture<TestCertificate>
 {
     [Theory]
     [InlineData(true)]

@@ -34,7 +34,7 @@ internal static class RemotingTargets
     private static readonly Lazy<Socket> AnySocket = new(Connected);
     private static readonly RemotingMetrics Metrics = new("fuzzing");
     private static readonly SocketTransportSettings Settings = new(
-        "127.0.0.1", 0, "127.0.0.1", null, false, false, TimeSpan.FromSeconds(1), MaxFrame, null, null, 1, true, true, true, false, 1 << 20, TimeSpan.FromSeconds(1), false, [], null);
+        "127.0.0.1", 0, "127.0.0.1", null, false, false, TimeSpan.FromSeconds(1), MaxFrame, null, null, 1, true, true, true, false, 1 << 20, TimeSpan.FromSeconds(1), UsesEpoll: false, false, [], null);
 
     private static Action? DecodeFrames(byte[] input)
     {

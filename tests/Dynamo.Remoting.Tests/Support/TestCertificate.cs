@@ -26,7 +26,7 @@ public sealed class TestCertificate : IDisposable
     public string Hocon(bool suppressValidation = true, bool mutual = true, bool hostname = false) => $$"""
         enable-ssl = on
         ssl {
-          certificate { path = "{{_path}}", password = "{{Password}}" }
+          certificate { path = "{{_path.Replace('\\', '/')}}", password = "{{Password}}" }
           suppress-validation = {{On(suppressValidation)}}
           require-mutual-authentication = {{On(mutual)}}
           validate-certificate-hostname = {{On(hostname)}}

@@ -22,6 +22,8 @@ public abstract class TransportTest : TestKit
     {
     }
 
+    protected virtual bool UsesEpoll => true;
+
     /// <summary>A counter of all transports together.</summary>
     protected long Counted(string name)
     {
@@ -42,7 +44,7 @@ public abstract class TransportTest : TestKit
 
     private protected async Task<Node> Start(string tcp = "", bool accepting = true)
     {
-        var node = await Node.Start(Sys, tcp, accepting);
+        var node = await Node.Start(Sys, UsesEpoll ? tcp : $"epoll = off\n{tcp}", accepting);
         _nodes.Add(node);
         return node;
     }
