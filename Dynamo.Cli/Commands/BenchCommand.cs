@@ -2,6 +2,7 @@ using System.CommandLine;
 using Dynamo.Cli.Bench;
 using Dynamo.Cli.Local;
 using Dynamo.Cli.Options;
+using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Core.Membership;
@@ -41,6 +42,20 @@ internal static class BenchCommand
         return command;
     }
 
+    /// <summary>What a load does each second.</summary>
+    private static LiveLine RateLine(Load load)
+    {
+        var (last, second) = (load.Done, 0);
+        return new LiveLine(() =>
+        {
+            var done = load.Done;
+            var errors = load.Failed is > 0 and var some ? $", {some:n0} errors" : "";
+            var line = $"{++second,4} s  {done - last,9:n0} operations/s{errors}";
+            last = done;
+            return line;
+        });
+    }
+
     private static async Task<BenchResult> MeasureAsync(BenchPlan plan, DynamoClientOptions options, IReadOnlyList<NodeAddress> contacts, CancellationToken cancellation)
     {
         using var usage = new ClientUsage();
@@ -55,7 +70,7 @@ internal static class BenchCommand
                 await load.FillAsync(cancellation);
             }
             using var nodes = await NodeUsage.FindAsync(contacts, options, cancellation);
-            await using var running = LiveLine.OfRate(load);
+            await using var running = RateLine(load);
             return await load.MeasureAsync(nodes, usage, cancellation);
         }
         finally

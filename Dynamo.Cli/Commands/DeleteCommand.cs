@@ -19,7 +19,7 @@ internal static class DeleteCommand
             var context = await write.ContextAsync(parsed, dynamo, key.Key(parsed), key.Settings(parsed), cancellation);
             if (context.IsNone)
             {
-                await Console.Error.WriteLineAsync($"dynamo: not found: {key.KeyText(parsed)}");
+                key.PrintNotFound(parsed);
                 return ExitCodes.NotFound;
             }
             var deleting = write.IsIfUnchanged(parsed) ? dynamo.DeleteIfUnchangedAsync(key.Key(parsed), context, key.Settings(parsed), cancellation)

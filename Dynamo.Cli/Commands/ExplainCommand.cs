@@ -14,14 +14,15 @@ internal static class ExplainCommand
 {
     public static Command Create()
     {
-        var key = new Argument<string>("key") { Description = "The key, as text." };
+        var key = new Argument<string>("key") { Description = "The key, as text (or as hex with --hex)." };
+        var hex = CommandLine.Hex();
         var bucket = CommandLine.Bucket();
         var cluster = new ClusterOptions();
-        var command = cluster.AddTo(new Command("explain", "Shows a key's replicas, what each holds, and what a get would return.") { key, bucket });
+        var command = cluster.AddTo(new Command("explain", "Shows a key's replicas, what each holds, and what a get would return.") { key, hex, bucket });
         command.SetAction(async (parsed, cancellation) =>
         {
             var admin = Connections.Admin(cluster.Client(parsed));
-            var name = new DynamoKey(parsed.GetValue(key)!, parsed.GetValue(bucket) ?? "default");
+            var name = KeySyntax.Parse(parsed.GetValue(key)!, parsed.GetValue(hex), parsed.GetValue(bucket) ?? "default");
             var (contact, _) = await cluster.FindAsync(parsed, admin, cancellation);
             var explained = await admin.ExplainAsync(contact, name, cluster.Timeout(parsed), cancellation);
             if (cluster.IsJson(parsed)) PrintJson(explained);
@@ -33,7 +34,7 @@ internal static class ExplainCommand
 
     private static void PrintText(Explanation explained)
     {
-        Console.Out.WriteLine($"key {explained.Key}: token {explained.Token}, partition {explained.Partition}, N = {explained.N}, R = {explained.R}");
+        Console.Out.WriteLine($"key {TerminalText.Line(explained.Key)}: token {explained.Token}, partition {explained.Partition}, N = {explained.N}, R = {explained.R}");
         var table = Tables.New(("node", false), ("role", false), ("state", false), ("siblings", true), ("tombstones", true), ("hints for", false), ("last repair", false), ("clock", false));
         foreach (var replica in explained.Replicas) table.AddRow(Row(replica).Select(Markup.Escape).ToArray());
         Tables.Print(table);

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
@@ -21,7 +20,7 @@ internal static class GetCommand
             var dynamo = await Connections.ClientAsync(await key.ClientAsync(parsed, cancellation), cancellation);
             var got = await dynamo.GetAsync(key.Key(parsed), key.Settings(parsed), cancellation);
             if (parsed.GetValue(key.Json)) DataText.PrintJson(key.KeyText(parsed), got);
-            else if (!got.IsFound) await Console.Error.WriteLineAsync($"dynamo: not found: {key.KeyText(parsed)}");
+            else if (!got.IsFound) key.PrintNotFound(parsed);
             else if (parsed.GetValue(raw)) PrintRaw(got);
             else if (Connections.AreKept && ShellLines.IsTerminal && got.Values.Count > 1 && got.Data.Count == 0) await ChooseAsync(dynamo, key, parsed, got, cancellation);
             else PrintText(got);
@@ -41,7 +40,7 @@ internal static class GetCommand
     {
         var siblings = got.Values.Count + got.Data.Count;
         if (siblings > 1) Console.Out.WriteLine($"{siblings} siblings, written concurrently; a put resolves them:");
-        foreach (var value in got.Values) Console.Out.WriteLine(Encoding.UTF8.GetString(value.Span));
+        foreach (var value in got.Values) Console.Out.WriteLine(TerminalText.Value(value));
         foreach (var data in got.Data) DataText.Print(data);
     }
 
@@ -50,6 +49,7 @@ internal static class GetCommand
         if (got.Data.Count > 0) throw new FailedException("the key holds a data type, which --raw cannot print");
         if (got.Values.Count > 1) throw new FailedException($"the key has {got.Values.Count} siblings: see them without --raw");
         using var output = Console.OpenStandardOutput();
-        output.Write(got.Values[0].Span);
+        if (Console.IsOutputRedirected) output.Write(got.Values[0].Span);
+        else Console.Out.Write(TerminalText.Value(got.Values[0]));
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Dynamo.Cli.Options;
+using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 
@@ -9,7 +10,7 @@ namespace Dynamo.Cli.Commands;
 internal sealed class KeyOptions
 {
     private readonly Argument<string> _key = new("key") { Description = "The key, as text (or as hex with --hex)." };
-    private readonly Option<bool> _hex = CommandLine.Flag("--hex", "Parse the key as hex, for binary keys.");
+    private readonly Option<bool> _hex = CommandLine.Hex();
     private readonly Option<string?> _bucket = CommandLine.Bucket();
     private readonly Option<string> _dir = CommandLine.Dir();
     private readonly Option<string[]> _contact = CommandLine.Contact();
@@ -26,19 +27,14 @@ internal sealed class KeyOptions
         return command;
     }
 
-    public DynamoKey Key(ParseResult parsed)
+    public DynamoKey Key(ParseResult parsed) =>
+        KeySyntax.Parse(KeyText(parsed), parsed.GetValue(_hex), parsed.GetValue(_bucket) ?? "default");
+
+    public void PrintNotFound(ParseResult parsed)
     {
-        var text = parsed.GetValue(_key)!;
-        var bucket = parsed.GetValue(_bucket) ?? "default";
-        if (!parsed.GetValue(_hex)) return new DynamoKey(text, bucket);
-        try
-        {
-            return new DynamoKey(Convert.FromHexString(text), bucket);
-        }
-        catch (FormatException)
-        {
-            throw new UsageException($"the key '{text}' is not hex");
-        }
+        var text = KeyText(parsed);
+        var hint = !parsed.GetValue(_hex) && KeySyntax.LooksBinary(text) ? " (for a binary key, add --hex)" : "";
+        Console.Error.WriteLine($"dynamo: not found: {TerminalText.Line(text)}{hint}");
     }
 
     public string KeyText(ParseResult parsed) => parsed.GetValue(_key)!;

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text;
-using System.Text.Unicode;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
@@ -20,9 +19,10 @@ internal static class ListCommand
         var buckets = CommandLine.Flag("--buckets", "List the names of all buckets instead.");
         var after = new Option<string?>("--after") { Description = "Resume from this page token." };
         var limit = CommandLine.Number("--limit", "Print about this many keys, then a token for --after on stderr.");
+        var hex = CommandLine.Flag("--hex", "Print every key as 0x and hex, for 'get --hex'. Default: only binary keys.");
         var r = CommandLine.Number("--r", "Read quorum for each partition.");
         var cluster = new ClusterOptions();
-        var command = cluster.AddTo(new Command("list", "Lists the keys of a bucket, one per line, in hash order.") { bucket, prefix, buckets, after, limit, r });
+        var command = cluster.AddTo(new Command("list", "Lists the keys of a bucket, one per line, in hash order.") { bucket, prefix, buckets, after, limit, hex, r });
         command.SetAction(async (parsed, cancellation) =>
         {
             if (parsed.GetValue(buckets) && (parsed.GetValue(bucket) ?? parsed.GetValue(prefix) ?? parsed.GetValue(after)) is not null)
@@ -35,7 +35,7 @@ internal static class ListCommand
             await using var output = new StreamWriter(Console.OpenStandardOutput(), new UTF8Encoding(false), 64 << 10);
             if (parsed.GetValue(buckets))
             {
-                await foreach (var name in dynamo.ListBucketsAsync(settings, cancellation)) output.WriteLine(cluster.IsJson(parsed) ? JsonLine.Of(j => j.WriteString("bucket", name)) : name);
+                await foreach (var name in dynamo.ListBucketsAsync(settings, cancellation)) output.WriteLine(cluster.IsJson(parsed) ? JsonLine.Of(j => j.WriteString("bucket", name)) : TerminalText.Line(name));
                 return ExitCodes.Done;
             }
             var prefixBytes = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
@@ -43,7 +43,8 @@ internal static class ListCommand
             for (var token = parsed.GetValue(after) ?? ""; ;)
             {
                 var page = await dynamo.ListPageAsync(parsed.GetValue(bucket) ?? "default", prefixBytes, token, (int)Math.Min(left, 1000), settings, cancellation);
-                foreach (var key in page.Keys) output.WriteLine(cluster.IsJson(parsed) ? JsonLine.Of(j => Write(j, key)) : Text(key));
+                foreach (var key in page.Keys)
+                    output.WriteLine(cluster.IsJson(parsed) ? JsonLine.Of(j => Write(j, key)) : KeySyntax.Format(key.Bytes.Span, parsed.GetValue(hex)));
                 left -= page.Keys.Count;
                 if (page.Next is not { } next) return ExitCodes.Done;
                 token = next;
@@ -55,10 +56,6 @@ internal static class ListCommand
         });
         return command;
     }
-
-    // As `get --hex` takes it, where the bytes are no text.
-    private static string Text(DynamoKey key) =>
-        Utf8.IsValid(key.Bytes.Span) && Encoding.UTF8.GetString(key.Bytes.Span) is var text && !text.Any(char.IsControl) ? text : $"0x{Convert.ToHexStringLower(key.Bytes.Span)}";
 
     private static void Write(System.Text.Json.Utf8JsonWriter json, DynamoKey key)
     {

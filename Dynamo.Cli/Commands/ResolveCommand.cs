@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text;
 using Dynamo.Cli.Options;
+using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Cli.Shell;
 using Dynamo.Client;
@@ -23,7 +23,7 @@ internal static class ResolveCommand
             var got = await dynamo.GetAsync(key.Key(parsed), key.Settings(parsed), cancellation);
             if (!got.IsFound)
             {
-                await Console.Error.WriteLineAsync($"dynamo: not found: {key.KeyText(parsed)}");
+                key.PrintNotFound(parsed);
                 return ExitCodes.NotFound;
             }
             if (got.Data.Count > 0) throw new FailedException($"the key {key.KeyText(parsed)} holds a data type, which cannot be chosen: 'dynamo put' replaces all that it holds");
@@ -49,7 +49,7 @@ internal static class ResolveCommand
     public static void Show(GetResult got)
     {
         Console.Out.WriteLine($"{got.Values.Count} siblings, written concurrently:");
-        for (var i = 0; i < got.Values.Count; i++) Console.Out.WriteLine($"  {i + 1}) {Encoding.UTF8.GetString(got.Values[i].Span)}");
+        for (var i = 0; i < got.Values.Count; i++) Console.Out.WriteLine($"  {i + 1}) {TerminalText.Value(got.Values[i])}");
     }
 
     /// <returns>Null: all stay. So they do after Ctrl-C.</returns>

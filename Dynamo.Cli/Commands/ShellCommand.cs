@@ -18,10 +18,13 @@ internal static class ShellCommand
         var bucket = CommandLine.Bucket();
         var timeout = new Option<string?>("--timeout") { Description = "Timeout for each request: 500ms, 3s, 1m. Default 3s." };
         var json = CommandLine.Json();
-        var command = new Command(ShellLines.Command, "Runs commands over one connection, interactively or from piped stdin.") { bucket, timeout, contact, dir, json };
+        const string description = "Runs commands over one connection, interactively or from piped stdin. "
+            + "A piped script runs to its end, and exits with the status of the last line that failed.";
+        var command = new Command(ShellLines.Command, description) { bucket, timeout, contact, dir, json };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var given = new List<(string, string?)> { ("--dir", parsed.GetValue(dir)) };
+            var given = new List<(string, string?)>();
+            if (parsed.GetResult(dir) is { Implicit: false }) given.Add(("--dir", parsed.GetValue(dir)));
             foreach (var address in parsed.GetValue(contact) ?? []) given.Add(("--contact", address));
             if (parsed.GetValue(bucket) is { } name) given.Add(("--bucket", name));
             if (parsed.GetValue(timeout) is { } limit) given.Add(("--timeout", limit));
@@ -32,7 +35,7 @@ internal static class ShellCommand
         return command;
     }
 
-    /// <returns>The exit status of the last command, as a shell's.</returns>
+    /// <returns>The exit status of the last command or, for a script, of the last one that failed.</returns>
     private static async Task<int> RunAsync(RootCommand root, ShellLines lines, IReadOnlyList<(string Name, string? Value)> given, CancellationToken cancellation)
     {
         for (var status = ExitCodes.Done; ;)
@@ -60,7 +63,8 @@ internal static class ShellCommand
             }
             using var running = lines.Running(cancellation);
             var options = words.TakeWhile(w => w != "--").ToArray();
-            status = await Invocation.RunAsync(root, [.. options, .. Defaults(root, options, given), .. words[options.Length..]], running.Token);
+            var result = await Invocation.RunAsync(root, [.. options, .. Defaults(root, options, given), .. words[options.Length..]], running.Token);
+            if (result != ExitCodes.Done || !Console.IsInputRedirected) status = result;
         }
     }
 

@@ -25,8 +25,11 @@ internal static partial class CommandLine
 
     public static Option<string[]> Contact() => new("--contact")
     {
-        Description = "host:port of a node; repeatable. Default: the nodes of the cluster in --dir.",
+        Description = "host:port of a node; repeatable, or a comma-separated list. "
+            + $"Default: {Contacts.Variable} if it is set and --dir is not given, else the cluster in --dir.",
     };
+
+    public static Option<bool> Hex() => Flag("--hex", "Parse the key as hex, with or without 0x, for binary keys.");
 
     public static Option<bool> Json() => Flag("--json", "Print JSON.");
 
@@ -71,7 +74,10 @@ internal static partial class CommandLine
     public static async Task<IReadOnlyList<NodeAddress>> ContactsAsync(
         ParseResult parsed, Option<string> dir, Option<string[]> contact, CancellationToken cancellation)
     {
-        if (parsed.GetValue(contact) is { Length: > 0 } given) return await Contacts.OwnAddressesAsync([.. given.Select(Address)], cancellation);
+        var hasDir = parsed.GetResult(dir) is { Implicit: false };
+        var variable = hasDir ? null : Environment.GetEnvironmentVariable(Contacts.Variable);
+        if (Contacts.Parse(parsed.GetValue(contact) ?? [], variable) is [_, ..] given)
+            return await Contacts.OwnAddressesAsync(given, cancellation);
         var folder = new ClusterFolder(parsed.GetValue(dir)!);
         if (folder.Load() is not { } cluster)
             throw new UsageException($"there is no cluster in {folder.Path}: start one with 'dynamo up', or name a node with --contact host:port");

@@ -10,11 +10,31 @@ namespace Dynamo.Cli.Options;
 /// <summary>Finds a contact that answers, by the address that it has for itself.</summary>
 internal static class Contacts
 {
+    public const string Variable = "DYNAMO_CONTACT";
+
     private static readonly TimeSpan Stagger = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan NameLimit = TimeSpan.FromMilliseconds(500);
 
     // A process that has just started takes long for its first handshake.
     private static readonly TimeSpan TlsNameLimit = TimeSpan.FromSeconds(2);
+
+    /// <summary>Parses the values of --contact or, if there are none, that of the environment variable.</summary>
+    /// <exception cref="UsageException">A list is empty or holds an invalid address.</exception>
+    public static NodeAddress[] Parse(string[] options, string? variable)
+    {
+        if (options.Length == 0 && string.IsNullOrWhiteSpace(variable)) return [];
+        var (source, list) = options.Length > 0 ? ("--contact", string.Join(',', options)) : (Variable, variable!);
+        var addresses = list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        if (addresses.Length == 0) throw new UsageException($"{source} is empty: expected host:port");
+        try
+        {
+            return [.. addresses.Select(NodeAddress.Parse).Distinct()];
+        }
+        catch (FormatException e)
+        {
+            throw new UsageException(source == Variable ? $"{Variable}: {e.Message}" : e.Message);
+        }
+    }
 
     /// <summary>
     /// Asks the contacts until one answers: each a moment after the one before, and all within one time limit, so that a contact that is down costs little.

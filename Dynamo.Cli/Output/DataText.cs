@@ -13,12 +13,13 @@ internal static class DataText
         switch (data)
         {
             case SetData set:
-                foreach (var element in set.Texts) Console.Out.WriteLine(element);
+                foreach (var element in set.Texts) Console.Out.WriteLine(TerminalText.Value(element));
                 break;
             case MapData map:
-                foreach (var (field, value) in map.Fields) Console.Out.WriteLine($"{field}: {OnOneLine(value)}");
+                foreach (var (field, value) in map.Fields)
+                    Console.Out.WriteLine(TerminalText.Value($"{field}: {OnOneLine(value)}"));
                 break;
-            default: Console.Out.WriteLine(OnOneLine(data)); break;
+            default: Console.Out.WriteLine(TerminalText.Value(OnOneLine(data))); break;
         }
     }
 

@@ -17,7 +17,8 @@ internal static class Tables
     }
 
     /// <summary>A row of plain text.</summary>
-    public static void Add(this Table table, params string[] cells) => table.AddRow([.. cells.Select(Markup.Escape)]);
+    public static void Add(this Table table, params string[] cells) =>
+        table.AddRow([.. cells.Select(TerminalText.Line).Select(Markup.Escape)]);
 
     /// <summary>Prints as many columns as the terminal is wide. A pipe or file has no width, and gets all of them.</summary>
     public static void Print(Table table)

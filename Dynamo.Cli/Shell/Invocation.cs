@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Dynamo.Cli.Options;
+using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 
@@ -13,7 +14,7 @@ internal static class Invocation
         var parsed = Parse(root, words);
         if ((CommandLine.UnknownOption(parsed) ?? (parsed.Errors.Count > 0 ? CommandLine.Mistake(parsed) : CommandLine.NoText(words))) is { } mistake)
         {
-            Console.Error.WriteLine($"dynamo: {mistake} See '{CommandLine.Of(parsed)} --help'.");
+            Console.Error.WriteLine($"dynamo: {TerminalText.Line(mistake)} See '{CommandLine.Of(parsed)} --help'.");
             return ExitCodes.BadUsage;
         }
         try
@@ -25,7 +26,7 @@ internal static class Invocation
         catch (Exception e)
         {
             // Words of the user may have line ends.
-            Console.Error.WriteLine($"dynamo: {Words(e).ReplaceLineEndings(" ")}");
+            Console.Error.WriteLine($"dynamo: {TerminalText.Line(Words(e).ReplaceLineEndings(" "))}");
             return StatusOf(e);
         }
     }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Dynamo.Cli.Input;
 
 namespace Dynamo.Cli.Shell;
 
@@ -12,11 +13,18 @@ internal sealed class ShellLines
     private static readonly string HistoryFile = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".dynamo_history");
     private readonly List<string> _history = [];
     private readonly LineEditor? _editor;
+    private readonly TextInput? _script;
     private CancellationTokenSource? _running;
 
     /// <param name="root">The commands, for completion.</param>
     public ShellLines(RootCommand root)
     {
+        if (Console.IsInputRedirected)
+        {
+            _script = new TextInput(Console.OpenStandardInput());
+            // 'resolve' reads its answer from the script's next line.
+            Console.SetIn(_script.Reader);
+        }
         if (!IsTerminal) return;
         _editor = new LineEditor("dynamo> ", _history, text => root.Parse(text).GetCompletions(text.Length).Select(c => c.Label));
         LoadHistory();
@@ -29,6 +37,7 @@ internal sealed class ShellLines
     /// <returns>Null: the input is at its end.</returns>
     public async Task<string?> NextAsync(CancellationToken cancellation)
     {
+        if (_script is not null) return _script.ReadLine()?.Replace(TextInput.Undecodable, '\uFFFD');
         if (_editor is null) return await Console.In.ReadLineAsync(cancellation);
         var line = _editor.Read();
         if (!string.IsNullOrWhiteSpace(line)) Remember(line);

@@ -115,7 +115,7 @@ public sealed class DataCommandsTests(ThreeNodes nodes) : IClassFixture<ThreeNod
     {
         var ran = await nodes.Cli.RunOnAsync(["put dashed before", "put dashed --value-file -", "put -- dashed --after", "get dashed"], "shell");
         Assert.EndsWith("\n--after\n", ran.Output);
-        Assert.Equal((0, "dynamo: --value-file -: this shell reads its commands from standard input\n"), (ran.Status, ran.Errors));
+        Assert.Equal((2, "dynamo: --value-file -: this shell reads its commands from standard input\n"), (ran.Status, ran.Errors));
     }
 
     [Fact]

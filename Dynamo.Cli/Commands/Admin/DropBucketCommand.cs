@@ -26,7 +26,7 @@ internal static class DropBucketCommand
             if (!call.Get(yes)) throw new UsageException($"this deletes all keys of the bucket '{name}': confirm with --yes");
             var deleted = await DropAsync(call, name);
             if (call.IsJson) JsonLine.Print(json => json.WriteNumber("deleted", deleted));
-            else await Console.Out.WriteLineAsync($"deleted {deleted} keys of the bucket '{name}'");
+            else await Console.Out.WriteLineAsync($"deleted {deleted} keys of the bucket '{TerminalText.Line(name)}'");
             return ExitCodes.Done;
         });
     }

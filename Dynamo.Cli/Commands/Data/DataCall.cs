@@ -47,7 +47,7 @@ internal static class DataCall
             if (got.IsFound && (got.Values.Count > 0 || got.Data is not [T]))
                 throw new FailedException($"the key {key.KeyText(parsed)} holds something other than a {type}: see 'dynamo get'");
             if (parsed.GetValue(key.Json)) DataText.PrintJson(key.KeyText(parsed), got);
-            else if (!got.IsFound) await Console.Error.WriteLineAsync($"dynamo: not found: {key.KeyText(parsed)}");
+            else if (!got.IsFound) key.PrintNotFound(parsed);
             else DataText.Print(got.Data[0]);
             return got.IsFound ? ExitCodes.Done : ExitCodes.NotFound;
         });
