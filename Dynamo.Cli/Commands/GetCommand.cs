@@ -14,7 +14,7 @@ internal static class GetCommand
     {
         var key = new KeyOptions();
         var raw = CommandLine.Flag("--raw", "Print only the value's bytes; fails if there are siblings.");
-        var command = key.AddTo(new Command("get", "Prints a key's value, or all its siblings.") { raw });
+        var command = key.AddTo(new Command("get", "Prints a key's value, or all its siblings. Any remaining TTL goes to stderr.") { raw });
         command.SetAction(async (parsed, cancellation) =>
         {
             var dynamo = await Connections.ClientAsync(await key.ClientAsync(parsed, cancellation), cancellation);
@@ -42,6 +42,7 @@ internal static class GetCommand
         if (siblings > 1) Console.Out.WriteLine($"{siblings} siblings, written concurrently; a put resolves them:");
         foreach (var value in got.Values) Console.Out.WriteLine(TerminalText.Value(value));
         foreach (var data in got.Data) DataText.Print(data);
+        DataText.PrintExpiry(got);
     }
 
     private static void PrintRaw(GetResult got)

@@ -19,15 +19,16 @@ internal static class PutCommand
         var key = new KeyOptions();
         var value = new Argument<string?>("value") { Description = "The value, as text.", Arity = ArgumentArity.ZeroOrOne };
         var file = new Option<string?>("--value-file") { Description = "Read the value from a file; '-' is standard input." };
+        var type = new Option<string?>("--content-type") { Description = "The media type to store with the value." };
         var write = new WriteOptions();
         var ttl = CommandLine.Ttl("Time to live: a number with ms, s, m, h or d, or never. Default: the bucket's TTL.");
         var ifAbsent = CommandLine.Flag("--if-absent", "Write only if the key has no value. Not a lock: see docs/conditional-puts.md.");
-        var command = write.AddTo(key.AddTo(new Command("put", "Stores a value, replacing the current one.") { value, file, ttl, ifAbsent }));
+        var command = write.AddTo(key.AddTo(new Command("put", "Stores a value, replacing the current one.") { value, file, type, ttl, ifAbsent }));
         command.SetAction(async (parsed, cancellation) =>
         {
             var bytes = await ValueAsync(parsed.GetValue(value), parsed.GetValue(file), cancellation);
             var dynamo = await Connections.ClientAsync(write.Over(parsed, await key.ClientAsync(parsed, cancellation)), cancellation);
-            var settings = key.Settings(parsed) with { Ttl = parsed.GetValue(ttl) };
+            var settings = key.Settings(parsed) with { Ttl = parsed.GetValue(ttl), ContentType = parsed.GetValue(type) };
             if (parsed.GetValue(ifAbsent) && write.IsAny(parsed)) throw new UsageException("--if-absent cannot be combined with --context, --blind or --if-unchanged");
             var context = parsed.GetValue(ifAbsent) ? DynamoContext.None : await write.ContextAsync(parsed, dynamo, key.Key(parsed), settings, cancellation);
             var putting = parsed.GetValue(ifAbsent) ? dynamo.PutIfAbsentAsync(key.Key(parsed), bytes, settings, cancellation)

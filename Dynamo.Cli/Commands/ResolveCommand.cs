@@ -41,7 +41,9 @@ internal static class ResolveCommand
     public static async Task PutAsync(DynamoClient dynamo, KeyOptions key, ParseResult parsed, GetResult got, int chosen, TimeSpan? ttl, CancellationToken cancellation)
     {
         if (chosen < 1 || chosen > got.Values.Count) throw new UsageException($"the sibling number must be between 1 and {got.Values.Count} (got {chosen})");
-        var put = await dynamo.PutAsync(key.Key(parsed), got.Values[chosen - 1], got.Context, key.Settings(parsed) with { Ttl = ttl }, cancellation);
+        var (type, encoding, _) = got.Metadata[chosen - 1];
+        var settings = key.Settings(parsed) with { Ttl = ttl, ContentType = type, ContentEncoding = encoding };
+        var put = await dynamo.PutAsync(key.Key(parsed), got.Values[chosen - 1], got.Context, settings, cancellation);
         Receipt.Print(key.KeyText(parsed), put, "resolved", parsed.GetValue(key.Json));
     }
 
@@ -50,6 +52,7 @@ internal static class ResolveCommand
     {
         Console.Out.WriteLine($"{got.Values.Count} siblings, written concurrently:");
         for (var i = 0; i < got.Values.Count; i++) Console.Out.WriteLine($"  {i + 1}) {TerminalText.Value(got.Values[i])}");
+        DataText.PrintExpiry(got);
     }
 
     /// <returns>Null: all stay. So they do after Ctrl-C.</returns>

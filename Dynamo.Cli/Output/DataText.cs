@@ -37,7 +37,32 @@ internal static class DataText
             json.WriteEndArray();
         }
         json.WriteString("context", got.Context.ToString());
+        if (got.DataTtl is { } ttl) json.WriteNumber("dataTtlMs", (long)ttl.TotalMilliseconds);
+        if (got.Metadata.All(ValueMetadata.None.Equals)) return;
+        json.WriteStartArray("metadata");
+        foreach (var metadata in got.Metadata) Write(json, metadata);
+        json.WriteEndArray();
     });
+
+    /// <summary>Prints the remaining TTLs on standard error, so that standard output holds only the values.</summary>
+    public static void PrintExpiry(GetResult got)
+    {
+        TimeSpan?[] ttls = [.. got.Metadata.Select(value => value.Ttl), .. got.Data.Select(_ => got.DataTtl)];
+        for (var i = 0; i < ttls.Length; i++)
+        {
+            var sibling = ttls.Length > 1 ? $"sibling {i + 1} " : "";
+            if (ttls[i] is { } ttl) Console.Error.WriteLine($"{sibling}expires in {Human.Duration(ttl)}");
+        }
+    }
+
+    private static void Write(Utf8JsonWriter json, ValueMetadata metadata)
+    {
+        json.WriteStartObject();
+        if (metadata.ContentType is { } type) json.WriteString("contentType", type);
+        if (metadata.ContentEncoding is { } encoding) json.WriteString("contentEncoding", encoding);
+        if (metadata.Ttl is { } ttl) json.WriteNumber("ttlMs", (long)ttl.TotalMilliseconds);
+        json.WriteEndObject();
+    }
 
     private static string OnOneLine(DynamoData data) => data switch
     {

@@ -9,7 +9,7 @@ namespace Dynamo.Cli.Output;
 /// <summary>One JSON object on one line of standard output.</summary>
 internal static class JsonLine
 {
-    private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    public static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static void Print(Action<Utf8JsonWriter> write) => Console.Out.WriteLine(Of(write));
 

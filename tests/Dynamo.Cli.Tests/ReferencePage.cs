@@ -19,9 +19,12 @@ internal static class ReferencePage
         |---|---|
         | 0 | Success |
         | 1 | Key not found, or a verification failed |
-        | 2 | Usage error |
+        | 2 | Usage error, or bad lines in an import |
         | 3 | The cluster could not complete the request |
         | 4 | The condition of a conditional write failed |
+
+        At a terminal, control characters in values are printed as `\x1b`; pipes and files get them unchanged. `list`
+        prints binary keys as `0x…`, for `get --hex`. For keys of any kind, use `list --hex` or `--json`.
         """;
 
     public static string Of(RootCommand root)

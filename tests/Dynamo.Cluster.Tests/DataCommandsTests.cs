@@ -22,7 +22,7 @@ public sealed class ThreeNodes : IAsyncLifetime
 
 /// <summary>Data types, conditional puts, expiry and listing at the command line.</summary>
 [Collection(Crowd.Nodes)]
-public sealed class DataCommandsTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
+public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<ThreeNodes>
 {
     [Fact]
     public async Task Data_types_are_updated_and_shown()

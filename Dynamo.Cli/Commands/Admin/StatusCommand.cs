@@ -43,7 +43,7 @@ internal static class StatusCommand
         if (Changes.All(picture.Cluster) is { Length: > 0 } staged) Console.Out.WriteLine($"staged: {staged}; {Changes.Next}");
         foreach (var member in shown)
             foreach (var trouble in Troubles(picture.Statuses[member.Id])) Console.Out.WriteLine($"{member.Id}: {trouble}");
-        foreach (var (text, by) in picture.Warnings) Console.Out.WriteLine($"warning: {text} (says {string.Join(", ", by)})");
+        foreach (var (text, by) in picture.Warnings) Console.Out.WriteLine($"warning: {TerminalText.Line(text)} (says {string.Join(", ", by)})");
         foreach (var gone in picture.Gone) Console.Out.WriteLine($"gone: {gone.Id} ({Word(gone.Status)})");
     }
 

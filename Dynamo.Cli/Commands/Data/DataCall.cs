@@ -49,6 +49,7 @@ internal static class DataCall
             if (parsed.GetValue(key.Json)) DataText.PrintJson(key.KeyText(parsed), got);
             else if (!got.IsFound) key.PrintNotFound(parsed);
             else DataText.Print(got.Data[0]);
+            if (!parsed.GetValue(key.Json)) DataText.PrintExpiry(got);
             return got.IsFound ? ExitCodes.Done : ExitCodes.NotFound;
         });
         return command;

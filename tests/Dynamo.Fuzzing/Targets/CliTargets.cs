@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
+using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Commands;
 using Dynamo.Cli.Commands.Admin;
 using Dynamo.Cli.Commands.Data;
+using Dynamo.Cli.Input;
 using Dynamo.Cli.Local;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Shared;
@@ -37,6 +39,32 @@ internal static class CliTargets
     }, () => [ByteNotes.Text("""{"name":"dynamo","engine":"sqlite","nodes":[{"name":"n1","address":"127.0.0.1:7100","processId":7,"startedAt":8,"httpPort":8100}],"founders":["n1"],"settings":{"akka.loglevel":"INFO"}}""")])
     {
         Words = [.. new[] { "null", "[", "]", "{", "}", "..", "/", "\\u0000", "[::1]:1", "\"name\":\"..\"" }.Select(ByteNotes.Text)],
+    };
+
+    /// <summary>A file for `dynamo import`: an export, or rows with the key "id".</summary>
+    public static readonly Target ImportFiles = new("import-files", input =>
+    {
+        try
+        {
+            using var text = new TextInput(new MemoryStream(input));
+            var layout = new FileLayout(input.AsSpan().IndexOf("id"u8) < 0 ? null : "id");
+            var rows = new RecordReader(text, layout, _ => { }).Read().ToList();
+            return () => Target.Demand(rows.DistinctBy(row => row.Line).Count() == rows.Count, "a line number repeats");
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+    }, () => new[]
+    {
+        """{"key":{"base64":"/w=="},"value":"v","expires":"2030-01-01T00:00:00Z","siblings":[{"value":""}]}""",
+        """{"bucket":"b","key":"k","type":"map","value":[{"field":"f","type":"set","value":["a"]}]}""",
+        "bucket,key,value,type,contentType,contentEncoding,expires,siblings\nb,base64:/w==,'1,counter,,,,[]\n",
+        "title\r\nid;name\r\n1;\"a\"\"b\"\r\n", "{\"id\":1}\n{\"id\":\"\\ud83d\\ude00\"}",
+    }.Select(ByteNotes.Text))
+    {
+        FreeBytes = 2 << 20,
+        BytesPerByte = 5000,
     };
 
     private static readonly RootCommand Root = new("dynamo")

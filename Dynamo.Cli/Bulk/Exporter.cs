@@ -1,0 +1,51 @@
+using Dynamo.Cli.Shared;
+using Dynamo.Client;
+
+namespace Dynamo.Cli.Bulk;
+
+/// <summary>Lists keys, reads them concurrently, and writes them in listing order.</summary>
+internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Retry retry, int inFlight)
+{
+    // A value's size is unknown until it arrives, so each read is charged a decaying maximum of the recent ones.
+    private long _expectedBytes = 1 << 20;
+
+    public long Exported { get; private set; }
+
+    /// <param name="bucket">Null: all buckets.</param>
+    public async Task RunAsync(string? bucket, ReadOnlyMemory<byte> prefix, RecordWriter writer)
+    {
+        var window = new RequestWindow<KeyRecord?>(inFlight, record =>
+        {
+            if (record is null) return;
+            _expectedBytes = Math.Max(writer.Write(record), _expectedBytes * 15 / 16);
+            Exported++;
+        });
+        var buckets = bucket is null
+            ? await retry.RunAsync(() => dynamo.ListBucketsAsync(settings).ToListAsync().AsTask())
+            : [bucket];
+        foreach (var name in buckets.Order(StringComparer.Ordinal))
+        {
+            for (var listing = ListAsync(name, prefix, ""); listing is not null;)
+            {
+                var page = await listing;
+                listing = page.Next is { } next ? ListAsync(name, prefix, next) : null;
+                // Leave the client's completion thread before writing to the file.
+                await Task.Yield();
+                foreach (var key in page.Keys) await window.AddAsync(ReadAsync(key), _expectedBytes);
+            }
+        }
+        await window.DrainAsync();
+    }
+
+    private Task<ListPage> ListAsync(string bucket, ReadOnlyMemory<byte> prefix, string token) =>
+        retry.RunAsync(() => dynamo.ListPageAsync(bucket, prefix, token, settings: settings));
+
+    private async Task<KeyRecord?> ReadAsync(DynamoKey key)
+    {
+        var got = await retry.RunAsync(() => dynamo.GetAsync(key, settings));
+        if (!got.IsFound) return null;
+        return got.HasMetadata
+            ? KeyRecord.Of(key, got, DateTimeOffset.UtcNow)
+            : throw new FailedException("a node is too old to report expiry: upgrade all nodes before you export");
+    }
+}

@@ -1,0 +1,77 @@
+using Dynamo.Cli.Shared;
+using Dynamo.Client;
+
+namespace Dynamo.Cli.Bulk;
+
+/// <summary>Stores rows concurrently, but those of one key in order, so that its last row wins.</summary>
+/// <param name="store">Stores a record; false if it has expired.</param>
+internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, int maxErrors)
+{
+    private readonly Dictionary<DynamoKey, (long Line, Task Task)> _latest = [];
+
+    public long Imported { get; private set; }
+
+    public long Expired { get; private set; }
+
+    public long Failed { get; private set; }
+
+    /// <exception cref="InvalidDataException">The file is unreadable from some line on, or too many failed.</exception>
+    /// <exception cref="FailedException">The cluster is unavailable.</exception>
+    public async Task RunAsync(IEnumerable<Row> rows, Action<string> warn)
+    {
+        var window = new RequestWindow<(Row Row, bool IsStored)>(inFlight, end => Count(end.Row, end.IsStored, warn));
+        var line = 0L;
+        try
+        {
+            foreach (var row in rows)
+            {
+                if (Failed >= maxErrors) throw new InvalidDataException($"{Failed} lines failed (see --max-errors)");
+                line = row.Line;
+                await window.AddAsync(Start(row), row.Length);
+            }
+        }
+        catch (Exception e) when (e is InvalidDataException or IOException && line > 0)
+        {
+            await window.DrainAsync();
+            throw new InvalidDataException($"stopped after line {line}: {e.Message}", e);
+        }
+        await window.DrainAsync();
+    }
+
+    private Task<(Row, bool)> Start(Row row)
+    {
+        if (row.Record is not { } record) return Task.FromResult((row, false));
+        var task = StoreAsync(row, record, _latest.GetValueOrDefault(record.Key).Task ?? Task.CompletedTask);
+        _latest[record.Key] = (row.Line, task);
+        return task;
+    }
+
+    private async Task<(Row, bool)> StoreAsync(Row row, KeyRecord record, Task previous)
+    {
+        await previous;
+        try
+        {
+            return (row, await store(record));
+        }
+        catch (DynamoException e) when (Retry.IsTransient(e))
+        {
+            throw new FailedException($"stopped at line {row.Line}; it is safe to import again: {e.Message}");
+        }
+        catch (Exception e) when (e is DynamoException or BadRecordException)
+        {
+            return (row with { Error = e.Message }, false);
+        }
+    }
+
+    private void Count(Row row, bool isStored, Action<string> warn)
+    {
+        if (row.Record is { Key: var key } && _latest[key].Line == row.Line) _latest.Remove(key);
+        if (isStored) Imported++;
+        else if (row.Error is null) Expired++;
+        else
+        {
+            Failed++;
+            warn($"line {row.Line}: {row.Error}");
+        }
+    }
+}

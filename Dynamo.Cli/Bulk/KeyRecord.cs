@@ -1,0 +1,43 @@
+using Dynamo.Client;
+using Dynamo.Client.DataTypes;
+
+namespace Dynamo.Cli.Bulk;
+
+/// <summary>A key and everything it holds: one line of an import or export.</summary>
+/// <param name="Values">At least one.</param>
+internal sealed record KeyRecord(DynamoKey Key, IReadOnlyList<RecordValue> Values)
+{
+    public static KeyRecord Of(DynamoKey key, GetResult got, DateTimeOffset now) => new(key,
+    [
+        .. got.Data.Select(data => new RecordValue(default, data, Expires: now + got.DataTtl)),
+        .. got.Values.Zip(got.Metadata, (bytes, metadata) =>
+            new RecordValue(bytes, null, metadata.ContentType, metadata.ContentEncoding, now + metadata.Ttl)),
+    ]);
+}
+
+/// <summary>One sibling: a data type if <paramref name="Data"/> is set, otherwise <paramref name="Bytes"/>.</summary>
+internal sealed record RecordValue(
+    ReadOnlyMemory<byte> Bytes,
+    DynamoData? Data = null,
+    string? ContentType = null,
+    string? ContentEncoding = null,
+    DateTimeOffset? Expires = null);
+
+/// <summary>One record cannot be imported. The records after it are unaffected.</summary>
+internal sealed class BadRecordException(string message) : Exception(message);
+
+/// <summary>The field names of the export format, in JSON and CSV.</summary>
+internal static class Fields
+{
+    public const string Bucket = "bucket";
+    public const string Key = "key";
+    public const string Value = "value";
+    public const string Type = "type";
+    public const string ContentType = "contentType";
+    public const string ContentEncoding = "contentEncoding";
+    public const string Expires = "expires";
+    public const string Siblings = "siblings";
+
+    public static readonly string[] OfValue = [Value, Type, ContentType, ContentEncoding, Expires];
+    public static readonly string[] All = [Bucket, Key, .. OfValue, Siblings];
+}

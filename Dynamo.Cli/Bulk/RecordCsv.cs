@@ -1,0 +1,67 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using Dynamo.Cli.Input;
+using Dynamo.Client;
+using Dynamo.Client.DataTypes;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Cli.Bulk;
+
+/// <summary>The export format as CSV cells, in the order of <see cref="Fields.All"/>.</summary>
+internal static partial class RecordCsv
+{
+    private const string Binary = "base64:";
+
+    // What a spreadsheet may evaluate or convert (=1+1, 007, TRUE, SEPT2), and what looks like one of our escapes.
+    [GeneratedRegex(
+        @"^([^\p{L}{\[]|base64:|(true|false)\s*$|(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[-/., ]*\d)",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, -1)]
+    private static partial Regex NeedsApostrophe { get; }
+
+    public static string[] Write(KeyRecord record)
+    {
+        var first = record.Values[0];
+        var value = first.Data is { } data ? JsonValues.Serialize(j => DynamoJson.WriteValue(j, data)) : first.Bytes;
+        var siblings = record.Values.Count > 1 ? JsonValues.Serialize(j => RecordJson.WriteSiblings(j, record)) : null;
+        return
+        [
+            Escape(record.Key.Bucket), Escape(record.Key.Bytes.Span), Escape(value.Span), Escape(first.Data?.TypeName),
+            Escape(first.ContentType), Escape(first.ContentEncoding), Escape(RecordJson.FormatTime(first.Expires)),
+            Escape(siblings.Span),
+        ];
+    }
+
+    /// <param name="cell">Looks up a cell by its column's name.</param>
+    public static KeyRecord Read(Func<string, string> cell)
+    {
+        var type = Text(Fields.Type);
+        var first = new RecordValue(
+            type is null ? Bytes(Fields.Value) : default,
+            type is null ? null : JsonValues.Parse(Text(Fields.Value) ?? "null", json => json.Data(type)),
+            Text(Fields.ContentType),
+            Text(Fields.ContentEncoding),
+            RecordJson.ParseTime(Text(Fields.Expires)));
+        var siblings = Text(Fields.Siblings) is { } array ? JsonValues.Parse(array, RecordJson.ReadSiblings) : [];
+        var key = new DynamoKey(Bytes(Fields.Key), Text(Fields.Bucket) ?? StorageKey.DefaultBucket);
+        return new KeyRecord(key, [first, .. siblings]);
+
+        string? Text(string column) => Bytes(column) is [_, ..] bytes ? Encoding.UTF8.GetString(bytes) : null;
+
+        byte[] Bytes(string column) => Unescape(cell(column), column);
+    }
+
+    private static string Escape(string? text) => Escape(Encoding.UTF8.GetBytes(text ?? ""));
+
+    private static string Escape(ReadOnlySpan<byte> bytes)
+    {
+        var text = Encoding.UTF8.GetString(bytes);
+        if (!Utf8.IsValid(bytes) || text.Any(c => c == TextInput.Undecodable || (char.IsControl(c) && c != '\n')))
+            return Binary + Convert.ToBase64String(bytes);
+        return NeedsApostrophe.IsMatch(text) ? $"'{text}" : text;
+    }
+
+    private static byte[] Unescape(string cell, string column) => cell.StartsWith(Binary, StringComparison.Ordinal)
+        ? JsonValues.Base64(cell[Binary.Length..], $"the {column}")
+        : Encoding.UTF8.GetBytes(cell.StartsWith('\'') ? cell[1..] : cell);
+}

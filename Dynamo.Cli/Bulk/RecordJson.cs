@@ -1,0 +1,87 @@
+using System.Globalization;
+using System.Text.Json;
+using Dynamo.Client;
+using Dynamo.Client.DataTypes;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Cli.Bulk;
+
+/// <summary>The export format as JSON. A key's first value is inline, and any others are in "siblings".</summary>
+internal static class RecordJson
+{
+    private static readonly string[] TimeFormats =
+        ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
+
+    public static void Write(Utf8JsonWriter json, KeyRecord record)
+    {
+        json.WriteStartObject();
+        json.WriteString(Fields.Bucket, record.Key.Bucket);
+        json.WritePropertyName(Fields.Key);
+        DynamoJson.WriteBytes(json, record.Key.Bytes.Span);
+        WriteValue(json, record.Values[0]);
+        if (record.Values.Count > 1)
+        {
+            json.WritePropertyName(Fields.Siblings);
+            WriteSiblings(json, record);
+        }
+        json.WriteEndObject();
+    }
+
+    public static KeyRecord Read(JsonElement json)
+    {
+        var first = ReadValue(json, Fields.All);
+        var bucket = json.Text(Fields.Bucket) ?? StorageKey.DefaultBucket;
+        var siblings = json.Optional(Fields.Siblings) is { } array ? ReadSiblings(array) : [];
+        return new KeyRecord(new DynamoKey(json.Required(Fields.Key).Bytes("the key"), bucket), [first, .. siblings]);
+    }
+
+    public static void WriteSiblings(Utf8JsonWriter json, KeyRecord record)
+    {
+        json.WriteStartArray();
+        foreach (var value in record.Values.Skip(1))
+        {
+            json.WriteStartObject();
+            WriteValue(json, value);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+    }
+
+    public static RecordValue[] ReadSiblings(JsonElement json) =>
+        [.. json.Items(Fields.Siblings).Select(sibling => ReadValue(sibling, Fields.OfValue))];
+
+    public static string? FormatTime(DateTimeOffset? time) => time?.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ");
+
+    public static DateTimeOffset? ParseTime(string? text) =>
+        text is null ? null
+        : DateTimeOffset.TryParseExact(text, TimeFormats, null, DateTimeStyles.AssumeUniversal, out var time) ? time
+        : throw new BadRecordException($"expires must be a time with a zone, as 2030-01-31T12:00:00Z (got '{text}')");
+
+    private static void WriteValue(Utf8JsonWriter json, RecordValue value)
+    {
+        json.WritePropertyName(Fields.Value);
+        if (value.Data is { } data)
+        {
+            DynamoJson.WriteValue(json, data);
+            json.WriteString(Fields.Type, data.TypeName);
+        }
+        else DynamoJson.WriteBytes(json, value.Bytes.Span);
+        if (value.ContentType is { } type) json.WriteString(Fields.ContentType, type);
+        if (value.ContentEncoding is { } encoding) json.WriteString(Fields.ContentEncoding, encoding);
+        if (FormatTime(value.Expires) is { } time) json.WriteString(Fields.Expires, time);
+    }
+
+    private static RecordValue ReadValue(JsonElement json, string[] known)
+    {
+        var type = json.Text(Fields.Type);
+        if (json.EnumerateObject().Select(f => f.Name).FirstOrDefault(name => !known.Contains(name)) is { } unknown)
+            throw new BadRecordException($"unknown field \"{unknown}\": unless this is an export, pass --key FIELD");
+        var value = json.Required(Fields.Value);
+        return new RecordValue(
+            type is null ? value.Bytes("the value") : default,
+            type is null ? null : value.Data(type),
+            json.Text(Fields.ContentType),
+            json.Text(Fields.ContentEncoding),
+            ParseTime(json.Text(Fields.Expires)));
+    }
+}

@@ -1,0 +1,70 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using CsvHelper;
+using Dynamo.Cli.Output;
+
+namespace Dynamo.Cli.Bulk;
+
+/// <summary>Writes records in the export format. Disposing it flushes, and leaves the stream open.</summary>
+internal abstract class RecordWriter : IDisposable
+{
+    private const int BufferBytes = 64 << 10;
+
+    public static RecordWriter Create(Stream output, string format) =>
+        format == FileFormat.Csv ? new Csv(output) : new JsonLines(output);
+
+    /// <returns>The approximate size of the record in bytes.</returns>
+    public abstract long Write(KeyRecord record);
+
+    public abstract void Dispose();
+
+    private sealed class JsonLines(Stream output) : RecordWriter
+    {
+        private readonly ArrayBufferWriter<byte> _buffer = new();
+
+        public override long Write(KeyRecord record)
+        {
+            using var json = new Utf8JsonWriter(_buffer, JsonLine.Options);
+            RecordJson.Write(json, record);
+            json.Flush();
+            _buffer.Write("\n"u8);
+            if (_buffer.WrittenCount >= BufferBytes) Flush();
+            return json.BytesCommitted;
+        }
+
+        public override void Dispose() => Flush();
+
+        private void Flush()
+        {
+            output.Write(_buffer.WrittenSpan);
+            _buffer.ResetWrittenCount();
+        }
+    }
+
+    private sealed class Csv : RecordWriter
+    {
+        private readonly CsvWriter _csv;
+
+        public Csv(Stream output)
+        {
+            // With a BOM, which Excel needs to recognize UTF-8.
+            var text = new StreamWriter(output, Encoding.UTF8, BufferBytes, leaveOpen: true);
+            _csv = new CsvWriter(text, CultureInfo.InvariantCulture);
+            WriteRow(Fields.All);
+        }
+
+        public override long Write(KeyRecord record) => WriteRow(RecordCsv.Write(record));
+
+        public override void Dispose() => _csv.Dispose();
+
+        private long WriteRow(string[] cells)
+        {
+            // Spreadsheets may split at semicolons too.
+            foreach (var cell in cells) _csv.WriteField(cell, shouldQuote: cell.AsSpan().ContainsAny(",;\"\n "));
+            _csv.NextRecord();
+            return cells.Sum(cell => cell.Length);
+        }
+    }
+}

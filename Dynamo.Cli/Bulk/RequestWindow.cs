@@ -1,0 +1,35 @@
+namespace Dynamo.Cli.Bulk;
+
+/// <summary>Bounds concurrent operations by count and size, and consumes their results in order.</summary>
+internal sealed class RequestWindow<T>(int maxCount, Action<T> consume)
+{
+    private const long MaxBytes = 8 << 20;
+    private readonly Queue<(Task<T> Task, long Bytes)> _pending = new();
+    private long _bytes;
+
+    /// <summary>Adds a running operation, and waits until there is room for another.</summary>
+    public async ValueTask AddAsync(Task<T> task, long bytes)
+    {
+        _pending.Enqueue((task, bytes));
+        _bytes += bytes;
+        while (_pending.TryPeek(out var oldest)
+            && (oldest.Task.IsCompleted || _pending.Count >= maxCount || _bytes >= MaxBytes))
+            await ConsumeOldestAsync();
+    }
+
+    public async Task DrainAsync()
+    {
+        while (_pending.Count > 0) await ConsumeOldestAsync();
+    }
+
+    private async ValueTask ConsumeOldestAsync()
+    {
+        var (task, bytes) = _pending.Dequeue();
+        _bytes -= bytes;
+        var mustWait = !task.IsCompleted;
+        var result = await task;
+        // The caller blocks on file I/O, so leave the thread on which the client completes its requests.
+        if (mustWait) await Task.Yield();
+        consume(result);
+    }
+}

@@ -1,0 +1,28 @@
+using Dynamo.Client;
+
+namespace Dynamo.Cli.Bulk;
+
+/// <summary>Retries with backoff, so that a long job outlasts a node failure or an overload.</summary>
+/// <param name="limit">No attempt starts later than this after the first.</param>
+internal sealed class Retry(TimeSpan limit, CancellationToken cancellation)
+{
+    public async Task<T> RunAsync<T>(Func<Task<T>> attempt)
+    {
+        var deadline = Environment.TickCount64 + limit.TotalMilliseconds;
+        for (var pauseMs = 50; ; pauseMs = Math.Min(2 * pauseMs, 2000))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            try
+            {
+                return await attempt();
+            }
+            catch (DynamoException e) when (IsTransient(e) && Environment.TickCount64 + pauseMs < deadline)
+            {
+                await Task.Delay(Random.Shared.Next(pauseMs / 2, pauseMs), cancellation);
+            }
+        }
+    }
+
+    public static bool IsTransient(DynamoException error) =>
+        error is DynamoUnavailableException or DynamoQuorumException or DynamoOverloadedException;
+}

@@ -1,0 +1,47 @@
+using System.CommandLine;
+using System.Text;
+using Dynamo.Cli.Bulk;
+using Dynamo.Cli.Output;
+using Dynamo.Cli.Shared;
+
+namespace Dynamo.Cli.Commands;
+
+/// <summary>`dynamo export`.</summary>
+internal static class ExportCommand
+{
+    public static Command Create()
+    {
+        var file = new Argument<string>("file")
+        {
+            Description = "The file to write, compressed if it ends in .gz; '-' is standard output.",
+            DefaultValueFactory = _ => "-",
+        };
+        var bucket = new Option<string?>("--bucket") { Description = "Only this bucket. Default: all." };
+        var prefix = new Option<string?>("--prefix") { Description = "Only keys that begin with this text." };
+        var bulk = new BulkOptions();
+        const string description = "Writes keys and values as JSON Lines or CSV. See docs/import-export.md.";
+        var command = bulk.AddTo(new Command("export", description) { file, bucket, prefix });
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var path = parsed.GetValue(file)!;
+            var retry = new Retry(bulk.Timeout(parsed), cancellation);
+            var dynamo = await bulk.ConnectAsync(parsed, cancellation);
+            var exporter = new Exporter(dynamo, bulk.Settings(parsed), retry, bulk.InFlight(parsed));
+            await ExportFile.WriteAsync(path, async output =>
+            {
+                await using var progress = path == "-" && !Console.IsOutputRedirected
+                    ? null
+                    : new LiveLine(() => $"exporting: {exporter.Exported:n0} keys", logs: true);
+                using var writer = RecordWriter.Create(output, bulk.Format(parsed, path) ?? FileFormat.JsonLines);
+                var start = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
+                await exporter.RunAsync(parsed.GetValue(bucket), start, writer);
+            });
+            // Standard output may carry the data.
+            await (path != "-" && bulk.IsJson(parsed) ? Console.Out : Console.Error).WriteLineAsync(bulk.IsJson(parsed)
+                ? JsonLine.Of(json => json.WriteNumber("exported", exporter.Exported))
+                : $"keys: {exporter.Exported} exported");
+            return ExitCodes.Done;
+        });
+        return command;
+    }
+}

@@ -1,0 +1,159 @@
+using System.CommandLine;
+using Dynamo.Cli.Bulk;
+using Dynamo.Cli.Input;
+using Dynamo.Cli.Options;
+using Dynamo.Cli.Output;
+using Dynamo.Cli.Shared;
+using Dynamo.Cli.Shell;
+using Dynamo.Client;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Cli.Commands;
+
+/// <summary>`dynamo import`.</summary>
+internal sealed class ImportCommand
+{
+    private readonly Argument<string[]> _files = new("files")
+    {
+        Description = "The files, plain or gzip. '-' or none: standard input.",
+    };
+
+    private readonly Option<string?> _key =
+        Text("--key", "The field or column that holds the key. Omit it for files from 'dynamo export'.");
+
+    private readonly Option<string?> _value =
+        Text("--value", "With --key: the field or column to store. Default: the whole row, as JSON.");
+
+    private readonly Option<string?> _bucket = Text("--bucket", "The bucket. Default: the exported one, or 'default'.");
+
+    private readonly Option<string?> _delimiter =
+        Text("--delimiter", "The CSV delimiter. Comma, semicolon, tab and vertical bar are detected.");
+
+    private readonly Option<string?> _encoding =
+        Text("--encoding", "A legacy encoding, such as windows-1252. UTF-8 and UTF-16 are detected.");
+
+    private readonly Option<TimeSpan?> _ttl =
+        CommandLine.Ttl("Time to live of values without an expiry. Default: the bucket's with --key, else never.");
+
+    private readonly Option<int> _maxErrors = new("--max-errors")
+    {
+        Description = "Stop after this many failed lines.",
+        DefaultValueFactory = _ => 100,
+    };
+
+    private readonly Option<int?> _w = CommandLine.Number("--w", "Write quorum.");
+    private readonly BulkOptions _bulk = new();
+
+    public static Command Create() => new ImportCommand().Build();
+
+    private static Option<string?> Text(string name, string description) => new(name) { Description = description };
+
+    private Command Build()
+    {
+        const string description = "Stores JSON Lines or CSV, replacing existing values. See docs/import-export.md.";
+        var command = new Command("import", description)
+        {
+            _files, _key, _value, _bucket, _delimiter, _encoding, _ttl, _maxErrors, _w,
+        };
+        _bulk.AddTo(command).SetAction(RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        var files = parsed.GetValue(_files) is [_, ..] given ? given : ["-"];
+        if (UsageError(parsed, files) is { } error) throw new UsageException(error);
+        var settings = _bulk.Settings(parsed) with
+        {
+            W = parsed.GetValue(_w),
+            Ttl = parsed.GetValue(_ttl) ?? (parsed.GetValue(_key) is null ? TimeSpan.Zero : null),
+        };
+        var replacer = new KeyReplacer(await _bulk.ConnectAsync(parsed, cancellation), settings);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var retry = new Retry(_bulk.Timeout(parsed), stop.Token);
+        var importer = new Importer(
+            record => retry.RunAsync(() => replacer.ReplaceAsync(record)),
+            _bulk.InFlight(parsed),
+            parsed.GetValue(_maxErrors));
+        try
+        {
+            // A blocked read of a pipe cannot be cancelled.
+            foreach (var path in files)
+                await Task.Run(() => ImportAsync(parsed, path, importer), cancellation).WaitAsync(cancellation);
+        }
+        catch when (importer.Imported > 0)
+        {
+            PrintSummary(parsed, importer);
+            throw;
+        }
+        finally
+        {
+            // In a shell, pending retries must not write during later commands.
+            await stop.CancelAsync();
+        }
+        PrintSummary(parsed, importer);
+        return importer.Failed > 0 ? ExitCodes.BadUsage : ExitCodes.Done;
+    }
+
+    private string? UsageError(ParseResult parsed, string[] files)
+    {
+        if (files.Contains("-") && (Connections.AreKept || !Console.IsInputRedirected))
+            return Connections.AreKept ? "in a shell, import needs a file" : "name a file to import, or pipe one in";
+        if (Array.Find(files, path => path != "-" && !File.Exists(path)) is { } missing)
+            return Directory.Exists(missing) ? $"'{missing}' is a directory" : $"there is no file '{missing}'";
+        if (parsed.GetValue(_value) is not null && parsed.GetValue(_key) is null) return "--value requires --key";
+        if (parsed.GetValue(_delimiter) is not (null or [not ('"' or '\r' or '\n')]))
+            return "--delimiter must be one character, and not a quote or line end";
+        if (parsed.GetValue(_maxErrors) is < 1 and var max) return $"--max-errors must be at least 1 (got {max})";
+        return parsed.GetValue(_bucket) is { } bucket ? StorageKey.WhyNotBucket(bucket) : null;
+    }
+
+    private async Task ImportAsync(ParseResult parsed, string path, Importer importer)
+    {
+        var name = path == "-" ? "standard input" : path;
+        var encoding = parsed.GetValue(_encoding) is { } given ? TextInput.EncodingNamed(given) : null;
+        var layout = new FileLayout(
+            parsed.GetValue(_key), parsed.GetValue(_value), _bulk.Format(parsed, path), parsed.GetValue(_delimiter));
+        try
+        {
+            // On Windows, a spreadsheet may still have the file open.
+            await using var source = path == "-"
+                ? Console.OpenStandardInput()
+                : File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            using var input = new TextInput(source, encoding);
+            await using var progress =
+                new LiveLine(() => $"importing: {importer.Imported:n0} records{input.Progress: (0 %)}", logs: true);
+            var rows = new RecordReader(input, layout, Warn).Read();
+            await importer.RunAsync(parsed.GetValue(_bucket) is { } bucket ? IntoBucket(rows, bucket) : rows, Warn);
+        }
+        catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            throw new UsageException($"{name}: {e.Message}");
+        }
+        catch (FailedException e)
+        {
+            throw new FailedException($"{name}: {e.Message}");
+        }
+
+        void Warn(string message) => LiveLine.Warn($"{name}: {message}");
+    }
+
+    // Equal keys of different buckets would overwrite each other.
+    private static IEnumerable<Row> IntoBucket(IEnumerable<Row> rows, string bucket)
+    {
+        string? source = null;
+        return rows.Select(row => row.Record is not { Key: var key } record ? row
+            : key.Bucket == (source ??= key.Bucket)
+                ? row with { Record = record with { Key = new DynamoKey(key.Bytes, bucket) } }
+                : throw new InvalidDataException($"--bucket would merge the buckets '{source}' and '{key.Bucket}'"));
+    }
+
+    private void PrintSummary(ParseResult parsed, Importer done) => Console.Out.WriteLine(_bulk.IsJson(parsed)
+        ? JsonLine.Of(json =>
+        {
+            json.WriteNumber("imported", done.Imported);
+            json.WriteNumber("expired", done.Expired);
+            json.WriteNumber("failed", done.Failed);
+        })
+        : $"records: {done.Imported} imported, {done.Expired} expired, {done.Failed} failed");
+}

@@ -1,0 +1,76 @@
+using System.Text;
+using Dynamo.Cli.Bulk;
+using Dynamo.Cli.Input;
+using Dynamo.Client;
+using Dynamo.Client.DataTypes;
+
+namespace Dynamo.Cli.Tests;
+
+public sealed class ExportFormatTests
+{
+    private static readonly byte[][] Pieces =
+    [
+        [0xFF],
+        .. "a|'|\"|,|;| |\n|\r|\t|\0|\e|\u009b|\u007f|=|7|base64:|\\|ä|😀|\uFEFF|\uFFFD|\uFFFF|\u2028|#|{"
+            .Split('|').Select(Encoding.UTF8.GetBytes),
+    ];
+
+    [Theory]
+    [InlineData(FileFormat.JsonLines)]
+    [InlineData(FileFormat.Csv)]
+    public void Any_record_survives_export_and_import(string format)
+    {
+        var random = new Random(1);
+        var records = Enumerable.Range(0, 2000).Select(i => new KeyRecord(
+            new DynamoKey(Bytes(1), i % 2 == 0 ? "=b\e" : "default"),
+            [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => Value())])).ToArray();
+        var file = new MemoryStream();
+        using (var writer = RecordWriter.Create(file, format))
+            foreach (var record in records) writer.Write(record);
+
+        Assert.DoesNotContain(Encoding.UTF8.GetString(file.ToArray()), c => char.IsControl(c) && c is not ('\r' or '\n'));
+        using var input = new TextInput(new MemoryStream(file.ToArray()));
+        var rows = new RecordReader(input, new FileLayout(), Assert.Fail).Read().ToArray();
+        Assert.All(rows, row => Assert.Null(row.Error));
+        Assert.Equal(records.SelectMany(Flatten), rows.SelectMany(row => Flatten(row.Record!)));
+
+        byte[] Bytes(int min = 0) => [.. random.GetItems(Pieces, random.Next(min, 4)).SelectMany(piece => piece)];
+
+        RecordValue Value() => random.Next(6) switch
+        {
+            0 => new(default, new CounterData(-random.NextInt64())),
+            1 => new(default, new RegisterData(Bytes())),
+            2 => new(default, new MapData(new Dictionary<DynamoField, DynamoData>
+            {
+                [new("x", DynamoFieldType.Set)] = new SetData([Bytes(), Bytes()]),
+                [new("x", DynamoFieldType.Flag)] = new FlagData(true),
+            })),
+            3 => new(Bytes(), null, "text/plain; a=\"b\"", "gzip", DateTimeOffset.FromUnixTimeMilliseconds(random.Next())),
+            _ => new(Bytes()),
+        };
+
+        static IEnumerable<(DynamoKey, string, RecordValue)> Flatten(KeyRecord record) =>
+            record.Values.Select(v => (record.Key, Convert.ToHexString(v.Bytes.Span), v with { Bytes = default }));
+    }
+
+    [Theory]
+    [InlineData("'", "=1+1", "+49 30", "-1", "@A1", " =1", "007", "1E5", "1/2", "$5", "TRUE", "SEPT2", "Mar 1", "#N/A")]
+    [InlineData("", "cart:1", "Zoë", "{\"a\":1}", "")]
+    public void Cells_stay_text_in_a_spreadsheet(string prefix, params string[] values) => Assert.All(values, value =>
+        Assert.Equal(prefix + value, RecordCsv.Write(new KeyRecord("k", [new(Encoding.UTF8.GetBytes(value))]))[2]));
+
+    [Fact]
+    public async Task A_failed_export_keeps_the_old_file()
+    {
+        var folder = Directory.CreateTempSubdirectory();
+        var path = Path.Combine(folder.FullName, "all.jsonl");
+        await File.WriteAllTextAsync(path, "old");
+        await Assert.ThrowsAsync<TimeoutException>(() => ExportFile.WriteAsync(path, output =>
+        {
+            output.Write("new"u8);
+            throw new TimeoutException();
+        }));
+        Assert.Equal("old", await File.ReadAllTextAsync(Assert.Single(folder.GetFiles()).FullName));
+        folder.Delete(recursive: true);
+    }
+}

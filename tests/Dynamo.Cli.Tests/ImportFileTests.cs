@@ -1,0 +1,109 @@
+using System.IO.Compression;
+using System.Text;
+using Dynamo.Cli.Bulk;
+using Dynamo.Cli.Input;
+
+namespace Dynamo.Cli.Tests;
+
+/// <summary>Files as people save them give the clean result, or an error that names the cause.</summary>
+public sealed class ImportFileTests
+{
+    private static readonly FileLayout ById = new(Key: "id");
+    private static readonly string[] Clean = ["""007={"id":"007","name":"Zoë"}""", """8={"id":"8","name":"a,b"}"""];
+
+    [Theory]
+    [InlineData("id,name\n007,Zoë\n8,\"a,b\"")]
+    [InlineData("id;name\r\n007;Zoë\r\n\r\n;\r\n8;a,b\r\n")]
+    [InlineData("id\tname\r007\tZoë\r8\ta,b\r")]
+    [InlineData("id, \"name\"\n007, Zoë\n8, \"a,b\"")]
+    [InlineData("sep=|\nid|name\n007|Zoë\n8|a,b\n")]
+    [InlineData("Customers, by id\n;;\n id ;name;\n007;Zoë;\n8;a,b;\n")]
+    [InlineData("id\n;id;name\n;007;Zoë\n;8;a,b\n")]
+    [InlineData("\n {\"id\":\"007\",\"name\":\"Zoë\"}\r\n\r\n\uFEFF{\"id\":\"8\",\"name\":\"a,b\"}")]
+    public void Layouts_and_encodings_give_the_same_records(string text)
+    {
+        foreach (var encoding in (Encoding[])[Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode])
+        {
+            byte[] marked = [.. encoding.Preamble, .. encoding.GetBytes(text)];
+            Assert.All([encoding.GetBytes(text), marked, Gzip(marked)], file => Assert.Equal(Clean, Read(file, ById)));
+        }
+    }
+
+    [Fact]
+    public void A_legacy_encoding_is_never_guessed()
+    {
+        var file = Encoding.Latin1.GetBytes("id,name\n007,Zoë\n8,\"a,b\"");
+        Assert.StartsWith("2: not valid utf-8", Read(file, ById)[0]);
+        Assert.Equal(Clean, Read(file, ById, TextInput.EncodingNamed("windows-1252")));
+    }
+
+    [Theory]
+    [InlineData("ID,v\n1,'=x \n", "1='=x ")]
+    [InlineData("""{"id":12345678901234567890,"v":"a\n"}""", "12345678901234567890=a\n")]
+    [InlineData("""{"id":"k","v":{"a": 1.10}}""", """k={"a": 1.10}""")]
+    public void One_field_is_stored_unchanged(string text, string record) =>
+        Assert.Equal([record], Read(Encoding.UTF8.GetBytes(text), new FileLayout("id", "v")));
+
+    [Theory]
+    [InlineData("id,v\r\n1,\"a\r\nb\"\r\n\r\n2\r\n3,c", "5: expected 2 cells as in the header (got 1)")]
+    [InlineData("id,v\n1,a,b\n2,a\n3,a", "2: expected 2 cells")]
+    [InlineData("id,v\n1,a\n,b\n3,a", "3: the key is empty")]
+    [InlineData("id,v\n1,a\nid,v\n3,a", "3: this repeats the header")]
+    [InlineData("id,v\n1,a\n2,a\n3,\"a\n4,a\n", "4: a quote is misplaced or not closed")]
+    [InlineData("{\"id\":1}\n\n{\"id\":2\n{\"id\":3}", "3: invalid JSON")]
+    [InlineData("{\"id\":1}\n{\"id\":\"\\ud800\"}\n{\"id\":3}", "2: invalid JSON")]
+    [InlineData("{\"id\":1}\n{\"id\":2,\"id\":4}\n{\"id\":3}", "2: invalid JSON")]
+    [InlineData("{\"id\":1}\n{\"id\":null}\n{\"id\":3}", "2: the field \"id\" is missing")]
+    [InlineData("{\"id\":1}\n7\n{\"id\":3}", "2: expected a JSON object")]
+    public void A_bad_line_is_reported_by_number_and_the_others_are_read(string text, string error)
+    {
+        var rows = Read(Encoding.UTF8.GetBytes(text), ById);
+        Assert.Equal(3, rows.Length);
+        Assert.StartsWith(error, Assert.Single(rows, row => !row.Contains("={")));
+    }
+
+    [Theory]
+    [InlineData("""{"key":"k","value":"v","ttl":5}""", "unknown field \"ttl\"")]
+    [InlineData("""{"key":"k","value":{"base64":"!"}}""", "not valid base64")]
+    [InlineData("""{"key":"k","value":1.5,"type":"counter"}""", "64-bit integer")]
+    [InlineData("""{"key":"k","value":"v","expires":"2030-01-01T00:00:00"}""", "a time with a zone")]
+    [InlineData("""{"key":"k","value":"v","bucket":""}""", "a bucket name")]
+    public void The_export_format_is_strict(string line, string error) =>
+        Assert.Contains(error, Assert.Single(Read(Encoding.UTF8.GetBytes(line), new FileLayout())));
+
+    [Theory]
+    [InlineData("[{\"id\":1}]", "id", "a JSON array")]
+    [InlineData("{\n  \"id\": 1\n}", "id", "indented JSON")]
+    [InlineData("PK\u0003\u0004", "id", "workbook")]
+    [InlineData("no;name\n1;a", "id", "there is no column 'id'; line 1 has: no, name")]
+    [InlineData("id,a,a\n1,2,3", "id", "the column 'a' twice")]
+    [InlineData("key,value\n1,'a", null, "name the key column with --key")]
+    public void A_file_of_the_wrong_kind_is_refused(string text, string? key, string error) => Assert.Contains(
+        error, Assert.Throws<InvalidDataException>(() => Read(Encoding.UTF8.GetBytes(text), new(key))).Message);
+
+    [Fact]
+    public void An_endless_line_does_not_exhaust_memory()
+    {
+        var file = new byte[65 << 20];
+        Array.Fill(file, (byte)'{');
+        Assert.Contains("exceeds 64 MiB", Assert.Throws<InvalidDataException>(() => Read(file, ById)).Message);
+    }
+
+    private static string[] Read(byte[] file, FileLayout layout, Encoding? encoding = null)
+    {
+        using var input = new TextInput(new MemoryStream(file), encoding);
+        return
+        [
+            .. new RecordReader(input, layout, _ => { }).Read().Select(row => row.Record is { } record
+                ? $"{record.Key}={Encoding.UTF8.GetString(record.Values[0].Bytes.Span)}"
+                : $"{row.Line}: {row.Error}"),
+        ];
+    }
+
+    private static byte[] Gzip(byte[] bytes)
+    {
+        var packed = new MemoryStream();
+        using (var gzip = new GZipStream(packed, CompressionLevel.Fastest)) gzip.Write(bytes);
+        return packed.ToArray();
+    }
+}

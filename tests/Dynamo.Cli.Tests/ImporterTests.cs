@@ -1,0 +1,58 @@
+using Dynamo.Cli.Bulk;
+using Dynamo.Cli.Shared;
+using Dynamo.Client;
+
+namespace Dynamo.Cli.Tests;
+
+public sealed class ImporterTests
+{
+    [Theory]
+    [InlineData("a b c d e", 1, 3)]
+    [InlineData("a a b a a", 1, 2)]
+    [InlineData("a b c d e", 8 << 20, 1)]
+    public async Task Concurrency_is_limited_by_count_key_and_size(string keys, int length, int expected)
+    {
+        var (gate, started) = (new TaskCompletionSource<bool>(), 0);
+        var importer = new Importer(Store, inFlight: 3, maxErrors: 1);
+        var running = importer.RunAsync(Rows(keys, length), Assert.Fail);
+        Assert.Equal(expected, started);
+        gate.SetResult(true);
+        await running;
+        Assert.Equal(5, importer.Imported);
+
+        Task<bool> Store(KeyRecord record)
+        {
+            Interlocked.Increment(ref started);
+            return gate.Task;
+        }
+    }
+
+    [Fact]
+    public async Task Rejected_lines_are_reported_up_to_the_limit()
+    {
+        var warnings = new List<string>();
+        var importer = new Importer(_ => throw new DynamoBadRequestException("too large"), inFlight: 3, maxErrors: 2);
+        var error = await Assert.ThrowsAsync<InvalidDataException>(() => importer.RunAsync(Rows("a b c"), warnings.Add));
+        Assert.Equal(["line 1: too large", "line 2: too large"], warnings);
+        Assert.StartsWith("stopped after line 2", error.Message);
+    }
+
+    [Fact]
+    public async Task An_outage_is_retried_until_the_time_limit()
+    {
+        await ImportAsync(TimeSpan.FromMinutes(1));
+        var error = await Assert.ThrowsAsync<FailedException>(() => ImportAsync(TimeSpan.Zero));
+        Assert.StartsWith("stopped at line 2", error.Message);
+
+        static Task ImportAsync(TimeSpan limit)
+        {
+            var (retry, calls) = (new Retry(limit, CancellationToken.None), 0);
+            return new Importer(_ => retry.RunAsync(Store), 1, 1).RunAsync(Rows("a b c"), Assert.Fail);
+
+            Task<bool> Store() => ++calls == 2 ? throw new DynamoUnavailableException("down") : Task.FromResult(true);
+        }
+    }
+
+    private static IEnumerable<Row> Rows(string keys, int length = 1) =>
+        keys.Split(' ').Select((key, i) => new Row(i + 1, length, new KeyRecord(key, []), null));
+}
