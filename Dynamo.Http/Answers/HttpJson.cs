@@ -33,6 +33,8 @@ namespace Dynamo.Http.Answers;
 [JsonSerializable(typeof(TransfersDocument))]
 [JsonSerializable(typeof(HintsDocument))]
 [JsonSerializable(typeof(LiveDocument))]
+[JsonSerializable(typeof(BucketSizesDocument))]
+[JsonSerializable(typeof(PreviewDocument))]
 [JsonSerializable(typeof(ExplanationDocument))]
 [JsonSerializable(typeof(StagedDocument))]
 [JsonSerializable(typeof(PlanDocument))]

@@ -98,6 +98,7 @@ internal static class HttpApp
             .. new KeyRoutes(node).All, .. new BatchRoutes(node).All,
             .. new DataRoutes(node).All, .. new ListingRoutes(node).All, .. new AdminReads(node, readings).All, .. new AdminOrders(node).All,
             .. new LiveRoutes(new ClusterWatch(readings), stopping).All, .. new HealthRoutes(node, settings.Node.Id.Name).All,
+            .. new BrowseRoutes(node).All,
         ];
     }
 

@@ -38,6 +38,9 @@ public sealed class AccessTests : IAsyncLifetime
     [InlineData("Bearer app", "/admin/status", 403)]
     [InlineData("Bearer app", "/ADMIN/status", 403)]
     [InlineData("Bearer app", "/", 403)]
+    [InlineData("", "/admin/preview?key=k", 401)]
+    [InlineData("Bearer app", "/admin/buckets", 403)]
+    [InlineData("Bearer ops", "/admin/buckets", 200)]
     [InlineData("Bearer ops", "/admin/status", 200)]
     [InlineData("Bearer ops", "/", 200)]
     public async Task A_token_opens_what_its_role_may_use(string authorization, string path, int status) =>

@@ -40,6 +40,12 @@ public sealed class LiveCluster : IAsyncLifetime
         return outcome.Output;
     }
 
+    public async Task ImportAsync(string bucket, IEnumerable<string> lines)
+    {
+        var outcome = await _dynamo.RunOnAsync(lines, "import", "--bucket", bucket, "--w", "3");
+        Assert.True(outcome.Status == 0, outcome.Errors);
+    }
+
     public void Kill(string node) => Cli.Kill(Node(node).GetProperty("processId").GetInt32());
 
     /// <summary>Where a node serves the page.</summary>

@@ -34,6 +34,7 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
         await Expect(served.Locator("#headline")).ToHaveTextAsync("n4, which serves this page, is unreachable");
         await served.Locator("#elsewhere").GetByText("n1").ClickAsync();
         await Expect(served.Locator("#headline")).ToHaveTextAsync("n4 is down");
+        await Expect(served.Locator("#buckets")).ToContainTextAsync("Sizes are estimates: no response from n4.");
         Assert.Empty(_errors);
     }
 
@@ -54,6 +55,49 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
         await Expect(page.Locator("#answer")).ToContainTextAsync(key);
         await Expect(page.Locator("#dial .pointer")).ToHaveCountAsync(1);
         await Expect(page.Locator("img")).ToHaveCountAsync(0);
+        Assert.Empty(_errors);
+    }
+
+    [BrowserFact]
+    public async Task Buckets_keys_and_siblings_are_browsed_and_stay_text()
+    {
+        const string bucket = "<b>a/b";
+        await cluster.ImportAsync(bucket,
+        [
+            """{"key":"x+<img>","value":"<img>","siblings":[{"value":"b","expires":"2099-01-01T00:00:00Z"}]}""",
+            """{"key":{"base64":"eCsA/w=="},"value":{"base64":"/v8="},"contentType":"image/png"}""",
+            """{"key":"x+n","value":9007199254740993,"type":"counter"}""",
+            .. Enumerable.Range(0, 100).Select(i => $$"""{"key":"{{i}}","value":""}"""),
+        ]);
+        var page = await OpenAsync();
+        var methods = new HashSet<string>();
+        page.Request += (_, request) => methods.Add(request.Method);
+        var (row, cards) = (page.Locator("#buckets tr", new() { HasText = bucket }), page.Locator("#siblings li"));
+        await Expect(row).ToContainTextAsync("N 3, R 2, W 2");
+        // It is an estimate if the fourth node is down.
+        Assert.InRange(int.Parse(await row.Locator("td").First.InnerTextAsync()), 85, 120);
+        await row.GetByText(bucket).PressAsync("Enter");
+        await Expect(page.Locator("#keys li")).ToHaveCountAsync(100);
+        await page.GetByText("Next page").PressAsync("Enter");
+        await Expect(page.Locator("#keys h3")).ToHaveTextAsync("3 keys on this page, in hash order");
+
+        await page.GetByLabel("Prefix").FillAsync("x+");
+        await page.Keyboard.PressAsync("Enter");
+        await Expect(page.Locator("#keys li")).ToHaveTextAsync(["0x782b00ff", "x+<img>", "x+n"]);
+        await page.GetByText("0x782b00ff").PressAsync("Enter");
+        await Expect(cards.Locator("*")).ToHaveTextAsync(["binary · image/png · 2 B · never expires", "fe ff"]);
+        await page.GetByText("x+n").PressAsync("Enter");
+        await Expect(cards).ToContainTextAsync("9007199254740993");
+        await page.GetByText("x+<img>").PressAsync("Enter");
+        await Expect(cards.Filter(new() { HasText = "expires in" }).Locator("pre")).ToHaveTextAsync("b");
+        await Expect(cards.Filter(new() { HasText = "never expires" }).Locator("pre")).ToHaveTextAsync("<img>");
+        Assert.True(await cards.EvaluateAllAsync<bool>("([a, b]) => a.offsetTop === b.offsetTop"));
+        await Expect(page.Locator("#data img, #data b")).ToHaveCountAsync(0);
+
+        await page.SetViewportSizeAsync(360, 900);
+        Assert.Empty((await page.Locator("#data").RunAxe()).Violations.Select(violation => violation.Help));
+        Assert.Equal(360, await page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
+        Assert.Equal(["GET"], methods);
         Assert.Empty(_errors);
     }
 

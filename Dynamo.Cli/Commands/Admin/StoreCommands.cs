@@ -55,18 +55,14 @@ internal static partial class StoreCommands
             var cluster = await call.ClusterAsync();
             var members = AdminCall.Members(cluster, []);
             var sizes = await Task.WhenAll(members.Select(m => call.Admin.BucketSizesAsync(m, call.Timeout, call.Cancellation)));
-            var owners = members.Count(member => member.Status != MemberState.Joining);
             var table = Tables.New(("bucket", false), ("n", true), ("keys", true), ("bytes", true));
-            foreach (var bucket in sizes.SelectMany(s => s).GroupBy(s => s.Bucket).OrderBy(g => g.Key, StringComparer.Ordinal))
+            foreach (var (name, keys, bytes) in BucketUsage.Of(cluster, sizes))
             {
-                var n = cluster.Bucket(bucket.Key).Options.Quorum.N;
-                var copies = Math.Clamp(owners, 1, n);
-                var (keys, bytes) = ((bucket.Sum(s => s.Keys) + copies - 1) / copies, bucket.Sum(s => s.Bytes) / copies);
-                var name = bucket.Key.Any(char.IsControl) ? JsonEncodedText.Encode(bucket.Key).Value : bucket.Key;
+                var n = cluster.Bucket(name).Options.Quorum.N;
                 if (!call.IsJson) table.Add(name, $"{n}", $"{keys}", Human.Bytes(bytes));
                 else JsonLine.Print(json =>
                 {
-                    json.WriteString("bucket", bucket.Key);
+                    json.WriteString("bucket", name);
                     json.WriteNumber("n", n);
                     json.WriteNumber("keys", keys);
                     json.WriteNumber("bytes", bytes);

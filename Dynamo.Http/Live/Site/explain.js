@@ -1,6 +1,7 @@
 // Where a key lives, what each replica holds, and why a get answers what it does.
 
 import { el, table, update } from './dom.js';
+import { getJson } from './request.js';
 import { nodeName } from './node-table.js';
 import { duration, list, plural } from './words.js';
 
@@ -28,12 +29,10 @@ async function ask(bucket, key) {
   // A browser takes them for folders, also when they are encoded.
   if ([bucket, key].some(name => name === '.' || name === '..')) return failed('A browser cannot ask for a name that is "." or "..": use dynamo explain.');
   try {
-    const response = await fetch(`admin/explain/${encodeURIComponent(bucket)}/${encodeURIComponent(key)}`);
-    const document = await response.json().catch(() => null);
-    if (!response.ok || !document) return failed(document?.detail ?? `The request failed (HTTP ${response.status}).`);
+    const document = await getJson(`admin/explain/${encodeURIComponent(bucket)}/${encodeURIComponent(key)}`);
     return { said: explained(document), partition: document.partition };
-  } catch {
-    return failed('The node that serves this page is unreachable.');
+  } catch (error) {
+    return failed(error.message);
   }
 }
 

@@ -1,4 +1,5 @@
 import { byId, el, table, update } from './dom.js';
+import { browse } from './data.js';
 import { chosen, mark, onChosen } from './chosen.js';
 import { chooseMoments, remember, showHistory } from './history.js';
 import { drawRing } from './ring.js';
@@ -96,3 +97,4 @@ explainOn(byId('question'), byId('answer'), partition => {
 for (const details of document.querySelectorAll('details')) details.addEventListener('toggle', () => live && show());
 new ResizeObserver(() => live && show()).observe(byId('plots'));
 listen(heard, silent);
+browse();

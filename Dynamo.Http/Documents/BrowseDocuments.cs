@@ -1,0 +1,29 @@
+using Dynamo.Client.Admin;
+using Dynamo.Core.Buckets;
+
+namespace Dynamo.Http.Documents;
+
+/// <param name="Silent">Nodes that did not respond. If there are any, sizes are estimates.</param>
+internal sealed record BucketSizesDocument(IReadOnlyList<BucketSizeDocument> Buckets, IReadOnlyList<string> Silent);
+
+/// <param name="TtlMs">The default TTL; 0: none.</param>
+internal sealed record BucketSizeDocument(
+    string Bucket, long Keys, long Bytes, int N, int R, int W, int PR, int PW, int DW, string Conflicts, long TtlMs)
+{
+    public static BucketSizeDocument Of(BucketUsage usage, BucketOptions options)
+    {
+        var (n, r, w, pr, pw, dw) = options.Quorum;
+        var conflicts = ConflictWords.Of(options.Conflicts);
+        return new(usage.Bucket, usage.Keys, usage.Bytes, n, r, w, pr, pw, dw, conflicts, options.TtlMs);
+    }
+}
+
+/// <param name="Values">Empty if the key does not exist.</param>
+/// <param name="HasMetadata">False if an older node responded, which reports no TTL or content type.</param>
+internal sealed record PreviewDocument(IReadOnlyList<ValuePreview> Values, bool HasMetadata);
+
+/// <param name="Kind">text, binary (shown as hex), or the name of a data type (shown as JSON).</param>
+/// <param name="Bytes">The size of the whole value; absent for data types.</param>
+internal sealed record ValuePreview(
+    string Kind, string Text, bool Truncated, long? TtlMs,
+    int? Bytes = null, string? ContentType = null, string? ContentEncoding = null);

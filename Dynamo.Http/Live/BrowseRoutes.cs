@@ -1,0 +1,84 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+using Dynamo.Client;
+using Dynamo.Client.Admin;
+using Dynamo.Client.DataTypes;
+using Dynamo.Http.Answers;
+using Dynamo.Http.Documents;
+using Dynamo.Http.Requests;
+using Dynamo.Http.Routing;
+using Microsoft.AspNetCore.Http;
+
+namespace Dynamo.Http.Live;
+
+/// <summary>The read-only endpoints of the live page's data browser.</summary>
+internal sealed class BrowseRoutes(NodeAccess node)
+{
+    private const int MaxTextBytes = 16 << 10;
+    private const int MaxBinaryBytes = 512;
+
+    public IEnumerable<Route> All =>
+    [
+        new("GET", "/admin/buckets", "getBucketSizes", "admin", "Buckets with their sizes and options", BucketsAsync)
+        {
+            Answers = [new(200, "Sorted by name.", typeof(BucketSizesDocument), MediaTypes.Json), .. Failures.Request],
+        },
+        // Names are in the query, because a browser cannot put ".." or a zero byte in a path.
+        new("GET", "/admin/preview", "previewKey", "admin", "The start of each of a key's values", PreviewAsync)
+        {
+            Parameters =
+            [
+                new("bucket", ParameterPlace.Query, typeof(string), "The bucket. Default: default."),
+                new("key", ParameterPlace.Query, typeof(string), "The key's bytes, percent-encoded. Required."),
+            ],
+            Answers = [new(200, "One entry per sibling.", typeof(PreviewDocument), MediaTypes.Json), .. Failures.Request],
+        },
+    ];
+
+    private async Task BucketsAsync(HttpContext http)
+    {
+        _ = new QueryText(http.Request);
+        var cluster = await node.Admin.ClusterAsync(node.Self, node.Timeout, http.RequestAborted);
+        var sizes = await Task.WhenAll(cluster.Present.Select(async member => cluster.Unreachable.Contains(member.Id)
+            ? null
+            : (await DynamoResult.OfAsync(node.Admin.BucketSizesAsync(member, node.Timeout, http.RequestAborted))).Value));
+        var buckets = BucketUsage.Of(cluster, sizes)
+            .UnionBy(cluster.Directory.State.Buckets.Keys.Select(name => new BucketUsage(name, 0, 0)), b => b.Bucket)
+            .OrderBy(usage => usage.Bucket, StringComparer.Ordinal)
+            .Select(usage => BucketSizeDocument.Of(usage, cluster.Bucket(usage.Bucket).Options));
+        var silent = cluster.Present.Where((_, i) => sizes[i] is null).Select(member => member.Id.Name);
+        await Answer.JsonAsync(http, new([.. buckets], [.. silent]), HttpJson.Plain.BucketSizesDocument);
+    }
+
+    private async Task PreviewAsync(HttpContext http)
+    {
+        var query = new QueryText(http.Request, "bucket", "key");
+        var key = new DynamoKey(query.Bytes("key"), query.Text("bucket") ?? "default");
+        var got = await node.Client.GetAsync(key, cancellation: http.RequestAborted);
+        var values = got.Values.Zip(got.Metadata, Preview).Concat(got.Data.Select(data => Preview(data, got.DataTtl)));
+        http.Response.Headers.CacheControl = "no-store";
+        await Answer.JsonAsync(http, new([.. values], got.HasMetadata), HttpJson.Plain.PreviewDocument);
+    }
+
+    private static ValuePreview Preview(ReadOnlyMemory<byte> value, ValueMetadata metadata)
+    {
+        var bytes = value.Span;
+        var (kind, text, max) = Utf8.IsValid(bytes) && !bytes.Contains((byte)0)
+            ? ("text", StartOf(bytes), MaxTextBytes)
+            : ("binary", Convert.ToHexStringLower(bytes[..Math.Min(bytes.Length, MaxBinaryBytes)]), MaxBinaryBytes);
+        var ttlMs = (long?)metadata.Ttl?.TotalMilliseconds;
+        return new(kind, text, bytes.Length > max, ttlMs, bytes.Length, metadata.ContentType, metadata.ContentEncoding);
+    }
+
+    // As text, because JavaScript would round a 64-bit counter.
+    private static ValuePreview Preview(DynamoData data, TimeSpan? ttl)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(new DataValue(data), HttpJson.Plain.DataValue);
+        return new(data.TypeName, StartOf(json), json.Length > MaxTextBytes, (long?)ttl?.TotalMilliseconds);
+    }
+
+    private static string StartOf(ReadOnlySpan<byte> utf8) => utf8.Length > MaxTextBytes
+        ? Encoding.UTF8.GetString(utf8[..MaxTextBytes]).TrimEnd('\uFFFD')
+        : Encoding.UTF8.GetString(utf8);
+}

@@ -1,0 +1,115 @@
+// The data browser: buckets, keys by prefix, and a key's siblings. It only reads, and only on request.
+
+import { byId, el, table } from './dom.js';
+import { getJson } from './request.js';
+import { bytes, count, duration, list, plural } from './words.js';
+
+const [MaxBuckets, PageSize] = [500, 100];
+const form = byId('browse');
+const [buckets, keys, values] = ['buckets', 'keys', 'siblings'].map(id => panel(byId(id)));
+
+export function browse() {
+  form.addEventListener('submit', event => {
+    event.preventDefault();
+    values(() => []);
+    showKeys(form.elements.bucket.value, form.elements.prefix.value);
+  });
+  byId('reload').addEventListener('click', showBuckets);
+  showBuckets();
+}
+
+/** Returns a function that loads content into an element. Each load aborts the one before. */
+function panel(element) {
+  let current = null;
+  return async load => {
+    current?.abort();
+    const { signal } = current = new AbortController();
+    // The focused button is about to be removed.
+    if (element.contains(document.activeElement)) element.focus();
+    element.replaceChildren(note('Loading…'));
+    const content = await Promise.resolve(load(signal)).catch(error => [el('p', { class: 'failed' }, error.message)]);
+    if (!signal.aborted) element.replaceChildren(...content.filter(Boolean));
+  };
+}
+
+const showBuckets = () => buckets(async signal => {
+  const { buckets: all, silent } = await getJson('admin/buckets', signal);
+  const heads = ['Bucket', { number: 'Keys' }, { number: 'Size' }, 'Quorums', 'Conflicts', 'Default TTL'];
+  return [
+    all.length === 0 ? note('There are no buckets yet.')
+      : el('div', { class: 'scroll' }, table('Buckets', heads, all.slice(0, MaxBuckets).map(bucketRow))),
+    all.length > MaxBuckets && note(`${count(all.length - MaxBuckets)} more are not shown: enter a name below.`),
+    silent.length > 0 && note(`Sizes are estimates: no response from ${list(silent)}.`),
+  ];
+});
+
+const bucketRow = bucket => [
+  link(visible(bucket.bucket), () => {
+    form.elements.bucket.value = bucket.bucket;
+    form.elements.prefix.value = '';
+    values(() => []);
+    showKeys(bucket.bucket, '');
+  }),
+  { number: count(bucket.keys) },
+  { number: bytes(bucket.bytes) },
+  ['n', 'r', 'w', 'pr', 'pw', 'dw'].filter(q => bucket[q]).map(q => `${q.toUpperCase()} ${bucket[q]}`).join(', '),
+  bucket.conflicts,
+  bucket.ttlMs ? duration(bucket.ttlMs) : 'none',
+];
+
+const showKeys = (bucket, prefix, after = '') => keys(async signal => {
+  if (bucket === '.' || bucket === '..') throw new Error('A browser cannot list this bucket: use dynamo list.');
+  const found = [];
+  let next = after;
+  // Any page may be short or empty.
+  while (next !== undefined && found.length < PageSize) {
+    const query = new URLSearchParams({ prefix, after: next, limit: PageSize - found.length });
+    const page = await getJson(`buckets/${encodeURIComponent(bucket)}/keys?${query}`, signal);
+    found.push(...page.keys);
+    next = page.next;
+  }
+  const isComplete = !after && !next;
+  if (isComplete) found.sort((a, b) => keyName(a).localeCompare(keyName(b), 'en', { numeric: true }));
+  return [
+    el('h3', {}, `${plural(found.length, 'key')}${isComplete ? '' : ' on this page, in hash order'}`),
+    el('ul', {}, found.map(key => el('li', {}, link(keyName(key), () => showValues(bucket, key))))),
+    next && link('Next page', () => showKeys(bucket, prefix, next)),
+  ];
+});
+
+const showValues = (bucket, key) => values(async signal => {
+  const encoded = key.base64 ? hex(key.base64, '%') : encodeURIComponent(key);
+  const got = await getJson(`admin/preview?bucket=${encodeURIComponent(bucket)}&key=${encoded}`, signal);
+  return [
+    el('h3', {}, keyName(key)),
+    got.values.length === 0 && note('This key was deleted or has expired.'),
+    got.values.length > 1 && note(`${got.values.length} siblings, written concurrently`),
+    el('ul', {}, got.values.map(value => card(value, got.hasMetadata))),
+  ];
+});
+
+function card({ kind, text, truncated, ttlMs, bytes: size, contentType, contentEncoding }, hasMetadata) {
+  const expiry = !hasMetadata ? 'expiry unknown' : ttlMs === undefined ? 'never expires'
+    : `expires in ${duration(ttlMs)} (${new Date(Date.now() + ttlMs).toLocaleString()})`;
+  const facts = [kind, contentType, contentEncoding, size !== undefined && bytes(size), expiry];
+  return el('li', {},
+    note(facts.filter(Boolean).join(' · ')),
+    el('pre', { tabindex: 0 }, kind === 'binary' ? text.replace(/..(?!$)/g, '$& ') : visible(text, '\t\r\n')),
+    truncated ? note('Only the start is shown: use dynamo get for the whole value.') : null);
+}
+
+function link(text, clicked) {
+  const button = el('button', { type: 'button', class: 'link' }, text);
+  button.addEventListener('click', clicked);
+  return button;
+}
+
+const note = text => el('p', { class: 'calm' }, text);
+
+const code = character => character.charCodeAt(0).toString(16).padStart(2, '0');
+
+const hex = (base64, prefix) => [...atob(base64)].map(byte => prefix + code(byte)).join('');
+
+const visible = (text, kept = '') => text.replace(/\p{Cc}/gu, c => kept.includes(c) ? c : `\\x${code(c)}`);
+
+const keyName = key => key.base64 ? `0x${hex(key.base64, '')}` : visible(key);
