@@ -132,6 +132,10 @@ public sealed class ClusterInfo
 
     internal ClusterDirectory Directory { get; }
 
+    /// <summary>Describes the quorums that the ring cannot meet once any change is complete; null: none.</summary>
+    internal string? ShortfallOf(params IEnumerable<(string? Name, QuorumRules Quorum)> buckets) =>
+        Directory.State.Ring.To is { IsNone: false } ring ? QuorumShortfall.Describe(buckets, ring.Nodes.Count) : null;
+
     /// <summary>Finds a member by name; null: there is none.</summary>
     public MemberInfo? Find(NodeId node) => Members.FirstOrDefault(m => m.Id == node);
 

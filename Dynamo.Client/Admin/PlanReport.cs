@@ -52,6 +52,11 @@ public sealed class PlanReport
         var answering = statuses.Where(s => s is not null).Select(s => s!.Node).ToHashSet();
         Silent = [.. directory.State.Present.Where(m => !answering.Contains(m.Id)).Select(m => m.Id)];
         Owners = [.. plan.Target.Owners.Index().Where(o => !o.Item.AsSpan().SequenceEqual(now.Owners[o.Index].AsSpan())).Select(o => new PlannedOwners(o.Index, now.Owners[o.Index], o.Item))];
+        // Removing dead nodes does no harm to a bucket that already lacks its quorum.
+        var live = now.Nodes.Count(node => answering.Contains(node) || !directory.Unreachable.Contains(node));
+        var available = directory.State.Buckets.Select(b => (Name: (string?)b.Key, b.Value.Options.Quorum))
+            .Prepend((Name: null, directory.Defaults.Quorum)).Where(b => QuorumShortfall.NodesNeeded(b.Quorum) <= live);
+        Shortfall = QuorumShortfall.Describe(available, Shares.Count(share => share.After > 0));
 
         long BytesOf(int partition) => now.Owners[partition].Where(held.ContainsKey).Select(o => held[o]).DefaultIfEmpty(average).Max();
     }
@@ -100,6 +105,9 @@ public sealed class PlanReport
 
     /// <summary>Nodes that do not answer: data that only they hold is not transferred.</summary>
     public IReadOnlyList<NodeId> Silent { get; }
+
+    /// <summary>Describes the quorums that can be met now, but not after the plan; null: there are none.</summary>
+    internal string? Shortfall { get; }
 
     internal RingPlan Plan { get; }
 

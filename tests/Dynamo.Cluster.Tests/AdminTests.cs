@@ -131,6 +131,21 @@ public sealed class AdminTests(AdminTests.ThreeNodes cluster) : IClassFixture<Ad
         Assert.Contains("0 of 256 partitions still to move", await DoneAsync("admin", "transfers"));
     }
 
+    [Fact]
+    public async Task Quorums_that_the_ring_cannot_meet_need_confirmation()
+    {
+        string[] script =
+        [
+            "admin leave n2 n3", "admin plan", "admin commit", "admin clear",
+            "admin bucket wide --n 5 --w 4", "admin bucket wide",
+        ];
+        var ran = await _dynamo.RunOnAsync(script, "shell");
+        Assert.Equal(2, ran.Status);
+        Assert.Matches("(?s)commit needs --yes.*cleared: n2 leaves, n3 leaves.*the defaults", ran.Output);
+        Assert.Matches("the default quorums need 2 nodes, in a ring of 1.*--yes", ran.Errors);
+        Assert.Matches("bucket 'wide' need 4 nodes, in a ring of 3.*--yes", ran.Errors);
+    }
+
     /// <summary>Staged while the node was down, say, and forgotten.</summary>
     [Fact]
     public async Task A_commit_that_removes_a_live_node_must_name_the_plan()

@@ -24,6 +24,7 @@ public sealed class BackupTests : IDisposable
         var target = Path.Combine(_old.Folder, "backups");
         await DoneAsync(_old, "up", "--nodes", "3", "--detach", "--port", Cli.FreePorts(3).ToString());
         await DoneAsync(_old, "admin", "bucket", "logs", "--n", "2", "--conflicts", "last-write-wins");
+        await DoneAsync(_old, "admin", "bucket", "strict", "--w", "3");
         await using (var dynamo = await Cli.ConnectAsync(await _old.AddressesAsync()))
         {
             await Task.WhenAll(Enumerable.Range(0, Keys).Select(async i =>
@@ -45,7 +46,8 @@ public sealed class BackupTests : IDisposable
         }
 
         await DoneAsync(_new, "up", "--nodes", "2", "--detach", "--port", Cli.FreePorts(2).ToString(), "--set", "dynamo.ring.partitions=16");
-        Assert.StartsWith("restored ", (await DoneAsync(_new, "admin", "restore", target)).Output, StringComparison.Ordinal);
+        Assert.Contains("'strict' need 3 nodes, in a ring of 2", (await _new.RunAsync("admin", "restore", target)).Errors);
+        Assert.StartsWith("restored ", (await DoneAsync(_new, "admin", "restore", target, "--yes")).Output, StringComparison.Ordinal);
         await AssertRestoredAsync();
         Assert.Contains("N 2, R 2, W 2, last-write-wins", (await DoneAsync(_new, "admin", "bucket", "logs")).Output);
 

@@ -18,20 +18,24 @@ internal static class BucketCommand
         conflicts.AcceptOnlyFromAmong([.. ConflictWords.All.Select(known => known.Word)]);
         var warn = CommandLine.Number("--warn-siblings", "Log a key with more siblings than this.");
         var ttl = CommandLine.Ttl("Default TTL: a number with ms, s, m, h or d, or never.");
+        var confirm = new Confirmation();
         var command = new Command("bucket", "Sets the given options of a bucket, or shows them if none are given.") { name };
-        foreach (var option in (Option[])[.. quorum.All, conflicts, warn, ttl]) command.Options.Add(option);
+        foreach (var option in (Option[])[.. quorum.All, conflicts, warn, ttl, confirm.Yes]) command.Options.Add(option);
         return AdminCall.Make(command, async call =>
         {
             var bucket = call.Get(name)!;
             if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new UsageException(reason);
             var (version, options, former) = await call.AnyAsync(async contact =>
             {
-                var (set, now) = (await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation)).Bucket(bucket);
+                var cluster = await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation);
+                var (set, now) = cluster.Bucket(bucket);
                 var asked = call.Get(quorum);
                 var wanted = new BucketOptions(
                     asked.ReplaceIn(now.Quorum), ConflictWords.ModeOf(call.Get(conflicts)) ?? now.Conflicts, call.Get(warn) ?? now.WarnSiblings,
                     (long?)call.Get(ttl)?.TotalMilliseconds ?? now.TtlMs);
                 var isSet = !asked.IsNone || call.Get(conflicts) is not null || call.Get(warn) is not null || call.Get(ttl) is not null;
+                if (wanted.Quorum != now.Quorum && wanted.WhyNot(bucket) is null)
+                    confirm.Require(call, cluster.ShortfallOf((bucket, wanted.Quorum)), "Join more nodes first");
                 return isSet
                     ? (await call.Admin.SetBucketAsync(contact, bucket, wanted, call.Timeout, call.Cancellation), wanted, now)
                     : (set, now, now);

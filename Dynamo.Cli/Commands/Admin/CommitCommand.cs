@@ -17,7 +17,8 @@ internal static class CommitCommand
     {
         var id = new Argument<string?>("plan") { Description = "Commit only if the plan still has this id, from 'dynamo admin plan'.", Arity = ArgumentArity.ZeroOrOne };
         var wait = CommandLine.Flag("--wait", "Wait until all partitions have moved.");
-        return AdminCall.Make(new Command("commit", "Commits the staged changes; exits 3 if a required node is unreachable or a concurrent plan wins.") { id, wait }, async call =>
+        var confirm = new Confirmation();
+        return AdminCall.Make(new Command("commit", "Commits the staged changes; exits 3 if a required node is unreachable or a concurrent plan wins.") { id, wait, confirm.Yes }, async call =>
         {
             var (found, cluster) = await call.FindAsync();
             var contact = InRing(cluster, found);
@@ -26,6 +27,7 @@ internal static class CommitCommand
                 throw new UsageException($"the plan is now {plan.Id}, not {wanted}: review it with 'dynamo admin plan'");
             if (call.Get(id) is null && plan.RemovedAlive is { Count: > 0 } alive)
                 throw new UsageException($"the plan removes {string.Join(", ", alive)}, which {(alive.Count == 1 ? "is" : "are")} alive: 'dynamo admin commit {plan.Id}' confirms and loses data held nowhere else, 'dynamo admin clear' cancels");
+            confirm.Require(call, plan.Shortfall, "Lower the quorums first, cancel with 'dynamo admin clear'");
             if (!await CommitAsync(call, contact, plan))
                 throw new FailedException("another operator's plan won: this one was not applied. See 'dynamo admin status', then stage and plan again");
             if (call.Get(wait)) await UntilMovedAsync(call, plan);

@@ -44,6 +44,7 @@ internal static class PlanCommand
             $"{plan.Moves} replicas of {plan.PartitionsMoved} partitions move: about {Human.Bytes(plan.Bytes)} "
             + $"(minimum for these shares: {Human.Bytes(plan.MinBytes)}), about {Human.Duration(plan.ExpectedTime)} without client load");
         if (plan.Risks.Count > 0) Console.Out.WriteLine(Risks(plan));
+        if (plan.Shortfall is { } harm) Console.Out.WriteLine($"{TerminalText.Line(harm)}; commit needs --yes");
         if (plan.Lost.Count > 0) Console.Out.WriteLine($"no owner left, so their data is lost: {plan.Lost.Count} partitions: {Some(plan.Lost)}");
         if (plan.Removed.Count > 0) Console.Out.WriteLine($"no handoff, so data that only they hold is lost: {Removed(plan)}");
         if (plan.Silent.Count > 0) Console.Out.WriteLine($"no answer from {string.Join(", ", plan.Silent)}: data that only they hold is not transferred");
@@ -108,6 +109,7 @@ internal static class PlanCommand
 
     private static void WriteDangers(Utf8JsonWriter json, PlanReport plan)
     {
+        if (plan.Shortfall is { } harm) json.WriteString("unavailable", harm);
         json.WriteStartArray("risks");
         foreach (var risk in plan.Risks)
         {

@@ -15,11 +15,16 @@ internal static class RestoreCommand
         var target = BackupCommand.Target();
         var name = BackupCommand.Name("The backup's name. Default: the newest.");
         var merge = CommandLine.Flag("--merge", "Merge into a non-empty cluster. Keys deleted since the backup may reappear.");
-        return AdminCall.Make(new Command("restore", "Restores a backup into a running cluster of any size.") { target, name, merge }, async call =>
+        var confirm = new Confirmation();
+        return AdminCall.Make(new Command("restore", "Restores a backup into a running cluster of any size.") { target, name, merge, confirm.Yes }, async call =>
         {
             using var files = BackupTargets.Open(call.Get(target)!);
             var backup = await BackupCommand.FindAsync(call, new BackupCatalog(files), call.Get(name));
-            var (contact, _) = await call.FindAsync();
+            var (contact, cluster) = await call.FindAsync();
+            // Buckets that already have options in this cluster keep them.
+            var adopted = (await new BackupCatalog(files).ReadAsync(backup, call.Cancellation)).Buckets
+                .Where(b => cluster.Bucket(b.Key).Version == 0).Select(b => ((string?)b.Key, b.Value.Quorum));
+            confirm.Require(call, cluster.ShortfallOf(adopted), "Set lower quorums with 'dynamo admin bucket' first");
             RestoreReport report;
             using (var progress = new ProgressLines())
                 report = await new ClusterRestore(call.Admin, contact, files, call.Timeout, call.Get(merge), progress, call.Cancellation).RunAsync(backup);
