@@ -15,7 +15,7 @@ internal sealed class BulkOptions
 
     private readonly Option<string?> _format = new("--format")
     {
-        Description = "jsonl or csv. Default: by the file's extension; else import detects it, and export writes jsonl.",
+        Description = "jsonl or csv. Default: by file extension; else import detects it, and export writes jsonl.",
     };
 
     private readonly Option<int> _inFlight = new("--in-flight")

@@ -19,7 +19,7 @@ internal static class ListCommand
         var buckets = CommandLine.Flag("--buckets", "List the names of all buckets instead.");
         var after = new Option<string?>("--after") { Description = "Resume from this page token." };
         var limit = CommandLine.Number("--limit", "Print about this many keys, then a token for --after on stderr.");
-        var hex = CommandLine.Flag("--hex", "Print every key as 0x and hex, for 'get --hex'. Default: only binary keys.");
+        var hex = CommandLine.Flag("--hex", "Print every key in hex, for 'get --hex'. Default: only binary keys.");
         var r = CommandLine.Number("--r", "Read quorum for each partition.");
         var cluster = new ClusterOptions();
         var command = cluster.AddTo(new Command("list", "Lists the keys of a bucket, one per line, in hash order.") { bucket, prefix, buckets, after, limit, hex, r });

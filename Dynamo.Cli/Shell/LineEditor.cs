@@ -4,8 +4,9 @@ using Spectre.Console.Rendering;
 namespace Dynamo.Cli.Shell;
 
 /// <summary>
-/// Reads one line at a terminal: cursor keys, Home, End, Tab to complete, a history, and the control keys that bash has for the same. Written here since the
-/// one line editor that could be had needs another version of Spectre.Console than the tables do.
+/// Reads one line at a terminal: cursor keys, Home, End, Tab to complete, a history, and the control keys that bash has for the same.
+/// PrettyPrompt 6.0.5 does not fit: it ignores Ctrl-D and Ctrl-W, selects all on Ctrl-A, cannot read this history file,
+/// and crashes on a terminal that reports no size.
 /// </summary>
 /// <param name="completions">The words that may stand in the place of the last word of a text.</param>
 internal sealed class LineEditor(string prompt, List<string> history, Func<string, IEnumerable<string>> completions)

@@ -32,7 +32,7 @@ internal sealed class BrowseRoutes(NodeAccess node)
                 new("bucket", ParameterPlace.Query, typeof(string), "The bucket. Default: default."),
                 new("key", ParameterPlace.Query, typeof(string), "The key's bytes, percent-encoded. Required."),
             ],
-            Answers = [new(200, "One entry per sibling.", typeof(PreviewDocument), MediaTypes.Json), .. Failures.Request],
+            Answers = [new(200, "One per sibling.", typeof(PreviewDocument), MediaTypes.Json), .. Failures.Request],
         },
     ];
 
@@ -40,9 +40,9 @@ internal sealed class BrowseRoutes(NodeAccess node)
     {
         _ = new QueryText(http.Request);
         var cluster = await node.Admin.ClusterAsync(node.Self, node.Timeout, http.RequestAborted);
-        var sizes = await Task.WhenAll(cluster.Present.Select(async member => cluster.Unreachable.Contains(member.Id)
+        var sizes = await Task.WhenAll(cluster.Present.Select(async m => cluster.Unreachable.Contains(m.Id)
             ? null
-            : (await DynamoResult.OfAsync(node.Admin.BucketSizesAsync(member, node.Timeout, http.RequestAborted))).Value));
+            : (await DynamoResult.OfAsync(node.Admin.BucketSizesAsync(m, node.Timeout, http.RequestAborted))).Value));
         var buckets = BucketUsage.Of(cluster, sizes)
             .UnionBy(cluster.Directory.State.Buckets.Keys.Select(name => new BucketUsage(name, 0, 0)), b => b.Bucket)
             .OrderBy(usage => usage.Bucket, StringComparer.Ordinal)

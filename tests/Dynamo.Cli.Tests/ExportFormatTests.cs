@@ -28,7 +28,8 @@ public sealed class ExportFormatTests
         using (var writer = RecordWriter.Create(file, format))
             foreach (var record in records) writer.Write(record);
 
-        Assert.DoesNotContain(Encoding.UTF8.GetString(file.ToArray()), c => char.IsControl(c) && c is not ('\r' or '\n'));
+        var text = Encoding.UTF8.GetString(file.ToArray());
+        Assert.DoesNotContain(text, c => char.IsControl(c) && c is not ('\r' or '\n'));
         using var input = new TextInput(new MemoryStream(file.ToArray()));
         var rows = new RecordReader(input, new FileLayout(), Assert.Fail).Read().ToArray();
         Assert.All(rows, row => Assert.Null(row.Error));
@@ -45,7 +46,7 @@ public sealed class ExportFormatTests
                 [new("x", DynamoFieldType.Set)] = new SetData([Bytes(), Bytes()]),
                 [new("x", DynamoFieldType.Flag)] = new FlagData(true),
             })),
-            3 => new(Bytes(), null, "text/plain; a=\"b\"", "gzip", DateTimeOffset.FromUnixTimeMilliseconds(random.Next())),
+            3 => new(Bytes(), null, "a/b; a=\"b\"", "gzip", DateTimeOffset.FromUnixTimeMilliseconds(random.Next())),
             _ => new(Bytes()),
         };
 

@@ -30,10 +30,10 @@ public sealed class ImporterTests
     [Fact]
     public async Task Rejected_lines_are_reported_up_to_the_limit()
     {
-        var warnings = new List<string>();
+        var lines = new List<string>();
         var importer = new Importer(_ => throw new DynamoBadRequestException("too large"), inFlight: 3, maxErrors: 2);
-        var error = await Assert.ThrowsAsync<InvalidDataException>(() => importer.RunAsync(Rows("a b c"), warnings.Add));
-        Assert.Equal(["line 1: too large", "line 2: too large"], warnings);
+        var error = await Assert.ThrowsAsync<InvalidDataException>(() => importer.RunAsync(Rows("a b c"), lines.Add));
+        Assert.Equal(["line 1: too large", "line 2: too large"], lines);
         Assert.StartsWith("stopped after line 2", error.Message);
     }
 

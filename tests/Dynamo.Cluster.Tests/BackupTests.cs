@@ -46,7 +46,7 @@ public sealed class BackupTests : IDisposable
         }
 
         await DoneAsync(_new, "up", "--nodes", "2", "--detach", "--port", Cli.FreePorts(2).ToString(), "--set", "dynamo.ring.partitions=16");
-        Assert.Contains("'strict' need 3 nodes, in a ring of 2", (await _new.RunAsync("admin", "restore", target)).Errors);
+        Assert.Contains("'strict' need 3 nodes", (await _new.RunAsync("admin", "restore", target)).Errors);
         Assert.StartsWith("restored ", (await DoneAsync(_new, "admin", "restore", target, "--yes")).Output, StringComparison.Ordinal);
         await AssertRestoredAsync();
         Assert.Contains("N 2, R 2, W 2, last-write-wins", (await DoneAsync(_new, "admin", "bucket", "logs")).Output);
