@@ -50,6 +50,8 @@ internal static class ChildCommands
     {
         "ddata" => ClientProcess.RunAsync(() => DDataTarget.ConnectAsync(addresses), valueBytes, Console.In, Console.Out),
         "dynamo" => ProductClientAsync(build, addresses, valueBytes, clients),
+        "http" or "http-batch" => ClientProcess.RunAsync(
+            () => HttpTarget.ConnectAsync(addresses, system == "http-batch"), valueBytes, Console.In, Console.Out),
         _ when Rival.Named(system) is { } rival => ClientProcess.RunAsync(() => rival.ConnectAsync([.. addresses.Select(int.Parse)]), valueBytes, Console.In, Console.Out),
         _ => ClientProcess.RunAsync(() => Task.FromResult<ITarget>(new FloorTarget(addresses.Select(int.Parse), valueBytes)), valueBytes, Console.In, Console.Out),
     };

@@ -29,9 +29,9 @@ internal sealed class Peer : IAsyncDisposable
 
     public int ClientId => _client.Id;
 
-    public static IReadOnlyList<string> Systems { get; } = ["floor", "floor-fsync", "ddata", .. Rival.All.Select(rival => rival.Name), "dynamo", "dynamo-durable", "dynamo-sqlite"];
+    public static IReadOnlyList<string> Systems { get; } = ["floor", "floor-fsync", "ddata", .. Rival.All.Select(rival => rival.Name), "dynamo", "dynamo-durable", "dynamo-sqlite", "http", "http-batch"];
 
-    public static bool IsProduct(string system) => system.StartsWith("dynamo", StringComparison.Ordinal);
+    public static bool IsProduct(string system) => system.Split('-')[0] is "dynamo" or "http";
 
     /// <param name="clients">Of the product, in one process.</param>
     public static async Task<Peer> StartAsync(string system, Build build, int valueBytes, FrameFolder frames, CancellationToken cancellation, int clients = 1)
@@ -43,6 +43,7 @@ internal sealed class Peer : IAsyncDisposable
             {
                 "floor" or "floor-fsync" => await peer.StartFloorAsync(system, valueBytes, cancellation),
                 "ddata" => await peer.StartDDataAsync(cancellation),
+                "http" or "http-batch" => [system, .. (await peer.StartProductAsync(build, "durable", cancellation))[1..]],
                 _ when Rival.Named(system) is not null => [system, .. await peer.StartServersAsync(["node", system], cancellation)],
                 _ => await peer.StartProductAsync(build, EngineOf(system), cancellation),
             };

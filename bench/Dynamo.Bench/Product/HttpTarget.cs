@@ -1,0 +1,45 @@
+using System.Net;
+using Dynamo.Bench.Load;
+using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
+
+namespace Dynamo.Bench.Product;
+
+/// <summary>One HTTP/1.1 request per operation, spread over the nodes. A put is an overwrite.</summary>
+internal sealed class HttpTarget(HttpClient[] nodes) : ITarget
+{
+    public static async Task<ITarget> ConnectAsync(string[] contacts, bool isBatched)
+    {
+        var urls = await UrlsAsync(contacts);
+        var nodes = urls.Select(url => new HttpClient(new SocketsHttpHandler { UseProxy = false })
+        {
+            BaseAddress = new Uri($"{url}/buckets/default/"),
+        }).ToArray();
+        return isBatched ? new HttpBatchTarget(nodes) : new HttpTarget(nodes);
+    }
+
+    public Task PutAsync(int key, byte[] value) => CheckAsync(
+        nodes[key % nodes.Length].PutAsync($"keys/{Keys.NameOf(key)}?overwrite=true", new ByteArrayContent(value)));
+
+    public Task GetAsync(int key) => CheckAsync(nodes[key % nodes.Length].GetAsync($"keys/{Keys.NameOf(key)}"));
+
+    public ValueTask DisposeAsync()
+    {
+        foreach (var node in nodes) node.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    private static async Task<string[]> UrlsAsync(string[] contacts)
+    {
+        await using var admin = DynamoAdmin.Open();
+        return await Task.WhenAll(contacts.Select(async contact =>
+            (await admin.StatusAsync(NodeAddress.Parse(contact), TimeSpan.FromSeconds(30))).Http));
+    }
+
+    private static async Task CheckAsync(Task<HttpResponseMessage> request)
+    {
+        using var response = await request;
+        if (response.StatusCode != HttpStatusCode.OK)
+            throw new BenchException(await response.Content.ReadAsStringAsync());
+    }
+}
