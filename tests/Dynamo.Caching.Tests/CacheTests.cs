@@ -62,7 +62,8 @@ public sealed class CacheTests(Node node) : IClassFixture<Node>
     public async Task Sliding_ends_at_the_absolute_expiry()
     {
         await Cache.SetStringAsync(
-            "k", "v", options: new() { SlidingExpiration = Minutes(20), AbsoluteExpirationRelativeToNow = Minutes(30) });
+            "k", "v",
+            options: new() { SlidingExpiration = Minutes(20), AbsoluteExpirationRelativeToNow = Minutes(30) });
         Assert.Equal(("v", "v", null), (await GetAfterAsync(15), await GetAfterAsync(14), await GetAfterAsync(1)));
     }
 

@@ -10,7 +10,8 @@ public sealed class ConfigurationTests
     public void A_connection_string_a_section_and_the_binder_give_the_same_options()
     {
         var section = Section(
-            ":Contacts:0=a:1", ":Contacts:1=[::1]:2", ":Timeout=00:00:01.5", ":Tls:Certificate=c.pfx", ":Tls:Password=x=");
+            ":Contacts:0=a:1", ":Contacts:1=[::1]:2", ":Timeout=00:00:01.5",
+            ":Tls:Certificate=c.pfx", ":Tls:Password=x=");
         DynamoClientOptions[] all =
         [
             DynamoClientOptions.Parse(Text), DynamoClientOptions.From(Section($"={Text}")),

@@ -15,7 +15,8 @@ public sealed class WebAppTests : IDisposable
     [Fact]
     public async Task Sessions_and_HybridCache_lose_nothing_when_a_node_is_killed()
     {
-        var up = await _dynamo.RunAsync("up", "--nodes", "3", "-d", "--engine", "memory", "--port", $"{Cli.FreePorts(3)}");
+        var up = await _dynamo.RunAsync(
+            "up", "--nodes", "3", "-d", "--engine", "memory", "--port", $"{Cli.FreePorts(3)}");
         Assert.True(up.Status == 0, up.Errors);
         var contacts = await _dynamo.AddressesAsync();
         await using var client = await Cli.ConnectAsync(contacts);

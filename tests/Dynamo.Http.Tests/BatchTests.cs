@@ -33,7 +33,8 @@ public sealed class BatchTests(HttpNode node) : IClassFixture<HttpNode>
         var keys = Enumerable.Range(0, 1000).Select(i => $"{i:000}").ToArray();
         var values = keys.Select(key => $"[\"v{key}\"]").ToArray();
         for (var i = 0; i < 2; i++)
-            await PostAsync("batch-put?overwrite=true", new { items = keys.Select(key => new { key, value = $"v{key}" }) });
+            await PostAsync(
+                "batch-put?overwrite=true", new { items = keys.Select(key => new { key, value = $"v{key}" }) });
         Assert.Equal(values, Column(await PostAsync("batch-get", new { keys }), "values"));
         HttpNode.AssertProblem(await PostAsync("batch-get", new { keys = keys.Append("x") }), 400, "1000 is the limit");
 

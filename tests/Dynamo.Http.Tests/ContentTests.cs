@@ -46,7 +46,8 @@ public sealed class ContentTests(HttpNode node) : IClassFixture<HttpNode>
 
         await PutAsync(null);
         var both = await node.GetAsync(_path);
-        Assert.Matches("""metadata":\[{"contentType":"text/csv","contentEncoding":"gzip","ttlMs":\d{7}},{}]""", both.Text);
+        Assert.Matches(
+            """metadata":\[{"contentType":"text/csv","contentEncoding":"gzip","ttlMs":\d{7}},{}]""", both.Text);
         Assert.Equal("", Header(both, "Content-Encoding") + Header(both, "X-Dynamo-TTL-Ms"));
         var parts = await node.GetAsync(_path, ("Accept", "multipart/mixed"));
         Assert.Contains("Content-Type: text/csv\r\nContent-Encoding: gzip\r\nX-Dynamo-TTL-Ms: 3", parts.Text);
@@ -71,9 +72,9 @@ public sealed class ContentTests(HttpNode node) : IClassFixture<HttpNode>
         var (raw, document) = (await node.GetAsync(_path), await node.GetAsync(_path, ("Accept", Json)));
         Assert.EndsWith("""[{"contentType":"application/json","contentEncoding":"gzip"}]}""", document.Text);
         Assert.Equal("", Header(document, "Content-Encoding"));
-        var tag = Header(document, "ETag");
+        var (tag, rawTag) = (Header(document, "ETag"), Header(raw, "ETag"));
         Assert.Equal(200, (await node.GetAsync(_path, ("If-None-Match", tag))).Status);
-        Assert.Equal(200, (await node.GetAsync(_path, ("Accept", Json), ("If-None-Match", Header(raw, "ETag")))).Status);
+        Assert.Equal(200, (await node.GetAsync(_path, ("Accept", Json), ("If-None-Match", rawTag))).Status);
         var same = await node.GetAsync(_path, ("Accept", Json), ("If-None-Match", tag));
         Assert.Equal((304, tag, "Accept"), (same.Status, Header(same, "ETag"), Header(same, "Vary")));
         Assert.All([missing, raw, same], response => Assert.Equal("no-cache", Header(response, "Cache-Control")));
