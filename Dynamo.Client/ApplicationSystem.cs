@@ -14,7 +14,7 @@ internal static class ApplicationSystem
         .ParseString($"akka.actor.provider = \"{typeof(ClientOnlyProvider).FullName}, Dynamo.Client\"")
         .WithFallback(WireConfig.Minimal);
 
-    /// <exception cref="ArgumentException">The system cannot talk to nodes. The message names what it lacks.</exception>
+    /// <exception cref="ArgumentException">The system cannot talk to nodes. The message says why.</exception>
     public static ActorSystem Checked(ActorSystem system) => ProblemOf(system) is { } problem
         ? throw new ArgumentException($"actor system '{system.Name}' {problem}", nameof(system))
         : system;

@@ -20,7 +20,7 @@ public sealed partial class TestCluster
 {
     private const int Partitions = 64;
 
-    // Below the ephemeral ranges of Linux, macOS and Windows, so that no outbound connection takes a crashed node's port.
+    // Below the ephemeral port range, so that no outbound connection takes a crashed node's port.
     private const int FirstPort = 10_000, Ports = 10_000;
     private static int s_lastPort = Random.Shared.Next(Ports);
 

@@ -25,7 +25,7 @@ public sealed partial class TestCluster : IAsyncDisposable
         AttemptTimeout = TimeSpan.FromSeconds(2),
     };
 
-    /// <summary>Starts nodes and waits until they form a ring. N is 3, or the number of nodes if that is less.</summary>
+    /// <summary>Starts nodes and waits until they form a ring. N is 3, or the node count if that is less.</summary>
     public static async Task<TestCluster> StartAsync(int nodes = 3, TestClusterOptions? options = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(nodes, 1);

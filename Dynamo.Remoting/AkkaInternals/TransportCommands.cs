@@ -57,7 +57,8 @@ public static class TransportCommands
 
     private static async Task DialAsync(ActorSystem system, Address peer, Action<bool> result)
     {
-        using var timeout = new CancellationTokenSource(system.Settings.Config.GetTimeSpan($"{Tcp}.connection-timeout"));
+        using var timeout =
+            new CancellationTokenSource(system.Settings.Config.GetTimeSpan($"{Tcp}.connection-timeout"));
         var port = peer.Port ?? 0;
         try
         {
