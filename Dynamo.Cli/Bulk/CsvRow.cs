@@ -16,6 +16,7 @@ internal sealed record CsvRow(long Line, long LastLine, string Text, string[] Ce
         {
             Delimiter = delimiter,
             TrimOptions = trims ? TrimOptions.Trim : TrimOptions.None,
+            WhiteSpaceChars = delimiter == " " ? [] : [' '],
             IgnoreBlankLines = false,
             BadDataFound = _ => hasBadQuote = true,
         };

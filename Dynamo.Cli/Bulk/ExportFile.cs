@@ -18,12 +18,7 @@ internal static class ExportFile
         {
             await using (output)
             {
-                if (FileFormat.IsGzip(path))
-                {
-                    await using var gzip = new GZipStream(output, CompressionLevel.Optimal, leaveOpen: true);
-                    await write(gzip);
-                }
-                else await write(output);
+                await (FileFormat.IsGzip(path) ? CompressAsync(output, write) : write(output));
                 if (!isDirect) ((FileStream)output).Flush(flushToDisk: true);
             }
             if (!isDirect) File.Move(written, path, overwrite: true);
@@ -32,6 +27,14 @@ internal static class ExportFile
         {
             if (!isDirect) File.Delete(written);
         }
+    }
+
+    private static async Task CompressAsync(Stream output, Func<Stream, Task> write)
+    {
+        await using (var gzip = new GZipStream(output, CompressionLevel.Optimal, leaveOpen: true)) await write(gzip);
+        // Without input, GZipStream writes nothing, which gunzip rejects. This is an empty gzip member.
+        if (output is { CanSeek: true, Position: 0 })
+            await output.WriteAsync(Convert.FromHexString("1f8b08000000000000ff03000000000000000000"));
     }
 
     private static FileStream Create(string written, string path)

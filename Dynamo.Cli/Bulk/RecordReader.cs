@@ -41,16 +41,20 @@ internal sealed class RecordReader(TextInput input, FileLayout layout, Action<st
     private static KeyRecord Plain(string key, ReadOnlyMemory<byte> value, bool isJson) =>
         new(new DynamoKey(key), [new RecordValue(value, ContentType: isJson ? JsonType : null)]);
 
+    private static KeyRecord FromExport(JsonElement json, bool isFirst) => isFirst && json.Optional(Fields.Key) is null
+        ? throw new InvalidDataException("this is not an export, so name the key field with --key")
+        : RecordJson.Read(json);
+
     private IEnumerable<Row> ReadJsonLines()
     {
-        Func<JsonElement, KeyRecord> read = layout.Key is null ? RecordJson.Read : FromJson;
         var isFirst = true;
+        Func<JsonElement, KeyRecord> read = layout.Key is null ? json => FromExport(json, isFirst) : FromJson;
         for (var line = 1L; input.ReadLine() is { } text; line++)
         {
             if (string.IsNullOrWhiteSpace(text)) continue;
             if (isFirst && text.Trim() == "{") throw NotLines("indented JSON", ".");
-            isFirst = false;
             yield return Parse(line, text, () => JsonValues.Parse(text, read));
+            isFirst = false;
         }
     }
 

@@ -51,7 +51,7 @@ internal static class DataText
         for (var i = 0; i < ttls.Length; i++)
         {
             var sibling = ttls.Length > 1 ? $"sibling {i + 1} " : "";
-            if (ttls[i] is { } ttl) Console.Error.WriteLine($"{sibling}expires in {Human.Duration(ttl)}");
+            if (ttls[i] is { } ttl) Console.Error.WriteLine($"{sibling}expires in {Human.Remaining(ttl)}");
         }
     }
 

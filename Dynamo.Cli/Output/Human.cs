@@ -26,5 +26,14 @@ internal static class Human
         _ => $"{ms} ms",
     };
 
+    /// <summary>The two largest units: 59 min 58 s.</summary>
+    public static string Remaining(TimeSpan time) => time switch
+    {
+        { Days: > 0 } => $"{time.Days} d {time.Hours} h",
+        { Hours: > 0 } => $"{time.Hours} h {time.Minutes} min",
+        { Minutes: > 0 } => $"{time.Minutes} min {time.Seconds} s",
+        _ => $"{time.TotalSeconds:0.#} s",
+    };
+
     public static string Duration(TimeSpan time) => time.TotalDays >= 1 ? time.ToString(@"d\.hh\:mm\:ss") : time.ToString(@"hh\:mm\:ss");
 }

@@ -61,6 +61,17 @@ public sealed class ExportFormatTests
         Assert.Equal(prefix + value, RecordCsv.Write(new KeyRecord("k", [new(Encoding.UTF8.GetBytes(value))]))[2]));
 
     [Fact]
+    public async Task An_empty_export_is_valid_gzip()
+    {
+        var path = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():n}.gz");
+        await ExportFile.WriteAsync(path, _ => Task.CompletedTask);
+        var file = await File.ReadAllBytesAsync(path);
+        File.Delete(path);
+        using var input = new TextInput(new MemoryStream(file));
+        Assert.Equal((20, null), (file.Length, input.ReadLine()));
+    }
+
+    [Fact]
     public async Task A_failed_export_keeps_the_old_file()
     {
         var folder = Directory.CreateTempSubdirectory();

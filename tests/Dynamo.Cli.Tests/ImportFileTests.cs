@@ -30,6 +30,10 @@ public sealed class ImportFileTests
     }
 
     [Fact]
+    public void A_space_can_be_the_delimiter() =>
+        Assert.Equal(Clean, Read([.. "id name\n007 Zoë\n8 a,b"u8], ById with { Delimiter = " " }));
+
+    [Fact]
     public void A_legacy_encoding_is_never_guessed()
     {
         var file = Encoding.Latin1.GetBytes("id,name\n007,Zoë\n8,\"a,b\"");
@@ -77,6 +81,7 @@ public sealed class ImportFileTests
     [InlineData("PK\u0003\u0004", "id", "workbook")]
     [InlineData("no;name\n1;a", "id", "there is no column 'id'; line 1 has: no, name")]
     [InlineData("id,a,a\n1,2,3", "id", "the column 'a' twice")]
+    [InlineData("{\"id\":1}", null, "name the key field with --key")]
     [InlineData("key,value\n1,'a", null, "name the key column with --key")]
     public void A_file_of_the_wrong_kind_is_refused(string text, string? key, string error) => Assert.Contains(
         error, Assert.Throws<InvalidDataException>(() => Read(Encoding.UTF8.GetBytes(text), new(key))).Message);

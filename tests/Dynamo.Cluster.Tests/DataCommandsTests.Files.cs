@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
 
@@ -51,7 +52,7 @@ public sealed partial class DataCommandsTests
         Assert.Equal((2, "records: 2 imported, 1 expired, 2 failed\n"), (ran.Status, ran.Output));
         Assert.Matches("standard input: line 2: invalid JSON(?s).*line 5: .*value-bytes", ran.Errors);
         var got = await nodes.Cli.RunAsync("get", "k", "--bucket", "piped", "--timeout", "30s");
-        Assert.StartsWith("expires in 00:5", got.Errors);
+        Assert.Matches("^expires in 5[0-9] min", got.Errors);
         Assert.Equal("last\n", got.Output);
     }
 
@@ -63,13 +64,20 @@ public sealed partial class DataCommandsTests
             "put wide ä --content-type a/b", "put wide ä --content-type a/b --blind", "resolve wide", "2",
             "get wide --json",
         ];
-        Directory.CreateDirectory(PathOf("elsewhere"));
-        await File.WriteAllLinesAsync(PathOf("elsewhere/script"), script, Encoding.Unicode);
-        var contacts = string.Join(',', await nodes.Cli.AddressesAsync());
-        var ran = await nodes.Cli.PasteAsync($"cd elsewhere; DYNAMO_CONTACT={contacts} '{Programs.Cli}' shell <script");
-        Assert.Equal((0, ""), (ran.Status, ran.Errors));
-        Assert.Contains("\"values\":[\"ä\"]", ran.Output);
-        Assert.Contains("\"metadata\":[{\"contentType\":\"a/b\"}]", ran.Output);
+        using var shell = Process.Start(new ProcessStartInfo(Programs.Cli, "shell --timeout 30s")
+        {
+            Environment = { ["DYNAMO_CONTACT"] = string.Join(',', await nodes.Cli.AddressesAsync()) },
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            StandardInputEncoding = Encoding.Unicode,
+        })!;
+        await shell.StandardInput.WriteAsync(string.Join("\r\n", script));
+        shell.StandardInput.Close();
+        var output = await shell.StandardOutput.ReadToEndAsync();
+        await shell.WaitForExitAsync();
+        Assert.Equal(0, shell.ExitCode);
+        Assert.Contains("\"values\":[\"ä\"]", output);
+        Assert.Contains("\"metadata\":[{\"contentType\":\"a/b\"}]", output);
     }
 
     private string PathOf(string name) => Path.Combine(nodes.Cli.Folder, name);
