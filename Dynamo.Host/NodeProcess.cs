@@ -14,10 +14,12 @@ internal static class NodeProcess
 
     /// <summary>Checks a configuration, prints the node that it makes, and starts nothing.</summary>
     /// <returns>An <see cref="ExitCodes"/>.</returns>
-    public static async Task<int> CheckAsync(FileInfo file)
+    public static async Task<int> CheckAsync(FileInfo file, bool printsSettings)
     {
         if (await LoadAsync(file) is not { } config) return ExitCodes.BadConfiguration;
-        await Console.Out.WriteLineAsync($"node {config.Settings.Node.Id} of cluster {config.Settings.Cluster.Name} at {config.Contact}");
+        foreach (var warning in config.Warnings) await Console.Error.WriteLineAsync($"dynamo-host: warning: {warning}");
+        var summary = $"node {config.Settings.Node.Id} of cluster {config.Settings.Cluster.Name} at {config.Contact}";
+        foreach (var line in printsSettings ? config.Describe() : [summary]) await Console.Out.WriteLineAsync(line);
         return ExitCodes.Stopped;
     }
 

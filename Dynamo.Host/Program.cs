@@ -7,11 +7,13 @@ FileRights.DenyOthers();
 
 var config = new Option<FileInfo>("--config", "-c") { Description = "The node's HOCON file; see hocon/node.conf. '-': standard input.", Required = true };
 var check = new Option<bool>("--check") { Description = "Validate the configuration without starting the node; exits 2 if it is invalid." };
+var print = new Option<bool>("--print") { Description = "As --check, and print the effective settings, secrets hidden." };
 var log = new Option<FileInfo?>("--log") { Description = "Log to this file and keep running when the terminal closes. SIGHUP reopens the file." };
-var command = new RootCommand("Runs one node of an AkkaDynamo cluster until Ctrl-C or SIGTERM.") { config, check, log };
+var command = new RootCommand("Runs one node of an AkkaDynamo cluster until Ctrl-C or SIGTERM.") { config, check, print, log };
 command.SetAction(async (parsed, _) =>
 {
-    if (parsed.GetValue(check)) return await NodeProcess.CheckAsync(parsed.GetValue(config)!);
+    if (parsed.GetValue(check) || parsed.GetValue(print))
+        return await NodeProcess.CheckAsync(parsed.GetValue(config)!, parsed.GetValue(print));
     if (parsed.GetValue(log) is not { } file) return await NodeProcess.RunAsync(parsed.GetValue(config)!, log: null);
     var lines = new LogFile(file.FullName);
     Console.SetOut(lines);

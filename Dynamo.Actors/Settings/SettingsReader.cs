@@ -67,8 +67,8 @@ internal sealed class SettingsReader(Config config, string path)
 
     private static string Suggest(string key, IEnumerable<string> known)
     {
-        var nearest = known.MinBy(k => Distance(k, key));
-        return nearest is not null && Distance(nearest, key) <= 3 ? $"did you mean '{nearest}'?" : $"expected one of {string.Join(", ", known.Order())}";
+        var nearest = known.MinBy(k => Spelling.Distance(k, key));
+        return nearest is not null && Spelling.Distance(nearest, key) <= 3 ? $"did you mean '{nearest}'?" : $"expected one of {string.Join(", ", known.Order())}";
     }
 
     private T Checked<T>(string key, Func<T> read, Func<T, bool> isAllowed, string allowed)
@@ -99,22 +99,4 @@ internal sealed class SettingsReader(Config config, string path)
     }
 
     private static string InWords(TimeSpan t) => t.TotalSeconds < 1 ? $"{t.TotalMilliseconds}ms" : $"{t.TotalSeconds}s";
-
-    // Levenshtein distance; the words are short and few.
-    private static int Distance(string a, string b)
-    {
-        var row = Enumerable.Range(0, b.Length + 1).ToArray();
-        for (var i = 1; i <= a.Length; i++)
-        {
-            var diagonal = row[0];
-            row[0] = i;
-            for (var j = 1; j <= b.Length; j++)
-            {
-                var above = row[j];
-                row[j] = Math.Min(Math.Min(row[j], row[j - 1]) + 1, diagonal + (a[i - 1] == b[j - 1] ? 0 : 1));
-                diagonal = above;
-            }
-        }
-        return row[^1];
-    }
 }

@@ -1,115 +1,106 @@
+using System.Text.Encodings.Web;
 using Akka.Configuration;
-using Akka.Configuration.Hocon;
 
 namespace Dynamo.Hosting.Hocon;
 
-/// <summary>Reads a text and its includes with Akka.NET's parser, after checking each text. Errors are one line that begins with file:line:column.</summary>
+/// <summary>A resolved configuration.</summary>
+/// <param name="Variables">See <see cref="HoconResolver.Variables"/>.</param>
+internal sealed record HoconDocument(Section Root, IReadOnlySet<string> Variables)
+{
+    /// <summary>Hands the values to Akka.NET's parser in the subset of HOCON that it reads correctly.</summary>
+    public Config ToConfig() => ConfigurationFactory.ParseString(Render(Root));
+
+    public static string Quote(string text) => $"\"{JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(text)}\"";
+
+    public static string Render(HoconNode value) => value switch
+    {
+        Section section => $"{{{string.Join(',', section.Fields.Select(f => $"{Quote(f.Key)}:{Render(f.Value)}"))}}}",
+        Sequence list => $"[{string.Join(',', list.Items.Select(Render))}]",
+        _ => Quote(((Scalar)value).Text),
+    };
+}
+
+/// <summary>Reads a text and its includes. An error is one line that begins with file:line:column.</summary>
 internal sealed class HoconReader
 {
-    private readonly string _name;
-    private readonly string _folder;
-    private readonly string _text;
-    private readonly IReadOnlyList<string> _open;
+    private const int MaxIncludes = 100;
+    private const int MaxChars = 1_000_000;
 
-    /// <param name="name">Name of the text in errors.</param>
-    /// <param name="folder">Base folder of its includes.</param>
-    /// <param name="open">Full paths of the files being read, this one included.</param>
-    private HoconReader(string name, string folder, string text, IReadOnlyList<string> open)
-    {
-        _name = name;
-        _folder = folder;
-        _text = text.TrimStart('\uFEFF');
-        _open = open;
-    }
+    // An include without an extension reads each of these that exists. Later ones override earlier ones.
+    private static readonly string[] Extensions = [".properties", ".json", ".conf"];
+    private readonly HashSet<string> _open = [];
+    private int _includes;
 
     /// <exception cref="BadConfigException"/>
-    public static Config ReadFile(string path)
-    {
-        var full = Path.GetFullPath(path);
-        try
-        {
-            return Config(new HoconReader(path, Path.GetDirectoryName(path) ?? "", File.ReadAllText(full), [full]).Read());
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new BadConfigException($"{path}: cannot be read: {Why(e)}");
-        }
-    }
+    public static HoconDocument ReadFile(string path) =>
+        Resolve(new HoconReader().Load(path, [], why => new BadConfigException($"{path}: {why}")));
 
     /// <param name="folder">Base folder of includes.</param>
     /// <exception cref="BadConfigException"/>
-    public static Config ReadText(string text, string name, string folder) => Config(new HoconReader(name, folder, text, []).Read());
+    public static HoconDocument ReadText(string text, string name, string folder) =>
+        Resolve(new HoconReader().Parse(text, name, folder, []));
 
-    private static Config Config(HoconValue root) => new(new HoconRoot(root));
-
-    private static string Why(Exception e) => e switch
+    private static HoconDocument Resolve(Section root)
     {
-        FileNotFoundException or DirectoryNotFoundException => "there is no such file",
-        UnauthorizedAccessException => "it is a folder, or permission is denied",
-        _ => e.Message.ReplaceLineEndings(" "),
-    };
+        var resolver = new HoconResolver(root, Environment.GetEnvironmentVariable);
+        return new HoconDocument(resolver.Resolve(), resolver.Variables);
+    }
 
-    private HoconValue Read()
+    private Section Parse(string text, string name, string folder, string[] scope) =>
+        new HoconParser(new HoconTokens(name, text.TrimStart('\uFEFF')), scope, include => Load(include, folder)).Document();
+
+    // Unlike the specification, a missing file is an error even without required(): its settings would be lost.
+    private Section Load(Include include, string folder)
     {
-        HoconCheck check;
+        if (++_includes > MaxIncludes) throw include.Origin.Error($"more than {MaxIncludes} includes");
+        var path = Path.Combine(include.IsFile ? "" : folder, include.Name);
+        var files = File.Exists(path) ? [path] : Extensions.Select(e => path + e).Where(File.Exists).DefaultIfEmpty(path);
+        return new Section(include.Origin, [.. files.SelectMany(file => Load(file, include.Scope, Error).Fields)]);
+
+        BadConfigException Error(string why) => include.Origin.Error($"includes '{include.Name}', which {why}");
+    }
+
+    private Section Load(string path, string[] scope, Func<string, BadConfigException> error)
+    {
+        var (text, full) = (ReadAll(path, error), Path.GetFullPath(path));
+        if (_includes > 0 && Path.GetExtension(path) == ".properties") return Properties(text, path);
+        if (!_open.Add(full)) throw error("includes this file again");
+        var section = Parse(text, path, Path.GetDirectoryName(path) ?? "", scope);
+        _open.Remove(full);
+        return section;
+    }
+
+    private static string ReadAll(string path, Func<string, BadConfigException> error)
+    {
         try
         {
-            check = HoconCheck.Of(_text);
+            using var reader = new StreamReader(path);
+            var buffer = GC.AllocateUninitializedArray<char>(MaxChars + 1);
+            var length = reader.ReadBlock(buffer);
+            return length <= MaxChars ? new string(buffer, 0, length) : throw error("has over a million characters");
         }
-        catch (HoconSyntaxException e)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw Refused(e.Position, e.Message);
+            throw error("cannot be read: " + e switch
+            {
+                FileNotFoundException or DirectoryNotFoundException => "there is no such file",
+                UnauthorizedAccessException => "it is a folder, or permission is denied",
+                _ => e.Message.ReplaceLineEndings(" "),
+            });
         }
-
-        var includes = new Queue<HoconMention>(check.Includes);
-        HoconRoot root;
-        try
-        {
-            root = Parser.Parse(ForParser(check), _ => new HoconRoot(Include(includes.Dequeue())));
-        }
-        catch (Exception e) when (e is not BadConfigException)
-        {
-            throw Unreadable(e, check);
-        }
-        if (HoconCycles.Find(root) is { } circle) throw Refused(Place(check, circle), $"${{{circle}}} refers to itself");
-        return root.Value;
     }
 
-    // The parser reads blanks in an empty list as an element, and a special character at the end of the text as text.
-    private string ForParser(HoconCheck check)
+    private static Section Properties(string text, string name)
     {
-        var text = _text;
-        foreach (var blanks in check.EmptyLists.Reverse()) text = text.Remove(blanks.Start.Value, blanks.End.Value - blanks.Start.Value);
-        return text + "\n";
-    }
-
-    // Resolved separately: the parser's handling of references in an included text depends on the position of the include.
-    private HoconValue Include(HoconMention include)
-    {
-        var path = Path.Combine(_folder, include.Name);
-        var full = Path.GetFullPath(path);
-        if (_open.Contains(full, StringComparer.Ordinal)) throw Refused(include.Position, $"includes '{include.Name}', which includes this file again");
-        string text;
-        try
+        var fields = new List<(string, HoconNode)>();
+        foreach (var range in text.AsSpan().Split('\n'))
         {
-            text = File.ReadAllText(full);
+            var (line, origin) = (text[range].Trim(), new Origin(name, text, range.Start.Value));
+            if (line is [] or ['#' or '!', ..]) continue;
+            if (line.Contains('\\') || line.Split(['=', ':'], 2, StringSplitOptions.TrimEntries) is not [var key, var value])
+                throw origin.Error("expected key = value, without backslashes");
+            fields.Add(HoconParser.Nest(origin, key.Split('.'), new Scalar(origin, value)));
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw Refused(include.Position, $"includes '{include.Name}', which cannot be read: {Why(e)}");
-        }
-        return new HoconReader(path, Path.GetDirectoryName(path) ?? "", text, [.. _open, full]).Read();
+        return new Section(new Origin(name, text, 0), fields);
     }
-
-    private BadConfigException Unreadable(Exception e, HoconCheck check)
-    {
-        const string unresolved = "Unresolved substitution: ";
-        if (!e.Message.StartsWith(unresolved, StringComparison.Ordinal)) return new BadConfigException($"{_name}: {e.Message.ReplaceLineEndings(" ")}");
-        var name = e.Message[unresolved.Length..];
-        return Refused(Place(check, name), $"${{{name}}} is set neither in this file nor in what it includes");
-    }
-
-    private static int Place(HoconCheck check, string reference) => check.References.FirstOrDefault(r => r.Name == reference).Position;
-
-    private BadConfigException Refused(int position, string message) => new($"{_name}:{TextPlace.Of(_text, position)}: {message}");
 }

@@ -1,92 +1,114 @@
-using System.Buffers;
+using System.Globalization;
+using System.Text;
 
 namespace Dynamo.Hosting.Hocon;
 
-/// <summary>The text is not HOCON, or Akka.NET's parser would misread it.</summary>
-internal sealed class HoconSyntaxException(string message, int position) : Exception(message)
+/// <summary>A cursor over HOCON text that reads whitespace, comments, strings and paths.</summary>
+internal sealed class HoconTokens(string file, string text)
 {
-    public int Position { get; } = position;
-}
+    private const string Reserved = "$\"{}[]:=,#`^?!@*&\\";
+    private const string TripleQuote = "\"\"\"";
 
-/// <summary>A cursor over a text; treats blanks, comments and quotes as Akka.NET's tokenizer does.</summary>
-internal sealed class HoconTokens(string text)
-{
-    private const string NotInText = "$\"{}[]:=,#`^?!@*&\\";
-    private const string Escapes = "\"\\/bfnrt";
-    private static readonly SearchValues<char> HexDigits = SearchValues.Create("0123456789abcdefABCDEF");
+    public int Position { get; set; }
 
-    public int Position { get; private set; }
+    public Origin Here => new(file, text, Position);
 
     public bool IsAtEnd => Position >= text.Length;
 
     public char Next => IsAtEnd ? '\0' : text[Position];
 
-    public bool IsText => !IsAtEnd && !char.IsWhiteSpace(Next) && !IsComment && !NotInText.Contains(Next, StringComparison.Ordinal);
+    /// <summary>The next character, for an error message.</summary>
+    public string Found => IsAtEnd ? "the end of the text" : char.IsWhiteSpace(Next) ? "a blank" : $"'{Next}'";
 
-    /// <summary>True within a key: a dot ends it, blanks do not.</summary>
-    public bool IsKey => !IsAtEnd && (char.IsWhiteSpace(Next) || (IsText && Next != '.'));
+    public bool IsString => Next == '"' || IsUnquoted;
 
-    private bool IsComment => Next == '#' || IsNext("//");
+    private bool IsSpace => Next != '\n' && (char.IsWhiteSpace(Next) || Next == '\uFEFF');
+
+    private bool IsUnquoted =>
+        !IsAtEnd && !IsSpace && Next != '\n' && !Reserved.Contains(Next) && !IsNext("//") && !IsNext("+=");
 
     public bool IsNext(string word) => text.AsSpan(Position).StartsWith(word, StringComparison.Ordinal);
 
-    public void Take(int count = 1) => Position += count;
+    public bool TryTake(string word)
+    {
+        if (!IsNext(word)) return false;
+        Position += word.Length;
+        return true;
+    }
 
-    public string Since(int start) => text[start..Position];
-
-    /// <summary>Skips blanks, comments and line ends.</summary>
+    /// <summary>Skips whitespace, comments and line ends.</summary>
     /// <returns>True if a line ended.</returns>
     public bool SkipBlanks()
     {
+        for (var isNewLine = false; ; isNewLine = true)
+        {
+            ReadSpaces();
+            if (Next == '#' || IsNext("//")) ReadWhile(() => Next != '\n');
+            if (!TryTake("\n")) return isNewLine;
+        }
+    }
+
+    public string ReadSpaces() => ReadWhile(() => IsSpace);
+
+    public string ReadString() =>
+        IsNext(TripleQuote) ? ReadTripleQuoted() : Next == '"' ? ReadQuoted() : ReadWhile(() => IsUnquoted);
+
+    public string[] ReadPath()
+    {
+        var keys = new List<string>();
+        do
+        {
+            if (!IsString || Next == '.') throw Here.Error($"expected a key, found {Found}");
+            var key = new StringBuilder();
+            for (var space = ""; IsString && Next != '.'; space = ReadSpaces())
+                key.Append(space).Append(Next == '"' ? ReadString() : ReadWhile(() => IsUnquoted && Next != '.'));
+            keys.Add(key.ToString());
+        }
+        while (TryTake("."));
+        return [.. keys];
+    }
+
+    private string ReadWhile(Func<bool> matches)
+    {
         var start = Position;
-        while (true)
+        while (!IsAtEnd && matches()) Position++;
+        return text[start..Position];
+    }
+
+    // Quotes beyond the closing three belong to the string.
+    private string ReadTripleQuoted()
+    {
+        var start = Position + TripleQuote.Length;
+        var end = text.IndexOf(TripleQuote, start, StringComparison.Ordinal);
+        Position = end >= 0 ? end : throw Here.Error($"unterminated {TripleQuote} string");
+        ReadWhile(() => Next == '"');
+        return text[start..(Position - TripleQuote.Length)];
+    }
+
+    private string ReadQuoted()
+    {
+        var (start, value) = (Here, new StringBuilder());
+        for (Position++; !TryTake("\"");)
         {
-            SkipWithinLine();
-            if (IsAtEnd || Next != '\n') return text.AsSpan(start, Position - start).Contains('\n');
-            Take();
+            if (IsAtEnd || Next == '\n') throw start.Error("unterminated string");
+            value.Append(Next == '\\' ? ReadEscape() : text[Position++]);
         }
+        return value.ToString();
     }
 
-    /// <summary>Skips blanks and a comment, up to the end of the line.</summary>
-    public void SkipWithinLine()
+    private char ReadEscape()
     {
-        while (!IsAtEnd && char.IsWhiteSpace(Next) && Next != '\n') Take();
-        if (IsComment)
-            while (!IsAtEnd && Next != '\n') Take();
-    }
-
-    public void SkipText()
-    {
-        while (IsText) Take();
-    }
-
-    /// <summary>Skips a quoted text. A triple-quoted one may span lines and has no escapes.</summary>
-    public void SkipQuoted()
-    {
-        var start = Position;
-        if (IsNext("\"\"\""))
+        var start = Here;
+        if (TryTake("\\u"))
         {
-            var end = text.IndexOf("\"\"\"", start + 3, StringComparison.Ordinal);
-            if (end < 0) throw new HoconSyntaxException("unterminated \"\"\" string", start);
-            Position = end + 3;
-            return;
+            var digits = ReadWhile(() => char.IsAsciiHexDigit(Next) && Position < start.Position + 6);
+            return digits.Length == 4 ? (char)int.Parse(digits, NumberStyles.HexNumber, CultureInfo.InvariantCulture)
+                : throw start.Error("expected four hexadecimal digits after \\u");
         }
-        Take();
-        while (Next != '"')
-        {
-            if (IsAtEnd || Next == '\n') throw new HoconSyntaxException("unterminated string", start);
-            if (Next == '\\') SkipEscape();
-            else Take();
-        }
-        Take();
-    }
-
-    private void SkipEscape()
-    {
-        var escaped = Position + 1 < text.Length ? text[Position + 1] : '\n';
-        if (escaped == 'u' && Position + 6 <= text.Length && text.AsSpan(Position + 2, 4).IndexOfAnyExcept(HexDigits) < 0) Take(6);
-        else if (Escapes.Contains(escaped, StringComparison.Ordinal)) Take(2);
-        else if (escaped == 'u') throw new HoconSyntaxException("expected four hexadecimal digits after \\u", Position);
-        else throw new HoconSyntaxException($"invalid escape '\\{(escaped == '\n' ? "" : escaped)}': write a backslash as '\\\\', or use '/' in paths", Position);
+        Position++;
+        var index = "\"\\/bfnrt".IndexOf(Next);
+        if (index < 0) throw start.Error($"invalid escape '\\{Next}': write a backslash as '\\\\', or use '/' in paths");
+        Position++;
+        return "\"\\/\b\f\n\r\t"[index];
     }
 }

@@ -41,8 +41,8 @@ internal sealed class TokenList
     {
         if (line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) is not [var role, var expiry, var name, { Length: 2 * SHA256.HashSizeInBytes } hash]) return null;
         AccessRole? known = role switch { "client" => AccessRole.Client, "admin" => AccessRole.Admin, _ => null };
-        DateTimeOffset? end = expiry == "never" ? DateTimeOffset.MaxValue
-            : DateTimeOffset.TryParseExact(expiry, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var day) ? day : null;
+        DateTimeOffset? end = expiry is "never" or "9999-12-31" ? DateTimeOffset.MaxValue
+            : DateTimeOffset.TryParseExact(expiry, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var day) ? day.AddDays(1) : null;
         if (known is null || end is null || !hash.All(char.IsAsciiHexDigit)) return null;
         return new Token(known.Value, end.Value, name, Convert.FromHexString(hash));
     }

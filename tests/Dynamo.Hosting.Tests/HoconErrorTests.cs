@@ -17,13 +17,9 @@ public sealed class HoconErrorTests
     public void Unclosed_and_doubly_closed_text_is_refused_with_its_place(string text, string said) => AssertRefused(text, said);
 
     [Theory]
-    [InlineData("a { b = 1 }, c { d = 2 }", "1:12: ',' is not supported after 'a { … }': use a new line, or write 'a = { … },'")]
-    [InlineData("x {\n\ta.b { c = 1 }, # for d\n\td = 2\n}", "2:15: ',' is not supported after 'a.b { … }'")]
-    [InlineData("include \"x\", a = 1", "1:12: ',' is not supported after an include: use a new line")]
     [InlineData("a = 1,, b = 2", "1:7: unexpected ','")]
-    [InlineData("a = 1\n, b = 2", "2:1: unexpected ','")]
     [InlineData("a = [1,, 2]", "1:8: unexpected ','")]
-    public void An_unreadable_comma_is_refused_with_what_to_write_instead(string text, string said) => AssertRefused(text, said);
+    public void A_doubled_comma_is_refused(string text, string said) => AssertRefused(text, said);
 
     [Theory]
     [InlineData("a", "1:1: 'a' has no value: expected '= …' or '{ … }'")]
@@ -40,8 +36,6 @@ public sealed class HoconErrorTests
     [InlineData("a.", "1:3: expected a key, found the end of the text")]
     [InlineData("a..b = 1", "1:3: expected a key, found '.'")]
     [InlineData("*a = 1", "1:1: expected a key, found '*'")]
-    [InlineData("a += 1", "1:3: '+=' is not supported: write the whole list")]
-    [InlineData("\"a\" \"b\" = 1", "1:1: '\"a\"' has no value")]
     public void A_key_without_a_value_is_refused_and_so_is_a_value_without_a_key(string text, string said) => AssertRefused(text, said);
 
     [Theory]
@@ -53,27 +47,31 @@ public sealed class HoconErrorTests
     [InlineData("a = [1 : 2]", "1:8: unexpected ':': quote the value")]
     [InlineData("a = {b = 1} 2", "1:13: cannot concatenate values of different types")]
     [InlineData("a = [1] b", "1:9: cannot concatenate values of different types")]
-    [InlineData("b = { c = 1 }\na = ${b} { d = 2 }", "2:10: cannot concatenate values of different types")]
     [InlineData("a = \"C:\\data\"", "1:8: invalid escape '\\d': write a backslash as '\\\\', or use '/' in paths")]
     [InlineData("a = \"\\u12x4\"", "1:6: expected four hexadecimal digits after \\u")]
     public void A_value_that_would_be_misread_is_refused(string text, string said) => AssertRefused(text, said);
 
     [Theory]
-    [InlineData("a = 1\nb = ${not.there}", "2:5: ${not.there} is set neither in this file nor in what it includes")]
-    [InlineData("a = ${?b}", "1:5: '${?…}' is not supported: use '${…}' with a defined setting")]
-    [InlineData("a = ${b", "1:5: expected ${path}, without spaces or quotes")]
+    [InlineData("a = 1\nb = ${not.there}", "2:5: ${not.there} is neither a setting nor an environment variable")]
+    [InlineData("a = ${b", "1:5: expected ${path}")]
     [InlineData("a = ${}", "1:5: expected ${path}")]
-    [InlineData("a = ${ b }", "1:5: expected ${path}")]
     [InlineData("a = $b", "1:5: '$' is not allowed in an unquoted value")]
     [InlineData("a = ${b}\nb = ${a}", "refers to itself")]
-    [InlineData("a = 1\na = ${a}2", "2:5: ${a} refers to itself")]
-    [InlineData("a { b = ${a} }", "1:9: ${a} refers to itself")]
+    [InlineData("a { b = ${a} }", "refers to itself")]
+    [InlineData("a = ${a}2", "1:5: ${a} refers to itself")]
     public void A_dangling_reference_is_named(string text, string said) => AssertRefused(text, said);
+
+    [Theory]
+    [InlineData("x")]
+    [InlineData("[1]")]
+    [InlineData("{ b = 1 }")]
+    public void Exponential_expansion_is_refused(string start) =>
+        AssertRefused($"a = {start}" + string.Concat(Enumerable.Repeat("\na = ${a}${a}", 60)), "expands to more than");
 
     [Fact]
     public void Text_that_nests_too_deep_is_refused()
     {
-        AssertRefused("a = " + new string('[', 100_000), "1:105: nested more than 100 deep");
+        AssertRefused("a = " + new string('[', 100_000), "1:104: nested more than 100 deep");
         AssertRefused(string.Concat(Enumerable.Repeat("a {", 100_000)), "nested more than 100 deep");
     }
 
@@ -98,7 +96,7 @@ public sealed class HoconErrorTests
             var text = string.Concat(Enumerable.Range(0, random.Next(1, 14)).Select(_ => tokens[random.Next(tokens.Length)]));
             try
             {
-                HoconReader.ReadText(text, "t", "").ToString();
+                HoconReader.ReadText(text, "t", "").ToConfig().ToString();
             }
             catch (BadConfigException e)
             {

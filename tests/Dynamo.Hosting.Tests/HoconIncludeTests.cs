@@ -13,7 +13,7 @@ public sealed class HoconIncludeTests : IDisposable
     {
         _folder.Write("shared/common.conf", "include \"deep/more.conf\"\nb = common");
         _folder.Write("shared/deep/more.conf", "a = more, b = more");
-        var config = HoconReader.ReadFile(_folder.Write("node.conf", "b = node\ninclude \"shared/common.conf\"\nc = node"));
+        var config = HoconReader.ReadFile(_folder.Write("node.conf", "b = node\ninclude \"shared/common.conf\"\nc = node")).ToConfig();
         Assert.Equal("more common node", $"{config.GetString("a", null)} {config.GetString("b", null)} {config.GetString("c", null)}");
     }
 
@@ -21,7 +21,7 @@ public sealed class HoconIncludeTests : IDisposable
     public void An_include_in_a_section_sets_keys_of_the_section_and_its_references_are_its_own()
     {
         _folder.Write("inner.conf", "x = 1, y = ${x}\nz { w = ${y} }");
-        var config = HoconReader.ReadFile(_folder.Write("node.conf", "x = outer\na { b { include \"inner.conf\"\n v = 2 } }\nc = ${a.b.z.w}"));
+        var config = HoconReader.ReadFile(_folder.Write("node.conf", "x = outer\na { b { include \"inner.conf\"\n v = 2 } }\nc = ${a.b.z.w}")).ToConfig();
         Assert.Equal("1 1 2 1", $"{config.GetString("a.b.y", null)} {config.GetString("a.b.z.w", null)} {config.GetString("a.b.v", null)} {config.GetString("c", null)}");
     }
 
@@ -39,11 +39,15 @@ public sealed class HoconIncludeTests : IDisposable
         AssertRefused(_folder.Write("node.conf", "include \"inner/x.conf\""), $"{inner}:2:5: unclosed '['");
     }
 
-    [Fact]
-    public void An_included_file_does_not_see_what_includes_it()
+    [Theory]
+    [InlineData("include required(\"inner.conf\"), b = 1", "1 ")]
+    [InlineData("b = 1, include \"inner\"", "1 x y")]
+    public void An_included_file_sees_the_whole_configuration(string text, string expected)
     {
-        var inner = _folder.Write("inner.conf", "\na = ${b}");
-        AssertRefused(_folder.Write("node.conf", "b = 1\ninclude \"inner.conf\""), $"{inner}:2:5: ${{b}} is set neither in this file nor in what it includes");
+        _folder.Write("inner.conf", "a = ${b}");
+        _folder.Write("inner.properties", "# comment\r\na = 0\r\nc.d = x y");
+        var config = HoconReader.ReadFile(_folder.Write("node.conf", text)).ToConfig();
+        Assert.Equal(expected, $"{config.GetString("a")} {config.GetString("c.d")}");
     }
 
     [Fact]
@@ -54,13 +58,13 @@ public sealed class HoconIncludeTests : IDisposable
         var self = _folder.Write("self.conf", "include \"self.conf\"");
         AssertRefused(self, $"{self}:1:1: includes 'self.conf', which includes this file again");
         _folder.Write("leaf.conf", "x = 1");
-        var twice = HoconReader.ReadFile(_folder.Write("twice.conf", "a { include \"leaf.conf\" }\nb { include \"leaf.conf\" }"));
+        var twice = HoconReader.ReadFile(_folder.Write("twice.conf", "a { include \"leaf.conf\" }\nb { include \"leaf.conf\" }")).ToConfig();
         Assert.Equal("1 1", $"{twice.GetString("a.x", null)} {twice.GetString("b.x", null)}");
     }
 
     [Theory]
-    [InlineData("include file(\"x\")", "1:9: expected include \"file\"")]
-    [InlineData("include\"x\"", "1:8: expected a space between include and the file name")]
+    [InlineData("include url(\"x\")", "1:1: only files can be included")]
+    [InlineData("include file(x)", "1:14: expected a quoted file name")]
     public void Other_forms_of_include_are_refused(string text, string said)
     {
         var file = _folder.Write("node.conf", text);

@@ -10,9 +10,15 @@ internal static class ConfigurationPage
 
         Every node setting and its default, generated from [reference.conf](../hocon/reference.conf). Override them in
         the node's own file ([example](../hocon/node.conf)). Unknown keys under `dynamo` are rejected.
-        `dynamo-host --config FILE --check` validates a file without starting the node.
+        `dynamo-host --config FILE --check` validates a file without starting the node, and warns of lines that
+        have no effect. Add `--print` for the effective settings, with secrets hidden.
 
-        Durations: `500ms`, `2s`, `1m`. Sizes: `1KiB`, `128KiB`, `1MiB`, or plain bytes.
+        The file is [HOCON](https://github.com/lightbend/config/blob/main/HOCON.md). `${X}` reads a setting or else an
+        environment variable; `${?X}` keeps the earlier value if there is neither. Only files can be included, and a
+        missing one is an error even without `required()`. Whitespace at both ends of a string is dropped.
+
+        Durations: `500ms`, `2s`, `1m`. Sizes: `1KiB`, `1.5MiB`, or plain bytes. Booleans: `on`, `true`, `yes` and their
+        opposites.
 
         """;
 
