@@ -18,6 +18,7 @@ public sealed partial class S3Server : IDisposable
 
     public S3Server()
     {
+        Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
         if (WhyNot is not null) return;
         Directory.CreateDirectory(Path.Combine(_buckets.Path, Bucket));
         _shell = Process.Start(new ProcessStartInfo("sh", ["-c", Script, "sh", $"{Key},{Secret}", _buckets.Path]) { RedirectStandardInput = true, RedirectStandardError = true })!;
