@@ -25,9 +25,10 @@ internal static class NodeProcess
 
     /// <param name="log">See <see cref="SignalLifetime"/>.</param>
     /// <returns>An <see cref="ExitCodes"/>.</returns>
-    public static async Task<int> RunAsync(FileInfo file, LogFile? log)
+    public static async Task<int> RunAsync(FileInfo file, LogFile? log, bool reusesName)
     {
         if (await LoadAsync(file) is not { } config) return ExitCodes.BadConfiguration;
+        if (reusesName) config = await ReusedName.ApplyAsync(config);
         using var host = Build(config, log);
         try
         {

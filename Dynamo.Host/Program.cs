@@ -9,16 +9,20 @@ var config = new Option<FileInfo>("--config", "-c") { Description = "The node's 
 var check = new Option<bool>("--check") { Description = "Validate the configuration without starting the node; exits 2 if it is invalid." };
 var print = new Option<bool>("--print") { Description = "As --check, and print the effective settings, secrets hidden." };
 var log = new Option<FileInfo?>("--log") { Description = "Log to this file and keep running when the terminal closes. SIGHUP reopens the file." };
-var command = new RootCommand("Runs one node of an AkkaDynamo cluster until Ctrl-C or SIGTERM.") { config, check, print, log };
+var reuseName = new Option<bool>("--reuse-name")
+{
+    Description = "If the data directory is empty and a former member had the node's name, start as NAME.2, NAME.3, …",
+};
+var command = new RootCommand("Runs one node of an AkkaDynamo cluster until Ctrl-C or SIGTERM.") { config, check, print, log, reuseName };
 command.SetAction(async (parsed, _) =>
 {
     if (parsed.GetValue(check) || parsed.GetValue(print))
         return await NodeProcess.CheckAsync(parsed.GetValue(config)!, parsed.GetValue(print));
-    if (parsed.GetValue(log) is not { } file) return await NodeProcess.RunAsync(parsed.GetValue(config)!, log: null);
+    if (parsed.GetValue(log) is not { } file) return await NodeProcess.RunAsync(parsed.GetValue(config)!, log: null, parsed.GetValue(reuseName));
     var lines = new LogFile(file.FullName);
     Console.SetOut(lines);
     Console.SetError(lines);
-    return await NodeProcess.RunAsync(parsed.GetValue(config)!, lines);
+    return await NodeProcess.RunAsync(parsed.GetValue(config)!, lines, parsed.GetValue(reuseName));
 });
 
 var invoked = command.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });

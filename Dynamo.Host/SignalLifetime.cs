@@ -8,7 +8,7 @@ namespace Dynamo.Host;
 /// <param name="log">Null: the host belongs to its terminal. Otherwise only SIGTERM ends it, and SIGHUP opens its log again.</param>
 internal sealed partial class SignalLifetime(IHostApplicationLifetime application, ILogger<SignalLifetime> logger, LogFile? log) : IHostLifetime, IDisposable
 {
-    private readonly List<PosixSignalRegistration> _signals = [];
+    private readonly List<IDisposable> _signals = [];
 
     // Registered before the node reports that it is up, since it may be told to stop from then on.
     public Task WaitForStartAsync(CancellationToken cancellationToken)
@@ -16,6 +16,7 @@ internal sealed partial class SignalLifetime(IHostApplicationLifetime applicatio
         _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop));
         _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGINT, log is null ? Stop : Ignore));
         _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGHUP, log is null ? Stop : Reopen));
+        if (OperatingSystem.IsWindows()) _signals.Add(StopPipe.Listen(application.StopApplication));
         return Task.CompletedTask;
     }
 

@@ -1,6 +1,6 @@
 # kubectl apply -f ops/kubernetes/statefulset.yaml
 # Pods have stable names, which are the nodes' names and, through the headless service, their addresses. The first three found the ring; for more, scale up and
-# run 'dynamo admin join', 'plan', 'commit'. Scale down only after 'dynamo admin leave'.
+# run 'dynamo admin join', 'plan', 'commit'. Scale down only after 'dynamo admin leave', and delete that pod's volume claim.
 apiVersion: v1
 kind: Service
 metadata: { name: dynamo }
@@ -45,27 +45,34 @@ spec:
               podAffinityTerm: { labelSelector: { matchLabels: { app: dynamo } }, topologyKey: kubernetes.io/hostname }
       containers:
         - name: node
-          image: akkadynamo
+          image: akkadynamo:0.5.0
+          # The node sizes its caches by the memory limit. A CPU limit would throttle it into timeouts.
+          resources: { requests: { cpu: "1", memory: 2Gi }, limits: { memory: 2Gi } }
+          # Shows the reason for a failed start in 'kubectl describe pod'.
+          terminationMessagePolicy: FallbackToLogsOnError
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+            # With this suffix the nodes' addresses resolve in every namespace.
+            - { name: DOMAIN, value: ".$(NAMESPACE).svc" }
             - { name: SECRET, valueFrom: { secretKeyRef: { name: dynamo-secret, key: secret } } }
           command: ["sh", "-c"]
           args:
             - |
-              exec dynamo-host --config - <<EOF
+              exec dynamo-host --reuse-name --config - <<EOF
               dynamo.node.name = $POD
               dynamo.cluster {
                 name = kubernetes
-                secret = "$SECRET"
+                secret = \${SECRET}
                 founders = [dynamo-0, dynamo-1, dynamo-2]
-                seeds = ["dynamo-0.dynamo:7100", "dynamo-1.dynamo:7100", "dynamo-2.dynamo:7100"]
+                seeds = ["dynamo-0.dynamo$DOMAIN:7100", "dynamo-1.dynamo$DOMAIN:7100", "dynamo-2.dynamo$DOMAIN:7100"]
               }
               dynamo.storage.data-dir = /data
               # For the probe and Prometheus. Neither port has a password: a NetworkPolicy says who may reach them.
               dynamo.http { hostname = 0.0.0.0, port = 8100 }
               akka.remote.dot-netty.tcp {
                 hostname = 0.0.0.0
-                public-hostname = "$POD.dynamo"
+                public-hostname = "$POD.dynamo$DOMAIN"
                 port = 7100
               }
               EOF

@@ -21,8 +21,10 @@ public sealed class OpsTests
         for (var pod = 0; pod < set.Spec.Replicas; pod++)
         {
             // As the shell does between the two marks.
-            var text = script.Split("EOF")[1].Replace("$POD", $"{set.Metadata.Name}-{pod}", StringComparison.Ordinal).Replace("$SECRET", "secret", StringComparison.Ordinal);
+            var text = script.Split("EOF")[1].Replace("$POD", $"{set.Metadata.Name}-{pod}", StringComparison.Ordinal)
+                .Replace("\\${SECRET}", "secret", StringComparison.Ordinal).Replace("$DOMAIN", ".shop.svc", StringComparison.Ordinal);
             var node = NodeConfig.Parse(text);
+            Assert.Empty(node.Warnings);
             Assert.Contains(node.Contact, node.Settings.Cluster.Seeds.Select(s => s.ToString()));
             Assert.Contains(node.Settings.Node.Id, node.Settings.Cluster.Founders);
             Assert.Equal(("0.0.0.0", probed), (node.Settings.Http.Hostname, node.Settings.Http.Port));
@@ -38,9 +40,17 @@ public sealed class OpsTests
         {
             var node = NodeConfig.Parse(config["content"]);
             Assert.Equal(name, node.Settings.Node.Id.Name);
+            Assert.Empty(node.Warnings);
             Assert.Contains(node.Contact, node.Settings.Cluster.Seeds.Select(s => s.ToString()));
         }
     }
+
+    [Theory]
+    [InlineData("docker/compose.yml")]
+    [InlineData("docker/Dockerfile")]
+    [InlineData("kubernetes/statefulset.yaml")]
+    public void The_image_is_tagged_with_this_version(string file) =>
+        Assert.Contains($"akkadynamo:{Actors.Telemetry.ProductVersion.Text}", Read(file), StringComparison.Ordinal);
 
     private static string Read(string name, [CallerFilePath] string here = "") => File.ReadAllText(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "ops", name));
 

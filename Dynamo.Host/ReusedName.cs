@@ -1,0 +1,87 @@
+using System.Text;
+using Akka.Actor;
+using Akka.Configuration;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Hosting;
+using Dynamo.Protocol;
+
+namespace Dynamo.Host;
+
+/// <summary>
+/// `--reuse-name`. A member's name is never valid again after it has left or was removed, which bars its old store. So
+/// an empty node with such a name takes the next generation of it, and records that in its data directory.
+/// </summary>
+internal static class ReusedName
+{
+    private const string NameFile = "node-name";
+
+    // Every store format has this file.
+    private const string StoreFile = "store.db";
+    private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
+
+    public static async Task<NodeConfig> ApplyAsync(NodeConfig config)
+    {
+        var (settings, name) = (config.Settings, config.Settings.Node.Id);
+        var (folder, isDurable) = (settings.Storage.DataDir, settings.Storage.Engine != "memory");
+        var file = Path.Combine(folder, NameFile);
+        if (isDurable && File.Exists(Path.Combine(folder, StoreFile)))
+        {
+            if (File.Exists(file)) name = new NodeId((await File.ReadAllTextAsync(file)).Trim());
+            if (!name.IsGenerationOf(settings.Node.Id))
+                throw new InvalidDataException($"{file} belongs to node {name}, not to {settings.Node.Id}");
+        }
+        else
+        {
+            name = (await AskSeedsAsync(config)).UsableName(name);
+            if (isDurable) Save(file, name);
+        }
+        return config with { Settings = settings with { Node = settings.Node with { Id = name } } };
+    }
+
+    // A founder asks once, since there may be no cluster yet. Any other node is of no use until a seed responds.
+    private static async Task<ClusterState> AskSeedsAsync(NodeConfig config)
+    {
+        var cluster = config.Settings.Cluster;
+        if (cluster.Seeds.IsEmpty) return ClusterState.Empty;
+        Config asClient = """
+            akka { loglevel = OFF, stdout-loglevel = OFF, remote.dot-netty.tcp { port = 0, public-port = 0 } }
+            """;
+        var system = ActorSystem.Create($"dynamo-client-{Guid.NewGuid():n}", asClient.WithFallback(config.Akka));
+        try
+        {
+            for (var round = 0; ; round++)
+            {
+                var states = await Task.WhenAll(cluster.Seeds.Select(seed => AskAsync(system, seed)));
+                var state = states.Aggregate((a, b) => a.Merge(b));
+                if (!state.Members.IsEmpty || cluster.Founders.Contains(config.Settings.Node.Id)) return state;
+                if (round == 1) await Console.Out.WriteLineAsync($"waiting for a seed: {string.Join(", ", cluster.Seeds)}");
+            }
+        }
+        finally
+        {
+            await system.Terminate();
+        }
+    }
+
+    private static async Task<ClusterState> AskAsync(ActorSystem system, NodeAddress seed)
+    {
+        try
+        {
+            var gossiper = NodePaths.GossiperAt(system, seed);
+            return (await system.AskFromOutside<ClusterDirectory>(gossiper, new DirectoryRequest(0), AskTimeout)).State;
+        }
+        catch (AskTimeoutException)
+        {
+            return ClusterState.Empty;
+        }
+    }
+
+    private static void Save(string path, NodeId name)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        using var file = File.Create(path);
+        file.Write(Encoding.UTF8.GetBytes($"{name}\n"));
+        file.Flush(flushToDisk: true);
+    }
+}

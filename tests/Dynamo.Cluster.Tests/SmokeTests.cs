@@ -1,0 +1,19 @@
+[assembly: AssemblyTrait("Level", "Long")]
+
+namespace Dynamo.Cluster.Tests;
+
+/// <summary>The one process test that runs at the first level, and on every platform.</summary>
+[Trait("Level", "Smoke")]
+public sealed class SmokeTests
+{
+    [Xunit.Fact]
+    public async Task A_node_keeps_a_value_and_stops_cleanly()
+    {
+        using var dynamo = new Cli();
+        Assert.Equal(0, (await dynamo.RunAsync("up", "--detach", "--nodes", "1", "--port", $"{Cli.FreePorts(1)}")).Status);
+        Assert.Equal(0, (await dynamo.RunAsync("put", "cart", "apple", "--timeout", "1m")).Status);
+        Assert.Equal("apple", (await dynamo.RunAsync("get", "cart", "--timeout", "1m")).Output.Trim());
+        Assert.Equal(0, (await dynamo.RunAsync("down")).Status);
+        Assert.Contains("node n1 has stopped", await File.ReadAllLinesAsync(Path.Combine(dynamo.Folder, ".dynamo", "n1.log")));
+    }
+}
