@@ -23,7 +23,7 @@ internal static class ReusedName
     public static async Task<NodeConfig> ApplyAsync(NodeConfig config)
     {
         var (settings, name) = (config.Settings, config.Settings.Node.Id);
-        var (folder, isDurable) = (settings.Storage.DataDir, settings.Storage.Engine != "memory");
+        var (folder, isDurable) = (settings.Storage.Sqlite.DataDir, settings.Storage.Engine != "memory");
         var file = Path.Combine(folder, NameFile);
         if (isDurable && File.Exists(Path.Combine(folder, StoreFile)))
         {

@@ -25,6 +25,12 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
     internal bool IsOpenToOthers => HostReach.Of(Akka.GetString(HostKey, "")) != AddressReach.Loopback
         && !(Akka.GetBoolean($"{Tcp}.enable-ssl", false) && Akka.GetBoolean($"{Tcp}.ssl.require-mutual-authentication", false));
 
+    /// <summary>Lines that have no effect, or probably not the intended one.</summary>
+    internal IReadOnlyList<string> Warnings { get; private init; } = [];
+
+    /// <inheritdoc cref="SettingsReview.Describe"/>
+    internal IEnumerable<string> Describe() => SettingsReview.Describe(Akka);
+
     /// <summary>Reads a file and its includes.</summary>
     /// <exception cref="BadConfigException">The file is missing, is not HOCON, or has an invalid setting.</exception>
     public static NodeConfig Load(string path) => Of(HoconReader.ReadFile(path), path);
@@ -34,10 +40,12 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
     /// <exception cref="BadConfigException">The text is not HOCON, or has an invalid setting.</exception>
     public static NodeConfig Parse(string hocon, string name = "configuration") => Of(HoconReader.ReadText(hocon, name, folder: ""), name);
 
-    private static NodeConfig Of(Config given, string name)
+    private static NodeConfig Of(HoconDocument document, string name)
     {
         try
         {
+            var review = new SettingsReview(document);
+            var given = review.Config;
             SecuritySettings.Check(given);
             var settings = DynamoSettings.From(given);
             var akka = given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback);
@@ -49,7 +57,7 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
             DemandReach(akka, settings);
             if (SocketTransport.IgnoredTlsSetting(akka) is { } ignored)
                 throw new SettingsException($"DotNetty ignores {ignored}: turn it off, or use the default transport");
-            return new NodeConfig(settings, akka);
+            return new NodeConfig(settings, akka) { Warnings = [.. review.Warnings, .. DynamoSettings.ObsoleteIn(akka)] };
         }
         catch (Exception e) when (e is SettingsException or ConfigurationException)
         {

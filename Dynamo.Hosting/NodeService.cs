@@ -4,7 +4,6 @@ using Akka.Configuration;
 using Akka.Hosting;
 using Dynamo.Actors.Node;
 using Dynamo.Actors.Receptionist;
-using Dynamo.Actors.Settings;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
@@ -73,7 +72,7 @@ internal sealed class NodeService(
         var settings = _config.Settings;
         try
         {
-            foreach (var obsolete in DynamoSettings.ObsoleteIn(_config.Akka)) warnings.IsWarned(obsolete);
+            foreach (var warning in _config.Warnings) warnings.IsWarned(warning);
             _engine = StorageEngines.Open(
                 settings.Storage, settings.Cluster.Name, settings.Node.Id, Burst.Run, warnings.IsWarned);
         }

@@ -1,6 +1,6 @@
 namespace Dynamo.Actors.Settings;
 
-internal static class Spelling
+public static class Spelling
 {
     // Levenshtein distance; the words are short and few.
     public static int Distance(string a, string b)

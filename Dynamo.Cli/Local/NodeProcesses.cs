@@ -169,8 +169,8 @@ internal static partial class NodeProcesses
 
     private static void Terminate(Process process)
     {
-        if (OperatingSystem.IsWindows()) process.Kill();
-        else _ = Kill(process.Id, 15);
+        if (!OperatingSystem.IsWindows()) _ = Kill(process.Id, 15);
+        else if (!Dynamo.Host.StopPipe.TrySignal(process.Id)) process.Kill();
     }
 
     [LibraryImport("libc", EntryPoint = "kill")]

@@ -77,7 +77,8 @@ internal static class Contacts
         var tls = TlsFromEnvironment.Read()?.Section;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(tls is null ? NameLimit : TlsNameLimit);
-        var own = await Task.WhenAll(given.Select(contact => OwnAddress.AskAsync(contact.Host, contact.Port, tls, limit.Token)));
+        var own = await Task.WhenAll(
+            given.Select(contact => PortForwards.OfProcess.DiscoverAsync(contact.Host, contact.Port, tls, limit.Token)));
         if (Array.TrueForAll(own, o => o is null) && (await Task.WhenAll(given.Select(IsUnknownAsync))).All(isUnknown => isUnknown))
             throw new FailedException($"cannot resolve {string.Join(" or ", given.Select(c => c.Host).Distinct())}");
         return [.. given.Zip(own).Select(c => c.Second is { } known ? new NodeAddress(known.Host, known.Port) : c.First)];

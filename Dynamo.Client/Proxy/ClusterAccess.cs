@@ -113,7 +113,8 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
         try
         {
             var ssl = TransportCommands.SslOf(system);
-            if (await OwnAddress.AskAsync(contact.Host, contact.Port, ssl, limit.Token) is not { } own) return;
+            var found = await PortForwards.Of(system).DiscoverAsync(contact.Host, contact.Port, ssl, limit.Token);
+            if (found is not { } own) return;
             var advertised = new NodeAddress(own.Host, own.Port);
             if (advertised != contact) NodePaths.GossiperAt(system, advertised).Tell(new DirectoryRequest(0), proxy);
         }

@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http;
 namespace Dynamo.Http.Health;
 
 /// <summary>For a supervisor (live) and a load balancer (ready).</summary>
-internal sealed class HealthRoutes(NodeAccess node, string name)
+internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPeers)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(1);
 
@@ -29,12 +29,13 @@ internal sealed class HealthRoutes(NodeAccess node, string name)
     ];
 
     /// <returns>Why the node takes no requests; null: it does.</returns>
-    public static string? WhyNot(string node, NodeStatus? status) => status switch
+    private string? WhyNot(string node, NodeStatus? status) => status switch
     {
         null => $"node {node} did not answer within {Limit.TotalSeconds:0}s",
         { RingEpoch: 0 } => $"node {node} has no ring yet, or is confirming its membership",
         { IsDraining: true } => $"node {node} is drained",
         { StoreFailure: { Length: > 0 } why } => $"the store of node {node} rejects writes: {why}",
+        { Members: <= 1 } when expectsPeers => $"node {node} has met no other node yet",
         _ => null,
     };
 

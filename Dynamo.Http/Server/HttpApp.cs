@@ -97,7 +97,8 @@ internal static class HttpApp
         [
             .. new KeyRoutes(node).All, .. new BatchRoutes(node).All,
             .. new DataRoutes(node).All, .. new ListingRoutes(node).All, .. new AdminReads(node, readings).All, .. new AdminOrders(node).All,
-            .. new LiveRoutes(new ClusterWatch(readings), stopping).All, .. new HealthRoutes(node, settings.Node.Id.Name).All,
+            .. new LiveRoutes(new ClusterWatch(readings), stopping).All,
+            .. new HealthRoutes(node, settings.Node.Id.Name, expectsPeers: settings.Cluster.Founders.Length > 1).All,
             .. new BrowseRoutes(node).All,
         ];
     }

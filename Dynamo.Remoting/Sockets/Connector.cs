@@ -8,7 +8,7 @@ using Akka.Remote.Transport;
 namespace Dynamo.Remoting;
 
 /// <summary>Makes outbound connections.</summary>
-internal sealed class Connector(SocketTransportSettings settings, ILoggingAdapter log)
+internal sealed class Connector(SocketTransportSettings settings, PortForwards forwards, ILoggingAdapter log)
 {
     /// <summary>Tries the host's addresses in turn, within <c>connection-timeout</c> in all, a TLS handshake included.</summary>
     /// <exception cref="InvalidAssociationException">Says where and why in one line. It has no inner exception, so Akka.Remote logs no stack trace.</exception>
@@ -35,7 +35,8 @@ internal sealed class Connector(SocketTransportSettings settings, ILoggingAdapte
 
     private async Task<Wire> Connect(Address remote, int port, CancellationToken timeout)
     {
-        var addresses = await Addresses.Resolve(remote.Host, settings, timeout);
+        (var host, port) = forwards.Resolve((remote.Host, port));
+        var addresses = await Addresses.Resolve(host, settings, timeout);
         for (var i = 0; ; i++)
         {
             var address = Reachable(addresses[i]);

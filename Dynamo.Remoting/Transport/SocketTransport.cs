@@ -38,7 +38,7 @@ public sealed class SocketTransport : Transport
         // The fast path would bypass adapters, such as the throttle with which tests cut links.
         var hasAdapters = config.GetStringList("applied-adapters", []).Count > 0;
         _direct = hasAdapters ? null : new DirectDelivery((ExtendedActorSystem)system);
-        _connector = new Connector(_settings, _log);
+        _connector = new Connector(_settings, PortForwards.Of(system), _log);
         _metrics = new RemotingMetrics(system.Name, _settings.Tls?.Own);
     }
 

@@ -4,6 +4,7 @@ namespace Dynamo.Cluster.Tests;
 
 /// <summary>Other users of the machine cannot read what the built programs write.</summary>
 [Collection(Crowd.Nodes)]
+[SupportedOSPlatform("linux")]
 public sealed class FileRightsTests : IDisposable
 {
     private const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -19,7 +20,6 @@ public sealed class FileRightsTests : IDisposable
     [Fact]
     public async Task A_cluster_s_folder_is_its_user_s_alone_and_a_file_that_exists_keeps_its_rights()
     {
-        if (OperatingSystem.IsWindows()) return;
         Assert.Equal(0, (await _dynamo.RunAsync("up", "--detach", "--nodes", "1", "--port", $"{Cli.FreePorts(1)}")).Status);
         var folder = Path.Combine(_dynamo.Folder, ".dynamo");
         AssertOwn(folder);
@@ -32,7 +32,6 @@ public sealed class FileRightsTests : IDisposable
     [Fact]
     public async Task A_node_s_data_folder_is_its_user_s_alone()
     {
-        if (OperatingSystem.IsWindows()) return;
         await _host.StartAsync();
         AssertOwn(_host.DataDir);
     }

@@ -17,7 +17,6 @@ public sealed class FullDiskTests : IDisposable
     [Fact]
     public async Task On_a_full_disk_puts_fail_with_the_reason_and_gets_go_on_until_there_is_room_again()
     {
-        if (!OperatingSystem.IsLinux()) return;
         await _host.StartAsync();
         await using var dynamo = await _host.ConnectAsync();
 
@@ -54,7 +53,6 @@ public sealed class FullDiskTests : IDisposable
     [Fact]
     public async Task While_one_node_s_disk_is_full_every_put_is_taken_by_other_replicas()
     {
-        if (!OperatingSystem.IsLinux()) return;
         using var cli = new Cli();
         var up = await cli.RunIgnoringFileLimitAsync("up", "--nodes", "3", "--detach", "--port", Cli.FreePorts(3).ToString());
         Assert.True(up.Status == 0, up.Errors);

@@ -17,7 +17,6 @@ public sealed class LogRotationTests : IDisposable
     [Fact]
     public async Task A_log_that_was_emptied_begins_anew()
     {
-        if (!OperatingSystem.IsLinux()) return;
         await UpAsync();
         using (var log = new FileStream(Log, FileMode.Open, FileAccess.Write, FileShare.ReadWrite)) log.SetLength(0);
         await DownAsync();
@@ -29,7 +28,6 @@ public sealed class LogRotationTests : IDisposable
     [Fact]
     public async Task A_log_that_was_moved_away_is_opened_again_on_a_signal_as_soon_as_that_is_possible()
     {
-        if (!OperatingSystem.IsLinux()) return;
         await UpAsync();
         File.Move(Log, Moved);
         Directory.CreateDirectory(Log);

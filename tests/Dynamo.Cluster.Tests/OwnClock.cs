@@ -80,5 +80,5 @@ internal sealed class OwnClock
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class OwnClockFactAttribute : FactAttribute
 {
-    public OwnClockFactAttribute() => Skip = OwnClock.WhyNot;
+    public OwnClockFactAttribute() => Skip ??= OwnClock.WhyNot;
 }

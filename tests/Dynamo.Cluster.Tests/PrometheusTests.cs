@@ -108,5 +108,5 @@ public sealed partial class PrometheusTests : IDisposable
 /// <summary>Runs where Prometheus is installed; .ci/run sees to that.</summary>
 public sealed class PrometheusFactAttribute : FactAttribute
 {
-    public PrometheusFactAttribute() => Skip = Installed.Find("promtool") is null ? "prometheus is not installed (Debian: apt-get install prometheus)" : null;
+    public PrometheusFactAttribute() => Skip ??= Installed.Find("promtool") is null ? "prometheus is not installed (Debian: apt-get install prometheus)" : null;
 }

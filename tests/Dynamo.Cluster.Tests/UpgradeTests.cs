@@ -179,7 +179,7 @@ internal sealed class UpgradeLoad
 /// <summary>Runs only when there are programs of another version.</summary>
 public sealed class OldProgramsFactAttribute : FactAttribute
 {
-    public OldProgramsFactAttribute() => Skip = Folder is null ? "DYNAMO_OLD_PROGRAMS=$(tests/Versions/programs) names the programs of another version" : null;
+    public OldProgramsFactAttribute() => Skip ??= Folder is null ? "DYNAMO_OLD_PROGRAMS=$(tests/Versions/programs) names the programs of another version" : null;
 
     public static string? Folder => Environment.GetEnvironmentVariable("DYNAMO_OLD_PROGRAMS") is { Length: > 0 } folder ? Path.GetFullPath(folder) : null;
 }

@@ -1,6 +1,11 @@
 namespace Dynamo.Tests.Support;
 
-public sealed class LinuxFactAttribute : FactAttribute
+public class LinuxFactAttribute : Xunit.FactAttribute
 {
     public LinuxFactAttribute() => Skip = OperatingSystem.IsLinux() ? null : "requires Linux";
+}
+
+public sealed class LinuxTheoryAttribute : Xunit.TheoryAttribute
+{
+    public LinuxTheoryAttribute() => Skip = new LinuxFactAttribute().Skip;
 }

@@ -32,6 +32,7 @@ public class ReferenceConfTests
         ["limits.batch-bytes"] = "1KiB",
         ["limits.record-bytes"] = "1KiB",
         ["request.replica-timeout"] = "1s",
+        ["request.coordinators"] = "64",
         ["request.timeout"] = "1m",
         ["gossip.interval"] = "2s",
         ["gossip.max-message-bytes"] = "1KiB",

@@ -9,7 +9,6 @@ public sealed class FaultTests(ITestOutputHelper output)
     [Fact]
     public async Task During_faults_clients_see_what_was_promised_and_a_loss_beyond_it_is_found()
     {
-        if (!OperatingSystem.IsLinux()) return;
         await using var run = new FaultRun(nodes: 3);
         await run.StartAsync();
         var plan = new FaultPlan { Length = TimeSpan.FromSeconds(12), StruckAtOnce = 1, Workers = 12, Keys = 20 };
