@@ -6,6 +6,7 @@ using Dynamo.Simulation.Tests.World;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>A replica's disk stalls while the coordinator restarts, so its replies reach the next process.</summary>
+[Trait("Level", "Smoke")]
 public sealed class StaleReplyTests
 {
     private const int Puts = 10;
