@@ -282,5 +282,5 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         return measured?.EndAsync(result, call) ?? result;
     }
 
-    internal static StorageKey Stored(DynamoKey key) => StorageKey.FromEncoded(key.Unplaced().Encoded);
+    internal static StorageKey Stored(DynamoKey key) => key.ToStorageKey();
 }

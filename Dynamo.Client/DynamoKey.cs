@@ -78,9 +78,8 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
     /// <summary>The key as logs show it: text if it is text, otherwise hex.</summary>
     public override string ToString() => Bytes.IsEmpty ? "" : StorageKey.Of(Bucket, Bytes.Span).ToString();
 
-    /// <inheritdoc cref="StorageKey.Unplaced"/>
     /// <exception cref="DynamoBadRequestException">The key is empty, or its bucket has no valid name.</exception>
-    internal StorageKey Unplaced() => _isValid ? StorageKey.Unplaced(_encoded!)
+    internal StorageKey ToStorageKey() => _isValid ? StorageKey.FromEncoded(_encoded!)
         : throw new DynamoBadRequestException(Bytes.IsEmpty ? "the key is empty: it must have at least 1 byte" : StorageKey.WhyNotBucket(Bucket)!);
 
     private static int LengthOf(string text)

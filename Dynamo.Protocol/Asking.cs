@@ -18,12 +18,15 @@ public static class Asking
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
         var answer = new TaskCompletionSource<T>();
         var system = ActorInternals.SystemOf(target);
+        // The scheduler keeps a cancelled timer until it is due, so the timer must not keep the response alive.
+        var open = answer;
         var timer = system.Scheduler.Advanced.ScheduleOnceCancelable(
-            timeout, () => answer.TrySetException(NoAnswer(target, timeout)));
-        var canceling = cancellation.CanBeCanceled ? cancellation.Register(() => answer.TrySetCanceled(cancellation)) : default;
+            timeout, () => open?.TrySetException(NoAnswer(target, timeout)));
+        var canceling = cancellation.CanBeCanceled ? cancellation.Register(() => open?.TrySetCanceled(cancellation)) : default;
         answer.Task.ContinueWith(
             _ =>
             {
+                open = null;
                 timer.Cancel();
                 canceling.Unregister();
             },

@@ -216,7 +216,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     {
         _attempts[++_lastId] = call.Open = new Attempt(_lastId, node, call, call.Open);
         call.Tries++;
-        var request = call.Request.ForSending(_lastId, (int)(timeout.Ticks / TimeSpan.TicksPerMillisecond));
+        var request = call.Request with { Id = _lastId, TimeoutMs = (int)timeout.TotalMilliseconds };
         _outbox.Add(node, isAgain && request is PutRequest { Terms: { Operation: not null } terms } update ? update with { Terms = terms with { IsAgain = true } } : request);
     }
 

@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
 using System.Text;
 
 namespace Dynamo.Core.Ring;
@@ -25,7 +27,11 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     private StorageKey(byte[] encoded)
     {
         Encoded = encoded;
-        Token = new Token(KeyHash.Of(Hashed));
+        Span<byte> hash = stackalloc byte[MD5.HashSizeInBytes];
+#pragma warning disable CA5351 // MD5 only spreads keys over the ring.
+        MD5.HashData(Hashed, hash);
+#pragma warning restore CA5351
+        Token = new Token(BinaryPrimitives.ReadUInt64BigEndian(hash));
     }
 
     /// <summary>One byte with the bucket name's length (0 for the default bucket), the name in UTF-8, the key.</summary>
@@ -38,7 +44,7 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     public ReadOnlySpan<byte> Key => Encoded.AsSpan(1 + Encoded[0]);
 
     // The paper's token is that of the bare key; a bucket other than the default is part of what is hashed.
-    internal ReadOnlySpan<byte> Hashed => Encoded[0] == 0 ? Encoded.AsSpan(1) : Encoded;
+    private ReadOnlySpan<byte> Hashed => Encoded[0] == 0 ? Encoded.AsSpan(1) : Encoded;
 
     /// <summary>The reason why a bucket cannot have the name; null: it can.</summary>
     public static string? WhyNotBucket(string name) => name != DefaultBucket && Encoding.UTF8.GetByteCount(name) is var bytes && bytes is 0 or > MaxBucketBytes
@@ -49,26 +55,6 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     {
         if (WhyNotBucket(bucket) is { } reason) throw new ArgumentException(reason, nameof(bucket));
         return new StorageKey(EncodedStart(bucket, key));
-    }
-
-    /// <summary>A key without its token. Until <see cref="Place"/> it must not be compared, nor looked for on the ring.</summary>
-    /// <param name="encoded">A valid <see cref="Encoded"/>, which never changes: it is not copied.</param>
-    public static StorageKey Unplaced(byte[] encoded) => new(encoded, default);
-
-    /// <summary>Gives keys that came together their tokens: hashing eight takes less than twice as long as hashing one.</summary>
-    /// <param name="items">Those that have the keys.</param>
-    /// <param name="keyOf">The key of an item, with or without its token.</param>
-    /// <param name="place">Takes the item's key with its token.</param>
-    public static void Place<T>(ReadOnlySpan<T> items, Func<T, StorageKey> keyOf, Action<T, StorageKey> place)
-    {
-        Span<ulong> hashes = stackalloc ulong[KeyHash.Lanes];
-        for (var rest = items; !rest.IsEmpty;)
-        {
-            var some = rest[..Math.Min(rest.Length, KeyHash.Lanes)];
-            rest = rest[some.Length..];
-            KeyHash.Of(some, keyOf, hashes);
-            for (var i = 0; i < some.Length; i++) place(some[i], new StorageKey(keyOf(some[i]).Encoded, new Token(hashes[i])));
-        }
     }
 
     /// <summary>The first bytes of all encoded keys of a bucket that begin with some bytes.</summary>

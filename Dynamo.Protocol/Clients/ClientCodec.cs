@@ -49,7 +49,6 @@ internal static class ClientCodec
     {
         var requests = Arrays.New(from.ListLength(8), out Span<ClientRequest> places);
         foreach (ref var place in places) place = ReadRequest(ref from);
-        ClientRequest.PlaceKeys(places);
         return new ClientBatch(requests);
     }
 
@@ -57,8 +56,7 @@ internal static class ClientCodec
     {
         to.Fixed64(replies.StateHash);
         to.Count(replies.Replies.Length);
-        var receipts = default(ReceiptWriter);
-        foreach (var reply in replies.Replies) WriteReply(to, reply, ref receipts);
+        foreach (var reply in replies.Replies) WriteReply(to, reply);
     }
 
     public static ClientReplies ReadReplies(ref ByteReader from)
@@ -148,7 +146,7 @@ internal static class ClientCodec
         if (kind is < Get or > List) throw new MalformedBytesException($"unknown request kind {kind}");
         var id = from.Count();
         if (kind == List) return new ListRequest(id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int());
-        var key = from.UnplacedKey();
+        var key = from.Key();
         var timeout = from.Int();
         var forwarded = from.Bool();
         var quorum = ReadQuorum(ref from);
@@ -197,7 +195,7 @@ internal static class ClientCodec
         ? QuorumOverrides.None
         : new QuorumOverrides(from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount());
 
-    private static void WriteReply(ByteWriter to, ClientReply reply, ref ReceiptWriter receipts)
+    private static void WriteReply(ByteWriter to, ClientReply reply)
     {
         switch (reply)
         {
@@ -219,7 +217,7 @@ internal static class ClientCodec
                 to.Count(done.Id);
                 to.Count(done.W);
                 to.Bytes(done.Context.Span);
-                receipts.Write(to, done.Took);
+                WriteReceipt(to, done.Took);
                 if (done is { Counter: null, Check: null }) break;
                 to.Bool(done.Counter is not null);
                 if (done.Counter is { } counter) to.Signed(counter);
@@ -326,32 +324,18 @@ internal static class ClientCodec
 
     private static ConditionCheck ReadCheck(ref ByteReader from) => new(from.Node(), from.Bool(), from.Int());
 
-    /// <summary>The receipts of writes that are answered together mostly share their lines: then their bytes are copied.</summary>
-    private struct ReceiptWriter
+    private static void WriteReceipt(ByteWriter to, ImmutableArray<ReceiptLine> lines)
     {
-        private ImmutableArray<ReceiptLine> _lines;
-        private Range _last;
-
-        public void Write(ByteWriter to, ImmutableArray<ReceiptLine> lines)
+        to.Count(lines.Length);
+        foreach (var line in lines)
         {
-            if (lines == _lines)
-            {
-                to.Append(to.Written[_last]);
-                return;
-            }
-            var start = to.Length;
-            to.Count(lines.Length);
-            foreach (var line in lines)
-            {
-                to.Node(line.Node);
-                to.MaybeNode(line.FallbackFor);
-                to.Bool(line.Synced);
-            }
-            (_lines, _last) = (lines, start..to.Length);
+            to.Node(line.Node);
+            to.MaybeNode(line.FallbackFor);
+            to.Bool(line.Synced);
         }
     }
 
-    /// <summary>As <see cref="ReceiptWriter"/>: equal receipts share their lines.</summary>
+    /// <summary>Consecutive equal receipts share their lines.</summary>
     private ref struct ReceiptReader
     {
         private ReadOnlySpan<byte> _last;

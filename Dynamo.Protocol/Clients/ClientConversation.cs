@@ -14,39 +14,11 @@ namespace Dynamo.Protocol;
 /// <param name="IsForwarded">A node that is no replica of the key has passed the request on; it is not passed on twice.</param>
 public abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded)
 {
-    private long _id = Id;
-    private StorageKey _key = Key;
-    private int _timeoutMs = TimeoutMs;
-
-    public long Id { get => _id; init => _id = value; }
-
-    public StorageKey Key { get => _key; init => _key = value; }
-
-    public int TimeoutMs { get => _timeoutMs; init => _timeoutMs = value; }
-
     /// <summary>Its name in metrics and traces.</summary>
     public abstract string Operation { get; }
 
     /// <summary>Null: its client does not trace it.</summary>
     public TraceParent? Trace { get; init; }
-
-    /// <summary>Gives the keys of requests that came together their tokens.</summary>
-    public static void PlaceKeys(ReadOnlySpan<ClientRequest> requests) => StorageKey.Place(requests, static request => request._key, static (request, key) =>
-    {
-        // A listing has a place, and no key.
-        if (request is not ListRequest) request._key = key;
-    });
-
-    /// <summary>
-    /// The request as one node gets it. The first time this is the request itself, which belongs to one caller; and later a copy, since the first message may still wait to be written.
-    /// </summary>
-    /// <param name="id">Not 0, which is the number of a request that was not sent yet.</param>
-    public ClientRequest ForSending(long id, int timeoutMs)
-    {
-        var sent = Id == 0 ? this : this with { };
-        (sent._id, sent._timeoutMs) = (id, timeoutMs);
-        return sent;
-    }
 }
 
 public sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded = false)

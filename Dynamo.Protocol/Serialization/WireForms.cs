@@ -49,9 +49,6 @@ internal static class WireForms
 
     public static StorageKey Key(this ref ByteReader from) => StorageKey.FromEncoded(from.BytesInPlace());
 
-    /// <summary>For keys that get their tokens together: see <see cref="StorageKey.Place"/>.</summary>
-    public static StorageKey UnplacedKey(this ref ByteReader from) => StorageKey.FromEncoded(from.BytesInPlace(), default);
-
     /// <summary>A key with its token, so that a node need not hash again what another one has hashed. A client's token is not to be trusted.</summary>
     public static void PlacedKey(this ByteWriter to, StorageKey key)
     {

@@ -34,10 +34,10 @@ public sealed class KeyTests
     {
         var key = new DynamoKey(text, new string('b', bucketBytes));
         Assert.Equal(text, Encoding.UTF8.GetString(key.Bytes.Span));
-        Assert.Contains(reason, Assert.Throws<DynamoBadRequestException>(() => key.Unplaced()).Message, StringComparison.Ordinal);
+        Assert.Contains(reason, Assert.Throws<DynamoBadRequestException>(() => key.ToStorageKey()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void The_default_key_is_empty() =>
-        Assert.Contains("the key is empty", Assert.Throws<DynamoBadRequestException>(() => default(DynamoKey).Unplaced()).Message, StringComparison.Ordinal);
+        Assert.Contains("the key is empty", Assert.Throws<DynamoBadRequestException>(() => default(DynamoKey).ToStorageKey()).Message, StringComparison.Ordinal);
 }
