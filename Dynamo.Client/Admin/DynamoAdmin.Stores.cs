@@ -16,12 +16,12 @@ public sealed partial class DynamoAdmin
     public async Task<(long Before, long After)> CompactAsync(
         MemberInfo node, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var first = await AskUpkeepAsync<UpkeepState>(node, new UpkeepRequest(Compact: true), timeout, cancellation);
+        var first = await AskUpkeepAsync<UpkeepState>(node, new UpkeepRequest(Compact: true), timeout, cancellation).ConfigureAwait(false);
         var state = first;
         while (state.IsCompacting)
         {
-            await _nodes.Pause(CompactionPollInterval, cancellation);
-            state = await AskUpkeepAsync<UpkeepState>(node, new UpkeepRequest(), timeout, cancellation);
+            await _nodes.Pause(CompactionPollInterval, cancellation).ConfigureAwait(false);
+            state = await AskUpkeepAsync<UpkeepState>(node, new UpkeepRequest(), timeout, cancellation).ConfigureAwait(false);
         }
         var failure = state.Compactions > first.Compactions ? state.Failure : "the node was restarted";
         return failure.Length == 0
@@ -40,7 +40,7 @@ public sealed partial class DynamoAdmin
         MemberInfo node, long? bytesPerSecond, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var request = new UpkeepRequest(MoveRate: bytesPerSecond is { } rate ? Math.Max(1, rate) : 0);
-        return (await AskUpkeepAsync<UpkeepState>(node, request, timeout, cancellation)).MoveRate;
+        return (await AskUpkeepAsync<UpkeepState>(node, request, timeout, cancellation).ConfigureAwait(false)).MoveRate;
     }
 
     /// <summary>Gets the keys and bytes of each bucket in a node's store. It reads counters, and scans nothing.</summary>
@@ -51,7 +51,7 @@ public sealed partial class DynamoAdmin
         for (var all = new List<BucketSize>(); ;)
         {
             var request = new BucketSizesRequest(all is [.., var last] ? last.Bucket : "");
-            var page = await AskUpkeepAsync<BucketSizesPage>(node, request, timeout, cancellation);
+            var page = await AskUpkeepAsync<BucketSizesPage>(node, request, timeout, cancellation).ConfigureAwait(false);
             if (page.Buckets.IsEmpty) return all;
             all.AddRange(page.Buckets);
         }

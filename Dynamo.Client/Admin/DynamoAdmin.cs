@@ -35,7 +35,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="DynamoUnavailableException">The node did not answer in time.</exception>
     public async Task<NodeStatus> StatusAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default) =>
-        NodeStatus.Of(await _nodes.StatusAsync(node, timeout, cancellation));
+        NodeStatus.Of(await _nodes.StatusAsync(node, timeout, cancellation).ConfigureAwait(false));
 
     /// <summary>Like <see cref="StatusAsync"/>, but null when the node does not answer in time.</summary>
     public Task<NodeStatus?> TryStatusAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default) =>
@@ -46,12 +46,12 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <param name="timeout">How long to wait for the answer.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     public async Task<NodeStatus?> StatusOfAsync(MemberInfo member, TimeSpan timeout, CancellationToken cancellation = default) =>
-        await _nodes.StatusOfAsync(member.Id, member.Address, timeout, cancellation) is { } status ? NodeStatus.Of(status) : null;
+        await _nodes.StatusOfAsync(member.Id, member.Address, timeout, cancellation).ConfigureAwait(false) is { } status ? NodeStatus.Of(status) : null;
 
     /// <summary>Gets the cluster's members, ring and buckets as the node sees them.</summary>
     /// <inheritdoc cref="StatusAsync"/>
     public async Task<ClusterInfo> ClusterAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default) =>
-        new(await DirectoryAsync(node, timeout, cancellation));
+        new(await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false));
 
     internal NodeQuestions Nodes => _nodes;
 
@@ -61,14 +61,14 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <summary>Gets the current and future owners of each partition, and the progress of the ring change.</summary>
     /// <inheritdoc cref="StatusAsync"/>
     public async Task<RingInfo> RingAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default) =>
-        (await ClusterAsync(node, timeout, cancellation)).Ring;
+        (await ClusterAsync(node, timeout, cancellation).ConfigureAwait(false)).Ring;
 
     /// <summary>Measures the round trip to a node's root actor.</summary>
     /// <inheritdoc cref="StatusAsync"/>
     public async Task<TimeSpan> PingAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var clock = Stopwatch.StartNew();
-        await StatusAsync(node, timeout, cancellation);
+        await StatusAsync(node, timeout, cancellation).ConfigureAwait(false);
         return clock.Elapsed;
     }
 
@@ -78,7 +78,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     public async Task<long> SetBucketAsync(NodeAddress node, string bucket, BucketOptions options, TimeSpan timeout, CancellationToken cancellation = default)
     {
         if (options.WhyNot(bucket) is { } reason) throw new DynamoBadRequestException(reason);
-        return (await _nodes.AskGossiperAsync<BucketSet>(node, new SetBucket(bucket, options), timeout, cancellation)).Version;
+        return (await _nodes.AskGossiperAsync<BucketSet>(node, new SetBucket(bucket, options), timeout, cancellation).ConfigureAwait(false)).Version;
     }
 
     /// <summary>Collects from every member all that the cluster knows about a key.</summary>
@@ -86,10 +86,10 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     public async Task<Explanation> ExplainAsync(NodeAddress contact, DynamoKey key, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var stored = DynamoClient.Stored(key);
-        var directory = await DirectoryAsync(contact, timeout, cancellation);
+        var directory = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         var members = directory.State.Present.ToArray();
         var reports = await Task.WhenAll(members.Select(m => NodeQuestions.MaybeAsync(() =>
-            _nodes.AskAsync<KeyReport>(m, NodePaths.Replica, new ExplainRequest(stored), timeout, cancellation))));
+            _nodes.AskAsync<KeyReport>(m, NodePaths.Replica, new ExplainRequest(stored), timeout, cancellation)))).ConfigureAwait(false);
         var byNode = members.Zip(reports).ToDictionary(r => r.First.Id, r => r.Second is { } said ? ReplicaReport.Of(said) : null);
         return Explanation.Of(stored, directory, byNode);
     }
@@ -105,8 +105,8 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <exception cref="DynamoUnavailableException">A node did not answer in time.</exception>
     public async Task<Verification> VerifyAsync(NodeAddress contact, TimeSpan timeout, IProgress<int>? progress = null, CancellationToken cancellation = default)
     {
-        var directory = await DirectoryAsync(contact, timeout, cancellation);
-        var (members, statuses) = await _nodes.StatusesAsync(directory, timeout, cancellation);
+        var directory = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var (members, statuses) = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
         // A removed node may still be an owner; its data is unknown.
         var silent = directory.State.Ring.Serving.Nodes.Except(members.Where((_, i) => statuses[i] is not null).Select(m => m.Id)).ToHashSet();
         var verifier = new Verifier(
@@ -115,13 +115,13 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
             (node, key) => _nodes.AskAsync<KeyReport>(node, NodePaths.Replica, key, timeout, cancellation));
         for (var partition = 0; partition < directory.State.Ring.Serving.PartitionCount; partition++)
         {
-            await verifier.CompareAsync(partition);
+            await verifier.CompareAsync(partition).ConfigureAwait(false);
             progress?.Report(partition);
         }
         for (var look = 1; look < VerifyLooks && verifier.HasDifferences; look++)
         {
-            await _system.Pause(BetweenLooks, cancellation);
-            await verifier.LookAgainAsync();
+            await _system.Pause(BetweenLooks, cancellation).ConfigureAwait(false);
+            await verifier.LookAgainAsync().ConfigureAwait(false);
         }
         return verifier.Result(statuses.Sum(s => s?.HintsHeld ?? 0));
     }
@@ -132,8 +132,8 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <inheritdoc cref="IntroduceAsync"/>
     public async Task<NodeId> JoinAsync(NodeAddress contact, NodeAddress newcomer, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var node = await IntroduceAsync(contact, newcomer, timeout, cancellation);
-        await StageAsync(contact, node, ChangeKind.Join, null, timeout, cancellation);
+        var node = await IntroduceAsync(contact, newcomer, timeout, cancellation).ConfigureAwait(false);
+        await StageAsync(contact, node, ChangeKind.Join, null, timeout, cancellation).ConfigureAwait(false);
         return node;
     }
 
@@ -148,7 +148,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     public void Introduce(NodeAddress node, NodeAddress to) => _nodes.Introduce(node, to);
 
     internal async Task<int> StageAsync(NodeAddress contact, NodeId node, ChangeKind kind, NodeId? by, TimeSpan timeout, CancellationToken cancellation = default) =>
-        (await _nodes.AskGossiperAsync<ChangeAccepted>(contact, new StageChange(node, kind, by), timeout, cancellation)).Staged;
+        (await _nodes.AskGossiperAsync<ChangeAccepted>(contact, new StageChange(node, kind, by), timeout, cancellation).ConfigureAwait(false)).Staged;
 
     /// <summary>Stages the departure of a node, which hands all its partitions to the others; <see cref="CommitAsync"/> carries it out.</summary>
     /// <param name="contact">The node to send the request to.</param>
@@ -181,8 +181,8 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <inheritdoc cref="StatusAsync"/>
     public async Task<PlanReport> PlanAsync(NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var directory = await DirectoryAsync(contact, timeout, cancellation);
-        var (_, statuses) = await _nodes.StatusesAsync(directory, timeout, cancellation);
+        var directory = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var (_, statuses) = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
         try
         {
             return new PlanReport(directory, RingPlan.Of(directory.State, directory.Defaults, n => !directory.Unreachable.Contains(n)), statuses);
@@ -203,8 +203,8 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     internal async Task<bool> CommitPlanAsync(
         NodeAddress contact, RingPlan plan, TimeSpan timeout, CancellationToken cancellation)
     {
-        await SubmitPlanAsync(contact, plan, timeout, cancellation);
-        var here = await AgreeAsync(contact, (a, b) => a.Ring.IsSamePlan(b.Ring), timeout, cancellation)
+        await SubmitPlanAsync(contact, plan, timeout, cancellation).ConfigureAwait(false);
+        var here = await AgreeAsync(contact, (a, b) => a.Ring.IsSamePlan(b.Ring), timeout, cancellation).ConfigureAwait(false)
             ?? throw new DynamoUnavailableException($"the plan is committed at {contact}, but did not reach all nodes within {AgreementLimit.TotalSeconds:0}s");
         return here.Ring.Epoch == plan.Target.Epoch && here.Ring.PlanId == plan.Id;
     }
@@ -212,19 +212,19 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <summary>Makes what is staged at the contact known to all nodes that answer: then it does not matter which of them is asked for the plan.</summary>
     internal async Task SpreadAsync(NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        foreach (var member in (await DirectoryAsync(contact, timeout, cancellation)).State.Present)
+        foreach (var member in (await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false)).State.Present)
             if (member.Address != contact) Introduce(member.Address, contact);
-        await AgreeAsync(contact, (a, b) => a.Staged.SequenceEqual(b.Staged), timeout, cancellation);
+        await AgreeAsync(contact, (a, b) => a.Staged.SequenceEqual(b.Staged), timeout, cancellation).ConfigureAwait(false);
     }
 
     // What the contact knows when all nodes that answer agree with it; null: they did not in time.
     private async Task<ClusterState?> AgreeAsync(NodeAddress contact, Func<ClusterState, ClusterState, bool> areAlike, TimeSpan timeout, CancellationToken cancellation)
     {
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed <= AgreementLimit; await _system.Pause(AgreementPause, cancellation))
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed <= AgreementLimit; await _system.Pause(AgreementPause, cancellation).ConfigureAwait(false))
         {
-            var here = await DirectoryAsync(contact, timeout, cancellation);
+            var here = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
             var all = await Task.WhenAll(here.State.Present.Where(m => !here.Unreachable.Contains(m.Id))
-                .Select(m => NodeQuestions.MaybeAsync(() => DirectoryAsync(m.Address, timeout, cancellation))));
+                .Select(m => NodeQuestions.MaybeAsync(() => DirectoryAsync(m.Address, timeout, cancellation)))).ConfigureAwait(false);
             if (all.Where(d => d is not null).All(d => areAlike(d!.State, here.State))) return here.State;
         }
         return null;
@@ -244,14 +244,14 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <inheritdoc cref="StatusAsync"/>
     public async Task<IReadOnlyList<NodeTransfers>> TransfersAsync(NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var directory = await DirectoryAsync(contact, timeout, cancellation);
+        var directory = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         var members = directory.State.Present.ToArray();
         return await Task.WhenAll(members.Select(async m =>
         {
             // Both at once: a silent node costs one timeout.
             var (receiving, handingOff) = (ReportsAsync(m, NodePaths.Transfers), ReportsAsync(m, NodePaths.HandOff));
-            return new NodeTransfers(m.Id, await receiving, await handingOff);
-        }));
+            return new NodeTransfers(m.Id, await receiving.ConfigureAwait(false), await handingOff.ConfigureAwait(false));
+        })).ConfigureAwait(false);
 
         Task<PartitionTransfer[]?> ReportsAsync(Member node, string actor) =>
             NodeQuestions.MaybeAsync(() => _nodes.TransfersAsync(node, actor, timeout, cancellation));
@@ -261,7 +261,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <inheritdoc cref="StatusAsync"/>
     public async Task<IReadOnlyList<HintCount>> HintsAsync(MemberInfo node, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var held = await _nodes.AskAsync<HintsHeld>(node.Id, node.Address, NodePaths.Hints, HintsRequest.Instance, timeout, cancellation);
+        var held = await _nodes.AskAsync<HintsHeld>(node.Id, node.Address, NodePaths.Hints, HintsRequest.Instance, timeout, cancellation).ConfigureAwait(false);
         return [.. held.Hints.Select(h => new HintCount(h.Owner, h.Hints))];
     }
 
@@ -269,7 +269,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <inheritdoc cref="StatusAsync"/>
     public async Task<ExchangeState> ExchangeAsync(MemberInfo node, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var said = await _nodes.AskAsync<ExchangeReport>(node.Id, node.Address, NodePaths.AntiEntropy, ExchangeQuery.Instance, timeout, cancellation);
+        var said = await _nodes.AskAsync<ExchangeReport>(node.Id, node.Address, NodePaths.AntiEntropy, ExchangeQuery.Instance, timeout, cancellation).ConfigureAwait(false);
         return new ExchangeState(said.Peer, said.IsBuilding, said.KeysDiffering);
     }
 
@@ -277,13 +277,13 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <inheritdoc cref="StatusAsync"/>
     public async Task<DrainState> DrainAsync(NodeAddress node, bool isOn, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var said = await _nodes.AskRootAsync<Wire.DrainState>(node, new DrainRequest(isOn), timeout, cancellation);
+        var said = await _nodes.AskRootAsync<Wire.DrainState>(node, new DrainRequest(isOn), timeout, cancellation).ConfigureAwait(false);
         return new DrainState(said.IsOn, said.InFlight, said.HintsHeld);
     }
 
     /// <summary>Ends the actor system, unless the caller owns it.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_ownsSystem) await _system.Terminate();
+        if (_ownsSystem) await _system.Terminate().ConfigureAwait(false);
     }
 }

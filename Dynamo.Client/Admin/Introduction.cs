@@ -19,26 +19,26 @@ internal sealed class Introduction(NodeQuestions nodes, NodeAddress contact, Nod
     /// <summary>See <see cref="DynamoAdmin.IntroduceAsync"/>.</summary>
     public async Task<NodeId> RunAsync()
     {
-        var theirs = await nodes.DirectoryAsync(newcomer, timeout, cancellation);
-        var ours = await nodes.DirectoryAsync(contact, timeout, cancellation);
+        var theirs = await nodes.DirectoryAsync(newcomer, timeout, cancellation).ConfigureAwait(false);
+        var ours = await nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         if (theirs.ClusterName != ours.ClusterName)
             throw new DynamoBadRequestException($"the node at {newcomer} belongs to cluster '{theirs.ClusterName}', not '{ours.ClusterName}'");
         var clock = Stopwatch.StartNew();
         while (!ours.State.Members.ContainsKey(theirs.Node))
         {
-            if (clock.Elapsed > RefusalPause && await RefusalAsync(theirs.Node) is { } refusal) throw new DynamoBadRequestException(refusal);
+            if (clock.Elapsed > RefusalPause && await RefusalAsync(theirs.Node).ConfigureAwait(false) is { } refusal) throw new DynamoBadRequestException(refusal);
             if (clock.Elapsed > timeout) throw new DynamoUnavailableException($"node {theirs.Node} at {newcomer} did not become known to the cluster within {timeout.TotalSeconds:0.###}s");
             nodes.Introduce(contact, newcomer);
-            await nodes.Pause(Between, cancellation);
-            ours = await nodes.DirectoryAsync(contact, timeout, cancellation);
+            await nodes.Pause(Between, cancellation).ConfigureAwait(false);
+            ours = await nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         }
-        await DemandReachAsync(ours, ours.State.Members[theirs.Node]);
+        await DemandReachAsync(ours, ours.State.Members[theirs.Node]).ConfigureAwait(false);
         return theirs.Node;
     }
 
     // The contact's warning about a node that it refuses.
     private async Task<string?> RefusalAsync(NodeId node) =>
-        (await NodeQuestions.MaybeAsync(() => nodes.StatusAsync(contact, timeout, cancellation)))?.Warnings.FirstOrDefault(w => w.StartsWith($"node {node} ", StringComparison.Ordinal));
+        (await NodeQuestions.MaybeAsync(() => nodes.StatusAsync(contact, timeout, cancellation)).ConfigureAwait(false))?.Warnings.FirstOrDefault(w => w.StartsWith($"node {node} ", StringComparison.Ordinal));
 
     // A node that dials the others may be in gossip although they cannot dial it.
     private async Task DemandReachAsync(ClusterDirectory ours, Member node)
@@ -46,7 +46,7 @@ internal sealed class Introduction(NodeQuestions nodes, NodeAddress contact, Nod
         var request = new ReachRequest(node.Id, node.Address, (int)Math.Min(ReachLimit.TotalMilliseconds, timeout.TotalMilliseconds / 2));
         var others = ours.State.Present.Where(m => m.Id != node.Id && !ours.Unreachable.Contains(m.Id)).ToArray();
         var reports = await Task.WhenAll(others.Select(m => NodeQuestions.MaybeAsync(() =>
-            nodes.AskGossiperAsync<ReachReport>(m.Address, request, timeout, cancellation))));
+            nodes.AskGossiperAsync<ReachReport>(m.Address, request, timeout, cancellation)))).ConfigureAwait(false);
         var cut = others.Zip(reports).Where(r => r.Second is { IsReached: false }).Select(r => r.First.Id).ToArray();
         if (cut.Length > 0)
         {

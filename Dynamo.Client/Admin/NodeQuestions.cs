@@ -37,12 +37,12 @@ internal sealed class NodeQuestions(ActorSystem system)
     public async Task<(Member[] Members, Wire.NodeStatus?[] Statuses)> StatusesAsync(ClusterDirectory directory, TimeSpan timeout, CancellationToken cancellation)
     {
         var members = directory.State.Present.ToArray();
-        return (members, await Task.WhenAll(members.Select(m => StatusOfAsync(m.Id, m.Address, timeout, cancellation))));
+        return (members, await Task.WhenAll(members.Select(m => StatusOfAsync(m.Id, m.Address, timeout, cancellation))).ConfigureAwait(false));
     }
 
     /// <returns>Null: the member did not answer, or another node has its address now.</returns>
     public async Task<Wire.NodeStatus?> StatusOfAsync(NodeId member, NodeAddress address, TimeSpan timeout, CancellationToken cancellation) =>
-        await MaybeAsync(() => StatusAsync(address, timeout, cancellation)) is { } status && status.Node == member ? status : null;
+        await MaybeAsync(() => StatusAsync(address, timeout, cancellation)).ConfigureAwait(false) is { } status && status.Node == member ? status : null;
 
     /// <summary>The partitions that a node receives or hands off, in as many answers as it takes.</summary>
     public async Task<PartitionTransfer[]> TransfersAsync(Member node, string actor, TimeSpan timeout, CancellationToken cancellation)
@@ -51,7 +51,7 @@ internal sealed class NodeQuestions(ActorSystem system)
         while (true)
         {
             var from = all is [.., var last] ? last.Partition + 1 : 0;
-            var page = await AskAsync<TransferReports>(node, actor, new TransfersRequest(from), timeout, cancellation);
+            var page = await AskAsync<TransferReports>(node, actor, new TransfersRequest(from), timeout, cancellation).ConfigureAwait(false);
             // An answer that goes back would have no end.
             if (page.Reports is not [var first, ..] || first.Partition < from) return [.. all];
             all.AddRange(page.Reports.Select(PartitionTransfer.Of));
@@ -71,7 +71,7 @@ internal sealed class NodeQuestions(ActorSystem system)
     {
         try
         {
-            return await ask();
+            return await ask().ConfigureAwait(false);
         }
         catch (DynamoUnavailableException)
         {
@@ -83,7 +83,7 @@ internal sealed class NodeQuestions(ActorSystem system)
     {
         try
         {
-            return await system.AskFromOutside<IWireMessage>(actor, request, timeout, cancellation) switch
+            return await system.AskFromOutside<IWireMessage>(actor, request, timeout, cancellation).ConfigureAwait(false) switch
             {
                 T answer => answer,
                 AdminRefused refused => throw new DynamoBadRequestException(refused.Reason),

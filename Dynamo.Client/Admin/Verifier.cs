@@ -22,9 +22,9 @@ internal sealed class Verifier(
 
     public async Task CompareAsync(int partition)
     {
-        var held = await HeldAsync(partition, ScanRequest.WithLiveness);
+        var held = await HeldAsync(partition, ScanRequest.WithLiveness).ConfigureAwait(false);
         _keys += held.Count;
-        var differing = await ConfirmedAsync(partition, Differing(partition, held));
+        var differing = await ConfirmedAsync(partition, Differing(partition, held)).ConfigureAwait(false);
         if (differing.Count > 0) _differences[partition] = differing;
     }
 
@@ -36,8 +36,8 @@ internal sealed class Verifier(
     {
         foreach (var (partition, before) in _differences.ToArray())
         {
-            var differing = Differing(partition, await HeldAsync(partition, ScanRequest.WithLiveness));
-            var lasting = await ConfirmedAsync(partition, differing.Where(d => before.ContainsKey(d.Key)));
+            var differing = Differing(partition, await HeldAsync(partition, ScanRequest.WithLiveness).ConfigureAwait(false));
+            var lasting = await ConfirmedAsync(partition, differing.Where(d => before.ContainsKey(d.Key))).ConfigureAwait(false);
             if (lasting.Count > 0) _differences[partition] = lasting;
             else _differences.Remove(partition);
         }
@@ -49,11 +49,11 @@ internal sealed class Verifier(
     {
         var confirmed = suspects.ToDictionary();
         if (confirmed.Count == 0) return confirmed;
-        var plain = await HeldAsync(partition, flags: 0);
+        var plain = await HeldAsync(partition, flags: 0).ConfigureAwait(false);
         var unclear = plain.Where(k => confirmed.ContainsKey(k.Key) && k.Value.Values.Distinct().Count() == 1);
         foreach (var keys in unclear.ToArray().Chunk(ExplainsAtOnce))
         {
-            var areEqual = await Task.WhenAll(keys.Select(k => AreEqualAsync(k.Key, k.Value.Keys)));
+            var areEqual = await Task.WhenAll(keys.Select(k => AreEqualAsync(k.Key, k.Value.Keys))).ConfigureAwait(false);
             foreach (var (key, _) in keys.Where((_, i) => areEqual[i])) confirmed.Remove(key);
         }
         return confirmed;
@@ -62,7 +62,7 @@ internal sealed class Verifier(
     private async Task<bool> AreEqualAsync(StorageKey key, IEnumerable<NodeId> holders)
     {
         var request = new ExplainRequest(key);
-        var reports = await Task.WhenAll(holders.Select(node => explain(directory.State.Members[node], request)));
+        var reports = await Task.WhenAll(holders.Select(node => explain(directory.State.Members[node], request))).ConfigureAwait(false);
         return reports.Select(ReplicaReport.Of).All(ReplicaReport.Of(reports[0]).HoldsSameAs);
     }
 
@@ -76,7 +76,7 @@ internal sealed class Verifier(
     {
         var ring = directory.State.Ring.Serving;
         var owners = ring.Walk(partition).Take(directory.State.MaxReplicas(directory.Defaults)).Where(n => !silent.Contains(n)).ToArray();
-        var all = await Task.WhenAll(owners.Select(o => AllAsync(o, partition, flags)));
+        var all = await Task.WhenAll(owners.Select(o => AllAsync(o, partition, flags))).ConfigureAwait(false);
         var held = new SortedDictionary<StorageKey, Dictionary<NodeId, ulong>>(Comparer<StorageKey>.Create(StorageKey.Compare));
         foreach (var key in all.SelectMany(h => h.Keys).Distinct())
         {
@@ -97,7 +97,7 @@ internal sealed class Verifier(
         StorageKey? after = null;
         while (true)
         {
-            var page = await scan(member, new ScanRequest(first, last, after, PageKeys | flags));
+            var page = await scan(member, new ScanRequest(first, last, after, PageKeys | flags)).ConfigureAwait(false);
             foreach (var (key, digest) in page.Keys) all[key] = digest;
             if (page.IsLast || page.Keys.IsEmpty) return all;
             after = page.Keys[^1].Key;
