@@ -75,8 +75,8 @@ internal sealed partial class SettingsReview
             if (IsOwn(path) && text != "off-for-windows") Warn(value, $"{path} = '{text}': expected on or off");
         }
         if (!SizePath().IsMatch(path) || FractionalSize().Match(text) is not { Success: true } size) return value.Text;
-        var unit = ConfigurationFactory.ParseString($"unit = 1{size.Groups[2]}").GetByteSize("unit")!.Value;
-        return $"{decimal.Truncate(decimal.Parse(size.Groups[1].Value, CultureInfo.InvariantCulture) * unit)}";
+        var unit = ConfigurationFactory.ParseString($"unit = 1{size.Groups["unit"]}").GetByteSize("unit")!.Value;
+        return $"{decimal.Truncate(decimal.Parse(size.Groups["number"].Value, CultureInfo.InvariantCulture) * unit)}";
     }
 
     // Under akka, users name their own dispatchers and serializers, so only a near miss is suspect.
@@ -109,16 +109,19 @@ internal sealed partial class SettingsReview
     private static string Show(HoconValue value) => value.IsString()
         ? HoconDocument.Quote(value.GetString() ?? "") : $"[{string.Join(", ", value.GetArray().Select(Show))}]";
 
-    [GeneratedRegex(@"^(never|[0-9.]+ ?(ms|s|m|h|d))$")]
+    [GeneratedRegex(@"^(never|[0-9.]+ ?(ms|s|m|h|d))$", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Duration();
 
-    [GeneratedRegex(@"(-bytes|-size|\.memory|\.rate)$")]
+    [GeneratedRegex(@"(-bytes|-size|\.memory|\.rate)$", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex SizePath();
 
-    [GeneratedRegex(@"^([0-9]{1,12}\.[0-9]{1,12})\s*([kmgt]|[KMGT](?:iB?)?|[kMGT]B|(?:kilo|kibi|mega|mebi|giga|gibi)bytes?)$")]
+    [GeneratedRegex(
+        @"^(?<number>[0-9]{1,12}\.[0-9]{1,12})\s*"
+        + "(?<unit>[kmgt]|[KMGT](?:iB?)?|[kMGT]B|(?:kilo|kibi|mega|mebi|giga|gibi)bytes?)$",
+        RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex FractionalSize();
 
     // Also a URL with credentials or a query.
-    [GeneratedRegex(@"^\S*(secret|password)|://.*[@?]")]
+    [GeneratedRegex(@"^\S*(secret|password)|://.*[@?]", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Secret();
 }

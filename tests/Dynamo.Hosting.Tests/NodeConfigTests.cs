@@ -27,7 +27,7 @@ public sealed class NodeConfigTests : IDisposable
     [InlineData("akka.remote.dot-netty.tcp.hostname = \"\"", "hostname = '' is a wildcard address")]
     [InlineData("dynamo.cluster.seeds = [\"10.0.0.1:7100\"]", "hostname = '127.0.0.1' is a loopback address, but the seed 10.0.0.1:7100 is remote")]
     [InlineData("dynamo.cluster.seeds = [\"a:1\", zzz]", "dynamo.cluster.seeds = ['a:1', 'zzz']: expected host:port (got 'zzz')")]
-    [InlineData("dynamo.node { weight = 1 }, dynamo.node { zone = a }", "1:27: ',' is not supported after 'dynamo.node { … }'")]
+    [InlineData("dynamo.node { weight = 1 },, a = 1", "1:28: unexpected ','")]
     public void An_error_is_reported_after_the_files_name(string text, string said)
     {
         var file = _folder.Write("node.conf", text + "\ndynamo.node.name = n1");
