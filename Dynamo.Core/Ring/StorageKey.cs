@@ -21,6 +21,10 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     public const string DefaultBucket = "default";
     public const int MaxBucketBytes = 64;
 
+    // Reused, because setting up a hash costs more than hashing a short key.
+    [ThreadStatic]
+    private static IncrementalHash? t_md5;
+
     // Also lets tests make two keys that share a token, which they could not find by MD5.
     internal StorageKey(byte[] encoded, Token token) => (Encoded, Token) = (encoded, token);
 
@@ -28,9 +32,9 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     {
         Encoded = encoded;
         Span<byte> hash = stackalloc byte[MD5.HashSizeInBytes];
-#pragma warning disable CA5351 // MD5 only spreads keys over the ring.
-        MD5.HashData(Hashed, hash);
-#pragma warning restore CA5351
+        var md5 = t_md5 ??= IncrementalHash.CreateHash(HashAlgorithmName.MD5);
+        md5.AppendData(Hashed);
+        md5.GetHashAndReset(hash);
         Token = new Token(BinaryPrimitives.ReadUInt64BigEndian(hash));
     }
 
