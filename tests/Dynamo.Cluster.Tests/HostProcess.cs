@@ -53,7 +53,7 @@ public sealed class HostProcess : IDisposable
         }
         while (said?.Contains(" is up at ", StringComparison.Ordinal) == false);
         if (said is null) return await _process.StandardError.ReadToEndAsync(limit.Token);
-        _output = CollectAsync(_process.StandardOutput);
+        _output = CollectAsync(_process.StandardOutput, _lines.Writer);
         _errors = _process.StandardError.ReadToEndAsync(CancellationToken.None);
         return null;
     }
@@ -66,7 +66,7 @@ public sealed class HostProcess : IDisposable
         while (await _lines.Reader.WaitToReadAsync(limit.Token))
             while (_lines.Reader.TryRead(out var line))
                 if (line.Contains(text, StringComparison.Ordinal)) return;
-        Assert.Fail($"no line with '{text}'");
+        Assert.Fail($"no line with '{text}': {await EndAsync()}");
     }
 
     /// <summary>Kills a started node; returns its output.</summary>
@@ -127,15 +127,15 @@ public sealed class HostProcess : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task<string> CollectAsync(StreamReader from)
+    private static async Task<string> CollectAsync(StreamReader from, ChannelWriter<string> lines)
     {
         var all = new StringBuilder();
         while (await from.ReadLineAsync() is { } line)
         {
             all.AppendLine(line);
-            _lines.Writer.TryWrite(line);
+            lines.TryWrite(line);
         }
-        _lines.Writer.Complete();
+        lines.Complete();
         return all.ToString();
     }
 
