@@ -29,5 +29,5 @@ public sealed class FaultTests(ITestOutputHelper output) : Judging(output)
     public void In_a_last_write_wins_bucket_replicas_agree_on_an_acknowledged_write() => Judged(10, "clock-bucket");
 
     [Fact]
-    public void Puts_that_share_a_coordination_keep_the_same_promises() => Judged(8, "bursts");
+    public void Puts_that_share_a_batch_keep_the_same_promises() => Judged(8, "bursts");
 }

@@ -88,8 +88,8 @@ public static class Simulation
         var early = cluster.Reaps;
         IReadOnlyList<string> faults = [.. running.Append(operating).Where(r => !r.IsCompletedSuccessfully)
             .Select(r => $"a client or the operator {(r.IsFaulted ? $"broke: {r.Exception.GetBaseException()}" : "hangs")}")];
-        if (faults.Count == 0) faults = Settle(cluster, history);
-        if (faults.Count == 0 && scenario.IsEverything) faults = [.. new Afterwards(cluster, [.. workloads.Select(w => w.Client)], history).Judge(), .. Settle(cluster, history)];
+        if (faults.Count == 0) faults = Settle(cluster, history, scenario);
+        if (faults.Count == 0 && scenario.IsEverything) faults = [.. new Afterwards(cluster, [.. workloads.Select(w => w.Client)], history).Judge(), .. Settle(cluster, history, scenario)];
         if (faults.Count == 0 && scenario.Reaps)
         {
             // Data whose tombstone was reaped too early comes back with the next exchange.
@@ -121,9 +121,11 @@ public static class Simulation
         return new Workload(cluster.World, client, history, random, scenario, resends);
     }
 
-    private static IReadOnlyList<string> Settle(SimCluster cluster, History history)
+    private static IReadOnlyList<string> Settle(SimCluster cluster, History history, Scenario scenario)
     {
-        cluster.World.RunUntil(() => cluster.World.Events % 2000 == 0 && !history.Judge(cluster).Any(), SettleLimit);
+        // Bursts leave sets of several 100 kB, and the simulation throttles handoff to as little as 8 KiB/s.
+        var limit = scenario.WritesInBursts ? 3 * SettleLimit : SettleLimit;
+        cluster.World.RunUntil(() => cluster.World.Events % 2000 == 0 && !history.Judge(cluster).Any(), limit);
         return Judged(cluster, history);
     }
 
