@@ -77,7 +77,7 @@ internal abstract class QuorumRequest(RequestContext context, ClientCall call) :
         Context.Replies.Add(Call.Client, success ?? Context.Replies.FailureOf(Call.Request.Id, outcome, held));
     }
 
-    protected byte[] Seal(VersionSet set) => set.IsEmpty ? [] : Context.Tokens.Seal(set, Key);
+    protected byte[] Seal(VersionSet set) => set.IsEmpty ? [] : Context.Tokens.Seal(set.Clock, Key);
 
     /// <summary>Starts the span of one participant's ask, if the client traces the request.</summary>
     protected (Activity? Span, TraceParent? Trace) TraceAsk(string operation, int place)

@@ -72,7 +72,7 @@ internal sealed class Replicas
     {
         var (queues, actor) = item.HintFor is null ? (_writes, NodePaths.Replica) : (_hints, NodePaths.Hints);
         var bytes = RecordSizes.Of(item.Key, item.Set) + (item.HintFor?.Name.Length ?? 0);
-        if (bytes <= RecordSizes.SliceBytes || item.Set.SiblingCount == 1)
+        if (bytes <= RecordSizes.SliceBytes || item.Set.Siblings.Length == 1)
             return queues[node].TryAdd(new(item, handle), bytes, isAwaited);
         WriteInSlices(node, actor, item, handle);
         return true;

@@ -172,7 +172,8 @@ public sealed class PutCoordination : Coordination
         _applied = applied;
         for (var place = 1; place < Participants.Length; place++) effects.Add(Question(place));
         Forward(bucket.Quorum.N, view, effects);
-        if (applied.Versions.SiblingCount > bucket.WarnSiblings) effects.Add(new Effect.WarnOfSiblings(applied.Versions.SiblingCount, bucket.WarnSiblings));
+        var siblings = applied.Versions.Siblings.Length;
+        if (siblings > bucket.WarnSiblings) effects.Add(new Effect.WarnOfSiblings(siblings, bucket.WarnSiblings));
     }
 
     // Those that hold the write under its former stamp get the new one too: a later write would win over the former.

@@ -31,17 +31,9 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
     {
         _written.Clear();
         VersionCodec.Write(_written, context);
-        return Seal(_written.Written, key);
-    }
-
-    /// <summary>The context of a reader of the set: it has seen all that the set's clock has.</summary>
-    public byte[] Seal(VersionSet read, StorageKey key) => Seal(read.Clock, key);
-
-    private byte[] Seal(ReadOnlySpan<byte> context, StorageKey key)
-    {
-        var token = new byte[1 + context.Length + TagBytes];
+        var token = new byte[1 + _written.Length + TagBytes];
         token[0] = Form;
-        context.CopyTo(token.AsSpan(1));
+        _written.Written.CopyTo(token.AsSpan(1));
         _seal.Write(token.AsSpan(..^TagBytes), key, token.AsSpan(^TagBytes));
         return token;
     }

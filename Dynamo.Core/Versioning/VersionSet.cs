@@ -39,8 +39,6 @@ public sealed class VersionSet : IEquatable<VersionSet>
     /// <summary>The dot of the only sibling; null: there are more, or none.</summary>
     public Dot? LoneDot => Siblings is [var lone] ? lone.Dot : null;
 
-    public int SiblingCount => Siblings.Length;
-
     public bool IsEmpty => Clock.IsEmpty;
 
     /// <summary>The set after a write that replaces everything its writer has seen.</summary>
