@@ -42,7 +42,7 @@ internal sealed class ClientOnlyProvider(string systemName, Settings settings, E
     private static Settings WithWireConfig(Settings settings)
     {
         settings.InjectTopLevelFallback(WireConfig.Fallback.WithFallback(
-            ConfigurationFactory.FromResource<RemoteSettings>("Akka.Remote.Configuration.Remote.conf")));
+            WireConfig.LoadRemoteDefaults()));
         // The base class injects Akka.Remote's defaults above all other fallbacks. In a copy, wire.conf is no fallback.
         return new Settings(settings.System, settings.Config, settings.Setup);
     }

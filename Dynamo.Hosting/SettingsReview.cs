@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
-using Akka.Remote;
 using Dynamo.Actors.Settings;
 using Dynamo.Hosting.Hocon;
 using Dynamo.Protocol;
@@ -20,7 +19,7 @@ internal sealed partial class SettingsReview
     private static readonly Dictionary<string, HoconValue> Defaults = new[]
     {
         DynamoSettings.Reference, WireConfig.Fallback, ConfigurationFactory.Default(),
-        ConfigurationFactory.FromResource<RemoteSettings>("Akka.Remote.Configuration.Remote.conf"),
+        WireConfig.LoadRemoteDefaults(),
     }.SelectMany(config => Leaves("", config.Root)).DistinctBy(leaf => leaf.Path).ToDictionary();
 
     private readonly IReadOnlySet<string> _variables;

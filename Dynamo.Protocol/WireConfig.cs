@@ -1,6 +1,7 @@
 using Akka.Cluster.Tools.Client;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Configuration;
+using Akka.Remote;
 
 namespace Dynamo.Protocol;
 
@@ -19,4 +20,8 @@ public static class WireConfig
     public static Config Fallback { get; } = Resource("wire.conf").WithFallback(Minimal);
 
     private static Config Resource(string name) => ConfigurationFactory.FromResource(name, typeof(WireConfig).Assembly);
+
+    /// <summary>Parses Akka.Remote's reference configuration.</summary>
+    public static Config LoadRemoteDefaults() =>
+        ConfigurationFactory.FromResource<RemoteSettings>("Akka.Remote.Configuration.Remote.conf");
 }

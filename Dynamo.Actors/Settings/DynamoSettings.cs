@@ -4,7 +4,6 @@ using System.Numerics;
 using System.Text;
 using System.Text.RegularExpressions;
 using Akka.Configuration;
-using Akka.Remote;
 using Dynamo.Core.Background;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
@@ -179,7 +178,7 @@ public sealed partial record DynamoSettings(
         if (given.IsEmpty) return;
         if (given.HasPath("dynamo")) RefuseUnknown(given, "dynamo", Reference);
         // Whoever misspells enable-ssl would have none. The rest of akka has sections with names of the user's own.
-        if (given.HasPath(Transport)) RefuseUnknown(given, Transport, Reference, WireConfig.Fallback, ConfigurationFactory.FromResource("Akka.Remote.Configuration.Remote.conf", typeof(RemoteSettings).Assembly));
+        if (given.HasPath(Transport)) RefuseUnknown(given, Transport, Reference, WireConfig.Fallback, WireConfig.LoadRemoteDefaults());
     }
 
     private static void RefuseUnknown(Config given, string section, params Config[] references)

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Akka.Configuration;
-using Akka.Remote;
 using Dynamo.Cli.Shared;
 using Dynamo.Protocol;
 
@@ -28,7 +27,7 @@ internal static partial class GivenSetting
     private const string OwnDispatchers = "akka.actor.dynamo-";
 
     private static readonly Lazy<Config> Runtime = new(() => WireConfig.Fallback
-        .WithFallback(ConfigurationFactory.FromResource("Akka.Remote.Configuration.Remote.conf", typeof(RemoteSettings).Assembly))
+        .WithFallback(WireConfig.LoadRemoteDefaults())
         .WithFallback(ConfigurationFactory.Default()));
 
     /// <exception cref="UsageException">It is not KEY=VALUE, or not a setting that can be given.</exception>
