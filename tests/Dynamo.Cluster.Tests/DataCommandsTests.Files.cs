@@ -67,6 +67,7 @@ public sealed partial class DataCommandsTests
         using var shell = Process.Start(new ProcessStartInfo(Programs.Cli, "shell --timeout 30s")
         {
             Environment = { ["DYNAMO_CONTACT"] = string.Join(',', await nodes.Cli.AddressesAsync()) },
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             StandardInputEncoding = Encoding.Unicode,

@@ -14,7 +14,8 @@ public sealed class StoreCommandsTests : IDisposable
     [Fact]
     public async Task A_bucket_dropped_while_a_node_is_down_stays_dropped_and_compaction_returns_its_space()
     {
-        var up = await _dynamo.RunAsync("up", "--nodes", "3", "--detach", "--port", $"{Cli.FreePorts(3)}", "--set", "dynamo.tombstones.grace=2s");
+        var up = await _dynamo.RunAsync(
+            "up", "--nodes", "3", "--detach", "--port", $"{Cli.FreePorts(3)}", "--set", "dynamo.tombstones.grace=2s");
         Assert.True(up.Status == 0, up.Errors);
         var contacts = (await _dynamo.AddressesAsync()).Select(NodeAddress.Parse);
         await using var client = await Cli.ConnectAsync(new DynamoClientOptions { Contacts = [.. contacts] });

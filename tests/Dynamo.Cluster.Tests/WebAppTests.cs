@@ -56,6 +56,7 @@ public sealed class WebAppTests : IDisposable
         var dll = Path.GetFullPath($"{here}/../../../samples/WebApp/bin/{Programs.Configuration}/net10.0/WebApp.dll");
         var app = Process.Start(new ProcessStartInfo("dotnet", [dll, "--urls", "http://127.0.0.1:0"])
         {
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             Environment =
             {

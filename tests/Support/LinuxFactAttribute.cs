@@ -2,7 +2,7 @@ namespace Dynamo.Tests.Support;
 
 public class LinuxFactAttribute : Xunit.FactAttribute
 {
-    public LinuxFactAttribute() => Skip = OperatingSystem.IsLinux() ? null : "requires Linux";
+    public override string? Skip { get; set; } = OperatingSystem.IsLinux() ? null : "requires Linux";
 }
 
 public sealed class LinuxTheoryAttribute : Xunit.TheoryAttribute

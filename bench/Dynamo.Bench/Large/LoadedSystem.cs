@@ -63,7 +63,8 @@ internal sealed class LoadedSystem(Peer nodes, DataSet data, CancellationToken c
         var system = new LoadedSystem(await Peer.StartServersAsync(name, build, frames, cancellation), data, cancellation);
         var addresses = system.Nodes.Addresses;
         if (Peer.IsProduct(name))
-            system._dynamo = await DynamoClient.ConnectAsync(new DynamoClientOptions { Contacts = [.. addresses.Select(NodeAddress.Parse)] }, cancellation);
+            system._dynamo = await DynamoClient.ConnectAsync(
+                new DynamoClientOptions { Contacts = [.. addresses.Select(NodeAddress.Parse)] }, cancellation);
         else
             system._etcd = Etcd.ClientOf(addresses.Select(int.Parse));
         return system;

@@ -37,7 +37,8 @@ public sealed class SetRoundTripTests
     {
         Dot[] vector = [new(new Tenure(new StoreId(1), count), count), new(new Tenure(new StoreId(2), 1), 1)];
         var (context, dot) = (CausalContext.Of(vector, []), vector[0] with { Count = count + 1 });
-        var read = Read(BytesOf(VersionSet.Of(new Write(Opened(context), new byte[] { 1 }, IsTombstone: false, WriteId: 1, TimestampMs: 1), dot)));
+        var write = new Write(Opened(context), new byte[] { 1 }, IsTombstone: false, WriteId: 1, TimestampMs: 1);
+        var read = Read(BytesOf(VersionSet.Of(write, dot)));
         Assert.Equal((context.With(dot), dot), (read.Clock, read.LoneDot));
     }
 
@@ -54,7 +55,8 @@ public sealed class SetRoundTripTests
     // What replicas hold, and what clients have seen: their contexts may have gaps.
     private static (VersionSet[] Sets, List<CausalContext> Seen) History(Random random)
     {
-        var (replicas, clients) = (new Replicas(3), new List<(CausalContext Context, ImmutableHashSet<int> Seen)> { (CausalContext.Empty, []) });
+        var replicas = new Replicas(3);
+        var clients = new List<(CausalContext Context, ImmutableHashSet<int> Seen)> { (CausalContext.Empty, []) };
         for (var i = random.Next(12); i > 0; i--)
         {
             var to = random.Next(3);
