@@ -13,9 +13,11 @@ using Dynamo.Http.Metrics;
 using Dynamo.Http.Requests;
 using Dynamo.Http.Routing;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -54,6 +56,7 @@ internal static class HttpApp
         builder.Services
             .AddSingleton(loggers)
             .AddSingleton<IHostLifetime, NoLifetime>()
+            .Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory, ReservingTransport>())
             .AddRouting()
             .AddMetricsOf(settings.Node.Id.Name)
             .ConfigureHttpJsonOptions(json =>

@@ -37,9 +37,12 @@ internal sealed class Acceptor(SocketTransportSettings settings, ILoggingAdapter
         try
         {
             var listener = await listening.WaitAsync(stopping);
+            var reserve = new DescriptorReserve(BoundTo, warning => log.Warning("{0}", warning));
             while (!stopping.IsCancellationRequested)
             {
-                if (await Accept(stopping) is { } socket) _ = Welcome(socket, listener, welcome, stopping);
+                if (await Accept(stopping) is not { } socket) continue;
+                if (reserve.Admits(socket)) _ = Welcome(socket, listener, welcome, stopping);
+                else socket.Dispose();
             }
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
