@@ -14,9 +14,9 @@ internal static class NodeProcess
 
     /// <summary>Checks a configuration, prints the node that it makes, and starts nothing.</summary>
     /// <returns>An <see cref="ExitCodes"/>.</returns>
-    public static async Task<int> CheckAsync(FileInfo file, bool printsSettings)
+    public static async Task<int> CheckAsync(FileInfo file, bool printsSettings, bool reusesName)
     {
-        if (await LoadAsync(file) is not { } config) return ExitCodes.BadConfiguration;
+        if (await LoadAsync(file, reusesName) is not { } config) return ExitCodes.BadConfiguration;
         foreach (var warning in config.Warnings) await Console.Error.WriteLineAsync($"dynamo-host: warning: {warning}");
         var summary = $"node {config.Settings.Node.Id} of cluster {config.Settings.Cluster.Name} at {config.Contact}";
         foreach (var line in printsSettings ? config.Describe() : [summary]) await Console.Out.WriteLineAsync(line);
@@ -27,7 +27,7 @@ internal static class NodeProcess
     /// <returns>An <see cref="ExitCodes"/>.</returns>
     public static async Task<int> RunAsync(FileInfo file, LogFile? log, bool reusesName)
     {
-        if (await LoadAsync(file) is not { } config) return ExitCodes.BadConfiguration;
+        if (await LoadAsync(file, reusesName) is not { } config) return ExitCodes.BadConfiguration;
         if (reusesName) config = await ReusedName.ApplyAsync(config);
         using var host = Build(config, log);
         try
@@ -53,14 +53,14 @@ internal static class NodeProcess
     }
 
     /// <returns>Null: the configuration is invalid, and the reason is printed.</returns>
-    private static async Task<NodeConfig?> LoadAsync(FileInfo file)
+    private static async Task<NodeConfig?> LoadAsync(FileInfo file, bool reusesName)
     {
         var isInput = file.ToString() == "-";
         var name = isInput ? "standard input" : file.ToString();
         try
         {
             var config = isInput ? NodeConfig.Parse(await Console.In.ReadToEndAsync(), name) : NodeConfig.Load(name);
-            CheckFiles(config, name);
+            Check(config, name, reusesName);
             return config;
         }
         catch (BadConfigException e)
@@ -70,11 +70,12 @@ internal static class NodeProcess
         }
     }
 
-    // The start would find the same, but a wrong file is a mistake in the configuration.
-    private static void CheckFiles(NodeConfig config, string name)
+    private static void Check(NodeConfig config, string name, bool reusesName)
     {
         try
         {
+            if (reusesName) ReusedName.CheckLength(config.Settings.Node.Id);
+            // The start would find the same, but a wrong file is a mistake in the configuration.
             config.CheckFiles();
             DynamoHttpServices.CheckFiles(config.Settings);
         }

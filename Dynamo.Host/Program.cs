@@ -17,7 +17,7 @@ var command = new RootCommand("Runs one node of an AkkaDynamo cluster until Ctrl
 command.SetAction(async (parsed, _) =>
 {
     if (parsed.GetValue(check) || parsed.GetValue(print))
-        return await NodeProcess.CheckAsync(parsed.GetValue(config)!, parsed.GetValue(print));
+        return await NodeProcess.CheckAsync(parsed.GetValue(config)!, parsed.GetValue(print), parsed.GetValue(reuseName));
     if (parsed.GetValue(log) is not { } file) return await NodeProcess.RunAsync(parsed.GetValue(config)!, log: null, parsed.GetValue(reuseName));
     var lines = new LogFile(file.FullName);
     Console.SetOut(lines);

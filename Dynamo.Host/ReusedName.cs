@@ -5,6 +5,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Hosting;
 using Dynamo.Protocol;
+using Dynamo.Storage;
 
 namespace Dynamo.Host;
 
@@ -15,17 +16,24 @@ namespace Dynamo.Host;
 internal static class ReusedName
 {
     private const string NameFile = "node-name";
-
-    // Every store format has this file.
-    private const string StoreFile = "store.db";
+    private static readonly int MaxLength = NodeId.MaxLength - ".9999".Length;
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Checked at every start, because a name cannot be shortened by the time it needs a suffix.</summary>
+    /// <exception cref="ConfigurationException">Later generations of the name would be too long.</exception>
+    public static void CheckLength(NodeId name)
+    {
+        if (name.Name.Length <= MaxLength) return;
+        throw new ConfigurationException($"dynamo.node.name has {name.Name.Length} characters, "
+            + $"but --reuse-name allows {MaxLength}, to leave room for a suffix");
+    }
 
     public static async Task<NodeConfig> ApplyAsync(NodeConfig config)
     {
         var (settings, name) = (config.Settings, config.Settings.Node.Id);
         var (folder, isDurable) = (settings.Storage.Sqlite.DataDir, settings.Storage.Engine != "memory");
         var file = Path.Combine(folder, NameFile);
-        if (isDurable && File.Exists(Path.Combine(folder, StoreFile)))
+        if (isDurable && StorageEngines.HasStore(folder))
         {
             if (File.Exists(file)) name = new NodeId((await File.ReadAllTextAsync(file)).Trim());
             if (!name.IsGenerationOf(settings.Node.Id))

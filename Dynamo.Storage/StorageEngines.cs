@@ -5,6 +5,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage.Backend;
 using Dynamo.Storage.Disk;
+using Dynamo.Storage.Legacy;
 using Dynamo.Storage.Memory;
 using Dynamo.Storage.Store;
 
@@ -25,6 +26,9 @@ public static class StorageEngines
         var options = new StoreOptions(settings.Engine, new StoreOwner(cluster, node.Name), NewStoreId);
         return OpenDurable(settings, options with { Notify = telling ?? options.Notify, Log = log ?? options.Log });
     }
+
+    /// <summary>Whether a data directory holds a store, of any format or engine.</summary>
+    public static bool HasStore(string dataDir) => File.Exists(Path.Combine(dataDir, FormatMarker.FileName));
 
     internal static ReplicaStore OpenDurable(StorageSettings settings, StoreOptions options)
     {
