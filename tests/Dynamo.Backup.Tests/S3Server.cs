@@ -28,7 +28,9 @@ public sealed partial class S3Server : IDisposable
     }
 
     /// <summary>The reason why there is none; null: there is one.</summary>
-    public static string? WhyNot { get; } = Installed.Find("rclone") is not null ? null : "rclone, from 1.65 on, is not installed (conda-forge: micromamba install rclone)";
+    public static string? WhyNot { get; } =
+        OperatingSystem.IsWindows() ? "requires a POSIX shell to run rclone"
+        : Installed.Find("rclone") is not null ? null : "rclone, from 1.65 on, is not installed (conda-forge: micromamba install rclone)";
 
     public void Dispose()
     {

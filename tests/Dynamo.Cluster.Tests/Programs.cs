@@ -26,7 +26,8 @@ internal static class Programs
     private static string At(string name)
     {
         var path = Path.Combine(Environment.GetEnvironmentVariable("DYNAMO_PROGRAMS") is { Length: > 0 } folder ? Path.GetFullPath(folder) : Built(), name);
-        return File.Exists(path) || File.Exists(path + ".exe") ? path : throw new FileNotFoundException($"there is no {path}: build Dynamo.Cli, or set DYNAMO_PROGRAMS");
+        if (OperatingSystem.IsWindows()) path += ".exe";
+        return File.Exists(path) ? path : throw new FileNotFoundException($"there is no {path}: build Dynamo.Cli, or set DYNAMO_PROGRAMS");
     }
 
     private static string Built([CallerFilePath] string here = "") =>

@@ -16,6 +16,8 @@ public sealed class NodeInHostTests : IDisposable
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private readonly Folder _folder = new();
 
+    private string DataDir => _folder.At("data").Replace('\\', '/');
+
     public void Dispose() => _folder.Dispose();
 
     [Fact]
@@ -104,7 +106,7 @@ public sealed class NodeInHostTests : IDisposable
     {
         var store = _folder.Write("data/store.db", new string('x', 8192));
         var said = await FailureAsync(Hocon(0));
-        Assert.Contains(store, said, StringComparison.Ordinal);
+        Assert.Contains(store.Replace('\\', '/'), said.Replace('\\', '/'), StringComparison.Ordinal);
         Assert.Contains("is damaged", said, StringComparison.Ordinal);
         Assert.Equal(new string('x', 8192), await File.ReadAllTextAsync(store));
     }
@@ -120,7 +122,7 @@ public sealed class NodeInHostTests : IDisposable
             await host.StopAsync();
             foreach (var file in Directory.GetFiles(_folder.At("data")).Where(f => Path.GetFileName(f) != "last-commit")) File.Delete(file);
         }
-        Assert.Single(lines.All, l => l.StartsWith($"Dynamo.Hosting.RunningNode Warning the store {_folder.At("data")} was missing", StringComparison.Ordinal));
+        Assert.Single(lines.All, l => l.StartsWith($"Dynamo.Hosting.RunningNode Warning the store {DataDir} was missing", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -200,7 +202,7 @@ public sealed class NodeInHostTests : IDisposable
 
     private string Hocon(int port) => $$"""
         dynamo.bucket { n = 1, r = 1, w = 1 }
-        dynamo { node.name = n1, storage.data-dir = "{{_folder.At("data").Replace('\\', '/')}}" }
+        dynamo { node.name = n1, storage.data-dir = "{{DataDir}}" }
         akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}} }
         """;
 

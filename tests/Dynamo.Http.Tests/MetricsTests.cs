@@ -14,7 +14,8 @@ public sealed partial class MetricsTests
     public async Task Each_metric_of_a_node_is_in_the_table_and_the_table_has_no_others()
     {
         var folder = Directory.CreateTempSubdirectory("dynamo-metrics-");
-        var node = new HttpNode($"dynamo.storage {{ engine = rocksdb, data-dir = \"{folder.FullName}\" }}");
+        var dataDir = folder.FullName.Replace('\\', '/');
+        var node = new HttpNode($"dynamo.storage {{ engine = rocksdb, data-dir = \"{dataDir}\" }}");
         await node.InitializeAsync();
         // The client's are made with its first request.
         await node.GetAsync("/buckets/b/keys/k");

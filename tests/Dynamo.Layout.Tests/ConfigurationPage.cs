@@ -36,7 +36,7 @@ internal static class ConfigurationPage
             else if (line == "}") path.Pop();
             else if (line.Length > 0) settings.Add(line);
         }
-        return page.ToString();
+        return page.ToString().ReplaceLineEndings("\n");
 
         void Open(string name)
         {

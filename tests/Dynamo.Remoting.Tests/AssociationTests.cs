@@ -1,6 +1,7 @@
 using Akka.Remote;
 using Akka.Remote.Transport;
 using Dynamo.Remoting.Tests.Support;
+using Dynamo.Tests.Support;
 
 namespace Dynamo.Remoting.Tests;
 
@@ -128,7 +129,8 @@ public class AssociationTests : TransportTest
         return await answer.Task.WaitAsync(Given.Long);
     }
 
-    [Fact]
+    // Other systems do not drop connections to DeafHost silently.
+    [LinuxFact]
     public async Task A_dial_in_progress_is_given_up_on_demand()
     {
         var a = await Start();

@@ -3,10 +3,11 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Dynamo.Remoting.Tests.Support;
+using Dynamo.Tests.Support;
 
 namespace Dynamo.Remoting.Tests;
 
-public sealed class ListeningTests : TransportTest
+public class ListeningTests : TransportTest
 {
     [Fact]
     public async Task The_port_that_was_bound_is_advertised()
@@ -33,10 +34,13 @@ public sealed class ListeningTests : TransportTest
     {
         var (a, b) = (await Start($"hostname = \"{hostname}\"\n{more}"), await Start($"hostname = \"{hostname}\"\n{more}"));
         Assert.Equal(advertised, b.Address.Host);
-        var (here, _, _, inbox) = await a.TalkTo(b);
+        // Windows cannot connect to a wildcard address.
+        var host = advertised switch { "0.0.0.0" => "127.0.0.1", "[::]" => "[::1]", _ => advertised };
+        var here = await a.Transport.Associate(b.Address.WithHost(host)).WaitAsync(Given.Long);
+        var inbox = Node.Listen(await b.Inbound());
         Assert.True(here.Write(Numbered(1, 100)));
         AssertNumbered(1, 100, await inbox.Next());
-        Assert.Equal(b.Address, here.RemoteAddress);
+        Assert.Equal(b.Address.WithHost(host), here.RemoteAddress);
     }
 
     [Fact]
@@ -89,7 +93,8 @@ public sealed class ListeningTests : TransportTest
         Assert.Contains(nowhere.ToString(), error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    // Other systems do not drop connections to DeafHost silently.
+    [LinuxFact]
     public async Task A_host_that_does_not_answer_is_given_up_after_the_connection_timeout()
     {
         var a = await Start("connection-timeout = 500ms");

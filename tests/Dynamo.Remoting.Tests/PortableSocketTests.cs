@@ -9,6 +9,11 @@ public sealed class PortableAssociationTests : AssociationTests
     protected override bool UsesEpoll => false;
 }
 
+public sealed class PortableListeningTests : ListeningTests
+{
+    protected override bool UsesEpoll => false;
+}
+
 public sealed class PortableStreamTests : StreamTests
 {
     protected override bool UsesEpoll => false;

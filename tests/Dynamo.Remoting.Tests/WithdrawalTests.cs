@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Dynamo.Remoting.Tests.Support;
+using Dynamo.Tests.Support;
 
 namespace Dynamo.Remoting.Tests;
 
@@ -17,7 +18,8 @@ public sealed class WithdrawalTests : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Fact]
+    // As Kubernetes swaps a secret. On Windows, creating a symlink needs a privilege.
+    [LinuxFact]
     public void A_swapped_symlink_is_reloaded_although_size_and_time_are_equal()
     {
         foreach (var version in new[] { "old", "new" })

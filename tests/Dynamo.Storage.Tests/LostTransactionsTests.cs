@@ -66,7 +66,9 @@ public abstract class LostTransactionsTests(string engineName) : IDisposable
     {
         using var engine = _folder.Open();
         await engine.StoreAsync([Put("kept")]);
-        var (number, end) = (File.ReadAllBytes(_folder.At(LastCommit)), new FileInfo(LogOf(_folder.Data)).Length);
+        // From a copy: on Windows, ReadAllBytes fails on a file that is open for writing.
+        var before = _folder.CrashCopy();
+        var (number, end) = (File.ReadAllBytes(Path.Combine(before, LastCommit)), new FileInfo(LogOf(before)).Length);
         await engine.StoreAsync([Put("cut")]);
         var killed = _folder.CrashCopy();
         File.WriteAllBytes(Path.Combine(killed, LastCommit), number);

@@ -65,5 +65,7 @@ public sealed class StoreFolder(string engine = "rocksdb") : IDisposable
     public void Dispose() => _temp.Dispose();
 
     private static IEnumerable<string> FilesIn(string folder) => Directory.GetFiles(folder, "*", SearchOption.AllDirectories)
-        .Where(file => !file.EndsWith("lock", StringComparison.OrdinalIgnoreCase));
+        .Where(file => !file.EndsWith("lock", StringComparison.OrdinalIgnoreCase))
+        // SQLite's WAL index on Windows: locked against reads while open, and rebuilt at each start.
+        .Where(file => !file.EndsWith("-shm", StringComparison.Ordinal));
 }

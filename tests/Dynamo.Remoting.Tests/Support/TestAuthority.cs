@@ -98,5 +98,5 @@ public sealed class TestAuthority : IDisposable
         File.WriteAllText(At("revoked.pem"), PemEncoding.WriteString("X509 CRL", list));
     }
 
-    private string At(string name) => Path.Combine(_folder, name);
+    private string At(string name) => Path.Combine(_folder, name).Replace('\\', '/');
 }
