@@ -65,6 +65,9 @@ internal sealed partial class SettingsReview
         var text = value.Text.Trim();
         if (text.Any(char.IsControl) && !Secret().IsMatch(path))
             Warn(value, $"{path} contains a control character: write a backslash as '\\\\', or use '/' in paths");
+        if (text.Contains('\uFFFD')) Warn(value, $"{path} contains invalid UTF-8: save the file as UTF-8");
+        if (text is ['\'' or '‘' or '“' or '„', .., '\'' or '’' or '”' or '“'])
+            Warn(value, $"{path} includes its quotes: only \" delimits a string");
         if (Duration().IsMatch(usual) && double.TryParse(text, CultureInfo.InvariantCulture, out var ms) && ms > 0)
             Warn(value, $"{path} = {text} has no unit and means {text}ms: write {text}ms or {text}s");
         if (usual is "on" or "off" or "true" or "false")

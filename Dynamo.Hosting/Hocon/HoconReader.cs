@@ -47,7 +47,16 @@ internal sealed class HoconReader
     }
 
     private Section Parse(string text, string name, string folder, string[] scope) =>
-        new HoconParser(new HoconTokens(name, text.TrimStart('\uFEFF')), scope, include => Load(include, folder)).Document();
+        new HoconParser(new HoconTokens(name, Normalize(text, name)), scope, include => Load(include, folder))
+            .Document();
+
+    private static string Normalize(string text, string name)
+    {
+        if (text.IndexOf('\0') is >= 0 and var nul)
+            throw new Origin(name, text, nul).Error("unexpected NUL character: save the file as UTF-8");
+        // HOCON ends lines only at LF, so in a file with CR line ends the first comment would hide all that follows.
+        return (text.Contains('\n') ? text : text.Replace('\r', '\n')).TrimStart('\uFEFF');
+    }
 
     // Unlike the specification, a missing file is an error even without required(): its settings would be lost.
     private Section Load(Include include, string folder)
@@ -63,7 +72,7 @@ internal sealed class HoconReader
     private Section Load(string path, string[] scope, Func<string, BadConfigException> error)
     {
         var (text, full) = (ReadAll(path, error), Path.GetFullPath(path));
-        if (_includes > 0 && Path.GetExtension(path) == ".properties") return Properties(text, path);
+        if (_includes > 0 && Path.GetExtension(path) == ".properties") return Properties(Normalize(text, path), path);
         if (!_open.Add(full)) throw error("includes this file again");
         var section = Parse(text, path, Path.GetDirectoryName(path) ?? "", scope);
         _open.Remove(full);
