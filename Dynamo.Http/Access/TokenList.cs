@@ -7,7 +7,6 @@ namespace Dynamo.Http.Access;
 /// <summary>Who may use HTTP: the lines of the file that <c>dynamo.http.tokens</c> names.</summary>
 internal sealed class TokenList
 {
-    private const string Form = "expected 'role expiry name hash', such as: client 2027-12-31 billing 9f86d0…";
     private readonly IReadOnlyList<Token> _all;
 
     private TokenList(IReadOnlyList<Token> all) => _all = all;
@@ -21,7 +20,7 @@ internal sealed class TokenList
         {
             number++;
             if (line.TrimStart() is "" or ['#', ..]) continue;
-            all.Add(ParseLine(line) ?? throw new FormatException($"line {number}: {Form}"));
+            all.Add(ParseLine(line, number));
         }
         return new TokenList(all);
     }
@@ -29,6 +28,8 @@ internal sealed class TokenList
     /// <returns>Null: no such token. It may have expired.</returns>
     public Token? Find(string given)
     {
+        // An unset shell variable puts the hash of the empty string into the file.
+        if (given.Length == 0) return null;
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes(given));
         // All are compared, in the same time: an answer's time tells nothing about the hashes.
         Token? found = null;
@@ -37,14 +38,23 @@ internal sealed class TokenList
         return found;
     }
 
-    private static Token? ParseLine(string line)
+    // Errors quote no field: a token may have been pasted in its place.
+    private static Token ParseLine(string line, int number)
     {
-        if (line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) is not [var role, var expiry, var name, { Length: 2 * SHA256.HashSizeInBytes } hash]) return null;
-        AccessRole? known = role switch { "client" => AccessRole.Client, "admin" => AccessRole.Admin, _ => null };
+        var fields = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        if (fields is [_, _, _, _, ['#', ..], ..]) fields = fields[..4];
+        if (fields is not [var role, var expiry, var name, var hash])
+            throw Error($"the number of space-separated fields is {fields.Length}");
+        if (role is not ("client" or "admin")) throw Error("the role is neither 'client' nor 'admin'");
         DateTimeOffset? end = expiry is "never" or "9999-12-31" ? DateTimeOffset.MaxValue
             : DateTimeOffset.TryParseExact(expiry, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var day) ? day.AddDays(1) : null;
-        if (known is null || end is null || !hash.All(char.IsAsciiHexDigit)) return null;
-        return new Token(known.Value, end.Value, name, Convert.FromHexString(hash));
+        if (end is null) throw Error("the expiry is neither a date (YYYY-MM-DD) nor 'never'");
+        if (hash.Length != 2 * SHA256.HashSizeInBytes || !hash.All(char.IsAsciiHexDigit))
+            throw Error("the hash is not a SHA-256 of 64 hex digits");
+        var granted = role == "admin" ? AccessRole.Admin : AccessRole.Client;
+        return new Token(granted, end.Value, name, Convert.FromHexString(hash));
+
+        FormatException Error(string cause) => new($"line {number}: expected 'role expiry name hash', but {cause}");
     }
 }
 
