@@ -33,7 +33,7 @@ internal sealed class ReplicaWriter(NodeQuestions nodes, ClusterDirectory cluste
         {
             var needed = Math.Min(state.OptionsOf(items[i].Key.Bucket, cluster.Defaults).Quorum.W, primaries[i].Length);
             if (stored[i] < needed)
-                throw new BackupException($"only {stored[i]} of the {needed} nodes needed stored the key {items[i].Key}: {string.Join(", ", Behind)} did not. It is safe to repeat the restore");
+                throw new BackupException($"only {stored[i]} of the {needed} nodes needed stored the key {items[i].Key}: {string.Join(", ", Behind)} did not. Resume the restore with --merge");
         }
     }
 

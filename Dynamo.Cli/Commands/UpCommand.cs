@@ -44,14 +44,18 @@ internal static class UpCommand
             // Not disposed: an orderly shutdown would only delay the exit.
             var admin = starting.Value;
             Tables.Print(await TableAsync(admin, cluster));
+            // Without --dir, the suggested commands would go to another cluster.
+            var needsDir = parsed.GetResult(dir) is { Implicit: false }
+                || Environment.GetEnvironmentVariable(Contacts.Variable) is { Length: > 0 };
+            var at = needsDir ? $" --dir {folder.Path}" : "";
             if (asked.Add is not null)
             {
-                Console.Out.WriteLine($"To join them: dynamo admin join {string.Join(' ', cluster.Nodes.Skip(known).Select(n => n.Address))}, then dynamo admin plan, dynamo admin commit.");
+                Console.Out.WriteLine($"To join them: dynamo admin join {string.Join(' ', cluster.Nodes.Skip(known).Select(n => n.Address))}{at}, then dynamo admin plan{at}, dynamo admin commit{at}.");
                 if (cluster.Nodes.Take(known).Any(NodeProcesses.IsRunning)) return ExitCodes.Done;
             }
             if (parsed.GetValue(detach))
             {
-                Console.Out.WriteLine($"The cluster runs in the background. Try 'dynamo put cart:1 apple'; 'dynamo down' stops it. Logs and data: {folder.Path}");
+                Console.Out.WriteLine($"The cluster runs in the background. Try 'dynamo put cart:1 apple{at}'; 'dynamo down{at}' stops it. Logs and data: {folder.Path}");
                 return ExitCodes.Done;
             }
             await WatchAsync(admin, folder, cluster, cancellation);

@@ -41,6 +41,8 @@ internal static class LocalStart
         await Task.Yield();
         // The lock makes the folder, and nothing is written for a request that is refused.
         var planned = Plan(folder, asked);
+        if (TlsFromEnvironment.Read() is not null && !NodeFiles.MayEnableTls(folder, planned))
+            throw new FailedException($"the cluster in {folder.Path} has no TLS: unset the DYNAMO_TLS_* variables");
         if (asked.ChangesSettings) await NodeFiles.CheckGivenAsync(folder, planned, cancellation);
         using var _ = folder.Lock();
         var servesWithout = asked.Add is null && folder.Load() is not null;
@@ -77,7 +79,7 @@ internal static class LocalStart
             throw;
         }
         failures = [.. busy.Select(b => b.Why!), .. failures];
-        return failures.Count == 0 ? cluster : throw new FailedException($"{string.Join("; ", failures)}. The other nodes run in the background: 'dynamo down' stops them");
+        return failures.Count == 0 ? cluster : throw new FailedException($"{string.Join("; ", failures)}. The other nodes run in the background: 'dynamo down --dir {folder.Path}' stops them");
     }
 
     private static LocalCluster Plan(ClusterFolder folder, UpRequest asked)

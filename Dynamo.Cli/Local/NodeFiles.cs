@@ -45,6 +45,11 @@ internal static partial class NodeFiles
         }
     }
 
+    /// <summary>The generated files have no TLS, so only --set or an edited file can enable it.</summary>
+    public static bool MayEnableTls(ClusterFolder folder, LocalCluster cluster) =>
+        cluster.GivenSettings.ContainsKey("akka.remote.dot-netty.tcp.enable-ssl")
+        || cluster.Present.Any(node => ReadOwn(folder, node) is { } text && text != NodeConfigFile.Own(node.Name));
+
     private static string? ReadOwn(ClusterFolder folder, LocalNode node) =>
         folder.ReadConfigOf(node.Name) is { } text && !NodeConfigFile.OfFirstRelease.IsMatch(text) ? text : null;
 
