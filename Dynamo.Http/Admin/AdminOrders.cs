@@ -24,8 +24,11 @@ internal sealed class AdminOrders(NodeAccess node)
         Of("join", "Stages the join of a running node", typeof(StagedDocument), JoinAsync) with { Body = new(typeof(JoinOrder), Address, "The node's address.") },
         Of("leave", "Stages the graceful removal of a node", typeof(StagedDocument), LeaveAsync) with { Body = new(typeof(LeaveOrder), Node, "The node's name.") },
         Of("plan", "Previews the staged changes", typeof(PlanDocument), PlanAsync),
-        Of("commit", "Commits the staged changes", typeof(CommitDocument), CommitAsync)
-            with { Body = new(typeof(CommitOrder), PlanId, "Commit only if the plan still has this id.", IsRequired: false) },
+        Of("commit", "Commits the staged changes", typeof(CommitDocument), CommitAsync) with
+        {
+            Description = """A plan that leaves too few nodes for a quorum needs {"yes":true}.""",
+            Body = new(typeof(CommitOrder), PlanId, "Commit only if the plan still has this id.", IsRequired: false),
+        },
         Of("clear", "Discards the staged changes", typeof(StagedDocument), ClearAsync),
         Of("drain", "Starts or cancels draining a node", typeof(DrainDocument), DrainAsync) with
         {
@@ -83,6 +86,8 @@ internal sealed class AdminOrders(NodeAccess node)
             throw new ProblemException(409, $"plan: the plan is now {plan.Id}, not {wanted}: review it with POST /admin/plan", "plan");
         if (asked.Plan is null && plan.RemovedAlive is { Count: > 0 } alive)
             throw new ProblemException(409, $"plan: is missing, and the plan {plan.Id} removes {string.Join(", ", alive)}, which {(alive.Count == 1 ? "is" : "are")} alive: pass its id, or cancel with POST /admin/clear", "plan");
+        if (!asked.Yes && plan.Shortfall is { } harm)
+            throw new ProblemException(409, $$"""{{harm}}. Lower the quorums first, or send {"yes":true}""", "yes");
         if (!await DoAsync(node.Admin.CommitAsync(node.Self, plan, timeout, http.RequestAborted)))
             throw new ProblemException(409, "another operator's plan won: this one was not applied; see GET /admin/status, then stage and plan again");
         await Answer.JsonAsync(http, new CommitDocument(plan.Id, plan.Epoch, plan.Moves), HttpJson.Plain.CommitDocument);

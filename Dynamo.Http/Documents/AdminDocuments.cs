@@ -111,13 +111,16 @@ internal sealed record ReplicaDocument(
 /// <param name="LeastBytes">The least that any plan for these shares would transfer.</param>
 /// <param name="Lost">Partitions with no owner left.</param>
 /// <param name="Removed">Nodes that hand nothing over.</param>
+/// <param name="Unavailable">The quorums that the remaining nodes could not meet, if any.</param>
 internal sealed record PlanDocument(
     string Plan, long BaseEpoch, IReadOnlyList<ShareDocument> Nodes, int Moves, long Bytes, long LeastBytes, long ExpectedMs,
-    IReadOnlyList<RiskDocument> Risks, IReadOnlyList<int> Lost, IReadOnlyList<string> Removed, IReadOnlyList<string> Silent)
+    IReadOnlyList<RiskDocument> Risks, IReadOnlyList<int> Lost, IReadOnlyList<string> Removed, IReadOnlyList<string> Silent,
+    string? Unavailable = null)
 {
     public static PlanDocument Of(PlanReport plan) => new(
         plan.Id, plan.BaseEpoch, [.. plan.Shares.Select(ShareDocument.Of)], plan.Moves, plan.Bytes, plan.MinBytes, (long)plan.ExpectedTime.TotalMilliseconds,
-        [.. plan.Risks.Select(r => new RiskDocument(r.Partition, r.Nodes, r.Zones))], plan.Lost, [.. plan.Removed.Select(n => n.Name)], [.. plan.Silent.Select(n => n.Name)]);
+        [.. plan.Risks.Select(r => new RiskDocument(r.Partition, r.Nodes, r.Zones))], plan.Lost, [.. plan.Removed.Select(n => n.Name)], [.. plan.Silent.Select(n => n.Name)],
+        plan.Shortfall);
 }
 
 internal sealed record ShareDocument(string Node, string Change, int Before, int After, double Share, int Receives, long Bytes)
@@ -138,7 +141,8 @@ internal sealed record JoinOrder(string? Address = null);
 internal sealed record LeaveOrder(string? Node = null);
 
 /// <param name="Plan">The id that the plan showed; absent: whatever the plan is now.</param>
-internal sealed record CommitOrder(string? Plan = null);
+/// <param name="Yes">Commit even if the remaining nodes cannot meet a quorum.</param>
+internal sealed record CommitOrder(string? Plan = null, bool Yes = false);
 
 /// <param name="Node">Absent: the node that answers.</param>
 internal sealed record DrainOrder(bool On = true, string? Node = null);

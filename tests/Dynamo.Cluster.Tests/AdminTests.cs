@@ -144,6 +144,13 @@ public sealed class AdminTests(AdminTests.ThreeNodes cluster) : IClassFixture<Ad
         Assert.Matches("(?s)commit needs --yes.*cleared: n2 leaves, n3 leaves.*the defaults", ran.Output);
         Assert.Matches("the default quorums need 2 nodes, in a ring of 1.*--yes", ran.Errors);
         Assert.Matches("bucket 'wide' need 4 nodes, in a ring of 3.*--yes", ran.Errors);
+
+        await DoneAsync("admin", "leave", "n2", "n3");
+        using var http = new HttpClient();
+        using var answer = await http.PostAsync($"{await _dynamo.HttpAsync()}/admin/commit", null);
+        Assert.Equal(HttpStatusCode.Conflict, answer.StatusCode);
+        Assert.Matches("need 2 nodes, in a ring of 1.*yes", await answer.Content.ReadAsStringAsync());
+        await DoneAsync("admin", "clear");
     }
 
     /// <summary>Staged while the node was down, say, and forgotten.</summary>
