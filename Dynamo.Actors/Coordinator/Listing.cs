@@ -21,20 +21,29 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
     {
         var (view, bucket) = (context.View, context.OptionsOf(request.Bucket));
         var (quorum, partition) = (request.Quorum.Over(bucket.Quorum), view.Ring.PartitionOf(request.Place.From));
-        var replicas = view.Ring.Primaries(partition, quorum.N).ToArray()
-            .OrderBy(node => !view.IsHealthy(node)).ThenBy(node => node != view.Self)
-            .Select(node => context.Replicas.ActorOf(node, NodePaths.Replica)).OfType<IActorRef>();
-        return new Listing(request, bucket.Conflicts, context.Settings.Request.ReplicaTimeout, context.Clock.NowMs)
-            .PageAsync([.. replicas], quorum.R, view.Ring, partition);
+        var (resize, timeout) = (view.Resizes.Of(request.Bucket), context.Settings.Request.ReplicaTimeout);
+        var listing = new Listing(request, bucket.Conflicts, timeout, context.Clock.NowMs);
+        if (resize is null) return listing.PageAsync(Replicas(quorum.N), former: null, quorum.R, view.Ring, partition);
+        // The primaries under both the former and the current N were sent every write.
+        var (all, former) = (Replicas(Math.Max(resize.MaxN, quorum.N)), Replicas(Math.Min(resize.FormerN, quorum.N)));
+        return listing.PageAsync(all, former, quorum.R, view.Ring, partition);
+
+        IActorRef[] Replicas(int n) =>
+        [
+            .. view.Ring.Primaries(partition, n).ToArray().Where(node => resize is null || view.IsHealthy(node))
+                .OrderBy(node => !view.IsHealthy(node)).ThenBy(node => node != view.Self)
+                .Select(node => context.Replicas.ActorOf(node, NodePaths.Replica)).OfType<IActorRef>(),
+        ];
     }
 
-    private async Task<ClientReply> PageAsync(IActorRef[] replicas, int r, HashRing ring, int partition)
+    /// <param name="former">Null, unless N is changing. Then all replicas are asked, and one of these must respond.</param>
+    private async Task<ClientReply> PageAsync(IActorRef[] replicas, IActorRef[]? former, int r, HashRing ring, int partition)
     {
         var ((first, last), max) = (ring.Tokens(partition), Math.Clamp(request.Max, 1, PageMerge.MaxKeys));
         var keys = new KeysRequest(first, last, request.Place.After, request.Bucket, request.Prefix, max);
         for (var asked = 0; _listed.Count < r && asked < replicas.Length;)
         {
-            var round = replicas.Skip(asked).Take(r - _listed.Count).ToArray();
+            var round = former is null ? [.. replicas.Skip(asked).Take(r - _listed.Count)] : replicas;
             asked += round.Length;
             foreach (var (replica, page) in round.Zip(await Task.WhenAll(round.Select(to => ListAsync(to, keys)))))
                 if (page is not null) _listed.Add((replica, page));
@@ -43,6 +52,11 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
         {
             var reason = $"{_listed.Count} of the {r} replicas needed listed partition {partition}";
             return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, r, _listed.Count);
+        }
+        if (former is not null && !_listed.Exists(listed => former.Contains(listed.Replica)))
+        {
+            var reason = $"N is changing, and no former primary listed partition {partition}";
+            return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, 1, 0);
         }
 
         var merged = PageMerge.Of([.. _listed.Select(listed => listed.Page)], max);

@@ -198,6 +198,7 @@ internal sealed class QuorumPut : QuorumRequest
     private void Warn(int siblings, int limit)
     {
         NodeMetrics.SiblingWarnings.Add(1, Context.Node.Meter.BucketTag(Key.Bucket));
+        Context.Parent.Tell(new ManySiblings(Key.Bucket, limit));
         // Logs with exponential back-off: at 1, 2, 4, … siblings over the limit.
         if (!BitOperations.IsPow2(siblings - limit)) return;
         Context.Log.Warning(

@@ -22,7 +22,7 @@ internal sealed class RequestContext : IDisposable
 {
     public RequestContext(NodeServices node, IActorContext actor)
     {
-        (Node, System, Log) = (node, actor.System, actor.GetLogger());
+        (Node, Parent, System, Log) = (node, actor.Parent, actor.System, actor.GetLogger());
         View = new ClusterView(Settings.Node.Id, ClusterState.Empty, []);
         Clock = new ExpiryClock(System.Scheduler);
         Tokens = new ContextToken(Settings.Cluster.Secret.AsSpan());
@@ -37,6 +37,7 @@ internal sealed class RequestContext : IDisposable
 
     public NodeServices Node { get; }
     public DynamoSettings Settings => Node.Settings;
+    public IActorRef Parent { get; }
     public ActorSystem System { get; }
     public ILoggingAdapter Log { get; }
     public ClusterView View { get; set; }

@@ -45,7 +45,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         var saved = SavedState.Load(engine, settings);
         var past = saved.Members.GetValueOrDefault(self.Id);
         _self = past is null ? self : self.After(past);
-        _view = new ClusterView(self.Id, saved.With(_self), []);
+        _view = new ClusterView(self.Id, saved.With(_self), []) { Resizes = SavedState.LoadResizes(engine, settings) };
         var gossip = settings.Gossip;
         _detection = new Detection(this, _self, gossip, traffic, random, Context.System, _log);
         _rounds = new GossipRounds(gossip.Interval, settings.Cluster.Seeds, random);
@@ -109,6 +109,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
             case StageChange or ClearChanges or CommitPlan or SetBucket: OnChange((IWireMessage)message); break;
             case PartitionReceived received: Change(_view.State.Received(_self.Id, received.Partition, received.Epoch, received.PlanId)); break;
             case HandedAllOff: Change(_view.State.With(_self = _self with { Status = MemberStatus.Left })); break;
+            case ResizesCompleted completed: OnResizesCompleted(completed); break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
             case DirectoryRequest request: Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _isDraining)); break;
             default: Unhandled(message); break;
@@ -148,9 +149,10 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
 
     private void OnRound()
     {
+        if (!_view.Resizes.IsEmpty) _view = _view with { Resizes = _view.Resizes.At(_detection.NowMs) };
         // An actor that restarted since the last change has lost its view.
         Publish();
-        _saver.RoundBegan(_view.State);
+        _saver.RoundBegan(_view);
         _admission.RoundBegan();
         _founding.RoundBegan();
         Change(_founding.Found(_view.State, _self.Id));
@@ -214,10 +216,21 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
     private void Adopt(ClusterState state)
     {
         (_self, state) = OwnMember.Adopt(_self, state, _founding);
-        _view = _view with { State = state };
+        var spreadsUntilMs = _detection.NowMs + (long)_settings.Transfers.DropDelay.TotalMilliseconds;
+        var resizes = _view.Resizes.With(_view.State, state, _settings.Bucket, spreadsUntilMs);
+        _view = _view with { State = state, Resizes = resizes };
         _hash = GossipDigest.HashOf(state);
-        _saver.Save(state);
+        _saver.Save(_view);
         _detection.StateChanged(_self);
+    }
+
+    private void OnResizesCompleted(ResizesCompleted completed)
+    {
+        if (completed.StateHash != _hash) return;
+        foreach (var bucket in _view.Resizes.ByBucket.Keys) _log.Info("bucket {0}: the change of N is complete", bucket);
+        _view = _view with { Resizes = Resizes.None };
+        _saver.Save(_view);
+        Publish();
     }
 
     void PeerAdmission.INode.Change(ClusterState state) => Change(state);

@@ -9,15 +9,27 @@ namespace Dynamo.Actors.Gossip;
 public static class SavedState
 {
     private const string Name = "cluster";
+    private const string ResizesName = "resizes";
+
+    private delegate T Reader<out T>(ref ByteReader from);
 
     /// <exception cref="StoreException">The saved state is damaged. Starting without it could cost the node its ring, so the node does not start.</exception>
-    public static ClusterState Load(IStorageEngine engine, DynamoSettings settings)
+    public static ClusterState Load(IStorageEngine engine, DynamoSettings settings) =>
+        Load(engine, settings, Name, StateCodec.ReadState) ?? ClusterState.Empty;
+
+    internal static Resizes LoadResizes(IStorageEngine engine, DynamoSettings settings) =>
+        Load(engine, settings, ResizesName, Resizes.Read) ?? Resizes.None;
+
+    internal static Task SaveAsync(IStorageEngine engine, Resizes resizes) =>
+        engine.SetMetaAsync(ResizesName, resizes.Save());
+
+    private static T? Load<T>(IStorageEngine engine, DynamoSettings settings, string name, Reader<T> read)
     {
-        if (engine.GetMeta(Name) is not { } saved) return ClusterState.Empty;
+        if (engine.GetMeta(name) is not { } saved) return default;
         var from = new ByteReader(saved);
         try
         {
-            var state = StateCodec.ReadState(ref from);
+            var state = read(ref from);
             from.End();
             return state;
         }

@@ -16,20 +16,25 @@ internal sealed class StateSaver(IStorageEngine engine, IActorRef gossiper, ILog
     private readonly BackgroundFailures _failures = new(log);
     private bool _isTroubled;
     private bool _isDue;
+    private bool _hadResizes;
 
-    public void Save(ClusterState state)
+    public void Save(ClusterView view)
     {
         // While all is well, no message says so.
         Func<object>? success = _isTroubled ? () => new StateSaved(null) : null;
-        SavedState.SaveAsync(engine, state).PipeTo(gossiper, ActorRefs.NoSender, success, e => new StateSaved(e.GetBaseException().Message.ReplaceLineEndings(" ")));
+        // Resizes first: after a crash they could not be derived from a state that has the new N already.
+        _hadResizes |= !view.Resizes.IsEmpty;
+        var resizes = _hadResizes ? SavedState.SaveAsync(engine, view.Resizes) : Task.CompletedTask;
+        Task.WhenAll(resizes, SavedState.SaveAsync(engine, view.State)).PipeTo(
+            gossiper, ActorRefs.NoSender, success, e => new StateSaved(e.GetBaseException().Message.ReplaceLineEndings(" ")));
     }
 
     public void Note(StateSaved saved) => _isDue = _isTroubled = !_failures.Note("saving the cluster's state", saved.Failure);
 
-    public void RoundBegan(ClusterState state)
+    public void RoundBegan(ClusterView view)
     {
         if (!_isDue) return;
         _isDue = false;
-        Save(state);
+        Save(view);
     }
 }

@@ -2,14 +2,16 @@ using System.Collections.Immutable;
 
 namespace Dynamo.Actors.Gossip;
 
-/// <summary>The gossiper's current warnings for the operator. Each ends when its cause does, or some time after it was last renewed.</summary>
-internal sealed class WarningBoard(Action<ImmutableArray<string>> changed)
+/// <summary>Current warnings for the operator. Each ends when its cause does, or some time after it was last renewed.</summary>
+internal sealed class WarningBoard(Action<ImmutableArray<string>>? changed = null)
 {
     // A stranger that keeps changing its name must not fill the memory, or the status.
     private const int Max = 50;
     private readonly SortedDictionary<string, (string Text, long UntilMs)> _current = new(StringComparer.Ordinal);
 
     public bool IsEmpty => _current.Count == 0;
+
+    public ImmutableArray<string> All => [.. _current.Values.Select(w => w.Text).Distinct()];
 
     /// <summary>Raises a warning in the place of the last one for the same subject, or renews it.</summary>
     /// <returns>True: it is news.</returns>
@@ -35,5 +37,5 @@ internal sealed class WarningBoard(Action<ImmutableArray<string>> changed)
         if (over.Length > 0) Publish();
     }
 
-    private void Publish() => changed([.. _current.Values.Select(w => w.Text).Distinct()]);
+    private void Publish() => changed?.Invoke(All);
 }

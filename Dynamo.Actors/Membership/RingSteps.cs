@@ -12,3 +12,9 @@ public sealed record HandedAllOff
 {
     public static readonly HandedAllOff Instance = new();
 }
+
+/// <summary>This node has backfilled every bucket whose N has changed, as of a cluster state.</summary>
+internal sealed record Backfilled(ulong StateHash);
+
+/// <summary>All nodes have backfilled, as of a cluster state.</summary>
+internal sealed record ResizesCompleted(ulong StateHash);

@@ -38,6 +38,7 @@ namespace Dynamo.Actors.Node;
 ///             /reaper       removes tombstones that all primaries hold
 ///             /transfers    receives partitions that a plan assigns to the node, and serves them to others
 ///             /hand-off     drops data that the node no longer owns, once all owners have it
+///             /backfill     copies a bucket's keys to their primaries after a change of N
 ///             /upkeep       compacts the store and reports bucket sizes, for an operator
 ///             /snapshots    fixes what the store holds, for a backup that reads it
 /// /system/receptionist      the entry point for clients
@@ -63,8 +64,10 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly StoreFailures _storeFailures;
     private readonly StoreDamage _storeDamage;
+    private readonly WarningBoard _siblingWarnings = new();
     private IActorRef[] _coordinators = [];
     private ViewChanged? _last;
+    private Backfilled? _backfilled;
     private ClockMeasured _clock = new(0, IsOff: false);
     private ImmutableArray<string> _warnings = [];
     private string _http = "";
@@ -86,6 +89,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    private static long NowMs => (long)Context.System.Scheduler.MonotonicClock.TotalMilliseconds;
 
     public static Props Props(DynamoSettings settings, IStorageEngine engine, Member self, IActorRef receptionist, Func<IdleProcessors> processors) =>
         Akka.Actor.Props.Create(() => new NodeActor(settings, engine, self, receptionist, processors));
@@ -124,16 +129,21 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             case ClockMeasured measured: _clock = measured; break;
             case Expelled expelled: OnExpelled(expelled); break;
             case NodeWarnings warnings: _warnings = warnings.All; break;
+            case ManySiblings many:
+                _siblingWarnings.Raise(many.Bucket, StatusWarnings.Of(many), NowMs + StatusWarnings.SiblingsShownMs);
+                break;
             case StoreReport report: OnStoreReport(report.Done); break;
             case DamagedRecord damaged: _storeDamage.Note(damaged); break;
             case NodeGone gone: CoordinatedShutdown.Get(Context.System).Run(gone); break;
             case StatusRequest: Sender.Tell(Status()); break;
             case GaugesDue:
                 _pace.Tick();
+                _siblingWarnings.Tick(NowMs);
                 if (_last is { } last) _gauges.Take(Status(), last.View);
                 break;
             case ServesHttp serves: _http = serves.Address; break;
-            case PartitionReceived or HandedAllOff: Context.Child(NodePaths.Gossiper).Tell(message); break;
+            case Backfilled backfilled: _backfilled = backfilled; break;
+            case PartitionReceived or HandedAllOff or ResizesCompleted: Context.Child(NodePaths.Gossiper).Tell(message); break;
             case Refill: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
             case DrainRequest drain: Drain(drain); break;
             case ReceptionistRestarted restarted: OnRestarted(Sender, restarted.Cause); break;
@@ -166,11 +176,17 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var reaper = Start(NodePaths.Reaper, NearStore(ReaperActor.Props(_settings, _engine, _pace)));
         var transfers = Start(NodePaths.Transfers, NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace)));
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
+        var backfill = Start(NodePaths.Backfill, NearStore(BackfillActor.Props(_settings, _engine, _pace)));
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));
         Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _engine, _pace, _settings.Limits.BatchBytes)));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
+        ImmutableArray<IActorRef> listeners =
+        [
+            Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff, backfill,
+            _receptionist,
+        ];
         Context.Watch(Context.ActorOf(
-            Gossiper.Props(_settings, _self, _engine, random, _traffic, [Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff, _receptionist])
+            Gossiper.Props(_settings, _self, _engine, random, _traffic, listeners)
                 .WithDispatcher(NodeDispatchers.Gossip),
             NodePaths.Gossiper));
         Context.Watch(_receptionist);
@@ -280,12 +296,17 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var figures = _engine.Figures;
         var pace = _pace.Now;
         var uptime = Context.System.Scheduler.MonotonicClock - _startedAt;
+        string?[] warnings =
+        [
+            .. _warnings, .. _siblingWarnings.All, _engine.Warning, _storeDamage.Warning,
+            StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfResizes(_last, _backfilled),
+        ];
         return new NodeStatus(
             _self.Id, ProductVersion.Text, Environment.ProcessId, (long)uptime.TotalMilliseconds, _engine.Name,
             _last is { View: { IsInDoubt: false } view } ? view.Ring.Epoch : 0, _last?.View.State.Members.Count ?? 0, _last?.StateHash ?? 0, [.. _last?.View.Unreachable.Order() ?? Enumerable.Empty<Core.Ring.NodeId>()],
             figures.Keys, figures.Bytes, figures.Hints, pace.Share, pace.P99Ms, _isDraining, _clock.LeadMs, _clock.IsOff, _engine.Failure ?? "")
         {
-            Warnings = [.. _warnings, .. new[] { _engine.Warning, _storeDamage.Warning }.OfType<string>()],
+            Warnings = [.. warnings.OfType<string>()],
             Requests = _requests.Now,
             Http = _http,
         };

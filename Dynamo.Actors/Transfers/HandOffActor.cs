@@ -28,9 +28,9 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
     private readonly BackgroundFailures _failures = new(Context.GetLogger());
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly HandOff _handOff;
+    private readonly OwnerCopies _copies;
     private readonly List<HandOffEffect> _effects = [];
     private ClusterView _view;
-    private TimeSpan _pause;
 
     public HandOffActor(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace)
     {
@@ -38,6 +38,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
         _engine = engine;
         _pace = pace;
         _view = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
+        _copies = new OwnerCopies(settings, engine, _damaged, pace, Context.System);
         _handOff = new HandOff(_view, settings.Bucket, settings.Transfers.DropDelay, new Holdings(engine, _damaged, settings.Limits.BatchBytes));
     }
 
@@ -58,10 +59,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
                 Sender.Tell(Reports.Answer(asked, _handOff.Progress(Now).Select(p => Reports.Of(p, _view.Self, null)), _settings.Limits.BatchBytes));
                 return;
             case ViewChanged changed: OnView(changed.View); return;
-            case Step:
-                _pause = TimeSpan.Zero;
-                _handOff.Stepped(Now, _effects);
-                break;
+            case Step: _handOff.Stepped(Now, _effects); break;
             case Compared compared: SendDiffering(compared); return;
             case Proved proved:
                 _failures.Note("the hand-off of records to their owners", proved.Failure);
@@ -98,47 +96,20 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
                 _log.Info("partition {0} is handed off: all owners have its {1} keys, and the copy here is dropped", told.Partition, told.Keys);
                 break;
             case HandOffEffect.TellAllHandedOff: Context.Parent.Tell(HandedAllOff.Instance); break;
-            case HandOffEffect.GoOn: StepAfter(_pace.Stretch(PagePause) + _pause); break;
+            case HandOffEffect.GoOn: StepAfter(_pace.Stretch(PagePause) + _copies.TakePause()); break;
             case HandOffEffect.Rest: StepAfter(_settings.Transfers.RetryInterval); break;
             default: throw new NotSupportedException(effect.ToString());
         }
     }
 
-    private void Prove(HandOffEffect.Prove asked) => Task.WhenAll(asked.Parts.Select(CompareAsync)).PipeTo(
+    private void Prove(HandOffEffect.Prove asked) => _copies.CompareAsync(asked.Parts, _view).PipeTo(
         Self, success: differing => new Compared(asked, differing), failure: e => NotProved(asked, e));
 
     private void SendDiffering(Compared compared) =>
-        Task.WhenAll(compared.Asked.Parts.Zip(compared.Differing, SendAsync)).PipeTo(
+        _copies.SendAsync(compared.Differing, _view).PipeTo(
             Self, success: missing => new Proved(compared.Asked, missing, null), failure: e => NotProved(compared.Asked, e));
 
     private static Proved NotProved(HandOffEffect.Prove asked, Exception e) => new(asked, null, e.GetBaseException().Message);
-
-    /// <inheritdoc cref="OwnerProof.Differing" path="/returns"/>
-    private async Task<ImmutableArray<KeySummary>?> CompareAsync(OwnersPart part)
-    {
-        if (part.Records.IsEmpty) return part.Records;
-        var request = new KeyStatesRequest([.. part.Records.Select(r => r.Key)]);
-        var states = await ReplicaOf(part.Owner).Ask<KeyStates>(request, _settings.Request.Timeout);
-        return OwnerProof.Differing(part.Records, [.. states.States.Select(s => s.Digest)]);
-    }
-
-    /// <returns>The keys that the owner still does not hold.</returns>
-    private async Task<ImmutableArray<StorageKey>> SendAsync(OwnersPart part, ImmutableArray<KeySummary>? differing)
-    {
-        if (differing is not { } lacking) return [.. part.Records.Select(r => r.Key)];
-        var (sent, items) = (new List<KeySummary>(), new List<WriteItem>());
-        foreach (var held in lacking)
-        {
-            if (_damaged.TryRead(_engine, new RecordKey(held.Key)) is not { Versions: { IsEmpty: false } set }) continue;
-            sent.Add(held);
-            items.Add(new WriteItem(held.Key, set, null, _view.State.ModeOf(held.Key, _settings.Bucket), WriteCause.Transfer));
-        }
-        if (sent.Count > 0) _pause = _pace.Charge(sent.Count, sent.Sum(held => held.Bytes), Now);
-        var outcomes = await LargeSets.WriteAsync(
-            ReplicaOf(part.Owner), items, _settings.Limits.BatchBytes, _settings.Request.Timeout);
-        var refused = OwnerProof.Missing([.. sent], [.. outcomes.Select(o => o != WriteOutcome.Refused)]);
-        return [.. refused, .. lacking.Except(sent).Select(unread => unread.Key)];
-    }
 
     // Key by key only if the range has other records: those of a bucket with a larger N, or late writes.
     private async Task DropAsync(ImmutableArray<KeySummary> proved)
@@ -148,10 +119,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
         await _engine.WriteAsync([.. proved.Select(held => new DropIfDigest(new RecordKey(held.Key), held.Digest))]);
     }
 
-    private IActorRef ReplicaOf(NodeId node) =>
-        NodePaths.Of(Context.System, node, _view.AddressOf(node)!.Value, NodePaths.Replica);
-
-    private sealed record Compared(HandOffEffect.Prove Asked, ImmutableArray<KeySummary>?[] Differing);
+    private sealed record Compared(HandOffEffect.Prove Asked, OwnersPart[] Differing);
 
     /// <param name="Missing">The keys that each owner lacks; null: an owner did not answer.</param>
     private sealed record Proved(HandOffEffect.Prove Asked, ImmutableArray<StorageKey>[]? Missing, string? Failure);

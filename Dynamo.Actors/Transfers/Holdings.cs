@@ -19,10 +19,15 @@ internal sealed class Holdings(IStorageEngine engine, DamagedRecords damaged, in
 
     public bool HasAny(Token first, Token last) => damaged.ScanSummaries(engine, new KeyRange(first, last), 1).Count > 0;
 
-    public IReadOnlyList<KeySummary> Page(Token first, Token last, StorageKey? after)
+    public IReadOnlyList<KeySummary> Page(Token first, Token last, StorageKey? after) =>
+        Bounded(damaged.ScanSummaries(engine, new KeyRange(first, last, after), PageKeys));
+
+    public IReadOnlyList<KeySummary> PageOf(string bucket, StorageKey? after) =>
+        Bounded(engine.ListKeys(KeyRange.All with { After = after }, StorageKey.EncodedStart(bucket, []), PageKeys));
+
+    private IReadOnlyList<KeySummary> Bounded(IReadOnlyList<KeySummary> page)
     {
         var (keys, records) = (new ByteBudget(messageBytes), new ByteBudget(PageRecordBytes));
-        var page = damaged.ScanSummaries(engine, new KeyRange(first, last, after), PageKeys);
         return [.. page.TakeWhile(held => keys.TryTake(held.Key.Encoded.Length + 16) && records.TryTake(held.Bytes))];
     }
 }

@@ -13,7 +13,7 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
     private ClusterView(ClusterView original)
     {
         (Self, State, Unreachable, IsReversed, IsInDoubt) = (original.Self, original.State, original.Unreachable, original.IsReversed, original.IsInDoubt);
-        _choices = [];
+        (Resizes, _choices) = (original.Resizes, []);
     }
 
     /// <summary>
@@ -24,6 +24,8 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
 
     /// <summary>The node may have been removed, and asks (<see cref="Readmission"/>): until it knows, it takes no requests.</summary>
     public bool IsInDoubt { get; init; }
+
+    internal Resizes Resizes { get; init; } = Resizes.None;
 
     /// <summary>The owners that serve each partition now.</summary>
     public HashRing Ring => State.Ring.Serving;
@@ -41,11 +43,14 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
     }
 
     public bool Equals(ClusterView? other) =>
-        other is not null && Self == other.Self && IsReversed == other.IsReversed && IsInDoubt == other.IsInDoubt && State.Equals(other.State) && Unreachable.Equals(other.Unreachable);
+        other is not null && Self == other.Self && IsReversed == other.IsReversed && IsInDoubt == other.IsInDoubt
+        && Resizes == other.Resizes && State.Equals(other.State) && Unreachable.Equals(other.Unreachable);
 
     public override int GetHashCode() => HashCode.Combine(Self, State, Unreachable);
 
     public NodeAddress? AddressOf(NodeId node) => State.Members.TryGetValue(node, out var member) ? member.Address : null;
+
+    internal Resize? ResizeOf(StorageKey key) => Resizes.IsEmpty ? null : Resizes.Of(key.Bucket);
 
     private Choice Choose(int partition, int n)
     {

@@ -19,6 +19,9 @@ public sealed record RingPlan(
     long BaseEpoch, ulong Id, HashRing Target, ImmutableArray<Claimant> Claimants, ImmutableArray<NodeId> Removed, ImmutableArray<PlaceMove> Moves,
     ImmutableArray<PartitionRisk> Risks, ImmutableArray<int> Lost)
 {
+    /// <summary>The table that serves each partition until it has moved; null: the current one.</summary>
+    private HashRing? Source { get; init; }
+
     /// <param name="fallback">Options of buckets that have none of their own. The ring has as many replicas as the largest N of any bucket.</param>
     /// <param name="isReachable">Whether the planning node believes a member reachable.</param>
     /// <exception cref="PlanException">There is no ring yet, no node would be left, or there is nothing to do.</exception>
@@ -39,9 +42,20 @@ public sealed record RingPlan(
         [
             .. staged.Where(s => s.Value.Kind == ChangeKind.ForceRemove || (s.Value.Kind == ChangeKind.Replace && !isReachable(s.Key))).Select(s => s.Key).Order(),
         ];
+        int[] sizes = [.. state.Buckets.Values.Select(b => b.Options).Append(fallback).Select(b => b.Quorum.N).Distinct()];
+        var source = new HashRing(ring.Epoch, [.. ring.Serving.Owners.Zip(owners, WithoutPromoted)]);
         return new RingPlan(
-            ring.Epoch, IdOf(ring.Serving, target, staged, removed), target, claimants, removed, Claim.Moves(ring.Serving.Owners, owners),
-            Claim.Risks(owners, claimants, replicas), [.. Enumerable.Range(0, target.PartitionCount).Where(p => ring.Serving.Owners[p].All(IsLost))]);
+            ring.Epoch, IdOf(ring.Serving, target, staged, removed), target, claimants, removed, Claim.Moves(source.Owners, owners),
+            Claim.Risks(owners, claimants, replicas), [.. Enumerable.Range(0, target.PartitionCount).Where(p => ring.Serving.Owners[p].All(IsLost))])
+        { Source = source };
+
+        // When a list gets shorter, an owner from its tail may become a primary of buckets with a smaller N. It has none
+        // of their keys, so it must receive the partition like a new owner.
+        ImmutableArray<NodeId> WithoutPromoted(ImmutableArray<NodeId> from, ImmutableArray<NodeId> to)
+        {
+            var kept = from.RemoveAll(node => sizes.Any(n => to.Take(n).Contains(node) && from.IndexOf(node) >= n));
+            return kept.All(IsLost) ? from : kept;
+        }
 
         bool IsLost(NodeId node) => !state.Members.TryGetValue(node, out var member) || member.IsGone || removed.Contains(node);
     }
@@ -63,7 +77,7 @@ public sealed record RingPlan(
             // A node that this one has not met (a founder that never came, or any node if this one's store is new) counts as silent too.
             if (status is MemberStatus.Up or MemberStatus.Leaving && !(state.Members.TryGetValue(node, out var member) && member.IsGone) && !isReachable(node))
                 throw new PlanException($"node {node} does not answer, and every remaining or leaving node must acknowledge a plan. Restart, replace or force-remove it");
-        return state.With(new RingVersion(ring.Serving, Target, Id, standings).KnownBy(self));
+        return state.With(new RingVersion(Source ?? ring.Serving, Target, Id, standings).KnownBy(self));
     }
 
     private ImmutableSortedDictionary<NodeId, MemberStatus> StandingsAfter(ClusterState state, Dictionary<NodeId, StagedChange> staged)

@@ -22,6 +22,8 @@ public struct RequestQuorum
     private ulong _pending;
     private ulong _acked;
     private ulong _synced;
+    private ulong _observers;
+    private ulong _awaited;
 
     public RequestQuorum(ImmutableArray<Participant> participants, Needed needed)
     {
@@ -47,24 +49,27 @@ public struct RequestQuorum
 
     public readonly bool IsComplete => _pending == 0;
 
-    public readonly Verdict Verdict => Suffice(_acked, _synced) ? Verdict.Met : IsReachable ? Verdict.Pending : Verdict.Unreachable;
+    public readonly Verdict Verdict => Suffice(_acked, _synced) && (_pending & _awaited) == 0 ? Verdict.Met
+        : IsReachable ? Verdict.Pending : Verdict.Unreachable;
 
     /// <summary>Those that have acknowledged so far.</summary>
     public readonly Acks Acks => new(Participants, _acked, _synced);
 
-    private readonly bool IsReachable => Suffice(_acked | _pending, _synced | _pending);
+    private readonly bool IsReachable => Suffice(_acked | (_pending & ~_observers), _synced | (_pending & ~_observers));
 
     public readonly bool HasAnswered(int place) => (_pending & Bit(place)) == 0;
 
     public readonly bool HasAcked(int place) => (_acked & Bit(place)) != 0;
 
     /// <summary>Whether the verdict may depend on this participant. As long as none fails, the first ones that suffice decide it.</summary>
-    public readonly bool DependsOn(int place) => place < _sufficient || AckCount + PendingCount < Participants.Length;
+    public readonly bool DependsOn(int place) =>
+        place < _sufficient || _awaited != 0 || AckCount + PendingCount < Participants.Length;
 
     public void Ack(int place, bool isSynced = false)
     {
         if (HasAnswered(place)) return;
         _pending &= ~Bit(place);
+        if (IsObserver(place)) return;
         _acked |= Bit(place);
         if (isSynced) _synced |= Bit(place);
     }
@@ -79,6 +84,19 @@ public struct RequestQuorum
         Await(place);
         return place;
     }
+
+    /// <summary>Adds a participant that counts in no quorum.</summary>
+    internal void AddObserver(NodeId node)
+    {
+        _observers |= Bit(Add(new Participant(node, null)));
+        _primaries &= ~_observers;
+    }
+
+    internal readonly bool IsObserver(int place) => (_observers & Bit(place)) != 0;
+
+    /// <summary>Sets whether the verdict waits for a participant even if the others suffice.</summary>
+    internal void SetAwaited(int place, bool isAwaited) =>
+        _awaited = isAwaited ? _awaited | Bit(place) : _awaited & ~Bit(place);
 
     /// <summary>The answers that are needed and those that came, in words.</summary>
     public readonly string Shortfall()

@@ -63,11 +63,15 @@ public abstract class Coordination
     {
         if (HasAnswered(place)) return;
         var failed = Participants[place];
-        var fallback = NextFallback(now, view);
+        Quorum.SetAwaited(place, false);
+        var isObserver = Quorum.IsObserver(place);
+        var fallback = isObserver ? null : NextFallback(now, view);
         // If no fallback is left, a participant that is only late is asked again: a read and a store may both be repeated.
-        if (fallback is null && isLate && !IsReplied && IsInTime(now) && view.IsHealthy(failed.Node) && CanWaitFor(place))
+        if (fallback is null && !isObserver && isLate && !IsReplied && IsInTime(now) && view.IsHealthy(failed.Node)
+            && CanWaitFor(place))
         {
             effects.Add(Question(place));
+            Settle(effects);
             return;
         }
 
@@ -82,7 +86,21 @@ public abstract class Coordination
     /// <summary>Call now and then: at the deadline, a client without an answer gets one.</summary>
     public void TimePassed(TimeSpan now, List<Effect> effects)
     {
-        if (!IsReplied && !IsOver && !IsInTime(now)) Reply(NotMet(" in time"), effects);
+        if (IsReplied || IsOver || IsInTime(now)) return;
+        for (var place = 0; place < Participants.Length; place++) Quorum.SetAwaited(place, false);
+        Reply(CurrentVerdict == Verdict.Met ? Success() : NotMet(" in time"), effects);
+    }
+
+    /// <summary>
+    /// Makes the request overlap with quorums under a former N: former primaries take part as observers, and the
+    /// verdict waits for every healthy primary, former or current, until it responds or times out.
+    /// </summary>
+    private protected void Widen(Resize resize, ClusterView view)
+    {
+        foreach (var node in view.Ring.Primaries(Partition, resize.MaxN).ToArray().Skip(_n).Where(view.IsHealthy))
+            Quorum.AddObserver(node);
+        for (var place = 0; place < Participants.Length; place++)
+            Quorum.SetAwaited(place, Participants[place].IsPrimary && view.IsHealthy(Participants[place].Node));
     }
 
     private protected bool IsInTime(TimeSpan now) => now < _deadline;
@@ -129,5 +147,6 @@ public abstract class Coordination
     }
 
     private NodeId? NextFallback(TimeSpan now, ClusterView view) => !IsInTime(now) || Participants.Length >= RequestQuorum.MaxParticipants
-        ? null : PreferenceList.NextFallback(view.Ring, Partition, _n, Participants, view.IsHealthy);
+        ? null : PreferenceList.NextFallback(
+            view.Ring, Partition, _n, [.. Participants.Where((_, place) => !Quorum.IsObserver(place))], view.IsHealthy);
 }

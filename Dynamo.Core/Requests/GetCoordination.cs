@@ -17,6 +17,11 @@ public sealed class GetCoordination : Coordination
     private readonly ConflictMode _conflicts;
     private readonly List<Known> _known;
     private readonly int _first;
+
+    // The primaries under the former N while N changes; otherwise null.
+    private readonly NodeId[]? _former;
+    private readonly int _formerQuorum;
+    private int _formerAnswered;
     private int _uncounted;
     private ulong _emptyHanded;
     private ulong _askedWhole;
@@ -28,6 +33,13 @@ public sealed class GetCoordination : Coordination
     {
         _key = key;
         _conflicts = conflicts;
+        if (view.ResizeOf(key) is { } resize)
+        {
+            Widen(resize, view);
+            _former = view.Ring.Primaries(Partition, resize.FormerN).ToArray();
+            // A majority. Only a strict quorum insists on former primaries that are down.
+            _formerQuorum = Math.Min((_former.Length / 2) + 1, _former.Count(n => rules.PR > 0 || view.IsHealthy(n)));
+        }
         _known = new List<Known>(Participants.Length);
         _first = Participants.Length;
         // The first participant, and every fallback that is added later.
@@ -39,10 +51,20 @@ public sealed class GetCoordination : Coordination
 
     private protected override bool WantsFallback => Quorum.Verdict != Verdict.Met;
 
-    // A fallback's answer says nothing about the writes that the primaries hold.
-    private protected override Verdict CurrentVerdict =>
-        IsBeforeUpdate && Quorum.Verdict == Verdict.Met && Quorum.IsPrimaryPending
-        && Quorum.PrimaryCount < Quorum.Needed.Answers ? Verdict.Pending : Quorum.Verdict;
+    private protected override Verdict CurrentVerdict => Quorum.Verdict switch
+    {
+        Verdict.Met when LacksFormer => Quorum.IsComplete ? Verdict.Unreachable : Verdict.Pending,
+        // A fallback's answer says nothing about the writes that the primaries hold.
+        Verdict.Met when IsBeforeUpdate && Quorum.IsPrimaryPending && Quorum.PrimaryCount < Quorum.Needed.Answers =>
+            Verdict.Pending,
+        var verdict => verdict,
+    };
+
+    // A new primary may still be empty, so "not found" always needs a former one. Sloppy updates stay available.
+    private int FormerNeeded => _former is null || (IsBeforeUpdate && Quorum.Needed.Primaries == 0) ? 0
+        : Math.Max(_formerQuorum, Merged.IsEmpty ? 1 : 0);
+
+    private bool LacksFormer => _formerAnswered < FormerNeeded;
 
     private bool IsBeforeUpdate { get; init; }
 
@@ -58,7 +80,7 @@ public sealed class GetCoordination : Coordination
         var (r, pr) = rules.R + rules.W > rules.N
             ? (rules.R, rules.PR) : (Math.Min(rules.R, rules.W), Math.Min(rules.PR, rules.PW));
         var read = rules with { R = Math.Min(r, nodes.Length), PR = Math.Min(pr, nodes.Length) };
-        if (read is { R: 1, PR: <= 1 } && nodes[0].IsPrimary) return null;
+        if (read is { R: 1, PR: <= 1 } && nodes[0].IsPrimary && view.ResizeOf(key) is null) return null;
         return new GetCoordination(key, read, ConflictMode.Siblings, deadline, view) { IsBeforeUpdate = true };
     }
 
@@ -112,11 +134,19 @@ public sealed class GetCoordination : Coordination
 
     private protected override Outcome Success() => new Outcome.Found(Merged, Quorum.AckCount);
 
-    private protected override Outcome NotMet(string when) => new Outcome.NotMet(
-        Quorum.Shortfall() + when + (_uncounted == 0 ? "" : $"; fallbacks that hold nothing do not count, and {_uncounted} answered"), Quorum.Needed.Answers, Quorum.AckCount);
+    private protected override Outcome NotMet(string when)
+    {
+        if (Quorum.Verdict == Verdict.Met && LacksFormer)
+        {
+            var reason = $"N is changing, and {_formerAnswered} of the {FormerNeeded} former primaries needed answered";
+            return new Outcome.NotMet(reason + when, FormerNeeded, _formerAnswered);
+        }
+        var uncounted = _uncounted == 0 ? "" : $"; fallbacks that hold nothing do not count, and {_uncounted} answered";
+        return new Outcome.NotMet(Quorum.Shortfall() + when + uncounted, Quorum.Needed.Answers, Quorum.AckCount);
+    }
 
     // The others' digests cannot be compared before the first place is settled: it must not keep them waiting.
-    private protected override bool CanWaitFor(int place) => place > 0 && Quorum.Verdict != Verdict.Met;
+    private protected override bool CanWaitFor(int place) => place > 0 && (Quorum.Verdict != Verdict.Met || LacksFormer);
 
     private protected override void Fail(int place, List<Effect> effects)
     {
@@ -132,7 +162,8 @@ public sealed class GetCoordination : Coordination
         foreach (var known in _known)
         {
             var lags = known.Digest != whole || (known.Set is { } set && Merged.Revives(set));
-            if (lags && Participants[known.Place].IsPrimary) effects.Add(new Effect.Repair(known.Place));
+            if (lags && Participants[known.Place].IsPrimary && !Quorum.IsObserver(known.Place))
+                effects.Add(new Effect.Repair(known.Place));
         }
     }
 
@@ -156,6 +187,7 @@ public sealed class GetCoordination : Coordination
 
     private void Count(int place)
     {
+        if (Participants[place].IsPrimary && _former?.Contains(Participants[place].Node) == true) _formerAnswered++;
         if (!Merged.IsEmpty || Participants[place].IsPrimary || IsBeforeUpdate) Quorum.Ack(place);
         else _emptyHanded |= Bit(place);
     }

@@ -33,6 +33,7 @@ public sealed class PutCoordination : Coordination
         : base(key, rules.N, Needed.ForPut(rules), deadline, view)
     {
         _context = context;
+        if (view.ResizeOf(key) is { IsSpreading: true } resize) Widen(resize, view);
     }
 
     /// <summary>The coordinator's set after its store took the write; null before that.</summary>

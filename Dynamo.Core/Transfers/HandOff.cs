@@ -120,8 +120,12 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
         // Coordinators that have not heard of the change yet may still ask here.
         if (!_strangeSince.TryGetValue(partition, out var since)) _strangeSince[partition] = since = now;
         if (now - since < dropDelay) return "the other nodes are given time to hear of the change";
+        if (IsReadDuringResize(partition)) return "a change of N to complete";
         return _owners.Silent(partition) is { IsEmpty: false } silent ? $"owners that do not answer: {string.Join(", ", silent)}" : null;
     }
+
+    // Gets ask the former primaries until every node has backfilled.
+    private bool IsReadDuringResize(int partition) => View.Ring.IsPrimary(View.Self, partition, View.Resizes.MaxN);
 
     private bool IsStray(int partition)
     {
@@ -134,7 +138,8 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
 
     // A partition that is on its way to this node has no strays.
     private IEnumerable<KeySummary> Strays(int partition, IEnumerable<KeySummary> records) =>
-        _owners.IsIncoming(partition) ? [] : records.Where(r => !_owners.IsOwner(View.Self, partition, r.Key));
+        _owners.IsIncoming(partition) || IsReadDuringResize(partition) ? []
+        : records.Where(r => !_owners.IsOwner(View.Self, partition, r.Key));
 
     // After a look at all partitions. Until others have heard of the last change, they may still send writes here.
     private bool HasHandedAllOff(TimeSpan now) =>

@@ -42,8 +42,8 @@ internal static class BucketCommand
             });
             if (call.IsJson) PrintJson(bucket, version, options);
             else Print(bucket, version, options);
-            if (options.Quorum.N > former.Quorum.N && !call.IsJson)
-                Console.Out.WriteLine($"new replicas are filled in the background: until 'dynamo admin verify' finds no difference, read with --r {options.Quorum.N}, or gets may miss values");
+            if (options.Quorum.N != former.Quorum.N && !call.IsJson)
+                Console.Out.WriteLine("keys stay readable while their replicas are adjusted: see 'dynamo admin status'");
             return ExitCodes.Done;
         });
     }

@@ -15,7 +15,7 @@ namespace Dynamo.Actors.Tests.Gossip;
 public sealed class StateSaverTests : Akka.TestKit.Xunit2.TestKit
 {
     private static readonly Member Self = Given.Member(Given.N1, new NodeAddress("127.0.0.1", 7100));
-    private static readonly ClusterState State = Given.State(Self);
+    private static readonly ClusterView View = new(Self.Id, Given.State(Self), []);
     private readonly HeldEngine _engine = new(new MemoryEngine(new StoreId(1)));
 
     public StateSaverTests()
@@ -27,8 +27,8 @@ public sealed class StateSaverTests : Akka.TestKit.Xunit2.TestKit
     public void It_is_saved_again_with_each_round_until_it_is_taken()
     {
         var saver = new StateSaver(_engine, TestActor, Sys.Log);
-        saver.RoundBegan(State);
-        saver.Save(State);
+        saver.RoundBegan(View);
+        saver.Save(View);
         for (var round = 0; round < 3; round++)
         {
             var failed = ExpectMsg<StateSaved>(Given.Long);
@@ -36,16 +36,16 @@ public sealed class StateSaverTests : Akka.TestKit.Xunit2.TestKit
             saver.Note(failed);
             if (round == 2) _engine.FailNamed(null);
             // A round that begins while it is being saved does not save it twice.
-            saver.RoundBegan(State);
-            saver.RoundBegan(State);
+            saver.RoundBegan(View);
+            saver.RoundBegan(View);
         }
         var saved = ExpectMsg<StateSaved>(Given.Long);
         Assert.Null(saved.Failure);
         Assert.True(IsSaved);
 
         saver.Note(saved);
-        saver.RoundBegan(State);
-        saver.Save(State);
+        saver.RoundBegan(View);
+        saver.Save(View);
         Assert.False(HasMessages);
     }
 

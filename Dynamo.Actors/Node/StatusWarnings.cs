@@ -1,0 +1,41 @@
+using Dynamo.Actors.Coordinator;
+using Dynamo.Actors.Membership;
+using Dynamo.Actors.Settings;
+using Dynamo.Actors.Transfers;
+using Dynamo.Core.Storage;
+
+namespace Dynamo.Actors.Node;
+
+/// <summary>The texts of the warnings in a node's status. Null means that there is nothing to warn of.</summary>
+internal static class StatusWarnings
+{
+    public const long SiblingsShownMs = 10 * 60_000;
+
+    // The key is left to the log: a status is visible to callers that may not read the bucket.
+    public static string Of(ManySiblings many) =>
+        $"keys of bucket {many.Bucket} had more than {many.Limit} siblings in the last 10 minutes: "
+        + "check that writers send contexts; the log names the keys";
+
+    public static string? OfHints(StoreFigures store, DynamoSettings settings)
+    {
+        return store.Hints == 0 ? null
+            : Check(store.Hints, settings.Hints.Max, "hints", "max")
+                ?? Check(store.HintBytes, settings.Hints.MaxBytes, "bytes", "max-bytes");
+
+        // Full: no room for another hint of average size.
+        string? Check(long used, long limit, string unit, string setting) =>
+            (used + (used / store.Hints) > limit ? "full" : used >= 0.9 * limit ? "nearly full" : null) is { } state
+                ? $"the hint store is {state}, with {used} of {limit} {unit} (dynamo.hints.{setting}): "
+                    + "puts may miss their quorum until the nodes that are down return"
+                : null;
+    }
+
+    public static string? OfResizes(ViewChanged? last, Backfilled? backfilled)
+    {
+        if (last?.View.Resizes.ByBucket is not { IsEmpty: false } resizes) return null;
+        var buckets = $"bucket {resizes.Keys.First()}{(resizes.Count > 1 ? $" and {resizes.Count - 1} more" : "")}";
+        return backfilled?.StateHash == last.StateHash
+            ? $"waiting for the other nodes to backfill {buckets} after a change of N"
+            : $"{BackfillActor.CopyingPrefix}{buckets} after a change of N; gets wait for all replicas meanwhile";
+    }
+}
