@@ -28,6 +28,7 @@ internal static partial class NodeProcesses
         // As for the check of its configuration: files are found from there, wherever 'dynamo up' is started next time.
         info.WorkingDirectory = Path.GetFullPath(folder.Path);
         if (engine == "memory") info.Environment.TryAdd(OldFrom, OldFromBytes);
+        StandardHandles.HideFromChildren();
         try
         {
             using var process = Process.Start(info) ?? throw new FailedException($"node {node.Name}: its process did not start");
