@@ -29,6 +29,7 @@ internal static class NodeProcess
     {
         if (await LoadAsync(file, reusesName) is not { } config) return ExitCodes.BadConfiguration;
         if (reusesName) config = await ReusedName.ApplyAsync(config);
+        AssemblyPreload.Run();
         using var host = Build(config, log);
         try
         {

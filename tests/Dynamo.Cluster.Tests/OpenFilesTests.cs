@@ -31,7 +31,6 @@ public sealed class OpenFilesTests : IDisposable
         await FillAsync(endpoint);
         await FillAsync(IPEndPoint.Parse(_node.Address));
 
-        // The first scrape loads assemblies.
         Assert.Contains("dynamo_", await http.GetStringAsync("/metrics"), StringComparison.Ordinal);
         using var value = new StringContent("apple");
         using var put = await http.PutAsync("/buckets/default/keys/cart", value);
@@ -40,6 +39,29 @@ public sealed class OpenFilesTests : IDisposable
         _idle.ForEach(client => client.Dispose());
         await using var dynamo = await _node.ConnectAsync();
         Assert.Single((await dynamo.GetAsync("cart")).Values);
+    }
+
+    [LinuxFact]
+    public async Task The_first_put_get_and_scrape_need_no_descriptor_for_an_assembly()
+    {
+        var port = Cli.FreePorts(1);
+        await _node.StartAsync($"dynamo.http.port = {port}");
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
+        await http.GetStringAsync("/health/live");
+        var loaded = Assemblies();
+
+        using var value = new StringContent("apple");
+        (await http.PutAsync("/buckets/default/keys/cart", value)).EnsureSuccessStatusCode().Dispose();
+        await http.GetStringAsync("/buckets/default/keys/cart");
+        await http.GetStringAsync("/metrics");
+
+        Assert.Empty(Assemblies().Except(loaded));
+
+        string[] Assemblies() =>
+        [
+            .. File.ReadLines($"/proc/{_node.Process.Id}/maps").Select(line => line.Split('/')[^1])
+                .Where(file => file.EndsWith(".dll", StringComparison.Ordinal)),
+        ];
     }
 
     private async Task FillAsync(IPEndPoint endpoint)
