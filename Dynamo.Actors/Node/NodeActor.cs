@@ -300,6 +300,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         [
             .. _warnings, .. _siblingWarnings.All, _engine.Warning, _storeDamage.Warning,
             StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfResizes(_last, _backfilled),
+            StatusWarnings.OfFounders(_last?.View.State),
         ];
         return new NodeStatus(
             _self.Id, ProductVersion.Text, Environment.ProcessId, (long)uptime.TotalMilliseconds, _engine.Name,

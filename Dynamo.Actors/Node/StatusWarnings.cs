@@ -2,6 +2,7 @@ using Dynamo.Actors.Coordinator;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Transfers;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 
 namespace Dynamo.Actors.Node;
@@ -29,6 +30,12 @@ internal static class StatusWarnings
                     + "puts may miss their quorum until the nodes that are down return"
                 : null;
     }
+
+    public static string? OfFounders(ClusterState? state) =>
+        state?.Ring.To.Nodes.Where(state.IsUnmetOwner).Order().ToArray() is [var first, .. var others]
+            ? $"founder {first}{(others.Length > 0 ? $" (and {others.Length} more)" : "")} owns partitions but was "
+                + "never seen: start it, check dynamo.cluster.seeds, or force-remove it"
+            : null;
 
     public static string? OfResizes(ViewChanged? last, Backfilled? backfilled)
     {

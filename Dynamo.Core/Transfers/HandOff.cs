@@ -21,6 +21,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     // them at once: it only waits for this.
     private const int LeastPerLook = 16;
     private const int LooksPerRound = 64;
+    private const string Delayed = "the other nodes are given time to hear of the change";
 
     // After a change, writes of coordinators that had not heard of it may still arrive for so long.
     private static readonly TimeSpan LateWrites = TimeSpan.FromMinutes(1);
@@ -90,7 +91,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     public IEnumerable<PartitionProgress> Progress(TimeSpan now)
     {
         foreach (var (partition, why) in _waiting.Where(w => w.Key != _giving?.Partition).OrderBy(w => w.Key))
-            yield return PartitionProgress.Waits(partition, why);
+            yield return PartitionProgress.Waits(partition, why == Delayed && !IsDelayed(partition, now) ? "its turn" : why);
         if (_giving is not null) yield return _giving.Progress(View.Ring, now);
     }
 
@@ -118,11 +119,13 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     private string? WhyNotYet(int partition, TimeSpan now)
     {
         // Coordinators that have not heard of the change yet may still ask here.
-        if (!_strangeSince.TryGetValue(partition, out var since)) _strangeSince[partition] = since = now;
-        if (now - since < dropDelay) return "the other nodes are given time to hear of the change";
+        _strangeSince.TryAdd(partition, now);
+        if (IsDelayed(partition, now)) return Delayed;
         if (IsReadDuringResize(partition)) return "a change of N to complete";
         return _owners.Silent(partition) is { IsEmpty: false } silent ? $"owners that do not answer: {string.Join(", ", silent)}" : null;
     }
+
+    private bool IsDelayed(int partition, TimeSpan now) => now - _strangeSince[partition] < dropDelay;
 
     // Gets ask the former primaries until every node has backfilled.
     private bool IsReadDuringResize(int partition) => View.Ring.IsPrimary(View.Self, partition, View.Resizes.MaxN);
@@ -166,6 +169,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
 
     private void End(Giving giving, bool isLookedThrough, List<HandOffEffect> effects)
     {
+        if (!IsStray(giving.Partition)) _waiting.Remove(giving.Partition);
         if (giving.Dropped > 0) effects.Add(new HandOffEffect.TellHandedOff(giving.Partition, giving.Dropped));
         if (isLookedThrough && giving.FoundNothing && giving.Change == _changes && _changedAt + LateWrites is { } last)
         {

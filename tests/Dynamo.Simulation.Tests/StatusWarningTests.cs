@@ -45,6 +45,20 @@ public sealed class StatusWarningTests
         Assert.Empty(warnings());
     }
 
+    [Fact]
+    public void A_founder_that_never_came_is_shown_until_it_does()
+    {
+        using var cluster = new SimCluster(new SimWorld(1, keepLog: false), new SimOptions(Nodes: 3));
+        cluster.Kill(cluster.Nodes[2], losesTail: false);
+        var warnings = WarningsOf(cluster);
+        cluster.World.RunFor(Limit);
+        Assert.StartsWith("founder n3 owns partitions but was never seen", warnings(), StringComparison.Ordinal);
+
+        cluster.Start(cluster.Nodes[2]);
+        cluster.World.RunFor(Limit);
+        Assert.Empty(warnings());
+    }
+
     private static Func<string> WarningsOf(SimCluster cluster)
     {
         var admin = cluster.Admin("admin");

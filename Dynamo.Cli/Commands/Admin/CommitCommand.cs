@@ -31,7 +31,7 @@ internal static class CommitCommand
             if (!await CommitAsync(call, contact, plan))
                 throw new FailedException("another operator's plan won: this one was not applied. See 'dynamo admin status', then stage and plan again");
             if (call.Get(wait)) await UntilMovedAsync(call, plan);
-            Say(call, plan);
+            Say(call, plan, hasMoved: call.Get(wait));
             return ExitCodes.Done;
         });
     }
@@ -60,7 +60,7 @@ internal static class CommitCommand
         }
     }
 
-    private static void Say(AdminCall call, PlanReport plan)
+    private static void Say(AdminCall call, PlanReport plan, bool hasMoved)
     {
         if (call.IsJson)
         {
@@ -71,6 +71,7 @@ internal static class CommitCommand
                 json.WriteNumber("moves", plan.Moves);
             });
         }
+        else if (hasMoved) Console.Out.WriteLine($"committed: ring epoch {plan.Epoch}, {plan.Moves} replicas moved");
         else Console.Out.WriteLine($"committed: ring epoch {plan.Epoch}, {plan.Moves} replicas move; 'dynamo admin transfers --watch' shows the progress");
     }
 

@@ -40,6 +40,7 @@ internal static class StatusCommand
             ("hints", true), ("engine", false), ("background", true), ("p99", true), ("version", false), ("uptime", true));
         foreach (var member in shown) table.Add(Row(picture, member));
         Tables.Print(table);
+        if (ring.PartitionCount == 0) Console.Out.WriteLine("no ring yet: waiting for the founders or a seed");
         if (Changes.All(picture.Cluster) is { Length: > 0 } staged) Console.Out.WriteLine($"staged: {staged}; {Changes.Next}");
         foreach (var member in shown)
             foreach (var trouble in Troubles(picture.Statuses[member.Id])) Console.Out.WriteLine($"{member.Id}: {trouble}");
