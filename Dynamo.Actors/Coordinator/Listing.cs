@@ -17,16 +17,20 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
     private const int ConcurrentReads = 32;
     private readonly List<(IActorRef Replica, ReplicaPage Page)> _listed = [];
 
+    /// <summary>The former primaries while N changes. All replicas are then asked at once.</summary>
+    private (IActorRef[] Replicas, int Needed)? Former { get; init; }
+
     public static Task<ClientReply> StartAsync(RequestContext context, ListRequest request)
     {
         var (view, bucket) = (context.View, context.OptionsOf(request.Bucket));
         var (quorum, partition) = (request.Quorum.Over(bucket.Quorum), view.Ring.PartitionOf(request.Place.From));
         var (resize, timeout) = (view.Resizes.Of(request.Bucket), context.Settings.Request.ReplicaTimeout);
-        var listing = new Listing(request, bucket.Conflicts, timeout, context.Clock.NowMs);
-        if (resize is null) return listing.PageAsync(Replicas(quorum.N), former: null, quorum.R, view.Ring, partition);
-        // The primaries under both the former and the current N were sent every write.
-        var (all, former) = (Replicas(Math.Max(resize.MaxN, quorum.N)), Replicas(Math.Min(resize.FormerN, quorum.N)));
-        return listing.PageAsync(all, former, quorum.R, view.Ring, partition);
+        var listing = new Listing(request, bucket.Conflicts, timeout, context.Clock.NowMs)
+        {
+            Former = resize is null ? null
+                : (Replicas(resize.FormerN), Math.Max(1, resize.FormerQuorum(view, partition, isStrict: false))),
+        };
+        return listing.PageAsync(Replicas(Math.Max(resize?.MaxN ?? 0, quorum.N)), quorum.R, view.Ring, partition);
 
         IActorRef[] Replicas(int n) =>
         [
@@ -36,14 +40,13 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
         ];
     }
 
-    /// <param name="former">Null, unless N is changing. Then all replicas are asked, and one of these must respond.</param>
-    private async Task<ClientReply> PageAsync(IActorRef[] replicas, IActorRef[]? former, int r, HashRing ring, int partition)
+    private async Task<ClientReply> PageAsync(IActorRef[] replicas, int r, HashRing ring, int partition)
     {
         var ((first, last), max) = (ring.Tokens(partition), Math.Clamp(request.Max, 1, PageMerge.MaxKeys));
         var keys = new KeysRequest(first, last, request.Place.After, request.Bucket, request.Prefix, max);
         for (var asked = 0; _listed.Count < r && asked < replicas.Length;)
         {
-            var round = former is null ? [.. replicas.Skip(asked).Take(r - _listed.Count)] : replicas;
+            var round = Former is null ? [.. replicas.Skip(asked).Take(r - _listed.Count)] : replicas;
             asked += round.Length;
             foreach (var (replica, page) in round.Zip(await Task.WhenAll(round.Select(to => ListAsync(to, keys)))))
                 if (page is not null) _listed.Add((replica, page));
@@ -53,10 +56,10 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
             var reason = $"{_listed.Count} of the {r} replicas needed listed partition {partition}";
             return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, r, _listed.Count);
         }
-        if (former is not null && !_listed.Exists(listed => former.Contains(listed.Replica)))
+        if (Former is var (former, needed) && _listed.Count(l => former.Contains(l.Replica)) is var had && had < needed)
         {
-            var reason = $"N is changing, and no former primary listed partition {partition}";
-            return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, 1, 0);
+            var reason = $"N is changing, and {had} of the {needed} former primaries needed listed partition {partition}";
+            return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, needed, had);
         }
 
         var merged = PageMerge.Of([.. _listed.Select(listed => listed.Page)], max);

@@ -91,14 +91,13 @@ public abstract class Coordination
         Reply(CurrentVerdict == Verdict.Met ? Success() : NotMet(" in time"), effects);
     }
 
-    /// <summary>
-    /// Makes the request overlap with quorums under a former N: former primaries take part as observers, and the
-    /// verdict waits for every healthy primary, former or current, until it responds or times out.
-    /// </summary>
-    private protected void Widen(Resize resize, ClusterView view)
+    /// <summary>Adds the former primaries as observers, to overlap with quorums under a former N.</summary>
+    /// <param name="awaitsAll">Wait for every healthy primary, former or current, to respond or time out.</param>
+    private protected void Widen(Resize resize, ClusterView view, bool awaitsAll)
     {
         foreach (var node in view.Ring.Primaries(Partition, resize.MaxN).ToArray().Skip(_n).Where(view.IsHealthy))
             Quorum.AddObserver(node);
+        if (!awaitsAll) return;
         for (var place = 0; place < Participants.Length; place++)
             Quorum.SetAwaited(place, Participants[place].IsPrimary && view.IsHealthy(Participants[place].Node));
     }

@@ -35,10 +35,9 @@ public sealed class GetCoordination : Coordination
         _conflicts = conflicts;
         if (view.ResizeOf(key) is { } resize)
         {
-            Widen(resize, view);
+            Widen(resize, view, awaitsAll: true);
             _former = view.Ring.Primaries(Partition, resize.FormerN).ToArray();
-            // A majority. Only a strict quorum insists on former primaries that are down.
-            _formerQuorum = Math.Min((_former.Length / 2) + 1, _former.Count(n => rules.PR > 0 || view.IsHealthy(n)));
+            _formerQuorum = resize.FormerQuorum(view, Partition, isStrict: rules.PR > 0);
         }
         _known = new List<Known>(Participants.Length);
         _first = Participants.Length;

@@ -33,7 +33,7 @@ public sealed class PutCoordination : Coordination
         : base(key, rules.N, Needed.ForPut(rules), deadline, view)
     {
         _context = context;
-        if (view.ResizeOf(key) is { IsSpreading: true } resize) Widen(resize, view);
+        if (view.ResizeOf(key) is { } resize) Widen(resize, view, awaitsAll: resize.IsSpreading);
     }
 
     /// <summary>The coordinator's set after its store took the write; null before that.</summary>

@@ -43,7 +43,8 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
 
     public void ViewChanged(ClusterView view)
     {
-        var isNewToBuckets = !view.State.Ring.Equals(View.State.Ring) || !view.State.Buckets.SequenceEqual(View.State.Buckets);
+        var isNewToBuckets = !view.State.Ring.Equals(View.State.Ring) || !view.State.Buckets.SequenceEqual(View.State.Buckets)
+            || view.Resizes.IsEmpty != View.Resizes.IsEmpty;
         _owners = new Ownership(view, bucket);
         if (!isNewToBuckets) return;
         _changes++;

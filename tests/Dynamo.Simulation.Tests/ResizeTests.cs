@@ -98,6 +98,24 @@ public sealed class ResizeTests
     }
 
     [Fact]
+    public void Former_primaries_stay_current_and_stand_in_for_a_dead_new_one()
+    {
+        using var run = new Run(3, n: 3);
+        // The dead node keeps the change from completing.
+        run.Cluster.Kill(run.Cluster.Nodes[2], losesTail: false);
+        run.SetN(1);
+        run.Pass(30);
+        run.Fill();
+        run.Pass(1);
+
+        run.Cluster.Kill(run.Cluster.Nodes[1], losesTail: false);
+        run.Pass(30);
+
+        Assert.Equal(Keys, run.CountListed());
+        run.ReadSlowly();
+    }
+
+    [Fact]
     public void A_bucket_with_one_replica_stays_readable_while_one_of_three_nodes_leaves()
     {
         using var run = new Run(3, n: 1);
