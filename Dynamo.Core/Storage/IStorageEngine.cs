@@ -73,6 +73,14 @@ public interface IStorageEngine : IDisposable
 
     StoreFigures Figures { get; }
 
+    /// <summary>Cheap. A gap opens before a read can miss its records, so check this after the read.</summary>
+    StoreGaps Gaps => StoreGaps.None;
+
+    /// <summary>Records that a token range, both ends included, is complete. Ordered after earlier writes.</summary>
+    /// <param name="generation">Of <see cref="Gaps"/> when the refill began.</param>
+    /// <returns>False: a gap has been opened since, and nothing was closed.</returns>
+    Task<bool> CloseGapAsync(Token first, Token last, long generation) => Task.FromResult(true);
+
     /// <returns><see cref="Record.None"/> when there is none.</returns>
     Record Read(RecordKey key);
 

@@ -73,7 +73,7 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
         // No journal: the hash trees are built from the summaries.
         var transaction = new Transaction(target, cache: null, options with { IsDurable = false });
         // The state is not clean, so the store takes a new id. The gap in the commit numbers invalidates the trees.
-        var state = new StoreState(options.Owner) { Commits = source.State.Commits + 2 };
+        var state = new StoreState(options.Owner) { Commits = source.State.Commits + 2, Gaps = StoreGaps.None };
         transaction.Begin(state);
         foreach (var (name, value) in source.NamedValues()) transaction.SetNamedValue(name, value);
         var written = Checksum(source, "copied", total, (key, record) =>
@@ -81,6 +81,7 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
             transaction.Import(key, record);
             if (transaction.Batch.Values.Length >= BatchBytes) Commit(sync: false);
         });
+        transaction.State.Gaps = _skipped > 0 ? source.State.Gaps.OpenAll() : source.State.Gaps;
         Commit(sync: true);
         return written;
 

@@ -44,7 +44,7 @@ internal sealed class LegacyStore(Connection connection, int format) : IStoreSou
     {
         var store = new ByteReader(Meta("store"));
         _ = store.Int();
-        var state = new StoreState(new StoreOwner(store.Text(), store.Text()));
+        var state = new StoreState(new StoreOwner(store.Text(), store.Text())) { Gaps = StoreGaps.None };
         var counters = new ByteReader(Meta("counters"));
         return counters.AtEnd ? state : state with
         {

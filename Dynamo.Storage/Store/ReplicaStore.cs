@@ -40,6 +40,8 @@ public class ReplicaStore : IStorageEngine
 
     public StoreFigures Figures => _writer.State.Figures;
 
+    public StoreGaps Gaps => _writer.State.Gaps;
+
     public long Tombstones => _writer.State.Tombstones;
 
     public DiskStats Disk => _backend.Stats;
@@ -119,7 +121,15 @@ public class ReplicaStore : IStorageEngine
         return page;
     }
 
-    public IStoreSnapshot TakeSnapshot() => new Snapshot(_backend.Snapshot());
+    public IStoreSnapshot TakeSnapshot()
+    {
+        while (true)
+        {
+            var (gaps, rows) = (Gaps, _backend.Snapshot());
+            if (gaps.Generation == Gaps.Generation) return new Snapshot(rows, gaps);
+            rows.Dispose();
+        }
+    }
 
     // ---- writes
 
@@ -134,6 +144,13 @@ public class ReplicaStore : IStorageEngine
         var isDropped = false;
         await Exclusively(open => isDropped = open.TryDropRange(first, last, digests));
         return isDropped;
+    }
+
+    public async Task<bool> CloseGapAsync(Token first, Token last, long generation)
+    {
+        var isClosed = false;
+        await Exclusively(open => isClosed = open.TryCloseGap(first, last, generation));
+        return isClosed;
     }
 
     public Task CompactAsync() => _options.IsDurable ? _compactor.CompactAsync() : Task.CompletedTask;
@@ -175,8 +192,10 @@ public class ReplicaStore : IStorageEngine
         return job.Task;
     }
 
-    private sealed class Snapshot(IRowReader rows) : IStoreSnapshot
+    private sealed class Snapshot(IRowReader rows, StoreGaps gaps) : IStoreSnapshot
     {
+        public StoreGaps Gaps => gaps;
+
         public IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max) =>
             rows.ScanRecords(null, first, last, after, max);
 

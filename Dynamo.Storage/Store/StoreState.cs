@@ -37,6 +37,9 @@ internal sealed record StoreState(StoreOwner Owner)
     /// <summary>The number of hints for each owner.</summary>
     public ImmutableSortedDictionary<NodeId, long> Hints { get; set; } = ImmutableSortedDictionary<NodeId, long>.Empty;
 
+    /// <summary>In a row of its own, which 0.5.0 neither writes nor reads.</summary>
+    public StoreGaps Gaps { get; set; } = StoreGaps.OfNewStore;
+
     /// <returns>Null: the store is new.</returns>
     public static StoreState? Read(IRowReader rows)
     {
@@ -52,14 +55,21 @@ internal sealed record StoreState(StoreOwner Owner)
             Tombstones = from.Count(),
             FreedBytes = from.Count(),
             CompactedBytes = from.Count(),
+            Gaps = rows.Get(Table.Meta, RowKeys.Gaps) is { } gaps ? StoreGaps.Read(new ByteReader(gaps)) : StoreGaps.None,
         };
         while (!from.AtEnd) state.Hints = state.Hints.Add(new NodeId(from.Text()), from.Count());
         return state;
     }
 
-    public void Write(RowBatch batch)
+    /// <param name="stored">The state that the store holds, if known.</param>
+    public void Write(RowBatch batch, StoreState? stored = null)
     {
         var to = batch.Values;
+        if (Gaps != stored?.Gaps)
+        {
+            Gaps.Write(to);
+            batch.Put(Table.Meta, RowKeys.Gaps);
+        }
         to.Text(Owner.Cluster);
         to.Text(Owner.Node);
         to.Fixed64(Id.Value);

@@ -78,6 +78,14 @@ internal sealed class Transaction(IRowReader rows, RecordCache? cache, StoreOpti
         return true;
     }
 
+    /// <inheritdoc cref="IStorageEngine.CloseGapAsync"/>
+    public bool TryCloseGap(Token first, Token last, long generation)
+    {
+        if (State.Gaps.Generation != generation) return false;
+        State.Gaps = State.Gaps.Close(first, last);
+        return true;
+    }
+
     /// <summary>Completes <see cref="Batch"/>.</summary>
     /// <returns>Null: the transaction changes nothing.</returns>
     public Committed? Seal(StoreState committed)
@@ -88,7 +96,7 @@ internal sealed class Transaction(IRowReader rows, RecordCache? cache, StoreOpti
         foreach (var (bucket, (keys, bytes)) in _buckets) CountBucket(bucket, keys, bytes);
         var commit = new Committed(State.Commits, [.. _changes]);
         if (options.IsDurable) TreeJournal.Append(Batch, commit);
-        State.Write(Batch);
+        State.Write(Batch, committed);
         return commit;
     }
 

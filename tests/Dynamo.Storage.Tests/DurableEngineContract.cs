@@ -26,6 +26,24 @@ public abstract class DurableEngineContract : EngineContract
     }
 
     [Fact]
+    public async Task The_gap_of_a_new_store_is_closed_piecewise_and_durably()
+    {
+        var (gaps, all) = (Engine.Gaps, KeyRange.All);
+        Assert.True(gaps.IsNewStore && gaps.Covers(all.First) && gaps.Covers(all.Last));
+        using var snapshot = Engine.TakeSnapshot();
+        Assert.False(await Engine.CloseGapAsync(all.First, all.Last, gaps.Generation - 1));
+        Assert.True(await Engine.CloseGapAsync(new Token(10), new Token(20), gaps.Generation));
+        Assert.True(snapshot.Gaps.Covers(new Token(10)));
+
+        using var again = _folder.OpenIn(_folder.CrashCopy());
+        Assert.Equal([(all.First, new Token(9)), (new Token(21), all.Last)], again.Gaps.Ranges.ToArray());
+        Assert.False(again.Gaps.Overlaps(new Token(10), new Token(20)));
+        Assert.True(again.Gaps.Overlaps(new Token(10), new Token(21)));
+        Assert.True(await again.CloseGapAsync(all.First, all.Last, gaps.Generation));
+        Assert.True(again.Gaps.IsEmpty);
+    }
+
+    [Fact]
     public async Task Pending_writes_share_one_commit()
     {
         await AllAtOnceAsync(Engine, Enumerable.Repeat("x", 64));

@@ -38,6 +38,10 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public string Name => inner.Name;
 
+    public StoreGaps Gaps => inner.Gaps;
+
+    public Task<bool> CloseGapAsync(Token first, Token last, long generation) => inner.CloseGapAsync(first, last, generation);
+
     public StoreId Store => inner.Store;
 
     public bool IsSynced => inner.IsSynced;
