@@ -47,10 +47,15 @@ internal static class UpCommand
             // Without --dir, the suggested commands would go to another cluster.
             var needsDir = parsed.GetResult(dir) is { Implicit: false }
                 || Environment.GetEnvironmentVariable(Contacts.Variable) is { Length: > 0 };
-            var at = needsDir ? $" --dir {folder.Path}" : "";
+            var at = needsDir ? $" --dir {ShellQuoting.Quote(folder.Path)}" : "";
             if (asked.Add is not null)
             {
-                Console.Out.WriteLine($"To join them: dynamo admin join {string.Join(' ', cluster.Nodes.Skip(known).Select(n => n.Address))}{at}, then dynamo admin plan{at}, dynamo admin commit{at}.");
+                Console.Out.WriteLine($"""
+                    To join them:
+                      dynamo admin join {string.Join(' ', cluster.Nodes.Skip(known).Select(n => n.Address))}{at}
+                      dynamo admin plan{at}
+                      dynamo admin commit{at}
+                    """);
                 if (cluster.Nodes.Take(known).Any(NodeProcesses.IsRunning)) return ExitCodes.Done;
             }
             if (parsed.GetValue(detach))

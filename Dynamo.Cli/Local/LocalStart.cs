@@ -79,7 +79,7 @@ internal static class LocalStart
             throw;
         }
         failures = [.. busy.Select(b => b.Why!), .. failures];
-        return failures.Count == 0 ? cluster : throw new FailedException($"{string.Join("; ", failures)}. The other nodes run in the background: 'dynamo down --dir {folder.Path}' stops them");
+        return failures.Count == 0 ? cluster : throw new FailedException($"{string.Join("; ", failures)}. The other nodes run in the background: 'dynamo down --dir {ShellQuoting.Quote(folder.Path)}' stops them");
     }
 
     private static LocalCluster Plan(ClusterFolder folder, UpRequest asked)
@@ -105,14 +105,14 @@ internal static class LocalStart
         known = new LocalCluster(known.Name, asked.Engine ?? known.Engine, known.Nodes, known.Founders, known.Settings);
         var running = known.Present.Count(NodeProcesses.IsRunning);
         if (running > 0 && asked.ChangesSettings)
-            throw new UsageException($"the cluster in {folder.Path} is running, and settings are read at startup: run 'dynamo down --dir {folder.Path}' first");
+            throw new UsageException($"the cluster in {folder.Path} is running, and settings are read at startup: run 'dynamo down --dir {ShellQuoting.Quote(folder.Path)}' first");
         if (running > 0 && asked.Port is not null)
             throw new UsageException($"the cluster in {folder.Path} is running: omit --port");
         if (running > 0 && asked is { HttpPort: not null, Add: null })
             throw new UsageException($"the cluster in {folder.Path} is running: omit --http-port");
         if (asked.Add is { } add) return More(known, add);
         if (running == known.Present.Count)
-            throw new UsageException($"the cluster in {folder.Path} is running: 'dynamo down --dir {folder.Path}' stops it");
+            throw new UsageException($"the cluster in {folder.Path} is running: 'dynamo down --dir {ShellQuoting.Quote(folder.Path)}' stops it");
         return asked.Port is { } port ? known.With(known.Present.Select((n, i) => n with { Address = $"127.0.0.1:{port + i}", HttpPort = null })) : known;
     }
 
