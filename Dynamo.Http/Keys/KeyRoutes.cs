@@ -92,8 +92,8 @@ internal sealed class KeyRoutes(NodeAccess node)
         var query = new QueryText(http.Request, Writes);
         var settings = RequestOptions.Of(query) with
         {
-            ContentType = http.Request.ContentType,
-            ContentEncoding = http.Request.Headers.ContentEncoding,
+            ContentType = StorableHeaders.Type(http.Request.ContentType),
+            ContentEncoding = StorableHeaders.Encoding(http.Request.Headers.ContentEncoding),
         };
         var (write, overwrites) = (new KeyWrite(node.Client, http, settings), query.Flag("overwrite"));
         await ReceiptAsync(http, await write.PutAsync(await Body.ValueAsync(http, node.MaxValueBytes), overwrites));

@@ -20,6 +20,20 @@ public sealed class ContentTests(HttpNode node) : IClassFixture<HttpNode>
     }
 
     [Theory]
+    [InlineData("text/plain; name=\"é;.txt\"; charset=koi8-r", "text/plain; charset=koi8-r")]
+    [InlineData("text/plain; name=é", "text/plain")]
+    [InlineData("text/plain;\tcharset=utf-8", "text/plain; charset=utf-8")]
+    [InlineData("multipart/related; start=LONG; boundary=b", "multipart/related; boundary=b")]
+    [InlineData("é/LONG", Bytes)]
+    public async Task Headers_that_cannot_be_stored_do_not_fail_a_put(string type, string kept)
+    {
+        var tooLong = new string('a', 256);
+        Assert.Equal(200, (await PutAsync(type.Replace("LONG", tooLong), encoding: tooLong)).Status);
+        var got = await node.GetAsync(_path);
+        Assert.Equal(("v", kept, ""), (got.Text, Header(got, "Content-Type"), Header(got, "Content-Encoding")));
+    }
+
+    [Theory]
     [InlineData("text/html; charset=koi8-r", "text/html,*/*;q=0.8", "text/html; charset=koi8-r")]
     [InlineData("image/svg+xml", "image/*, application/json;q=0.5", "image/svg+xml")]
     [InlineData(Json, "application/json, text/plain, */*", Json)]

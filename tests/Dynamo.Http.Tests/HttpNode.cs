@@ -23,7 +23,12 @@ public sealed record Answered(int Status, HttpResponseMessage Message, byte[] By
 /// <summary>A node with one replica of each key, in memory, that serves HTTP on a port that the system chose.</summary>
 public sealed class HttpNode : IAsyncLifetime
 {
-    private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(60) };
+    private readonly HttpClient _http =
+        new(new SocketsHttpHandler { RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8 })
+        {
+            Timeout = TimeSpan.FromSeconds(60),
+        };
+
     private readonly IHost _host;
 
     public HttpNode()
