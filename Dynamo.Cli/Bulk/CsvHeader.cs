@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Dynamo.Cli.Bulk;
 
-/// <summary>The header of a CSV file: the first row that has the key column. It also reveals the delimiter.</summary>
+/// <summary>The header of a CSV file: the first row below any titles. It also reveals the delimiter.</summary>
 /// <param name="Names">Trimmed, without the empty ones at the end.</param>
 /// <param name="IsPadded">A space follows each delimiter, so spaces around cells are layout and not data.</param>
 internal sealed record CsvHeader(long Line, string Delimiter, string[] Names, bool IsPadded)
@@ -15,25 +15,25 @@ internal sealed record CsvHeader(long Line, string Delimiter, string[] Names, bo
     public static CsvHeader Find(string head, FileLayout layout)
     {
         string[] delimiters = layout.Delimiter is { } given ? [given] : [",", ";", "\t", "|"];
-        var rows = delimiters.SelectMany(delimiter => Candidates(head, delimiter))
+        var rows = delimiters.SelectMany(delimiter => Candidates(head, delimiter, layout.HeaderLine))
             .OrderBy(row => row.Line).ThenByDescending(row => row.Names.Length).ToArray();
         if (rows.Length == 0) throw new InvalidDataException("there is no header row");
-        var needed = layout.Key is null ? Fields.All : layout.Value is null ? [layout.Key] : [layout.Key, layout.Value];
+        string[] needed = layout.IsExport ? [Fields.Key, Fields.Value]
+            : layout.Value is null ? layout.Key : [.. layout.Key, layout.Value];
         // A title may consist of the key column's name.
-        var header = rows.Where(row => needed.All(name => row.IndexOf(name) >= 0)).MinBy(row => row.Names.Length == 1);
-        if (header is null)
+        var match = rows.Where(row => needed.All(row.Has)).MinBy(row => row.Names.Length == 1);
+        var header = match is null ? rows.MaxBy(row => row.Names.Length)! : HeaderAbove(match, rows) ?? match;
+        if (header.WhyUnusable(needed, layout.IsExport) is { } cause)
         {
-            var widest = rows.MaxBy(row => row.Names.Length)!;
-            var found = string.Join(", ", widest.Names);
-            var cause = layout.Key is null
-                ? "this is not an export, so name the key column with --key"
-                : $"there is no column '{needed.First(name => widest.IndexOf(name) < 0)}'";
-            throw new InvalidDataException($"{cause}; line {widest.Line} has: {found[..Math.Min(found.Length, 200)]}");
+            var advice = match?.Line > header.Line ? $" (if that is a title, pass --header-line {match.Line})" : "";
+            throw new InvalidDataException($"{cause}; line {header.Line} has: {Fields.List(header.Names)}{advice}");
         }
         if (header.Names.CountBy(name => name).FirstOrDefault(name => name.Value > 1).Key is { } twice)
             throw new InvalidDataException($"the header on line {header.Line} has the column '{twice}' twice");
         return header;
     }
+
+    public bool Has(string name) => IndexOf(name) >= 0;
 
     /// <summary>Finds a column, ignoring case unless one matches exactly; -1 if there is none.</summary>
     public int IndexOf(string name) => Array.IndexOf(Names, name) is >= 0 and var exact
@@ -62,9 +62,27 @@ internal sealed record CsvHeader(long Line, string Delimiter, string[] Names, bo
         json.WriteEndObject();
     }
 
-    private static IEnumerable<CsvHeader> Candidates(string head, string delimiter) =>
+    private string? WhyUnusable(string[] needed, bool isExport)
+    {
+        var missing = Array.Find(needed, name => !Has(name));
+        if (!isExport) return missing is null ? null : $"there is no column '{missing}'";
+        // Only a complete export may have further columns. In any other file they are data, which would be lost.
+        return missing is null && (Fields.All.All(Has) || Fields.All.Count(Has) == Names.Length)
+            ? null
+            : "this is not an export, so name the key column with --key";
+    }
+
+    // A title has fewer cells than the header. So if a row fits under an earlier one, it is data, whatever its text.
+    private static CsvHeader? HeaderAbove(CsvHeader row, CsvHeader[] candidates) => (
+        from above in candidates
+        join split in candidates on above.Delimiter equals split.Delimiter
+        where above.Line < row.Line && split.Line == row.Line && split.Names.Length <= above.Names.Length
+        where split.Delimiter == row.Delimiter || split.Names.Length > 1
+        select above).FirstOrDefault();
+
+    private static IEnumerable<CsvHeader> Candidates(string head, string delimiter, int? line) =>
         from row in CsvRow.Read(new StringReader(head), delimiter, trims: true)
-            .Where(row => !row.IsEmpty).Take(SearchRows)
+            .Where(row => !row.IsEmpty && (line is null || row.Line == line)).Take(SearchRows)
         where !row.HasBadQuote
         let names = row.Cells.Select(Trim).Reverse().SkipWhile(string.IsNullOrEmpty).Reverse()
             .Select((name, i) => name.Length > 0 ? name : Unnamed(i))

@@ -7,7 +7,7 @@ namespace Dynamo.Cli.Bulk;
 /// <param name="store">Stores a record; false if it has expired.</param>
 internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, int maxErrors)
 {
-    private readonly Dictionary<DynamoKey, (long Line, Task Task)> _latest = [];
+    private readonly Dictionary<DynamoKey, (KeyRecord Record, Task Task)> _latest = [];
 
     public long Imported { get; private set; }
 
@@ -15,25 +15,28 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
 
     public long Failed { get; private set; }
 
+    /// <summary>Covers the imported records of all files.</summary>
+    public RepeatedKeys Repeated { get; } = new();
+
     /// <exception cref="InvalidDataException">The file is unreadable from some line on, or too many failed.</exception>
     /// <exception cref="FailedException">The cluster is unavailable.</exception>
     public async Task RunAsync(IEnumerable<Row> rows, Action<string> warn)
     {
         var window = new RequestWindow<(Row Row, bool IsStored)>(inFlight, end => Count(end.Row, end.IsStored, warn));
-        var line = 0L;
+        var last = default(Place);
         try
         {
             foreach (var row in rows)
             {
-                if (Failed >= maxErrors) throw new InvalidDataException($"{Failed} lines failed (see --max-errors)");
-                line = row.Line;
+                if (Failed >= maxErrors) throw new InvalidDataException($"{Failed} records failed (--max-errors)");
+                last = row.Place;
                 await window.AddAsync(Start(row), row.Length);
             }
         }
-        catch (Exception e) when (e is InvalidDataException or IOException && line > 0)
+        catch (Exception e) when (e is InvalidDataException or IOException && last.Number > 0)
         {
             await window.DrainAsync();
-            throw new InvalidDataException($"stopped after line {line}: {e.Message}", e);
+            throw new InvalidDataException($"stopped after {last}: {e.Message}", e);
         }
         await window.DrainAsync();
     }
@@ -42,7 +45,7 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
     {
         if (row.Record is not { } record) return Task.FromResult((row, false));
         var task = StoreAsync(row, record, _latest.GetValueOrDefault(record.Key).Task ?? Task.CompletedTask);
-        _latest[record.Key] = (row.Line, task);
+        _latest[record.Key] = (record, task);
         return task;
     }
 
@@ -55,7 +58,7 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
         }
         catch (DynamoException e) when (Retry.IsTransient(e))
         {
-            throw new FailedException($"stopped at line {row.Line}; it is safe to import again: {e.Message}");
+            throw new FailedException($"stopped at {row.Place}; it is safe to import again: {e.Message}");
         }
         catch (Exception e) when (e is DynamoException or BadRecordException)
         {
@@ -65,13 +68,17 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
 
     private void Count(Row row, bool isStored, Action<string> warn)
     {
-        if (row.Record is { Key: var key } && _latest[key].Line == row.Line) _latest.Remove(key);
-        if (isStored) Imported++;
+        if (row.Record is { Key: var key } && ReferenceEquals(_latest[key].Record, row.Record)) _latest.Remove(key);
+        if (isStored)
+        {
+            Imported++;
+            Repeated.Add(row.Record!.Key);
+        }
         else if (row.Error is null) Expired++;
         else
         {
             Failed++;
-            warn($"line {row.Line}: {row.Error}");
+            warn($"{row.Place}: {row.Error}");
         }
     }
 }

@@ -9,7 +9,10 @@ namespace Dynamo.Cli.Bulk;
 /// <summary>Reads what <see cref="DynamoJson"/> writes. Every error is a <see cref="BadRecordException"/>.</summary>
 internal static class JsonValues
 {
-    private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 1000 };
+    public const int MaxDepth = 1000;
+
+    private static readonly JsonDocumentOptions Strict =
+        new() { AllowDuplicateProperties = false, MaxDepth = MaxDepth };
 
     public static ReadOnlyMemory<byte> Serialize(Action<Utf8JsonWriter> write)
     {
@@ -28,10 +31,16 @@ internal static class JsonValues
         // An escaped lone surrogate is only noticed when its string is read, as an InvalidOperationException.
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            var place = e is JsonException { BytePositionInLine: { } at } ? $" at byte {at + 1}" : "";
-            var cause = e.Message.Split([" LineNumber:", " which is not supported"], StringSplitOptions.None)[0];
-            throw new BadRecordException($"invalid JSON{place}: {(cause.Length > 150 ? $"{cause[..150]}…" : cause)}");
+            throw new BadRecordException(Describe(e));
         }
+    }
+
+    /// <summary>A parser's error without its advice for programmers.</summary>
+    public static string Describe(Exception e)
+    {
+        var place = e is JsonException { BytePositionInLine: { } at } ? $" at byte {at + 1}" : "";
+        var cause = e.Message.Split([" LineNumber:", " which is not supported"], StringSplitOptions.None)[0];
+        return $"invalid JSON{place}: {(cause.Length > 150 ? $"{cause[..150]}…" : cause)}";
     }
 
     /// <returns>Null if the field is missing or null.</returns>

@@ -40,4 +40,12 @@ internal static class Fields
 
     public static readonly string[] OfValue = [Value, Type, ContentType, ContentEncoding, Expires];
     public static readonly string[] All = [Bucket, Key, .. OfValue, Siblings];
+
+    /// <summary>A file's field names, shortened for an error message.</summary>
+    public static string List(IEnumerable<string> names) => string.Join(", ", names) switch
+    {
+        "" => "no fields",
+        { Length: > 200 } list => $"{list[..200]}…",
+        var list => list,
+    };
 }

@@ -51,6 +51,10 @@ internal static partial class RecordCsv
         byte[] Bytes(string column) => Unescape(cell(column), column);
     }
 
+    /// <summary>Whether an export could have written this cell as an escape: '007, but not 'tis.</summary>
+    public static bool IsEscaped(string cell) => cell.StartsWith(Binary, StringComparison.Ordinal)
+        || (cell.StartsWith('\'') && NeedsApostrophe.IsMatch(cell.AsSpan(1)));
+
     private static string Escape(string? text) => Escape(Encoding.UTF8.GetBytes(text ?? ""));
 
     private static string Escape(ReadOnlySpan<byte> bytes)

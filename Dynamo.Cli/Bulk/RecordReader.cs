@@ -6,37 +6,35 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Bulk;
 
-/// <summary>How to interpret an import file.</summary>
-/// <param name="Key">The field that holds the key; null for the export format.</param>
-/// <param name="Value">The field that holds the value; null for the whole row as JSON.</param>
-/// <param name="Format">Null: detect it.</param>
-/// <param name="Delimiter">Null: detect it.</param>
-internal sealed record FileLayout(
-    string? Key = null, string? Value = null, string? Format = null, string? Delimiter = null);
+/// <summary>A record's first line or, in a JSON array or indented JSON, its ordinal. Both count from 1.</summary>
+internal readonly record struct Place(long Number, bool IsLine = true)
+{
+    public override string ToString() => $"{(IsLine ? "line" : "record")} {Number}";
+}
 
 /// <summary>A record of an import file, or the reason why it is invalid.</summary>
-/// <param name="Line">Its first line, from 1.</param>
 /// <param name="Length">Its characters in the file.</param>
-internal readonly record struct Row(long Line, int Length, KeyRecord? Record, string? Error);
+internal readonly record struct Row(Place Place, int Length, KeyRecord? Record, string? Error);
 
 /// <summary>Streams the records of an import file.</summary>
 internal sealed class RecordReader(TextInput input, FileLayout layout, Action<string> warn)
 {
     private const string JsonType = "application/json";
+    private bool _hasWarnedOfEscapes;
 
     /// <exception cref="InvalidDataException">The rest of the file cannot be read.</exception>
     public IEnumerable<Row> Read()
     {
         // Look ahead no further than needed: a pipe may be slow.
-        var start = input.Head(8).TrimStart() is [_, ..] text ? text : input.Head(4096).TrimStart();
+        var start = input.Head(input.Head(8).Trim() is "" or "{" ? 4096 : 8).TrimStart();
+        if (start.StartsWith("$ion_1_0", StringComparison.Ordinal))
+            throw new InvalidDataException("this is Amazon Ion: export the table as DynamoDB JSON");
         var format = layout.Format ?? (start is [] or ['{' or '[', ..] ? FileFormat.JsonLines : FileFormat.Csv);
-        return format == FileFormat.Csv ? ReadCsv()
-            : start is ['[', ..] ? throw NotLines("a JSON array", ".[]")
-            : ReadJsonLines();
+        if (format == FileFormat.Csv) return ReadCsv();
+        var isArray = start.StartsWith('[');
+        var areLines = !isArray && start.Split('\r', '\n')[0].Trim() != "{";
+        return ReadJson(areLines ? Lines() : JsonSequence.Read(input, isArray), areLines);
     }
-
-    private static InvalidDataException NotLines(string what, string filter) =>
-        new($"this is {what}, but one object per line is expected: convert it with jq -c '{filter}'");
 
     private static KeyRecord Plain(string key, ReadOnlyMemory<byte> value, bool isJson) =>
         new(new DynamoKey(key), [new RecordValue(value, ContentType: isJson ? JsonType : null)]);
@@ -45,27 +43,36 @@ internal sealed class RecordReader(TextInput input, FileLayout layout, Action<st
         ? throw new InvalidDataException("this is not an export, so name the key field with --key")
         : RecordJson.Read(json);
 
-    private IEnumerable<Row> ReadJsonLines()
+    private IEnumerable<string> Lines()
     {
-        var isFirst = true;
-        Func<JsonElement, KeyRecord> read = layout.Key is null ? json => FromExport(json, isFirst) : FromJson;
-        for (var line = 1L; input.ReadLine() is { } text; line++)
+        while (input.ReadLine() is { } line) yield return line;
+    }
+
+    private IEnumerable<Row> ReadJson(IEnumerable<string> texts, bool areLines)
+    {
+        var (isFirst, number) = (true, 0L);
+        Func<JsonElement, KeyRecord> read = layout.IsExport ? json => FromExport(json, isFirst) : FromJson;
+        foreach (var text in texts)
         {
+            number++;
             if (string.IsNullOrWhiteSpace(text)) continue;
-            if (isFirst && text.Trim() == "{") throw NotLines("indented JSON", ".");
-            yield return Parse(line, text, () => JsonValues.Parse(text, read));
+            yield return Parse(new Place(number, areLines), text, () => JsonValues.Parse(text, read));
             isFirst = false;
         }
     }
 
-    private KeyRecord FromJson(JsonElement json)
+    // A key such as Item.id.S addresses a DynamoDB item as written, so the item keeps its type descriptors.
+    private KeyRecord FromJson(JsonElement json) =>
+        DynamoDbItem.Attributes(json) is { } attributes && !layout.Key[0].StartsWith("Item.", StringComparison.Ordinal)
+            ? JsonValues.Parse(DynamoDbItem.ToPlainJson(attributes), FromFields)
+            : FromFields(json);
+
+    private KeyRecord FromFields(JsonElement json)
     {
-        var key = json.Required(layout.Key!);
-        if (key.ValueKind is not (JsonValueKind.String or JsonValueKind.Number))
-            throw new BadRecordException($"the key field \"{layout.Key}\" must be a string or a number");
-        var value = layout.Value is null ? json : json.Required(layout.Value);
+        var key = layout.JoinKey(path => JsonKey.Of(json, path));
+        var value = layout.Value is null ? json : FieldPath.Get(json, layout.Value);
         var isJson = value.ValueKind != JsonValueKind.String;
-        return Plain(key.ToString(), Encoding.UTF8.GetBytes(isJson ? value.GetRawText() : value.GetString()!), isJson);
+        return Plain(key, Encoding.UTF8.GetBytes(isJson ? value.GetRawText() : value.GetString()!), isJson);
     }
 
     private IEnumerable<Row> ReadCsv()
@@ -79,21 +86,32 @@ internal sealed class RecordReader(TextInput input, FileLayout layout, Action<st
             input.BeginRecord();
             if (row.IsEmpty || row.Line == header.Line) continue;
             if (row.Line < header.Line) warn($"line {row.Line}: skipped, as the header is on line {header.Line}");
-            else yield return Parse(row.Line, row.Text, () => FromCsv(header, header.CellsOf(row)));
+            else yield return Parse(new Place(row.Line), row.Text, () => FromCsv(header, row));
         }
     }
 
-    private KeyRecord FromCsv(CsvHeader header, string[] cells)
+    private KeyRecord FromCsv(CsvHeader header, CsvRow row)
     {
-        if (layout.Key is null) return RecordCsv.Read(Cell);
+        var cells = header.CellsOf(row);
+        if (layout.IsExport) return RecordCsv.Read(header.Names.Length >= Fields.All.Length ? Cell : HandwrittenCell);
         return layout.Value is null
-            ? Plain(Cell(layout.Key), JsonValues.Serialize(json => header.WriteObject(json, cells)), isJson: true)
-            : Plain(Cell(layout.Key), Encoding.UTF8.GetBytes(Cell(layout.Value)), isJson: false);
+            ? Plain(layout.JoinKey(Cell), JsonValues.Serialize(json => header.WriteObject(json, cells)), isJson: true)
+            : Plain(layout.JoinKey(Cell), Encoding.UTF8.GetBytes(Cell(layout.Value)), isJson: false);
 
-        string Cell(string column) => cells[header.IndexOf(column)];
+        string Cell(string column) => header.IndexOf(column) is >= 0 and var index ? cells[index] : "";
+
+        // A file with only some of the export's columns may not be an export, so no cell changes without a notice.
+        string HandwrittenCell(string column)
+        {
+            if (!RecordCsv.IsEscaped(Cell(column))) return $"'{Cell(column)}";
+            if (!_hasWarnedOfEscapes)
+                warn($"line {row.Line}: a leading ' or base64: is an escape; --key key --value value keeps it as text");
+            _hasWarnedOfEscapes = true;
+            return Cell(column);
+        }
     }
 
-    private Row Parse(long line, string text, Func<KeyRecord> parse)
+    private Row Parse(Place place, string text, Func<KeyRecord> parse)
     {
         try
         {
@@ -101,11 +119,11 @@ internal sealed class RecordReader(TextInput input, FileLayout layout, Action<st
             var record = parse();
             if (record.Key.Bytes.IsEmpty) throw new BadRecordException("the key is empty");
             if (StorageKey.WhyNotBucket(record.Key.Bucket) is { } reason) throw new BadRecordException(reason);
-            return new Row(line, text.Length, record, null);
+            return new Row(place, text.Length, record, null);
         }
         catch (BadRecordException e)
         {
-            return new Row(line, text.Length, null, e.Message);
+            return new Row(place, text.Length, null, e.Message);
         }
     }
 

@@ -15,19 +15,30 @@ internal sealed class ImportCommand
 {
     private readonly Argument<string[]> _files = new("files")
     {
-        Description = "The files, plain or gzip. '-' or none: standard input.",
+        Description = "Files, plain or gzip, or folders of them. '-' or none: standard input.",
     };
 
-    private readonly Option<string?> _key =
-        Text("--key", "The field or column that holds the key. Omit it for files from 'dynamo export'.");
+    private readonly Option<string[]> _key = new("--key")
+    {
+        Description = "The key's column or JSON path (user.id); repeatable. Omit it for files from 'dynamo export'.",
+    };
+
+    private readonly Option<string> _keySeparator = new("--key-separator")
+    {
+        Description = "Joins the parts of a repeated --key.",
+        DefaultValueFactory = _ => FileLayout.DefaultSeparator,
+    };
 
     private readonly Option<string?> _value =
-        Text("--value", "With --key: the field or column to store. Default: the whole row, as JSON.");
+        Text("--value", "With --key: the column or JSON path to store. Default: the whole row, as JSON.");
 
     private readonly Option<string?> _bucket = Text("--bucket", "The bucket. Default: the exported one, or 'default'.");
 
     private readonly Option<string?> _delimiter =
         Text("--delimiter", "The CSV delimiter. Comma, semicolon, tab and vertical bar are detected.");
+
+    private readonly Option<int?> _headerLine =
+        CommandLine.Number("--header-line", "The line of the CSV header. Default: detected.");
 
     private readonly Option<string?> _encoding =
         Text("--encoding", "A legacy encoding, such as windows-1252. UTF-8 and UTF-16 are detected.");
@@ -37,7 +48,7 @@ internal sealed class ImportCommand
 
     private readonly Option<int> _maxErrors = new("--max-errors")
     {
-        Description = "Stop after this many failed lines.",
+        Description = "Stop after this many failed records.",
         DefaultValueFactory = _ => 100,
     };
 
@@ -50,10 +61,10 @@ internal sealed class ImportCommand
 
     private Command Build()
     {
-        const string description = "Stores JSON Lines or CSV, replacing existing values. See docs/import-export.md.";
+        const string description = "Stores JSON or CSV, replacing existing values. See docs/import-export.md.";
         var command = new Command("import", description)
         {
-            _files, _key, _value, _bucket, _delimiter, _encoding, _ttl, _maxErrors, _w,
+            _files, _key, _keySeparator, _value, _bucket, _delimiter, _headerLine, _encoding, _ttl, _maxErrors, _w,
         };
         _bulk.AddTo(command).SetAction(RunAsync);
         return command;
@@ -61,12 +72,12 @@ internal sealed class ImportCommand
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
-        var files = parsed.GetValue(_files) is [_, ..] given ? given : ["-"];
+        string[] files = parsed.GetValue(_files) is [_, ..] given ? [.. given.SelectMany(ImportFiles.Of)] : ["-"];
         if (UsageError(parsed, files) is { } error) throw new UsageException(error);
         var settings = _bulk.Settings(parsed) with
         {
             W = parsed.GetValue(_w),
-            Ttl = parsed.GetValue(_ttl) ?? (parsed.GetValue(_key) is null ? TimeSpan.Zero : null),
+            Ttl = parsed.GetValue(_ttl) ?? (Layout(parsed).IsExport ? TimeSpan.Zero : null),
         };
         var replacer = new KeyReplacer(await _bulk.ConnectAsync(parsed, cancellation), settings);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -95,13 +106,21 @@ internal sealed class ImportCommand
         return importer.Failed > 0 ? ExitCodes.BadUsage : ExitCodes.Done;
     }
 
+    private FileLayout Layout(ParseResult parsed) => new(parsed.GetValue(_key) ?? [])
+    {
+        KeySeparator = parsed.GetValue(_keySeparator)!,
+        Value = parsed.GetValue(_value),
+        Delimiter = parsed.GetValue(_delimiter),
+        HeaderLine = parsed.GetValue(_headerLine),
+    };
+
     private string? UsageError(ParseResult parsed, string[] files)
     {
         if (files.Contains("-") && (Connections.AreKept || !Console.IsInputRedirected))
             return Connections.AreKept ? "in a shell, import needs a file" : "name a file to import, or pipe one in";
-        if (Array.Find(files, path => path != "-" && !File.Exists(path)) is { } missing)
-            return Directory.Exists(missing) ? $"'{missing}' is a directory" : $"there is no file '{missing}'";
-        if (parsed.GetValue(_value) is not null && parsed.GetValue(_key) is null) return "--value requires --key";
+        if (parsed.GetValue(_keySeparator) is "") return "--key-separator must not be empty";
+        if (parsed.GetValue(_headerLine) is < 1 and var line) return $"--header-line must be at least 1 (got {line})";
+        if (parsed.GetValue(_value) is not null && Layout(parsed).IsExport) return "--value requires --key";
         if (parsed.GetValue(_delimiter) is not (null or [not ('"' or '\r' or '\n')]))
             return "--delimiter must be one character, and not a quote or line end";
         if (parsed.GetValue(_maxErrors) is < 1 and var max) return $"--max-errors must be at least 1 (got {max})";
@@ -112,8 +131,7 @@ internal sealed class ImportCommand
     {
         var name = path == "-" ? "standard input" : path;
         var encoding = parsed.GetValue(_encoding) is { } given ? TextInput.EncodingNamed(given) : null;
-        var layout = new FileLayout(
-            parsed.GetValue(_key), parsed.GetValue(_value), _bulk.Format(parsed, path), parsed.GetValue(_delimiter));
+        var layout = Layout(parsed) with { Format = _bulk.Format(parsed, path) };
         try
         {
             // On Windows, a spreadsheet may still have the file open.
@@ -154,6 +172,16 @@ internal sealed class ImportCommand
             json.WriteNumber("imported", done.Imported);
             json.WriteNumber("expired", done.Expired);
             json.WriteNumber("failed", done.Failed);
+            json.WriteNumber("repeatedKeys", done.Repeated.Count);
+            json.WriteBoolean("repeatedKeysExact", done.Repeated.IsExact);
         })
-        : $"records: {done.Imported} imported, {done.Expired} expired, {done.Failed} failed");
+        : $"records: {done.Imported} imported, {done.Expired} expired, {done.Failed} failed{Repeats(done.Repeated)}");
+
+    private static string Repeats(RepeatedKeys keys)
+    {
+        if (keys is { Count: 0, IsExact: true }) return "";
+        var scope = keys.IsExact ? $"{keys.Distinct}" : $"the first {keys.Distinct}";
+        var example = keys.First is { } key ? $", such as '{TerminalText.Line($"{key}")}'; the last record wins" : "";
+        return $"{Environment.NewLine}keys: {keys.Count} of {scope} occurred more than once{example}";
+    }
 }

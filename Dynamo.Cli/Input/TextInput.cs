@@ -66,6 +66,9 @@ internal sealed class TextInput : IDisposable
         return Reader.ReadLine()?.TrimStart('\uFEFF');
     }
 
+    /// <summary>The text as UTF-8, for a parser that reads bytes. Use it instead of <see cref="Reader"/>.</summary>
+    public Stream OpenUtf8() => Encoding.CreateTranscodingStream(_plain, Encoding, Encoding.UTF8, leaveOpen: true);
+
     public void Dispose() => Reader.Dispose();
 
     private static Encoding? Detect(ReadOnlySpan<byte> start) => start switch

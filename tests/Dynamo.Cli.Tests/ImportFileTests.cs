@@ -6,9 +6,9 @@ using Dynamo.Cli.Input;
 namespace Dynamo.Cli.Tests;
 
 /// <summary>Files as people save them give the clean result, or an error that names the cause.</summary>
-public sealed class ImportFileTests
+public sealed partial class ImportFileTests
 {
-    private static readonly FileLayout ById = new(Key: "id");
+    private static readonly FileLayout ById = new("id");
     private static readonly string[] Clean = ["""007={"id":"007","name":"Zoë"}""", """8={"id":"8","name":"a,b"}"""];
 
     [Theory]
@@ -20,6 +20,8 @@ public sealed class ImportFileTests
     [InlineData("Customers, by id\n;;\n id ;name;\n007;Zoë;\n8;a,b;\n")]
     [InlineData("id\n;id;name\n;007;Zoë\n;8;a,b\n")]
     [InlineData("\n {\"id\":\"007\",\"name\":\"Zoë\"}\r\n\r\n\uFEFF{\"id\":\"8\",\"name\":\"a,b\"}")]
+    [InlineData("[{\"id\":\"007\",\"name\":\"Zoë\"},{\"id\":\"8\",\"name\":\"a,b\"}]")]
+    [InlineData("\n[\r\n {\"id\":\"007\",\"name\":\"Zoë\"},\r\n {\"id\":\"8\",\"name\":\"a,b\"}\r\n]\r\n")]
     public void Layouts_and_encodings_give_the_same_records(string text)
     {
         foreach (var encoding in (Encoding[])[Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode])
@@ -46,7 +48,7 @@ public sealed class ImportFileTests
     [InlineData("""{"id":12345678901234567890,"v":"a\n"}""", "12345678901234567890=a\n")]
     [InlineData("""{"id":"k","v":{"a": 1.10}}""", """k={"a": 1.10}""")]
     public void One_field_is_stored_unchanged(string text, string record) =>
-        Assert.Equal([record], Read(Encoding.UTF8.GetBytes(text), new FileLayout("id", "v")));
+        Assert.Equal([record], Read(Encoding.UTF8.GetBytes(text), ById with { Value = "v" }));
 
     [Theory]
     [InlineData("id,v\r\n1,\"a\r\nb\"\r\n\r\n2\r\n3,c", "5: expected 2 cells as in the header (got 1)")]
@@ -59,6 +61,8 @@ public sealed class ImportFileTests
     [InlineData("{\"id\":1}\n{\"id\":2,\"id\":4}\n{\"id\":3}", "2: invalid JSON")]
     [InlineData("{\"id\":1}\n{\"id\":null}\n{\"id\":3}", "2: the field \"id\" is missing")]
     [InlineData("{\"id\":1}\n7\n{\"id\":3}", "2: expected a JSON object")]
+    [InlineData("""[{"id":1},null,{"id":3}]""", "2: expected a JSON object")]
+    [InlineData("""[{"id":1},{"id":2,"id":4},{"id":3}]""", "2: invalid JSON")]
     public void A_bad_line_is_reported_by_number_and_the_others_are_read(string text, string error)
     {
         var rows = Read(Encoding.UTF8.GetBytes(text), ById);
@@ -76,15 +80,42 @@ public sealed class ImportFileTests
         Assert.Contains(error, Assert.Single(Read(Encoding.UTF8.GetBytes(line), new FileLayout())));
 
     [Theory]
-    [InlineData("[{\"id\":1}]", "id", "a JSON array")]
-    [InlineData("{\n  \"id\": 1\n}", "id", "indented JSON")]
+    [InlineData("[{\"id\":1},\n{\"id\":2}", "id", "line 2: invalid JSON")]
+    [InlineData("[{\"id\":1}]\n[{\"id\":2}]", "id", "line 2: invalid JSON")]
+    [InlineData("{\n\"id\":1}\n{\"id\":2", "id", "line 3: invalid JSON")]
+    [InlineData("$ion_1_0 {Item:{id:1.}}", "id", "Amazon Ion")]
+    [InlineData("code,name\nHI,Hawaii\nID,Idaho\nIL,Illinois", "id", "no column 'id'; line 1 has: code, name")]
+    [InlineData("States\ncode;name\n\nid;\nil;Illinois", "id", "no column 'id'")]
+    [InlineData(",code\n0,id\n1,il", "id", "no column 'id'")]
+    [InlineData("code\nid\nil", "id", "no column 'id'")]
+    [InlineData("no,tags\n1,a|id|b\n2,c|d|e", "id", "no column 'id'; line 1 has: no, tags")]
+    [InlineData("Printed,today\nid,name\n1,a", "id", "pass --header-line 2")]
     [InlineData("PK\u0003\u0004", "id", "workbook")]
     [InlineData("no;name\n1;a", "id", "there is no column 'id'; line 1 has: no, name")]
     [InlineData("id,a,a\n1,2,3", "id", "the column 'a' twice")]
     [InlineData("{\"id\":1}", null, "name the key field with --key")]
-    [InlineData("key,value\n1,'a", null, "name the key column with --key")]
-    public void A_file_of_the_wrong_kind_is_refused(string text, string? key, string error) => Assert.Contains(
-        error, Assert.Throws<InvalidDataException>(() => Read(Encoding.UTF8.GetBytes(text), new(key))).Message);
+    [InlineData("key,value,note\n1,a,b", null, "name the key column with --key")]
+    public void A_file_of_the_wrong_kind_is_refused(string text, string? key, string error)
+    {
+        var layout = new FileLayout(key is null ? [] : [key]);
+        Assert.Contains(error, Assert.Throws<InvalidDataException>(() => Read(text, layout)).Message);
+    }
+
+    [Fact]
+    public void The_header_line_can_be_named() =>
+        Assert.Equal(Clean, Read("Printed;today\nid;name\n007;Zoë\n8;a,b", ById with { HeaderLine = 2 }));
+
+    [Theory]
+    [InlineData("key,value\nk,apple", "apple", 0)]
+    [InlineData("Value;Bucket;Key\n'tis;b;k", "'tis", 0)]
+    [InlineData("key,value\n'1,'007", "007", 1)]
+    public void A_CSV_needs_only_key_and_value(string text, string value, int notices)
+    {
+        using var input = new TextInput(new MemoryStream(Encoding.UTF8.GetBytes(text)));
+        var warnings = new List<string>();
+        var record = Assert.Single(new RecordReader(input, new FileLayout(), warnings.Add).Read()).Record!;
+        Assert.Equal((value, notices), (Encoding.UTF8.GetString(record.Values[0].Bytes.Span), warnings.Count));
+    }
 
     [Fact]
     public void An_endless_line_does_not_exhaust_memory()
@@ -94,6 +125,8 @@ public sealed class ImportFileTests
         Assert.Contains("exceeds 64 MiB", Assert.Throws<InvalidDataException>(() => Read(file, ById)).Message);
     }
 
+    private static string[] Read(string text, FileLayout layout) => Read(Encoding.UTF8.GetBytes(text), layout);
+
     private static string[] Read(byte[] file, FileLayout layout, Encoding? encoding = null)
     {
         using var input = new TextInput(new MemoryStream(file), encoding);
@@ -101,7 +134,7 @@ public sealed class ImportFileTests
         [
             .. new RecordReader(input, layout, _ => { }).Read().Select(row => row.Record is { } record
                 ? $"{record.Key}={Encoding.UTF8.GetString(record.Values[0].Bytes.Span)}"
-                : $"{row.Line}: {row.Error}"),
+                : $"{row.Place.Number}: {row.Error}"),
         ];
     }
 

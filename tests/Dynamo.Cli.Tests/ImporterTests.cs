@@ -53,6 +53,24 @@ public sealed class ImporterTests
         }
     }
 
+    [Fact]
+    public async Task A_repeated_key_counts_once_across_files()
+    {
+        var importer = new Importer(_ => Task.FromResult(true), inFlight: 3, maxErrors: 1);
+        await importer.RunAsync(Rows("a b b b c"), Assert.Fail);
+        await importer.RunAsync(Rows("d a"), Assert.Fail);
+        var keys = importer.Repeated;
+        Assert.Equal((4, 2, "b", true), (keys.Distinct, keys.Count, $"{keys.First}", keys.IsExact));
+    }
+
+    [Fact]
+    public void Beyond_its_capacity_the_count_of_repeats_is_a_lower_bound()
+    {
+        var keys = new RepeatedKeys(capacity: 100);
+        for (var i = 0; i < 600; i++) keys.Add(new DynamoKey("k", $"bucket-{i % 200}"));
+        Assert.Equal((100, 100, false), (keys.Distinct, keys.Count, keys.IsExact));
+    }
+
     private static IEnumerable<Row> Rows(string keys, int length = 1) =>
-        keys.Split(' ').Select((key, i) => new Row(i + 1, length, new KeyRecord(key, []), null));
+        keys.Split(' ').Select((key, i) => new Row(new(i + 1), length, new KeyRecord(key, []), null));
 }

@@ -49,7 +49,8 @@ public sealed partial class DataCommandsTests
             $$"""{"key":"k","type":"register","value":"{{new string('x', 2 << 20)}}"}""",
         ];
         var ran = await nodes.Cli.RunOnAsync(lines, "import", "--bucket", "piped", "--ttl", "1h");
-        Assert.Equal((2, "records: 2 imported, 1 expired, 2 failed\n"), (ran.Status, ran.Output));
+        Assert.Equal(2, ran.Status);
+        Assert.StartsWith("records: 2 imported, 1 expired, 2 failed\nkeys: 1 of 1 occurred more than once", ran.Output);
         Assert.Matches("standard input: line 2: invalid JSON(?s).*line 5: .*value-bytes", ran.Errors);
         var got = await nodes.Cli.RunAsync("get", "k", "--bucket", "piped", "--timeout", "30s");
         Assert.Matches("^expires in 5[0-9] min", got.Errors);

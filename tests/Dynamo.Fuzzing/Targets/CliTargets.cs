@@ -47,9 +47,9 @@ internal static class CliTargets
         try
         {
             using var text = new TextInput(new MemoryStream(input));
-            var layout = new FileLayout(input.AsSpan().IndexOf("id"u8) < 0 ? null : "id");
+            var layout = new FileLayout(input.AsSpan().IndexOf("id"u8) < 0 ? [] : ["id"]);
             var rows = new RecordReader(text, layout, _ => { }).Read().ToList();
-            return () => Target.Demand(rows.DistinctBy(row => row.Line).Count() == rows.Count, "a line number repeats");
+            return () => Target.Demand(rows.DistinctBy(row => row.Place).Count() == rows.Count, "a line number repeats");
         }
         catch (InvalidDataException)
         {
@@ -60,6 +60,8 @@ internal static class CliTargets
         """{"key":{"base64":"/w=="},"value":"v","expires":"2030-01-01T00:00:00Z","siblings":[{"value":""}]}""",
         """{"bucket":"b","key":"k","type":"map","value":[{"field":"f","type":"set","value":["a"]}]}""",
         "bucket,key,value,type,contentType,contentEncoding,expires,siblings\nb,base64:/w==,'1,counter,,,,[]\n",
+        """[{"id":{"$oid":"a1"}},{"id":{"$binary":{"base64":"AA==","subType":"04"}}}]""", "{\n\"id\":1}{\"id\":2}",
+        """{"Item":{"id":{"N":"1"},"m":{"M":{"l":{"L":[{"NS":["2"]},{"NULL":true}]}}}}}""", "key,value\n'1,'a",
         "title\r\nid;name\r\n1;\"a\"\"b\"\r\n", "{\"id\":1}\n{\"id\":\"\\ud83d\\ude00\"}",
     }.Select(ByteNotes.Text))
     {

@@ -1,0 +1,35 @@
+namespace Dynamo.Cli.Bulk;
+
+/// <summary>How to interpret an import file.</summary>
+/// <param name="Key">The columns or JSON paths of the key's parts; none for the export format.</param>
+internal sealed record FileLayout(params string[] Key)
+{
+    public const string DefaultSeparator = ":";
+
+    public string KeySeparator { get; init; } = DefaultSeparator;
+
+    /// <summary>The column or JSON path of the value; null for the whole record as JSON.</summary>
+    public string? Value { get; init; }
+
+    /// <summary>Detected if null, as are <see cref="Delimiter"/> and <see cref="HeaderLine"/>.</summary>
+    public string? Format { get; init; }
+
+    public string? Delimiter { get; init; }
+
+    public int? HeaderLine { get; init; }
+
+    public bool IsExport => Key.Length == 0;
+
+    /// <param name="field">Looks up one part of the key in a record.</param>
+    /// <exception cref="BadRecordException">Other parts could give the same key, as (a:b, c) and (a, b:c).</exception>
+    public string JoinKey(Func<string, string> field)
+    {
+        var parts = Key.Select(field).ToArray();
+        for (var i = 0; i < parts.Length - 1; i++)
+        {
+            if ((parts[i] + KeySeparator).IndexOf(KeySeparator, StringComparison.Ordinal) < parts[i].Length)
+                throw new BadRecordException($"\"{Key[i]}\" contains '{KeySeparator}': choose another --key-separator");
+        }
+        return parts.All(string.IsNullOrEmpty) ? "" : string.Join(KeySeparator, parts);
+    }
+}
