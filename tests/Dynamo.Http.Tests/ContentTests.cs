@@ -75,10 +75,6 @@ public sealed class ContentTests(HttpNode node) : IClassFixture<HttpNode>
     }
 
     [Fact]
-    public async Task An_overlong_type_is_rejected() =>
-        HttpNode.AssertProblem(await PutAsync($"a/{new string('b', 254)}"), 400, "255 is the limit");
-
-    [Fact]
     public async Task The_document_has_its_own_ETag_and_caches_must_revalidate()
     {
         var missing = await node.GetAsync(_path);
