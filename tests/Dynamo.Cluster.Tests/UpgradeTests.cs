@@ -38,7 +38,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
             _dynamo.Program = after;
             Cli.Signal(_dynamo.Processes()[node], "TERM");
             // Until it has ended there is nothing to start.
-            await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("up", "--detach", "--engine", "rocksdb")).Status == 0, Limit);
+            await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("up", "--detach")).Status == 0, Limit);
             versions.Add(await VersionsAsync());
             await load.GoesOnAsync(Limit);
             // Half-way, the commands of both versions serve both kinds of node.
@@ -58,20 +58,33 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         Assert.Empty(load.Failures);
         Assert.Empty(await load.LostAsync());
         await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit);
-        // The way back: the release refuses the converted folder, and is refilled by the upgraded nodes.
+        // Rollback: the release opens the store of a crashed upgraded node.
         _dynamo.Program = before;
-        var record = Path.Combine(_dynamo.Folder, ".dynamo", "cluster.json");
-        await File.WriteAllTextAsync(record, (await File.ReadAllTextAsync(record)).Replace("rocksdb", "sqlite"));
-        Cli.Signal(_dynamo.Processes()[0], "KILL");
-        await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("up", "--detach")).Errors.Contains("has form 5"), Limit);
-        Directory.Delete(Path.Combine(_dynamo.Folder, ".dynamo", "data", "n1"), recursive: true);
-        await DoneAsync("up", "--detach");
-        await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit);
-        Assert.Empty(await load.LostAsync());
+        await CrashAndRestartAsync(0);
+        await VerifyAsync(load);
+        // A node of the release that starts empty is refilled by the upgraded nodes.
+        await CrashAndRestartAsync(1, losesStore: true);
+        await VerifyAsync(load);
+        Assert.Equal(versions[0].Split(' ')[..2], (await VersionsAsync()).Split(' ')[..2]);
 
         // What the versions do not understand of each other is in the nodes' logs.
         foreach (var log in Directory.GetFiles(Path.Combine(_dynamo.Folder, ".dynamo"), "*.log"))
             Assert.DoesNotContain(await File.ReadAllLinesAsync(log), line => line.Contains("manifest", StringComparison.Ordinal) || line.StartsWith("[ERROR]", StringComparison.Ordinal));
+    }
+
+    private async Task CrashAndRestartAsync(int node, bool losesStore = false)
+    {
+        Cli.Signal(_dynamo.Processes()[node], "KILL");
+        // A rename is atomic, so it is safe while the process is still dying.
+        var store = Path.Combine(_dynamo.Folder, ".dynamo", "data", $"n{node + 1}");
+        if (losesStore) Directory.Move(store, $"{store}.lost");
+        await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("up", "--detach")).Status == 0, Limit);
+    }
+
+    private async Task VerifyAsync(UpgradeLoad load)
+    {
+        await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit);
+        Assert.Empty(await load.LostAsync());
     }
 
     private async Task<string> VersionsAsync()

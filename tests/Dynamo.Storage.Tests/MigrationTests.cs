@@ -12,7 +12,7 @@ public sealed class MigrationTests : IDisposable
     private const string Clean = "e485c56/store.tar.gz";
     private readonly StoreFolder _folder = new();
 
-    public static TheoryData<string> Kept => [.. Versions.Stores];
+    public static TheoryData<string> Kept => [.. Versions.LegacyStores];
 
     public void Dispose() => _folder.Dispose();
 

@@ -18,6 +18,10 @@ internal static class Versions
             .Select(file => Path.GetRelativePath(Folder(), file)).Order(StringComparer.Ordinal),
     ];
 
+    /// <summary>The stores of formats 2 to 4, which a node converts at startup.</summary>
+    public static IEnumerable<string> LegacyStores => Stores.Where(store =>
+        Path.GetDirectoryName(store) is "4813cbe" or "v0.1.0" or "v0.2.0" or "v0.3.0" or "e485c56");
+
     /// <summary>The version whose files `tests/Versions/write` asks for.</summary>
     public static string? ToWrite => Environment.GetEnvironmentVariable("DYNAMO_WRITE_VERSION") is { Length: > 0 } version ? version : null;
 
