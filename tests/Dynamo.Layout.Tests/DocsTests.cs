@@ -54,6 +54,19 @@ public sealed partial class DocsTests
         Assert.DoesNotContain(pages, page => !index.Contains($"(docs/{page})", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Troubleshooting_quotes_messages_that_exist()
+    {
+        var code = string.Concat(Directory.EnumerateDirectories(Repository.At("."), "Dynamo.*")
+            .SelectMany(project => Directory.EnumerateFiles(project, "*.cs", SearchOption.AllDirectories))
+            .Select(File.ReadAllText));
+        var quoted = File.ReadLines(Repository.At("docs/troubleshooting.md")).Where(line => line.StartsWith('|'))
+            .SelectMany(row => row.Split('|')[1].Split('`').Where((_, i) => i % 2 == 1))
+            .SelectMany(message => message.Split('…', StringSplitOptions.TrimEntries)).ToArray();
+        Assert.NotEmpty(quoted);
+        Assert.DoesNotContain(quoted, text => !code.Contains(text, StringComparison.Ordinal));
+    }
+
     private static IEnumerable<string> TestsNamedIn(string page) =>
         TestClass().Matches(File.ReadAllText(Repository.At(page))).Select(m => m.Value);
 
