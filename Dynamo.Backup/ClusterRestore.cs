@@ -1,53 +1,77 @@
-using System.Runtime.CompilerServices;
+using System.Collections.Immutable;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Nodes;
+using Dynamo.Backup.Restore;
 using Dynamo.Backup.Targets;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
-using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
-using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 using Dynamo.Protocol;
 
 namespace Dynamo.Backup;
 
-/// <summary>A backup that was restored.</summary>
+/// <summary>A backup that was restored, or the forecast of a dry run.</summary>
+/// <param name="Records">The selected keys of the backup, whatever their outcome.</param>
 /// <param name="Behind">Nodes that have not stored all that they should; anti-entropy brings them the rest.</param>
-public sealed record RestoreReport(string Name, Manifest Backup, long Records, IReadOnlyCollection<NodeId> Behind);
+public sealed record RestoreReport(string Name, Manifest Backup, long Records, IReadOnlyCollection<NodeId> Behind)
+{
+    /// <summary>The number of keys with each outcome.</summary>
+    public IReadOnlyDictionary<RestoreOutcome, long> Outcomes { get; init; } = ImmutableDictionary<RestoreOutcome, long>.Empty;
+
+    /// <summary>Buckets that took their options from the backup.</summary>
+    public IReadOnlyList<string> OptionsSet { get; init; } = [];
+
+    /// <summary>Buckets that have other options in the backup, and kept those of the cluster.</summary>
+    public IReadOnlyList<string> OptionsKept { get; init; } = [];
+}
 
 /// <summary>
-/// Restores a backup into a running cluster of any shape. Every record is merged in by the rules of versions, under the dots that it had, so a second restore changes
-/// nothing, and one that was stopped is simply begun again.
+/// Restores a backup into a running cluster of any shape. A first pass verifies the backup and compares options and
+/// limits, and a second pass writes. A restore is idempotent, so an interrupted one is resumed by running it again.
 /// </summary>
 /// <param name="contact">The node to ask for the members.</param>
 /// <param name="timeout">How long to wait for each answer.</param>
-/// <param name="merges">Accepts a cluster that has data. It has forgotten deletes, but for the latest, and a backup from before them brings the keys back.</param>
+/// <param name="merges">Lets a whole backup merge into a cluster with data. Keys with reaped tombstones return.</param>
 public sealed class ClusterRestore(
     DynamoAdmin admin, NodeAddress contact, IBackupTarget target, TimeSpan timeout, bool merges, IProgress<BackupProgress>? progress, CancellationToken cancellation)
 {
-    private const int BatchBytes = 512 << 10;
     private const int BatchesAtOnce = 4;
-    private long _records;
 
     /// <param name="name">The backup's name.</param>
-    /// <exception cref="BackupException">The backup is damaged, or the cluster cannot take it. Unless some of its nodes stopped storing, nothing was written.</exception>
-    public async Task<RestoreReport> RunAsync(string name)
-    {
-        await using var use = await MarkAsync();
-        var catalog = new BackupCatalog(target);
-        var backup = await catalog.ReadAsync(name, cancellation);
-        await CheckClusterAsync(backup);
-        if (await catalog.CheckAsync(backup, progress, cancellation) is [var (part, reason), ..] bad)
-            throw new BackupException($"the backup {name} is damaged, and nothing was restored: the part {part.Hash} of partition {part.Partition}: {reason}{(bad.Count > 1 ? $"; and {bad.Count - 1} more" : "")}");
-        await SetBucketsAsync(backup);
+    /// <exception cref="BackupException">The backup is damaged, or the cluster cannot take it. Unless nodes or the target failed midway, nothing was written.</exception>
+    public Task<RestoreReport> RunAsync(string name) => RunAsync(name, new RestoreOptions());
 
-        var cluster = await admin.DirectoryAsync(contact, timeout, cancellation);
-        var replicas = new ReplicaWriter(admin.Nodes, cluster, timeout, cancellation);
-        var limits = new ParallelOptions { MaxDegreeOfParallelism = BatchesAtOnce, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(BatchesAsync(backup, cluster), limits, async (batch, _) => await replicas.WriteAsync(batch));
-        return new RestoreReport(name, backup, _records, replicas.Behind);
+    /// <inheritdoc cref="RunAsync(string)"/>
+    /// <exception cref="ArgumentException">The options are invalid.</exception>
+    public async Task<RestoreReport> RunAsync(string name, RestoreOptions options)
+    {
+        if (options.WhyInvalid() is { } invalid) throw new ArgumentException(invalid, nameof(options));
+        await using var use = await MarkAsync();
+        var backup = await new BackupCatalog(target).ReadAsync(name, cancellation);
+        var limits = (await CheckClusterAsync(options)).Limits;
+        var survey = await SurveyAsync(name, backup, options, limits);
+
+        // The cluster is inspected after the survey, which may take long.
+        var contents = await ClusterContents.ReadAsync(admin, contact, timeout, cancellation);
+        var plan = BucketPlan.Of(backup, survey.Buckets, await DirectoryAsync(), contents.Buckets, options);
+        options.Approve?.Invoke(plan.Adopted);
+        if (!options.IsDryRun)
+            foreach (var (bucket, own) in plan.Adopted) await admin.SetBucketAsync(contact, bucket, own, timeout, cancellation);
+
+        var reader = options.Bucket is null && contents.Buckets is { Count: 0 } ? null
+            : new LiveRecords(admin.Nodes, contents.Down, timeout, cancellation);
+        var resume = options.Bucket is null ? "Resume the restore with --merge" : "Run the restore again";
+        var writer = new ReplicaWriter(admin.Nodes, contents.Down, resume, timeout, cancellation);
+        var restorer = new RecordRestorer(options, survey, reader, writer);
+        await RestoreAsync(name, backup, options, restorer);
+        return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
+        {
+            Outcomes = restorer.Outcomes,
+            OptionsSet = [.. plan.Adopted.Keys],
+            OptionsKept = plan.Kept,
+        };
     }
 
     // A target that can only be read can be restored from.
@@ -63,62 +87,59 @@ public sealed class ClusterRestore(
         }
     }
 
-    private async Task CheckClusterAsync(Manifest backup)
+    private async Task<ClusterDirectory> CheckClusterAsync(RestoreOptions options)
     {
-        var cluster = await admin.DirectoryAsync(contact, timeout, cancellation);
+        var cluster = await DirectoryAsync();
         if (cluster.State.Ring.Serving.IsNone) throw new BackupException($"the cluster {cluster.ClusterName} has no ring yet: wait until its founders have met");
-        foreach (var (bucket, wanted) in backup.Buckets.Append(KeyValuePair.Create("", backup.Defaults)))
-        {
-            var found = bucket.Length == 0 ? cluster.Defaults : cluster.State.Buckets.GetValueOrDefault(bucket)?.Options;
-            if (found is null || found.Conflicts == wanted.Conflicts) continue;
-            var where = bucket.Length == 0 ? "by default (dynamo.bucket.conflicts)" : $"in the bucket {bucket}";
-            throw new BackupException($"conflicts = {ConflictWords.Of(wanted.Conflicts)} in the backup and {ConflictWords.Of(found.Conflicts)} in this cluster, {where}: make them match first, or siblings would be lost");
-        }
+        if (merges || options.Bucket is not null) return cluster;
         var (_, statuses) = await admin.Nodes.StatusesAsync(cluster, timeout, cancellation);
         var keys = statuses.Max(s => s?.Keys ?? 0);
-        if (keys > 0 && !merges)
-            throw new BackupException($"the cluster {cluster.ClusterName} has data ({keys} keys on one node): use --merge to resume a restore or merge into it; keys deleted since the backup may reappear");
+        return keys == 0 ? cluster : throw new BackupException(
+            $"the cluster {cluster.ClusterName} has data ({keys} keys on one node): use --bucket to undo deletes, or "
+            + "--merge to resume a restore or merge into it; keys deleted since the backup may reappear");
     }
 
-    // A bucket that the cluster has options for keeps them.
-    private async Task SetBucketsAsync(Manifest backup)
+    private async Task<BackupSurvey> SurveyAsync(string name, Manifest backup, RestoreOptions options, RequestLimits limits)
     {
-        var cluster = await admin.ClusterAsync(contact, timeout, cancellation);
-        foreach (var (bucket, options) in backup.Buckets)
-            if (cluster.Bucket(bucket).Version == 0) await admin.SetBucketAsync(contact, bucket, options, timeout, cancellation);
-    }
-
-    private async IAsyncEnumerable<IReadOnlyList<BackupItem>> BatchesAsync(
-        Manifest backup, ClusterDirectory cluster, [EnumeratorCancellation] CancellationToken stop = default)
-    {
-        var (batch, room, done) = (new List<BackupItem>(), new ByteBudget(BatchBytes), 0L);
-        foreach (var partition in backup.Parts.GroupBy(p => p.Partition))
+        var survey = new BackupSurvey(limits, TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
+        try
         {
-            // All that is known of a key goes out together: a tombstone must not be restored, and reaped, long before the value that it deletes.
-            var copies = partition.DistinctBy(p => p.Hash).Select(p => ItemsAsync(p, stop)).ToArray();
-            await foreach (var (key, whole) in ReplicaMerge.Of(copies, k => cluster.State.ModeOf(k, cluster.Defaults)).WithCancellation(stop))
-            {
-                _records++;
-                foreach (var set in SetSlices.Of(whole, BackupItem.SliceBytes))
-                {
-                    if (!room.TryTake(set.Bytes + key.Encoded.Length))
-                    {
-                        yield return batch;
-                        (batch, room) = ([], new ByteBudget(BatchBytes));
-                        room.TryTake(set.Bytes + key.Encoded.Length);
-                    }
-                    batch.Add(new BackupItem(key, set));
-                }
-            }
-            done += partition.Sum(p => p.Bytes);
-            progress?.Report(new BackupProgress("restoring", (double)done / backup.Bytes, done));
+            await foreach (var item in RecordsAsync(backup, options, "checking the backup")) survey.Add(item);
         }
-        if (batch.Count > 0) yield return batch;
+        catch (MalformedBytesException e)
+        {
+            throw new BackupException($"the backup {name} is damaged, and nothing was restored: {e.Message}", e);
+        }
+        if (survey.Excesses.Any())
+            throw new BackupException($"nothing was restored: {string.Join("; ", survey.Excesses)}. Raise the cluster's limits first");
+        return options.Bucket is null || survey.HasValues ? survey : throw new BackupException(
+            $"the backup {name} has no keys{(options.Prefix.IsEmpty ? "" : " with this prefix")} in the bucket "
+            + $"{options.Bucket}: check the spelling, or choose an older backup with --backup");
     }
 
-    private async IAsyncEnumerable<BackupItem> ItemsAsync(ManifestPart part, [EnumeratorCancellation] CancellationToken stop)
+    private async Task RestoreAsync(string name, Manifest backup, RestoreOptions options, RecordRestorer restorer)
     {
-        await using var file = await target.OpenAsync(BackupCatalog.Parts, part.Hash, stop);
-        await foreach (var item in PartReader.ItemsAsync(file, stop)) yield return item;
+        // Undeleting follows ring changes: a former owner would report live keys as absent.
+        var fixedRing = options.Bucket is null ? await DirectoryAsync() : null;
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = BatchesAtOnce, CancellationToken = cancellation };
+        try
+        {
+            await Parallel.ForEachAsync(
+                Batches.OfAsync(RecordsAsync(backup, options, options.IsDryRun ? "comparing" : "restoring")), parallel,
+                async (batch, _) => await restorer.RestoreAsync(fixedRing ?? await DirectoryAsync(), batch));
+        }
+        catch (MalformedBytesException e)
+        {
+            throw new BackupException($"the backup {name} was damaged during the restore: {e.Message}", e);
+        }
     }
+
+    private IAsyncEnumerable<BackupItem> RecordsAsync(Manifest backup, RestoreOptions options, string step)
+    {
+        double total = backup.Bytes;
+        return new BackupRecords(target, backup, options)
+            .ReadAsync(done => progress?.Report(new BackupProgress(step, done / total, done)), cancellation);
+    }
+
+    private Task<ClusterDirectory> DirectoryAsync() => admin.DirectoryAsync(contact, timeout, cancellation);
 }

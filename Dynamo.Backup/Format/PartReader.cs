@@ -29,9 +29,12 @@ internal static class PartReader
         }
     }
 
+    /// <param name="hash">Verified after the last item, if given.</param>
     /// <exception cref="MalformedBytesException">The file is damaged.</exception>
-    public static async IAsyncEnumerable<BackupItem> ItemsAsync(Stream file, [EnumeratorCancellation] CancellationToken cancellation = default)
+    public static async IAsyncEnumerable<BackupItem> ItemsAsync(
+        Stream file, string? hash = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
+        using var found = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var pipe = PipeReader.Create(Open(file), new StreamPipeReaderOptions(bufferSize: 64 << 10));
         try
         {
@@ -40,10 +43,13 @@ internal static class PartReader
                 var read = await ReadAsync(pipe, cancellation);
                 var left = read.Buffer;
                 while (TryTake(ref left) is { } item) yield return BackupItem.Read(item);
+                foreach (var taken in read.Buffer.Slice(0, left.Start)) found.AppendData(taken.Span);
                 if (read.IsCompleted && !left.IsEmpty) throw new MalformedBytesException("the part is truncated");
                 if (read.IsCompleted) break;
                 pipe.AdvanceTo(left.Start, left.End);
             }
+            if (hash is not null && Convert.ToHexStringLower(found.GetHashAndReset()) != hash)
+                throw new MalformedBytesException("checksum mismatch");
         }
         finally
         {

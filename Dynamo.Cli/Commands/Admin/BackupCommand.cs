@@ -11,6 +11,8 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin backup`.</summary>
 internal static class BackupCommand
 {
+    public const string Incomplete = "the backup is incomplete: it may lack acknowledged writes";
+
     public static Argument<string> Target() => new("target") { Description = "A directory or s3://bucket/prefix. S3 uses AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID and the other AWS settings." };
 
     public static Option<string?> Name(string description) => new("--backup") { Description = description };
@@ -18,7 +20,7 @@ internal static class BackupCommand
     public static Command Create()
     {
         var target = Target();
-        var partial = CommandLine.Flag("--partial", "Back up even if unreachable nodes may hold the only copies of some writes.");
+        var partial = CommandLine.Flag("--partial", "Accept an incomplete backup if too many replicas are unreachable, damaged or refilling.");
         var list = CommandLine.Flag("--list", "List the backups in the target.");
         var verify = CommandLine.Flag("--verify", "Check a backup's integrity; exits 1 if it is corrupt.");
         var name = Name("With --verify: the backup's name. Default: the newest.");
@@ -92,9 +94,9 @@ internal static class BackupCommand
             if (bad == 0) Console.Out.WriteLine("there is no backup in the target");
             return status;
         }
-        var table = Tables.New(("backup", false), ("cluster", false), ("taken", false), ("records", true), ("bytes", true), ("missing nodes", false));
+        var table = Tables.New(("backup", false), ("cluster", false), ("taken", false), ("records", true), ("bytes", true), ("missing nodes", false), ("state", false));
         foreach (var (name, backup) in all)
-            table.Add(name, backup.Cluster, $"{backup.Taken:yyyy-MM-dd HH:mm:ss}Z", $"{backup.Records}", Human.Bytes(backup.Bytes), string.Join(", ", backup.Missing));
+            table.Add(name, backup.Cluster, $"{backup.Taken:yyyy-MM-dd HH:mm:ss}Z", $"{backup.Records}", Human.Bytes(backup.Bytes), string.Join(", ", backup.Missing), backup.MayLackWrites ? "incomplete" : "complete");
         Tables.Print(table);
         return status;
     }
@@ -117,6 +119,7 @@ internal static class BackupCommand
         else
         {
             foreach (var (part, reason) in bad) Console.Out.WriteLine($"part {part.Hash} of partition {part.Partition}: {reason}");
+            if (backup.MayLackWrites) Console.Out.WriteLine(Incomplete);
             Console.Out.WriteLine(bad.Count == 0 ? $"backup {name} is undamaged: {backup.Records} records, {Human.Bytes(backup.Bytes)}" : $"backup {name} is damaged: make a new backup");
         }
         return bad.Count == 0 ? ExitCodes.Done : 1;
@@ -126,7 +129,7 @@ internal static class BackupCommand
     {
         var backup = report.Backup;
         foreach (var (node, reason) in report.Lost.OrderBy(l => l.Key)) Console.Out.WriteLine($"without node {node}: {reason}");
-        if (backup.MayLackWrites) Console.Out.WriteLine("acknowledged writes that only these nodes had are not in the backup");
+        if (backup.MayLackWrites) Console.Out.WriteLine(Incomplete);
         if (report.Unreadable > 0) Console.Out.WriteLine($"{report.Unreadable} damaged records were skipped; 'dynamo admin verify' compares the replicas");
         Console.Out.WriteLine($"backup {report.Name}: {backup.Records} records, {Human.Bytes(backup.Bytes)} in {backup.Parts.Count} parts, of which {report.NewParts} are new");
     }

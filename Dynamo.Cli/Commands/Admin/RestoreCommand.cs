@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Text;
 using Dynamo.Backup;
+using Dynamo.Backup.Restore;
 using Dynamo.Backup.Targets;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
@@ -10,43 +12,91 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin restore`.</summary>
 internal static class RestoreCommand
 {
+    private static readonly (RestoreOutcome Outcome, string Field, string Text)[] OtherOutcomes =
+    [
+        (RestoreOutcome.Present, "present", "already have the backup's values"),
+        (RestoreOutcome.LostToValue, "lostToValue", "keep their current values; --bucket with --into copies the backup's"),
+        (RestoreOutcome.LostToDelete, "lostToDelete", "stay deleted, as the deletes are newer; --bucket brings them back"),
+        (RestoreOutcome.Expired, "expired", "have expired"),
+        (RestoreOutcome.Tombstone, "tombstones", "are deleted in the backup"),
+        (RestoreOutcome.Removed, "removed", "lose their values to newer deletes in the backup"),
+    ];
+
     public static Command Create()
     {
         var target = BackupCommand.Target();
         var name = BackupCommand.Name("The backup's name. Default: the newest.");
         var merge = CommandLine.Flag("--merge", "Merge into a non-empty cluster. Keys deleted since the backup may reappear.");
+        var bucket = new Option<string?>("--bucket") { Description = "Bring back this bucket's deleted keys. Live keys stay." };
+        var prefix = new Option<string?>("--prefix") { Description = "With --bucket: only keys that begin with this text." };
+        var into = new Option<string?>("--into") { Description = "With --bucket: write to this bucket instead." };
+        var dryRun = CommandLine.Flag("--dry-run", "Check and count, but write nothing.");
         var confirm = new Confirmation();
-        return AdminCall.Make(new Command("restore", "Restores a backup into a running cluster of any size.") { target, name, merge, confirm.Yes }, async call =>
+        var command = new Command("restore", "Restores a backup into a running cluster of any size.")
         {
+            target, name, merge, bucket, prefix, into, dryRun, confirm.Yes,
+        };
+        return AdminCall.Make(command, async call =>
+        {
+            var options = new RestoreOptions
+            {
+                Bucket = call.Get(bucket),
+                Prefix = Encoding.UTF8.GetBytes(call.Get(prefix) ?? ""),
+                Into = call.Get(into),
+                IsDryRun = call.Get(dryRun),
+            };
+            if (options.WhyInvalid() is { } invalid) throw new UsageException(invalid);
+            if (call.Get(merge) && options.Bucket is not null) throw new UsageException("--bucket and --merge cannot be combined");
             using var files = BackupTargets.Open(call.Get(target)!);
             var backup = await BackupCommand.FindAsync(call, new BackupCatalog(files), call.Get(name));
             var (contact, cluster) = await call.FindAsync();
-            // Buckets that already have options in this cluster keep them.
-            var adopted = (await new BackupCatalog(files).ReadAsync(backup, call.Cancellation)).Buckets
-                .Where(b => cluster.Bucket(b.Key).Version == 0).Select(b => ((string?)b.Key, b.Value.Quorum));
-            confirm.Require(call, cluster.ShortfallOf(adopted), "Set lower quorums with 'dynamo admin bucket' first");
+            options = options with
+            {
+                Approve = adopted => confirm.Require(
+                    call, cluster.ShortfallOf(adopted.Select(b => ((string?)b.Key, b.Value.Quorum))),
+                    "Set lower quorums with 'dynamo admin bucket' first"),
+            };
             RestoreReport report;
             using (var progress = new ProgressLines())
-                report = await new ClusterRestore(call.Admin, contact, files, call.Timeout, call.Get(merge), progress, call.Cancellation).RunAsync(backup);
-            if (call.IsJson) PrintJson(report);
-            else Print(report);
+            {
+                var restore = new ClusterRestore(call.Admin, contact, files, call.Timeout, call.Get(merge), progress, call.Cancellation);
+                report = await restore.RunAsync(backup, options);
+            }
+            if (call.IsJson) PrintJson(report, options.IsDryRun);
+            else Print(report, options.IsDryRun);
             return ExitCodes.Done;
         });
     }
 
-    private static void Print(RestoreReport report)
+    private static void Print(RestoreReport report, bool isDryRun)
     {
-        if (report.Behind.Count > 0) Console.Out.WriteLine($"incomplete on {string.Join(", ", report.Behind)}; anti-entropy will repair them");
-        if (report.Backup.MayLackWrites) Console.Out.WriteLine($"the backup was made without {string.Join(", ", report.Backup.Missing)}: it may lack acknowledged writes");
-        Console.Out.WriteLine($"restored {report.Records} keys of the cluster {report.Backup.Cluster} from the backup {report.Name}");
+        Line($"{(isDryRun ? "would restore" : "restored")} {report.Outcomes[RestoreOutcome.Restored]} keys of the "
+            + $"cluster {report.Backup.Cluster} from the backup {report.Name}");
+        foreach (var (outcome, _, text) in OtherOutcomes)
+            if (report.Outcomes[outcome] is > 0 and var keys) Line($"{keys} keys {text}");
+        foreach (var bucket in report.OptionsSet) Line($"the bucket '{bucket}' takes its options from the backup");
+        foreach (var bucket in report.OptionsKept) Line($"the bucket '{bucket}' keeps its options; the backup's differ");
+        if (report.Behind.Count > 0) Line($"incomplete on {string.Join(", ", report.Behind)}; anti-entropy will repair them");
+        if (report.Backup.MayLackWrites) Line(BackupCommand.Incomplete);
+
+        static void Line(string text) => Console.Out.WriteLine(TerminalText.Line(text));
     }
 
-    private static void PrintJson(RestoreReport report) => JsonLine.Print(json =>
+    private static void PrintJson(RestoreReport report, bool isDryRun) => JsonLine.Print(json =>
     {
         json.WriteString("backup", report.Name);
         json.WriteString("cluster", report.Backup.Cluster);
         json.WriteNumber("keys", report.Records);
         json.WriteNodes("behind", report.Behind);
         json.WriteBoolean("mayLackWrites", report.Backup.MayLackWrites);
+        json.WriteBoolean("dryRun", isDryRun);
+        json.WriteNumber("restored", report.Outcomes[RestoreOutcome.Restored]);
+        foreach (var (outcome, field, _) in OtherOutcomes) json.WriteNumber(field, report.Outcomes[outcome]);
+        foreach (var (field, buckets) in new[] { ("optionsSet", report.OptionsSet), ("optionsKept", report.OptionsKept) })
+        {
+            json.WriteStartArray(field);
+            foreach (var bucket in buckets) json.WriteStringValue(bucket);
+            json.WriteEndArray();
+        }
     });
 }

@@ -1,0 +1,23 @@
+using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Backup.Nodes;
+
+/// <summary>The buckets in use, according to the nodes' counters.</summary>
+/// <param name="Buckets">Buckets with values or tombstones; null: the nodes that are down may hide one.</param>
+/// <param name="Down">Nodes that did not respond.</param>
+internal sealed record ClusterContents(IReadOnlySet<string>? Buckets, IReadOnlyList<NodeId> Down)
+{
+    public static async Task<ClusterContents> ReadAsync(
+        DynamoAdmin admin, NodeAddress contact, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var cluster = await admin.ClusterAsync(contact, timeout, cancellation);
+        var members = cluster.Present.Where(member => member.Status != MemberState.Joining).ToArray();
+        var sizes = await Task.WhenAll(members.Select(member =>
+            NodeQuestions.MaybeAsync(() => admin.BucketSizesAsync(member, timeout, cancellation))));
+        NodeId[] down = [.. members.Where((_, i) => sizes[i] is null).Select(member => member.Id)];
+        var used = sizes.SelectMany(node => node ?? []).Where(size => size.Bytes > 0).Select(size => size.Bucket);
+        return new(down.Length < cluster.Defaults.Quorum.W ? used.ToHashSet(StringComparer.Ordinal) : null, down);
+    }
+}

@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using Dynamo.Client;
+using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
+using Dynamo.Protocol;
+
+namespace Dynamo.Backup.Nodes;
+
+/// <summary>A key's merged set, from the primaries that responded.</summary>
+/// <param name="Needed">The responses that overlap every write quorum of primaries.</param>
+internal readonly record struct LiveRecord(VersionSet Set, int Responses, int Needed);
+
+/// <summary>Reads version sets from all primaries. A get would hide their tombstones and timestamps.</summary>
+/// <param name="down">Nodes that are known not to respond.</param>
+internal sealed class LiveRecords(
+    NodeQuestions nodes, IEnumerable<NodeId> down, TimeSpan timeout, CancellationToken cancellation)
+{
+    private readonly ConcurrentDictionary<NodeId, bool> _down = new(down.Select(n => KeyValuePair.Create(n, true)));
+
+    public async Task<LiveRecord[]> ReadAsync(ClusterDirectory cluster, StorageKey[] keys, bool needsQuorum)
+    {
+        var placement = new Placement(cluster, keys);
+        var records = keys.Select((_, i) => new LiveRecord(VersionSet.Empty, 0, placement.ReadQuorum(i))).ToArray();
+        var members = placement.Nodes.Select(node => cluster.State.Members.GetValueOrDefault(node)).OfType<Member>();
+        var byDown = members.Where(member => !member.IsGone).ToLookup(member => _down.ContainsKey(member.Id));
+        await AddAsync(byDown[false]);
+        // Asking a node that is down costs a timeout, so it is the last resort.
+        if (needsQuorum && records.Any(record => record.Responses < record.Needed)) await AddAsync(byDown[true]);
+        return records;
+
+        async Task AddAsync(IEnumerable<Member> replicas)
+        {
+            var responses = await Task.WhenAll(replicas.Select(async member =>
+            {
+                var indexes = placement.KeysOf(member.Id);
+                return indexes.Zip(await ReadAsync(member, [.. indexes.Select(i => keys[i])]));
+            }));
+            foreach (var (i, set) in responses.SelectMany(response => response))
+            {
+                if (set is null) continue;
+                var merged = records[i].Set.Merge(set, cluster.State.ModeOf(keys[i], cluster.Defaults));
+                records[i] = records[i] with { Set = merged, Responses = records[i].Responses + 1 };
+            }
+        }
+    }
+
+    /// <returns>Null for each record that the node did not deliver.</returns>
+    private async Task<VersionSet?[]> ReadAsync(Member node, StorageKey[] keys)
+    {
+        var sets = new VersionSet?[keys.Length];
+        var pending = new Queue<int>(Enumerable.Range(0, keys.Length));
+        try
+        {
+            // Sets that do not fit the response are requested again, in batches near the size that did fit.
+            for (var size = keys.Length; pending.Count > 0;)
+            {
+                int[] asked = [.. Enumerable.Range(0, Math.Min(size, pending.Count)).Select(_ => pending.Dequeue())];
+                var request = new ReadBatch([.. asked.Select(i => new ReadItem(keys[i], null, DigestOnly: false))]);
+                var answers = (await AskAsync<ReadAnswers>(node, request)).Answers;
+                var fitted = answers.Count(answer => answer.Set is not null);
+                foreach (var (i, answer) in asked.Zip(answers).Where(pair => !pair.Second.IsFailed))
+                {
+                    if (answer.Set is null && fitted > 0) pending.Enqueue(i);
+                    else sets[i] = answer.Set ?? await ReadSlicesAsync(node, keys[i]);
+                }
+                size = fitted + 1;
+            }
+            _down.TryRemove(node.Id, out _);
+        }
+        catch (DynamoUnavailableException)
+        {
+            _down[node.Id] = true;
+        }
+        return sets;
+    }
+
+    private async Task<VersionSet?> ReadSlicesAsync(Member node, StorageKey key)
+    {
+        var (whole, last) = (VersionSet.Empty, (Dot?)null);
+        do
+        {
+            var slice = await AskAsync<SetSlice>(node, new SliceRequest(key, null, last));
+            if (slice.Set is null) return null;
+            (whole, last) = (whole.Merge(slice.Set), slice.Last);
+        }
+        while (last is not null);
+        return whole;
+    }
+
+    private Task<T> AskAsync<T>(Member node, IWireMessage request) =>
+        nodes.AskAsync<T>(node, NodePaths.Replica, request, timeout, cancellation);
+}

@@ -1,0 +1,50 @@
+using Dynamo.Backup.Format;
+using Dynamo.Core.Buckets;
+using Dynamo.Protocol;
+
+namespace Dynamo.Backup.Restore;
+
+/// <summary>The bucket options of a restore. Only a bucket without data and without options takes the backup's.</summary>
+/// <param name="Adopted">The options to set.</param>
+/// <param name="Kept">Buckets that keep options which differ from their own options in the backup.</param>
+internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Adopted, IReadOnlyList<string> Kept)
+{
+    /// <param name="saved">The buckets with records in the backup.</param>
+    /// <param name="used">The buckets with records in the cluster; null: too few nodes responded to tell.</param>
+    /// <exception cref="BackupException">Conflict modes differ, or options might be set on a bucket in use.</exception>
+    public static BucketPlan Of(
+        Manifest backup, IEnumerable<string> saved, ClusterDirectory cluster, IReadOnlySet<string>? used,
+        RestoreOptions options)
+    {
+        var isWhole = options.Bucket is null;
+        if (isWhole) RequireSameMode(backup.Defaults, cluster.Defaults, "by default (dynamo.bucket.conflicts)");
+        var (adopted, kept) = (new SortedDictionary<string, BucketOptions>(StringComparer.Ordinal), new List<string>());
+        var sources = options.Bucket is { } only ? [only] : backup.Buckets.Keys.Union(saved, StringComparer.Ordinal);
+        foreach (var source in sources.Order(StringComparer.Ordinal))
+        {
+            var (bucket, own) = (options.Into ?? source, backup.Buckets.GetValueOrDefault(source));
+            if (own is not null && !cluster.State.Buckets.ContainsKey(bucket) && !HasData(bucket))
+            {
+                adopted[bucket] = own;
+                continue;
+            }
+            var found = cluster.State.OptionsOf(bucket, cluster.Defaults);
+            // Undeleted values merge with no others, so a bucket that keeps siblings can take them from either mode.
+            if (isWhole || found.Conflicts != ConflictMode.Siblings)
+                RequireSameMode(own ?? backup.Defaults, found, $"in the bucket {bucket}");
+            if (own is not null && own != found) kept.Add(bucket);
+        }
+        return new BucketPlan(adopted, kept);
+
+        bool HasData(string bucket) => used?.Contains(bucket) ?? throw new BackupException(
+            $"too few nodes respond to tell whether the bucket {bucket} has data: start them, or set its options first");
+    }
+
+    private static void RequireSameMode(BucketOptions saved, BucketOptions live, string where)
+    {
+        if (saved.Conflicts == live.Conflicts) return;
+        throw new BackupException(
+            $"conflicts = {ConflictWords.Of(saved.Conflicts)} in the backup and {ConflictWords.Of(live.Conflicts)} in "
+            + $"this cluster, {where}: make them match first, or siblings would be lost");
+    }
+}

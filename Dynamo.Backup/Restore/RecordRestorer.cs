@@ -1,0 +1,56 @@
+using Dynamo.Backup.Format;
+using Dynamo.Backup.Nodes;
+using Dynamo.Core.Backup;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
+using Dynamo.Protocol;
+
+namespace Dynamo.Backup.Restore;
+
+/// <summary>Compares batches of saved records with the cluster, writes them and counts outcomes. Thread-safe.</summary>
+/// <param name="reader">Null: the cluster was empty, so there is nothing to compare with.</param>
+internal sealed class RecordRestorer(RestoreOptions options, BackupSurvey survey, LiveRecords? reader, ReplicaWriter writer)
+{
+    // Bounds memory: the live values may be much larger than the saved ones.
+    private const int KeysPerRead = 256;
+    private readonly long _run = Random.Shared.NextInt64(1, 1L << 56);
+    private readonly long[] _counts = new long[Enum.GetValues<RestoreOutcome>().Length];
+
+    public Dictionary<RestoreOutcome, long> Outcomes =>
+        Enum.GetValues<RestoreOutcome>().ToDictionary(outcome => outcome, outcome => _counts[(int)outcome]);
+
+    /// <exception cref="BackupException">Too few replicas responded.</exception>
+    public async Task RestoreAsync(ClusterDirectory cluster, IReadOnlyList<BackupItem> batch)
+    {
+        var writes = new List<BackupItem>(batch.Count);
+        foreach (var chunk in batch.Chunk(KeysPerRead))
+        {
+            StorageKey[] keys = [.. chunk.Select(saved => options.Destination(saved.Key))];
+            var live = reader is null ? null : await reader.ReadAsync(cluster, keys, options.Bucket is not null);
+            foreach (var (i, key) in keys.Index())
+            {
+                var (outcome, write) = Decide(cluster, chunk[i], key, live?[i] ?? new LiveRecord(VersionSet.Empty, 0, 0));
+                Interlocked.Increment(ref _counts[(int)outcome]);
+                if (write is not null && survey.WithinLimits(new(key, write)) is { } set) writes.Add(new(key, set));
+            }
+        }
+        if (!options.IsDryRun) await writer.WriteAsync(cluster, writes);
+    }
+
+    private KeyRestore Decide(ClusterDirectory cluster, BackupItem saved, StorageKey key, LiveRecord live)
+    {
+        var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+        // A merge is safe without a read quorum, and must work then: it is the remedy for lost replicas.
+        if (options.Bucket is null)
+            return KeyRestore.Merge(saved.Set, live.Set, cluster.State.ModeOf(key, cluster.Defaults), nowMs);
+        if (live.Responses < live.Needed)
+        {
+            throw new BackupException(
+                $"only {live.Responses} of the {live.Needed} replicas needed could tell whether the key {key} has a "
+                + "value: see 'dynamo admin status', then run the restore again");
+        }
+        // The saved clock is the history of the source key, and says nothing about a key of another bucket.
+        var set = key == saved.Key ? saved.Set : new VersionSet(CausalContext.Empty, saved.Set.Siblings);
+        return KeyRestore.Undelete(set, live.Set, _run, nowMs);
+    }
+}

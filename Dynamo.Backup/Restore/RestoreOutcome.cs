@@ -1,0 +1,26 @@
+namespace Dynamo.Backup.Restore;
+
+/// <summary>The effect of a restore on one key of the backup.</summary>
+public enum RestoreOutcome
+{
+    /// <summary>A value from the backup became readable.</summary>
+    Restored,
+
+    /// <summary>The cluster already had the backup's values.</summary>
+    Present,
+
+    /// <summary>The cluster keeps another value.</summary>
+    LostToValue,
+
+    /// <summary>The cluster keeps a newer delete. <see cref="RestoreOptions.Bucket"/> overrides deletes.</summary>
+    LostToDelete,
+
+    /// <summary>The backup's values have expired.</summary>
+    Expired,
+
+    /// <summary>The key is deleted in the backup.</summary>
+    Tombstone,
+
+    /// <summary>A newer delete or expired value in the backup replaced the cluster's value.</summary>
+    Removed,
+}
