@@ -22,16 +22,18 @@ public sealed record BackupReport(string Name, Manifest Backup, int NewParts, lo
 /// </summary>
 /// <param name="contact">The node to ask for the members.</param>
 /// <param name="timeout">How long to wait for each answer; each question is asked three times.</param>
-/// <param name="isPartial">Accepts a backup without nodes that may have been the only ones with some writes.</param>
+/// <param name="isPartial">Accepts a backup that may lack acknowledged writes, and marks it so.</param>
 public sealed class ClusterBackup(
     DynamoAdmin admin, NodeAddress contact, IBackupTarget target, TimeSpan timeout, bool isPartial, IProgress<BackupProgress>? progress, CancellationToken cancellation)
 {
-    /// <exception cref="BackupException">The target cannot be used, or too many nodes cannot be read.</exception>
+    /// <exception cref="BackupException">The target cannot be used, or too many replicas are missing or incomplete.</exception>
     public async Task<BackupReport> RunAsync()
     {
         await using var use = await TargetUse.BeginAsync(target, cancellation);
         var parts = await PartStore.OfAsync(target, cancellation);
         var cluster = await admin.DirectoryAsync(contact, timeout, cancellation);
+        if (cluster.State.Ring.Serving.IsNone)
+            throw new BackupException($"no backup was made: node {cluster.Node} has no ring yet");
         var began = TimeProvider.System.GetUtcNow();
         using var stores = new ClusterStores(admin.Nodes, cluster, timeout, cancellation);
 
@@ -45,7 +47,7 @@ public sealed class ClusterBackup(
         var backup = new Manifest(
             Manifest.CurrentForm, cluster.ClusterName, began, stores.Ring.PartitionCount, cluster.Defaults, cluster.State.Buckets.ToDictionary(b => b.Key, b => b.Value.Options),
             [.. copies.Where(c => !stores.IsLost(c.Node)).Select(c => new ManifestNode(c.Node.Name, $"{c.State.Store}"))], [.. stores.Lost.Keys.Order().Select(n => n.Name)],
-            MayLackWrites: !stores.Coverage.IsWhole, [.. hints.Concat(saved).OrderBy(p => p.Partition).ThenBy(p => p.Hash, StringComparer.Ordinal)]);
+            MayLackWrites: stores.Coverage.Uncovered.Any(), [.. hints.Concat(saved).OrderBy(p => p.Partition).ThenBy(p => p.Hash, StringComparer.Ordinal)]);
         var name = await new BackupCatalog(target).WriteAsync(backup, cancellation);
         return new BackupReport(name, backup, parts.Written, partitions.BytesRead, stores.Lost, copies.Sum(c => c.State.Unreadable));
     }
@@ -59,11 +61,11 @@ public sealed class ClusterBackup(
         if (Coverage.Holders(now.State).Except(Coverage.Holders(stores.Cluster.State)).ToArray() is [var newcomer, ..])
             throw new BackupException($"node {newcomer} joined as the backup started: run it again");
         var shares = new ConcurrentDictionary<NodeId, double>();
-        var copies = await stores.AskAllAsync(async store => new StoreCopy(store, await store.ReadyAsync(share =>
+        var copies = await stores.AskAllAsync(store => stores.CopyOfAsync(store, share =>
         {
             shares[store.Node] = share;
             progress?.Report(new BackupProgress("waiting for the nodes' snapshots", shares.Values.Min(), 0));
-        })));
+        }));
         CheckCoverage(stores);
         return copies;
     }
@@ -71,9 +73,13 @@ public sealed class ClusterBackup(
     private void CheckCoverage(ClusterStores stores)
     {
         var coverage = stores.Coverage;
-        if (coverage.IsWhole || isPartial) return;
-        var lost = string.Join(", ", stores.Lost.OrderBy(l => l.Key).Select(l => $"{l.Key} ({l.Value})"));
-        var why = coverage.Unread.Count > 0 ? $"{coverage.Unread.Count} partitions have no other owner" : "they may hold the only copies of some acknowledged writes";
-        throw new BackupException($"no backup was made without {lost}: {why}. Start them, or accept that with --partial");
+        if (isPartial || coverage.Uncovered.ToArray() is not { Length: > 0 } uncovered) return;
+        var causes = stores.Lost.OrderBy(l => l.Key).Select(l => $"{l.Key} is missing ({l.Value})")
+            .Concat(uncovered.SelectMany(coverage.Incomplete).Distinct().Order().Select(n => $"{n} is damaged or refilling"))
+            .DefaultIfEmpty("their owners changed");
+        var single = coverage.MinCopies == 1 ? " With W = 1 or during a change of N, every replica is needed." : "";
+        throw new BackupException(
+            $"no backup was made: {uncovered.Length} partitions may lack acknowledged writes, because "
+            + $"{string.Join(", ", causes)}.{single} See 'dynamo admin status', or accept that with --partial");
     }
 }

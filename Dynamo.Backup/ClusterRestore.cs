@@ -50,11 +50,11 @@ public sealed class ClusterRestore(
         if (options.WhyInvalid() is { } invalid) throw new ArgumentException(invalid, nameof(options));
         await using var use = await MarkAsync();
         var backup = await new BackupCatalog(target).ReadAsync(name, cancellation);
-        var limits = (await CheckClusterAsync(options)).Limits;
-        var survey = await SurveyAsync(name, backup, options, limits);
+        var cluster = await CheckClusterAsync(options);
+        var survey = await SurveyAsync(name, backup, options, cluster.Limits);
 
         // The cluster is inspected after the survey, which may take long.
-        var contents = await ClusterContents.ReadAsync(admin, contact, timeout, cancellation);
+        var contents = await ClusterContents.ReadAsync(admin, contact, cluster.Defaults.Quorum.W, timeout, cancellation);
         var plan = BucketPlan.Of(backup, survey.Buckets, await DirectoryAsync(), contents.Buckets, options);
         options.Approve?.Invoke(plan.Adopted);
         if (!options.IsDryRun)

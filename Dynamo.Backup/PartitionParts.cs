@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Nodes;
 using Dynamo.Core.Backup;
@@ -9,6 +10,7 @@ namespace Dynamo.Backup;
 internal sealed class PartitionParts(ClusterStores stores, IReadOnlyList<StoreCopy> copies, PartStore parts, IProgress<BackupProgress>? progress, CancellationToken cancellation)
 {
     private const int PartitionsAtOnce = 4;
+    private const string Mismatch = "its records do not match the announced digest";
     private readonly ConcurrentBag<ManifestPart> _saved = [];
     private long _bytesRead;
 
@@ -29,15 +31,16 @@ internal sealed class PartitionParts(ClusterStores stores, IReadOnlyList<StoreCo
 
     private async Task SaveAsync(int partition)
     {
+        var sources = stores.Coverage.Sources(partition).ToHashSet();
         // Equal copies are read from one node, a different one for each partition.
-        var distinct = copies.Where(c => !stores.IsLost(c.Node) && c.Partitions.ContainsKey(partition))
+        var distinct = copies.Where(c => sources.Contains(c.Node) && c.Partitions.ContainsKey(partition))
             .GroupBy(c => c.Partitions[partition].Hash).OrderBy(c => c.Key, StringComparer.Ordinal).Select(c => c.ElementAt(partition % c.Count())).ToArray();
         if (distinct.Length == 0) return;
         PartDigest[] digests = [.. distinct.Select(c => c.Partitions[partition])];
         if (await parts.FindAsync(digests, cancellation) is not { } part)
         {
             part = await parts.SaveAsync(partition, [.. digests.Select(d => d.Hash)], to => distinct is [var only] ? CopyAsync(only, to) : MergeAsync(distinct, to), cancellation);
-            if (distinct is [var sender] && part.Hash != digests[0].Hash) throw new NodeLostException(sender.Node, "its records do not match the announced digest");
+            if (distinct is [var sender] && part.Hash != digests[0].Hash) throw new NodeLostException(sender.Node, Mismatch);
         }
         _saved.Add(part);
 
@@ -54,8 +57,15 @@ internal sealed class PartitionParts(ClusterStores stores, IReadOnlyList<StoreCo
 
     private async IAsyncEnumerable<BackupItem> ItemsAsync(StoreCopy from, int partition)
     {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         await foreach (var page in PagesAsync(from, partition))
+        {
+            hash.AppendData(page.Content.Span);
             foreach (var item in page.Items()) yield return item;
+        }
+        // The node skips records that became unreadable after it had hashed them.
+        if (Convert.ToHexStringLower(hash.GetHashAndReset()) != from.Partitions[partition].Hash)
+            throw new NodeLostException(from.Node, Mismatch);
     }
 
     private async IAsyncEnumerable<BackupPage> PagesAsync(StoreCopy from, int partition)

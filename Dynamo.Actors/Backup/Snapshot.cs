@@ -12,7 +12,9 @@ namespace Dynamo.Actors.Backup;
 /// <summary>A snapshot on its way: each partition is hashed, in steps of a few milliseconds.</summary>
 /// <param name="partitions">Any ring with the partitions that are asked for.</param>
 /// <param name="pageBytes">Bound of a page's content.</param>
-internal sealed class Snapshot(ulong id, StoreId store, IStoreSnapshot records, HashRing partitions, DamagedRecords damaged, int pageBytes) : IDisposable
+internal sealed class Snapshot(
+    ulong id, StoreId store, IStoreSnapshot records, HashRing partitions, DamagedRecords damaged,
+    ReplicaCoverage coverage, int pageBytes) : IDisposable
 {
     private const int StepBytes = 2 << 20;
 
@@ -27,6 +29,9 @@ internal sealed class Snapshot(ulong id, StoreId store, IStoreSnapshot records, 
 
     public ulong Id => id;
 
+    /// <summary>Final once <see cref="IsComplete"/>: hashing adds the incomplete partitions.</summary>
+    public ReplicaCoverage Coverage { get; private set; } = coverage;
+
     public bool IsComplete => _partition == partitions.PartitionCount;
 
     public SnapshotState State => new(store, (double)_partition / partitions.PartitionCount, IsComplete ? _parts.ToImmutable() : [], damaged.Count);
@@ -37,17 +42,30 @@ internal sealed class Snapshot(ulong id, StoreId store, IStoreSnapshot records, 
         for (var room = StepBytes; room > 0 && !IsComplete;) room -= PageBytes + HashPage();
     }
 
-    public BackupPage Page(int partition, BackupPlace at)
-    {
-        var (first, last) = partitions.Tokens(partition);
-        return BackupPage.From(at, pageBytes, (after, max) => damaged.Readable(from => records.Scan(first, last, from, max), after));
-    }
+    public BackupPage Page(int partition, BackupPlace at) =>
+        BackupPage.From(at, pageBytes, (after, max) => damaged.Readable(from => Scan(partition, from, max), after));
 
     public void Dispose()
     {
         _hash.Dispose();
         records.Dispose();
     }
+
+    private IReadOnlyList<StoredRecord> Scan(int partition, StorageKey? after, int max)
+    {
+        var (first, last) = partitions.Tokens(partition);
+        try
+        {
+            return records.Scan(first, last, after, max);
+        }
+        catch (StoreException)
+        {
+            MarkIncomplete(partition);
+            throw;
+        }
+    }
+
+    private void MarkIncomplete(int partition) => Coverage = Coverage with { Incomplete = Coverage.Incomplete.Add(partition) };
 
     /// <returns>The length of the page.</returns>
     private int HashPage()

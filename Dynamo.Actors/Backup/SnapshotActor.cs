@@ -1,8 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Background;
+using Dynamo.Actors.Membership;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
@@ -17,23 +20,27 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan MaxIdle = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
-    private readonly NodeId _self;
+    private readonly BucketOptions _defaults;
     private readonly IStorageEngine _engine;
     private readonly BackgroundPace _pace;
     private readonly int _pageBytes;
     private readonly ILoggingAdapter _log = Context.GetLogger();
+
+    // By owner, from the latest scan. A backup scans the hints before it takes its snapshot.
+    private readonly Dictionary<NodeId, DamagedRecords> _hintScans = [];
+    private ClusterView _view;
     private Snapshot? _snapshot;
-    private DamagedRecords _damagedHints;
+    private int _damagedHints;
     private string _end = "the node was restarted";
 
-    public SnapshotActor(NodeId self, IStorageEngine engine, BackgroundPace pace, int pageBytes) =>
-        (_self, _engine, _pace, _pageBytes, _damagedHints) = (self, engine, pace, pageBytes, new DamagedRecords(Context.Parent));
+    public SnapshotActor(NodeId self, BucketOptions defaults, IStorageEngine engine, BackgroundPace pace, int pageBytes) =>
+        (_defaults, _engine, _pace, _pageBytes, _view) = (defaults, engine, pace, pageBytes, new(self, ClusterState.Empty, []));
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <param name="pageBytes">Bound of one answer; a larger item goes alone.</param>
-    public static Props Props(NodeId self, IStorageEngine engine, BackgroundPace pace, int pageBytes) =>
-        Akka.Actor.Props.Create(() => new SnapshotActor(self, engine, pace, pageBytes));
+    public static Props Props(NodeId self, BucketOptions defaults, IStorageEngine engine, BackgroundPace pace, int pageBytes) =>
+        Akka.Actor.Props.Create(() => new SnapshotActor(self, defaults, engine, pace, pageBytes));
 
     protected override void OnReceive(object message)
     {
@@ -41,11 +48,13 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
         {
             case TakeSnapshot asked: Sender.Tell(Try(() => Take(asked))); break;
             case SnapshotQuery asked: Sender.Tell(Try(() => StateOf(Find(asked.Id)))); break;
+            case CoverageQuery asked: Sender.Tell(Try(() => new SnapshotCoverage(Find(asked.Id).Coverage))); break;
             case SnapshotRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(Find(asked.Id).Page(asked.Partition, asked.At)))); break;
             case HintRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(HintsOf(asked)))); break;
             case DropSnapshot drop:
                 if (drop.Id == _snapshot?.Id) End("its backup has ended");
                 break;
+            case ViewChanged changed: _view = changed.View; break;
             case Step: Advance(); break;
             case Idle: End($"nobody has read it for {MaxIdle.TotalMinutes:0} minutes"); break;
             default: Unhandled(message); break;
@@ -58,16 +67,17 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     {
         if (_snapshot?.Id == asked.Id) return StateOf(_snapshot);
         End("another backup has begun");
-        _damagedHints = new DamagedRecords(Context.Parent);
-        var parts = HashRing.Founding([_self], asked.Partitions, replicas: 1);
-        _snapshot = new Snapshot(asked.Id, _engine.Store, _engine.TakeSnapshot(), parts, new DamagedRecords(Context.Parent), _pageBytes);
+        _damagedHints = _engine.HintCounts().Sum(hints => _hintScans.GetValueOrDefault(hints.Owner)?.Count ?? 0);
+        var coverage = ReplicaCoverage.Of(_view, _defaults) with { HasDamagedHints = _damagedHints > 0 };
+        var parts = HashRing.Founding([_view.Self], asked.Partitions, replicas: 1);
+        _snapshot = new Snapshot(asked.Id, _engine.Store, _engine.TakeSnapshot(), parts, new DamagedRecords(Context.Parent), coverage, _pageBytes);
         _log.Info("a backup reads the store");
         Timers.StartSingleTimer("idle", Idle.Instance, MaxIdle);
         StepSoon();
         return StateOf(_snapshot);
     }
 
-    private SnapshotState StateOf(Snapshot snapshot) => snapshot.State with { Unreadable = snapshot.State.Unreadable + _damagedHints.Count };
+    private SnapshotState StateOf(Snapshot snapshot) => snapshot.State with { Unreadable = snapshot.State.Unreadable + _damagedHints };
 
     private Snapshot Find(ulong id)
     {
@@ -101,8 +111,12 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
         _snapshot = null;
     }
 
-    private BackupPage HintsOf(HintRecordsRequest asked) =>
-        BackupPage.From(asked.At, _pageBytes, (after, max) => _damagedHints.ScanHints(_engine, asked.Owner, after, max));
+    private BackupPage HintsOf(HintRecordsRequest asked)
+    {
+        if (asked.At == default || !_hintScans.TryGetValue(asked.Owner, out var scan))
+            _hintScans[asked.Owner] = scan = new DamagedRecords(Context.Parent);
+        return BackupPage.From(asked.At, _pageBytes, (after, max) => scan.ScanHints(_engine, asked.Owner, after, max));
+    }
 
     // Whatever fails, the asker is told: it must not fail the actor, and in the end the node.
     private static IWireMessage Try(Func<IWireMessage> answer)

@@ -178,12 +178,12 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
         var backfill = Start(NodePaths.Backfill, NearStore(BackfillActor.Props(_settings, _engine, _pace)));
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));
-        Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _engine, _pace, _settings.Limits.BatchBytes)));
+        var snapshots = Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _pace, _settings.Limits.BatchBytes)));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
         ImmutableArray<IActorRef> listeners =
         [
             Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff, backfill,
-            _receptionist,
+            snapshots, _receptionist,
         ];
         Context.Watch(Context.ActorOf(
             Gossiper.Props(_settings, _self, _engine, random, _traffic, listeners)

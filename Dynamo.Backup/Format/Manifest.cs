@@ -19,7 +19,7 @@ public sealed record ManifestPart(int Partition, string Hash, long Records, long
 /// <param name="Taken">When it began: every write that was acknowledged before is in it.</param>
 /// <param name="Defaults">The options of buckets that have none of their own.</param>
 /// <param name="Missing">Nodes that could not be read.</param>
-/// <param name="MayLackWrites">So many were missing that only they may have held some acknowledged writes.</param>
+/// <param name="MayLackWrites">The backup is incomplete: too many replicas were missing, damaged or refilling.</param>
 public sealed record Manifest(
     int Form, string Cluster, DateTimeOffset Taken, int Partitions, BucketOptions Defaults, IReadOnlyDictionary<string, BucketOptions> Buckets,
     IReadOnlyList<ManifestNode> Nodes, IReadOnlyList<string> Missing, bool MayLackWrites, IReadOnlyList<ManifestPart> Parts)

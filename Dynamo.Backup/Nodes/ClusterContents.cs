@@ -10,7 +10,7 @@ namespace Dynamo.Backup.Nodes;
 internal sealed record ClusterContents(IReadOnlySet<string>? Buckets, IReadOnlyList<NodeId> Down)
 {
     public static async Task<ClusterContents> ReadAsync(
-        DynamoAdmin admin, NodeAddress contact, TimeSpan timeout, CancellationToken cancellation)
+        DynamoAdmin admin, NodeAddress contact, int defaultW, TimeSpan timeout, CancellationToken cancellation)
     {
         var cluster = await admin.ClusterAsync(contact, timeout, cancellation);
         var members = cluster.Present.Where(member => member.Status != MemberState.Joining).ToArray();
@@ -18,6 +18,6 @@ internal sealed record ClusterContents(IReadOnlySet<string>? Buckets, IReadOnlyL
             NodeQuestions.MaybeAsync(() => admin.BucketSizesAsync(member, timeout, cancellation))));
         NodeId[] down = [.. members.Where((_, i) => sizes[i] is null).Select(member => member.Id)];
         var used = sizes.SelectMany(node => node ?? []).Where(size => size.Bytes > 0).Select(size => size.Bucket);
-        return new(down.Length < cluster.Defaults.Quorum.W ? used.ToHashSet(StringComparer.Ordinal) : null, down);
+        return new(down.Length < defaultW ? used.ToHashSet(StringComparer.Ordinal) : null, down);
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
@@ -14,6 +15,9 @@ internal sealed class ClusterStores : IDisposable
     // Nodes remove a snapshot that nobody asks for in ten minutes, and one node may be read for longer than that.
     private static readonly TimeSpan KeepEvery = TimeSpan.FromMinutes(1);
     private readonly ConcurrentDictionary<NodeId, string> _lost = [];
+
+    // Assumed from the contact's state until a node gives its own account.
+    private readonly ConcurrentDictionary<NodeId, ReplicaCoverage> _replicas = [];
     private readonly Timer _keep;
 
     public ClusterStores(NodeQuestions nodes, ClusterDirectory cluster, TimeSpan timeout, CancellationToken cancellation)
@@ -22,6 +26,8 @@ internal sealed class ClusterStores : IDisposable
         var backup = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
         _stores = [.. cluster.State.Present.Select(node => new StoreReader(nodes, node, backup, timeout, cancellation))];
         foreach (var node in Coverage.Holders(cluster.State).Except(_stores.Select(s => s.Node))) _lost[node] = "it is gone";
+        foreach (var store in _stores)
+            _replicas[store.Node] = ReplicaCoverage.Of(new ClusterView(store.Node, cluster.State, []), cluster.Defaults);
         _keep = new Timer(_ => Array.ForEach(_stores, s => s.KeepSnapshot()), null, KeepEvery, KeepEvery);
     }
 
@@ -32,9 +38,19 @@ internal sealed class ClusterStores : IDisposable
     /// <summary>The nodes that cannot be read, with the reason.</summary>
     public IReadOnlyDictionary<NodeId, string> Lost => _lost;
 
-    public Coverage Coverage => Coverage.Of(Cluster.State, Cluster.Defaults, _lost.Keys.ToHashSet());
+    public Coverage Coverage => new(Cluster.State, Cluster.Defaults, _replicas.Where(r => !IsLost(r.Key)).ToDictionary());
 
     public bool IsLost(NodeId node) => _lost.ContainsKey(node);
+
+    /// <summary>Waits for a store's snapshot, and enters the node's account of it into <see cref="Coverage"/>.</summary>
+    public async Task<StoreCopy> CopyOfAsync(StoreReader store, Action<double> progress)
+    {
+        var state = await store.ReadyAsync(progress);
+        // An older node does not say where its damage is. Like a damaged hint, it then counts against all partitions.
+        _replicas[store.Node] =
+            await store.CoverageAsync() ?? _replicas[store.Node] with { HasDamagedHints = state.Unreadable > 0 };
+        return new StoreCopy(store, state);
+    }
 
     /// <summary>Asks all stores at once; those of lost nodes have no answer.</summary>
     public async Task<T[]> AskAllAsync<T>(Func<StoreReader, Task<T>> ask)

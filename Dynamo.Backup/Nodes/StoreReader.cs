@@ -44,6 +44,14 @@ internal sealed class StoreReader(NodeQuestions nodes, Member node, ulong backup
         }
     }
 
+    /// <summary>The node's account of its finished snapshot; null: its release is older than 0.6.0 and gives none.</summary>
+    public async Task<ReplicaCoverage?> CoverageAsync()
+    {
+        var status = await RetryAsync(() => nodes.StatusAsync(node.Address, timeout, cancellation));
+        if (Version.TryParse(status.Version.Split('-')[0], out var release) && release < new Version(0, 6)) return null;
+        return (await AskAsync<SnapshotCoverage>(NodePaths.Snapshots, new CoverageQuery(backup))).Coverage;
+    }
+
     public IAsyncEnumerable<BackupPage> PartitionAsync(int partition) => PagesAsync(at => new SnapshotRecordsRequest(backup, partition, at));
 
     /// <summary>Shows the node that its snapshot is still needed.</summary>
@@ -69,12 +77,17 @@ internal sealed class StoreReader(NodeQuestions nodes, Member node, ulong backup
     private async Task<T> AskAsync<T>(string actor, IWireMessage request)
         where T : class, IWireMessage
     {
+        var answer = await RetryAsync(() => nodes.AskAsync<IWireMessage>(node, actor, request, timeout, cancellation));
+        return answer as T ?? throw new NodeLostException(node.Id, ((AdminRefused)answer).Reason);
+    }
+
+    private async Task<T> RetryAsync<T>(Func<Task<T>> ask)
+    {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                var answer = await nodes.AskAsync<IWireMessage>(node, actor, request, timeout, cancellation);
-                return answer as T ?? throw new NodeLostException(node.Id, ((AdminRefused)answer).Reason);
+                return await ask();
             }
             catch (DynamoUnavailableException e)
             {

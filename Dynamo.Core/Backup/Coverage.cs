@@ -4,24 +4,41 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Backup;
 
-/// <summary>What a backup lacks when some nodes could not be read.</summary>
-/// <param name="Unread">Partitions of which no owner was read.</param>
-/// <param name="MayLackWrites">There may be acknowledged writes that only the missing nodes hold, as owners or as fallbacks.</param>
-public sealed record Coverage(IReadOnlyList<int> Unread, bool MayLackWrites)
+/// <summary>
+/// Decides whether snapshots hold every acknowledged write. W nodes hold each write, and in a sloppy quorum any node
+/// may be one of them. So a partition is covered if fewer than W nodes are missing or incomplete, and an owner was read.
+/// </summary>
+/// <param name="state">From before the snapshots.</param>
+/// <param name="read">The nodes that were read. All other <see cref="Holders"/> are missing.</param>
+public sealed class Coverage(ClusterState state, BucketOptions defaults, IReadOnlyDictionary<NodeId, ReplicaCoverage> read)
 {
-    /// <summary>It lacks nothing that was acknowledged.</summary>
-    public bool IsWhole => Unread.Count == 0 && !MayLackWrites;
+    private readonly int _missing = Holders(state).Count(node => !read.ContainsKey(node));
+    private readonly int _maxN = state.MaxReplicas(defaults);
 
-    /// <param name="missing">Members, and owners of partitions, that were not read.</param>
-    public static Coverage Of(ClusterState state, BucketOptions defaults, IReadOnlySet<NodeId> missing)
-    {
-        var ring = state.Ring.Serving;
-        // W nodes hold each acknowledged write, and any node may be one of them: in a sloppy quorum fallbacks count.
-        var leastHolders = state.Buckets.Values.Select(b => b.Options.Quorum.W).Append(defaults.Quorum.W).Min();
-        return new Coverage(
-            [.. Enumerable.Range(0, ring.PartitionCount).Where(p => ring.Owners[p].All(missing.Contains))], missing.Count >= leastHolders);
-    }
+    /// <inheritdoc cref="ReplicaCoverage.MinCopies"/>
+    public int MinCopies { get; } = read.Values.Select(node => node.MinCopies).Append(MinW(state, defaults)).Min();
+
+    /// <summary>The partitions that may lack acknowledged writes.</summary>
+    public IEnumerable<int> Uncovered => Enumerable.Range(0, state.Ring.Serving.PartitionCount).Where(p => !Covers(p));
 
     /// <summary>The nodes that a backup must read: all that may hold data.</summary>
     public static IReadOnlySet<NodeId> Holders(ClusterState state) => state.Present.Select(m => m.Id).Union(state.Ring.Serving.Nodes).ToHashSet();
+
+    /// <summary>The nodes that were read, but may lack writes of the partition that they acknowledged.</summary>
+    public IEnumerable<NodeId> Incomplete(int partition) =>
+        from node in read
+        where node.Value.HasDamagedHints || (node.Value.Incomplete.Contains(partition)
+            && (node.Value.Owned.Contains(partition) || state.Ring.Serving.IsPrimary(node.Key, partition, _maxN)))
+        select node.Key;
+
+    /// <summary>The nodes to copy. An incomplete replica may hold deleted values, so it is only a last resort.</summary>
+    public IEnumerable<NodeId> Sources(int partition) => Covers(partition) ? Complete(partition) : read.Keys;
+
+    internal static int MinW(ClusterState state, BucketOptions defaults) =>
+        state.Buckets.Values.Select(bucket => bucket.Options.Quorum.W).Append(defaults.Quorum.W).Min();
+
+    private IEnumerable<NodeId> Complete(int partition) => read.Keys.Except(Incomplete(partition));
+
+    private bool Covers(int partition) => _missing + Incomplete(partition).Count() < MinCopies
+        && Complete(partition).Any(node => read[node].Owned.Contains(partition));
 }

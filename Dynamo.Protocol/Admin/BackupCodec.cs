@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
@@ -72,6 +73,34 @@ internal static class BackupCodec
     public static void Write(ByteWriter to, DropSnapshot m) => to.Fixed64(m.Id);
 
     public static DropSnapshot ReadDrop(ref ByteReader from) => new(from.Fixed64());
+
+    public static void Write(ByteWriter to, CoverageQuery m) => to.Fixed64(m.Id);
+
+    public static CoverageQuery ReadCoverageQuery(ref ByteReader from) => new(from.Fixed64());
+
+    public static void Write(ByteWriter to, SnapshotCoverage m)
+    {
+        Write(to, m.Coverage.Owned);
+        Write(to, m.Coverage.Incomplete);
+        to.Count(m.Coverage.MinCopies);
+        to.Bool(m.Coverage.HasDamagedHints);
+    }
+
+    public static SnapshotCoverage ReadCoverage(ref ByteReader from) =>
+        new(new ReplicaCoverage(ReadPartitions(ref from), ReadPartitions(ref from), from.Int(), from.Bool()));
+
+    private static void Write(ByteWriter to, PartitionSet partitions)
+    {
+        to.Count(partitions.Words.Length);
+        foreach (var word in partitions.Words) to.Fixed64(word);
+    }
+
+    private static PartitionSet ReadPartitions(ref ByteReader from)
+    {
+        var words = new ulong[from.ListLength(sizeof(ulong))];
+        for (var i = 0; i < words.Length; i++) words[i] = from.Fixed64();
+        return PartitionSet.Of(words);
+    }
 
     private static void Write(ByteWriter to, BackupPlace place)
     {

@@ -21,6 +21,11 @@ public sealed record SnapshotQuery(ulong Id) : IWireMessage;
 /// <param name="Unreadable">Damaged records and hints, which cannot be read.</param>
 public sealed record SnapshotState(StoreId Store, double Progress, ImmutableArray<PartDigest> Parts, int Unreadable) : IWireMessage;
 
+/// <summary>Since 0.6.0, for a finished snapshot; answered by <see cref="SnapshotCoverage"/>, or <see cref="AdminRefused"/>.</summary>
+public sealed record CoverageQuery(ulong Id) : IWireMessage;
+
+public sealed record SnapshotCoverage(ReplicaCoverage Coverage) : IWireMessage;
+
 /// <summary>Reads a partition of a snapshot; answered by <see cref="RecordsPage"/>, or <see cref="AdminRefused"/>.</summary>
 public sealed record SnapshotRecordsRequest(ulong Id, int Partition, BackupPlace At) : IWireMessage;
 

@@ -102,6 +102,8 @@ internal static class CodecRegistry
         Form.Of<HintRecordsRequest>("B5.1", BackupCodec.Write, BackupCodec.ReadHintsRequest),
         Form.Of<RecordsPage>("B6.1", BackupCodec.Write, BackupCodec.ReadPage),
         Form.Of<DropSnapshot>("B7.1", BackupCodec.Write, BackupCodec.ReadDrop),
+        Form.Of<CoverageQuery>("B8.1", BackupCodec.Write, BackupCodec.ReadCoverageQuery),
+        Form.Of<SnapshotCoverage>("B9.1", BackupCodec.Write, BackupCodec.ReadCoverage),
     ];
 
     /// <summary>The form in which a type is written: the last row of several.</summary>

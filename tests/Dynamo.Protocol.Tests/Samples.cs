@@ -199,6 +199,8 @@ internal static class Samples
         ["records page"] = new RecordsPage(new BackupPage(new byte[] { 1, 2 }, 1, new BackupPlace(Cart))),
         ["records page, the last"] = new RecordsPage(new BackupPage(default, 0, null)),
         ["drop snapshot"] = new DropSnapshot(7),
+        ["coverage query"] = new CoverageQuery(7),
+        ["snapshot coverage"] = new SnapshotCoverage(new(PartitionSet.Of([5]), PartitionSet.Of([1]), 2, true)),
         ["admin refused"] = new AdminRefused("bucket logs: r = 4 is not from 1 to 3"),
     };
 

@@ -208,7 +208,10 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public Task CompactAsync() => inner.CompactAsync();
 
-    public IStoreSnapshot TakeSnapshot() => inner.TakeSnapshot();
+    /// <summary>Replaces the gaps of new snapshots.</summary>
+    public StoreGaps? SnapshotGaps { get; set; }
+
+    public IStoreSnapshot TakeSnapshot() => new Snapshot(this, inner.TakeSnapshot());
 
     public byte[]? GetMeta(string name)
     {
@@ -243,4 +246,14 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
     }
 
     private static StoreException DamageOf(StorageKey key) => new($"the record of the key {key} is damaged") { Damaged = key };
+
+    private sealed class Snapshot(HeldEngine engine, IStoreSnapshot records) : IStoreSnapshot
+    {
+        public StoreGaps Gaps { get; } = engine.SnapshotGaps ?? records.Gaps;
+
+        public IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max) =>
+            engine.Readable(records.Scan(first, last, after, max));
+
+        public void Dispose() => records.Dispose();
+    }
 }

@@ -21,7 +21,7 @@ public sealed class SnapshotActorTests : Akka.TestKit.Xunit2.TestKit
     private readonly IActorRef _snapshots;
 
     public SnapshotActorTests()
-        : base(Given.Remoting, NodePaths.SystemName) => _snapshots = Sys.ActorOf(SnapshotActor.Props(Given.N1, _engine, _pace, pageBytes: 1000));
+        : base(Given.Remoting, NodePaths.SystemName) => _snapshots = Sys.ActorOf(SnapshotActor.Props(Given.N1, Given.Bucket(3, 2, 2), _engine, _pace, pageBytes: 1000));
 
     [Theory]
     [InlineData(1)]
@@ -71,10 +71,9 @@ public sealed class SnapshotActorTests : Akka.TestKit.Xunit2.TestKit
     {
         Write(1, "for n2", Given.N2);
         _engine.Damage(StorageKey.Of("key-0"));
-        Ask<SnapshotState>(new TakeSnapshot(7, 4));
         Pages(at => new HintRecordsRequest(Given.N2, at));
-        Assert.Equal(1, Ask<SnapshotState>(new SnapshotQuery(7)).Unreadable);
-        Assert.Equal(0, Ask<SnapshotState>(new TakeSnapshot(8, 4)).Unreadable);
+        Assert.Equal(1, Ask<SnapshotState>(new TakeSnapshot(7, 4)).Unreadable);
+        Assert.True(Ask<SnapshotCoverage>(new CoverageQuery(7)).Coverage.HasDamagedHints);
     }
 
     private SnapshotState Ready(ulong id)

@@ -1,0 +1,23 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Core.Backup;
+
+/// <summary>A node's own account of its snapshot, by its view at the time of the snapshot.</summary>
+/// <param name="Owned">Partitions that the node serves or has received in full.</param>
+/// <param name="Incomplete">Partitions in which the snapshot has a gap or an unreadable record.</param>
+/// <param name="MinCopies">The fewest nodes that an acknowledged write is known to be on.</param>
+public sealed record ReplicaCoverage(PartitionSet Owned, PartitionSet Incomplete, int MinCopies, bool HasDamagedHints)
+{
+    /// <summary>The account of an intact store.</summary>
+    public static ReplicaCoverage Of(ClusterView view, BucketOptions defaults)
+    {
+        var n = Math.Max(view.State.MaxReplicas(defaults), view.Resizes.MaxN);
+        var received = view.State.Ring.Reports.GetValueOrDefault(view.Self);
+        var owned = Enumerable.Range(0, view.Ring.PartitionCount).Where(p => view.Ring.IsPrimary(view.Self, p, n));
+        // Until a change of N is backfilled, writes have only the copies of the former W, which no node records.
+        var minCopies = view.Resizes.IsEmpty ? Coverage.MinW(view.State, defaults) : 1;
+        return new(owned.Aggregate(received, (set, p) => set.Add(p)), PartitionSet.Empty, minCopies, HasDamagedHints: false);
+    }
+}

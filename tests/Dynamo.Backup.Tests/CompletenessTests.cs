@@ -1,0 +1,98 @@
+using Dynamo.Backup.Format;
+using Dynamo.Backup.Targets;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using static Dynamo.Tests.Support.Given;
+
+namespace Dynamo.Backup.Tests;
+
+/// <summary>A backup holds every acknowledged write, or fails. N = 3, W = 2.</summary>
+public sealed class CompletenessTests
+{
+    private static readonly StorageKey Key = StorageKey.Of("cart");
+
+    [Fact]
+    public async Task Damage_on_W_replicas_fails_a_backup_and_a_partial_one_displaces_none()
+    {
+        await using var site = await Site.StartAsync(3);
+        await site.PlantAsync(new(Key), Value("apple", 9), N1, N2);
+        site.Store(N1).Damage(Key);
+        var complete = await site.BackUpAsync();
+        Assert.Equal((1, false), (complete.Backup.Records, complete.Backup.MayLackWrites));
+
+        site.Store(N2).Damage(Key);
+        Assert.Contains("n2 is damaged", await FailureAsync(site));
+        var partial = await site.BackUpAsync(isPartial: true);
+        Assert.True(partial.Backup.MayLackWrites);
+        await new OldBackups(site.Target, default).RemoveAsync(partial.Backup.Cluster, 1, partial.Name);
+        Assert.Contains(complete.Name, await new BackupCatalog(site.Target).NamesAsync(default));
+    }
+
+    [Fact]
+    public async Task Hints_are_saved_and_damaged_hints_count_as_damage()
+    {
+        await using var site = await Site.StartAsync(3);
+        // The owner refuses the hints, so they stay.
+        site.Store(N3).Fail(new StoreException("full"));
+        await site.PlantAsync(new(Key, N3), Value("apple", 9), N1, N2);
+        Assert.Equal(1, (await site.BackUpAsync()).Backup.Records);
+        site.Store(N1).Damage(Key);
+        site.Store(N2).Damage(Key);
+        Assert.Contains("n2 is damaged", await FailureAsync(site));
+    }
+
+    [Fact]
+    public async Task Damage_after_the_snapshot_was_hashed_is_noticed()
+    {
+        await using var site = await Site.StartAsync(2, "dynamo.bucket.w = 1");
+        await site.PlantAsync(new(Key), Value("apple", 8), N1);
+        await site.PlantAsync(new(Key), Value("pear", 9), N2);
+        // The first file is the in-use marker, and the second is the part.
+        var files = 0;
+        using var target = new HookedTarget(site.Target, () =>
+        {
+            if (++files == 2) site.Store(N2).Damage(Key);
+        });
+        Assert.Contains("announced digest", await FailureAsync(site, target));
+    }
+
+    [Fact]
+    public async Task During_a_change_of_N_the_former_replica_is_needed()
+    {
+        await using var site = await Site.StartAsync(3, "dynamo.transfers.drop-delay = 10m");
+        await site.SetAsync("default", Bucket(1, 1, 1));
+        await site.PlantAsync(new(Key), Value("apple", 9), N2);
+        await site.SetAsync("default", Bucket(3, 2, 2));
+        Assert.Equal(1, (await site.BackUpAsync()).Backup.Records);
+        site.Store(N2).Damage(Key);
+        Assert.Contains("change of N", await FailureAsync(site));
+    }
+
+    private static async Task<string> FailureAsync(Site site, IBackupTarget? target = null) =>
+        (await Assert.ThrowsAsync<BackupException>(() => site.BackUpAsync(target: target))).Message;
+
+    private sealed class HookedTarget(IBackupTarget inner, Action onNewFile) : IBackupTarget
+    {
+        public string NewFile()
+        {
+            onNewFile();
+            return inner.NewFile();
+        }
+
+        public Task<IReadOnlyDictionary<string, DateTimeOffset>> ListAsync(string folder, CancellationToken cancellation) =>
+            inner.ListAsync(folder, cancellation);
+
+        public Task StoreAsync(string folder, string name, string file, CancellationToken cancellation) =>
+            inner.StoreAsync(folder, name, file, cancellation);
+
+        public Task<Stream> OpenAsync(string folder, string name, CancellationToken cancellation) =>
+            inner.OpenAsync(folder, name, cancellation);
+
+        public Task RemoveAsync(string folder, string name, CancellationToken cancellation) =>
+            inner.RemoveAsync(folder, name, cancellation);
+
+        public void Dispose()
+        {
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using System.Text;
+using Dynamo.Backup.Restore;
+using Dynamo.Backup.Targets;
+using Dynamo.Client;
+using Dynamo.Client.Admin;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using Dynamo.Testing;
+using Dynamo.Tests.Support;
+
+namespace Dynamo.Backup.Tests;
+
+/// <summary>An in-process cluster with a backup target. No repair runs unless a test reads a key.</summary>
+internal sealed class Site : IAsyncDisposable
+{
+    private readonly TempFolder _folder = new();
+
+    private Site(TestCluster cluster) =>
+        (Cluster, Client, Target) = (cluster, cluster.ClientAt(Given.N1), BackupTargets.Open(_folder.Path));
+
+    public TestCluster Cluster { get; }
+
+    public DynamoClient Client { get; }
+
+    public IBackupTarget Target { get; }
+
+    public string Folder => _folder.Path;
+
+    private DynamoAdmin Admin => DynamoAdmin.In(Cluster.SystemOf(Given.N1));
+
+    private NodeAddress Contact => Cluster.AddressOf(Given.N1);
+
+    public static async Task<Site> StartAsync(int nodes = 1, string hocon = "")
+    {
+        var site = new Site(await TestCluster.StartAsync(nodes, new TestClusterOptions
+        {
+            Hocon = $"dynamo {{ ring.partitions = 8, anti-entropy.interval = 60s }}\n{hocon}",
+            Disk = (_, engine) => new HeldEngine(engine),
+        }));
+        foreach (var store in site.Cluster.Nodes.Select(site.Store))
+            await store.CloseGapAsync(KeyRange.All.First, KeyRange.All.Last, store.Gaps.Generation);
+        return site;
+    }
+
+    public HeldEngine Store(NodeId node) => (HeldEngine)Cluster.EngineOf(node);
+
+    /// <summary>Writes straight into the stores of some nodes.</summary>
+    public Task PlantAsync(RecordKey key, VersionSet set, params NodeId[] nodes) =>
+        Task.WhenAll(nodes.Select(node => Store(node).WriteAsync([new MergeIn(key, set, ConflictMode.Siblings)])));
+
+    /// <summary>Writes each value as a sibling.</summary>
+    public async Task PutAsync(string bucket, string key, params string[] values)
+    {
+        foreach (var value in values)
+            await Client.PutAsync(new(key, bucket), Encoding.UTF8.GetBytes(value), DynamoContext.None);
+    }
+
+    public async Task<string> GetAsync(string bucket, string key) => string.Join(' ',
+        (await Client.GetAsync(new(key, bucket))).Values.Select(v => Encoding.UTF8.GetString(v.Span)).Order(StringComparer.Ordinal));
+
+    public Task SetAsync(string bucket, BucketOptions options) => Admin.SetBucketAsync(Contact, bucket, options, Given.Long);
+
+    public async Task<BucketOptions> OptionsAsync(string bucket) =>
+        (await Admin.ClusterAsync(Contact, Given.Long)).Bucket(bucket).Options;
+
+    public Task<BackupReport> BackUpAsync(bool isPartial = false, IBackupTarget? target = null) =>
+        new ClusterBackup(Admin, Contact, target ?? Target, Given.Long, isPartial, null, default).RunAsync();
+
+    /// <summary>Restores the newest backup of a site into this one.</summary>
+    public async Task<RestoreReport> RestoreAsync(Site from, RestoreOptions? options = null, bool merges = false) =>
+        await new ClusterRestore(Admin, Contact, from.Target, Given.Long, merges, null, default)
+            .RunAsync((await new BackupCatalog(from.Target).NamesAsync(default))[^1], options ?? new RestoreOptions());
+
+    public static string Outcomes(RestoreReport report) =>
+        string.Join(", ", report.Outcomes.Where(o => o.Value > 0).Select(o => $"{o.Value} {o.Key}"));
+
+    public async ValueTask DisposeAsync()
+    {
+        await Cluster.DisposeAsync();
+        Target.Dispose();
+        _folder.Dispose();
+    }
+}
