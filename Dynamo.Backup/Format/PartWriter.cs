@@ -14,7 +14,7 @@ internal sealed class PartWriter(string file) : IDisposable
     public const byte Brotli = 2;
     private const int BufferBytes = 256 << 10;
     private const double WorthIt = 0.9;
-    private readonly FileStream _file = new(file, FileMode.CreateNew, FileAccess.Write, FileShare.None, bufferSize: 0);
+    private readonly FileStream _file = PrivateFile.Create(file);
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly ByteWriter _buffer = new(BufferBytes);
     private readonly ByteWriter _scratch = new();

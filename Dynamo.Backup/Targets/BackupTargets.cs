@@ -28,7 +28,7 @@ public static class BackupTargets
         var file = target.NewFile();
         try
         {
-            await File.WriteAllBytesAsync(file, content, cancellation);
+            await using (var stream = PrivateFile.Create(file)) await stream.WriteAsync(content, cancellation);
             await target.StoreAsync(folder, name, file, cancellation);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -116,7 +116,7 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
     {
         using var response = await s3.GetObjectAsync(bucket, key, stop);
         var buffer = new byte[64 << 10];
-        var copy = File.Create(NewFile(), buffer.Length, FileOptions.DeleteOnClose);
+        var copy = PrivateFile.Create(NewFile(), FileOptions.DeleteOnClose);
         try
         {
             for (int read; (read = await response.ResponseStream.ReadAsync(buffer, stop)) > 0; progress())

@@ -12,6 +12,15 @@ public sealed class FolderTargetTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    public async Task Only_the_owner_can_read_the_files()
+    {
+        if (OperatingSystem.IsWindows()) return;
+        using var files = BackupTargets.Open(_folder.Path);
+        await files.WriteAsync("parts", "part", [1], default);
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_folder.At("parts", "part")));
+    }
+
+    [Fact]
     public async Task A_folder_keeps_backups()
     {
         await TargetContract.CheckAsync(_folder.At("new", "folder"));

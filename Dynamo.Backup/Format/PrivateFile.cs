@@ -1,0 +1,12 @@
+namespace Dynamo.Backup.Format;
+
+internal static class PrivateFile
+{
+    /// <summary>Creates an unbuffered file that only its owner can read, whatever the application's umask.</summary>
+    public static FileStream Create(string path, FileOptions options = FileOptions.None)
+    {
+        var open = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.ReadWrite, BufferSize = 0, Options = options };
+        if (!OperatingSystem.IsWindows()) open.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        return new FileStream(path, open);
+    }
+}
