@@ -1,5 +1,4 @@
 using Dynamo.Backup.Format;
-using Dynamo.Backup.Targets;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using static Dynamo.Tests.Support.Given;
@@ -49,11 +48,11 @@ public sealed class CompletenessTests
         await site.PlantAsync(new(Key), Value("pear", 9), N2);
         // The first file is the in-use marker, and the second is the part.
         var files = 0;
-        using var target = new HookedTarget(site.Target, () =>
+        site.Target = new HookedTarget(site.Target, () =>
         {
             if (++files == 2) site.Store(N2).Damage(Key);
         });
-        Assert.Contains("announced digest", await FailureAsync(site, target));
+        Assert.Contains("announced digest", await FailureAsync(site));
     }
 
     [Fact]
@@ -68,31 +67,6 @@ public sealed class CompletenessTests
         Assert.Contains("change of N", await FailureAsync(site));
     }
 
-    private static async Task<string> FailureAsync(Site site, IBackupTarget? target = null) =>
-        (await Assert.ThrowsAsync<BackupException>(() => site.BackUpAsync(target: target))).Message;
-
-    private sealed class HookedTarget(IBackupTarget inner, Action onNewFile) : IBackupTarget
-    {
-        public string NewFile()
-        {
-            onNewFile();
-            return inner.NewFile();
-        }
-
-        public Task<IReadOnlyDictionary<string, DateTimeOffset>> ListAsync(string folder, CancellationToken cancellation) =>
-            inner.ListAsync(folder, cancellation);
-
-        public Task StoreAsync(string folder, string name, string file, CancellationToken cancellation) =>
-            inner.StoreAsync(folder, name, file, cancellation);
-
-        public Task<Stream> OpenAsync(string folder, string name, CancellationToken cancellation) =>
-            inner.OpenAsync(folder, name, cancellation);
-
-        public Task RemoveAsync(string folder, string name, CancellationToken cancellation) =>
-            inner.RemoveAsync(folder, name, cancellation);
-
-        public void Dispose()
-        {
-        }
-    }
+    private static async Task<string> FailureAsync(Site site) =>
+        (await Assert.ThrowsAsync<BackupException>(() => site.BackUpAsync())).Message;
 }

@@ -84,6 +84,16 @@ public sealed class RestoreTests
         Assert.Contains("checksum mismatch", await RefusalAsync(site, site));
     }
 
+    [Fact]
+    public async Task A_read_only_target_restores()
+    {
+        await using var site = await Site.StartAsync();
+        await site.PutAsync("b", "k", "v");
+        await site.BackUpAsync();
+        site.Target = new HookedTarget(site.Target, () => throw new BackupException("access denied"));
+        Assert.Equal("1 Present", Site.Outcomes(await site.RestoreAsync(site, merges: true)));
+    }
+
     private static async Task<string> RefusalAsync(Site from, Site to)
     {
         var writes = to.Store(Given.N1).Written.Length;

@@ -25,7 +25,7 @@ internal sealed class Site : IAsyncDisposable
 
     public DynamoClient Client { get; }
 
-    public IBackupTarget Target { get; }
+    public IBackupTarget Target { get; set; }
 
     public string Folder => _folder.Path;
 
@@ -66,8 +66,8 @@ internal sealed class Site : IAsyncDisposable
     public async Task<BucketOptions> OptionsAsync(string bucket) =>
         (await Admin.ClusterAsync(Contact, Given.Long)).Bucket(bucket).Options;
 
-    public Task<BackupReport> BackUpAsync(bool isPartial = false, IBackupTarget? target = null) =>
-        new ClusterBackup(Admin, Contact, target ?? Target, Given.Long, isPartial, null, default).RunAsync();
+    public Task<BackupReport> BackUpAsync(bool isPartial = false) =>
+        new ClusterBackup(Admin, Contact, Target, Given.Long, isPartial, null, default).RunAsync();
 
     /// <summary>Restores the newest backup of a site into this one.</summary>
     public async Task<RestoreReport> RestoreAsync(Site from, RestoreOptions? options = null, bool merges = false) =>

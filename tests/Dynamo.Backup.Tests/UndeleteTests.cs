@@ -13,12 +13,11 @@ public sealed class UndeleteTests
     private static readonly RestoreOptions Shop = new() { Bucket = "shop" };
 
     [Theory]
-    [InlineData("shop", "siblings")]
-    [InlineData("copy", "siblings")]
-    [InlineData("shop", "last-write-wins")]
-    public async Task Deleted_keys_return_with_siblings_data_types_content_types_and_expiry(string into, string mode)
+    [InlineData("shop")]
+    [InlineData("copy")]
+    public async Task Deleted_keys_return_with_siblings_data_types_content_types_and_expiry(string into)
     {
-        await using var site = await Site.StartAsync(3, $"dynamo.bucket {{ conflicts = {mode}, w = 3 }}");
+        await using var site = await Site.StartAsync(3, "dynamo.bucket.w = 3");
         var client = site.Client;
         await site.PutAsync("shop", "cart", "apple", "pear");
         var html = new RequestSettings(Ttl: TimeSpan.FromHours(1)) { ContentType = "text/html", ContentEncoding = "br" };
@@ -31,7 +30,7 @@ public sealed class UndeleteTests
 
         Assert.Equal("4 Restored", Site.Outcomes(await site.RestoreAsync(site, Shop with { Into = into })));
         Assert.Equal("4 Present", Site.Outcomes(await site.RestoreAsync(site, Shop with { Into = into })));
-        Assert.Equal(mode == "siblings" ? "apple pear" : "pear", await site.GetAsync(into, "cart"));
+        Assert.Equal("apple pear", await site.GetAsync(into, "cart"));
         var page = (await client.GetAsync(new("page", into))).Metadata.Single();
         Assert.Equal(("text/html", "br"), (page.ContentType, page.ContentEncoding));
         Assert.InRange(page.Ttl!.Value.TotalMinutes, 50, 60);
@@ -43,10 +42,12 @@ public sealed class UndeleteTests
         Assert.Equal(("", ""), (await site.GetAsync(into, "cart"), await site.GetAsync("shop", "cart")));
     }
 
-    [Fact]
-    public async Task Only_the_selected_keys_return_and_a_dry_run_writes_nothing()
+    [Theory]
+    [InlineData("siblings")]
+    [InlineData("last-write-wins")]
+    public async Task Only_the_selected_keys_return_and_a_dry_run_writes_nothing(string mode)
     {
-        await using var site = await Site.StartAsync();
+        await using var site = await Site.StartAsync(1, $"dynamo.bucket.conflicts = {mode}");
         (string Bucket, string Key)[] keys = [("shop", "a1"), ("shop", "a2"), ("shop", "b1"), ("shopa", "a1")];
         foreach (var (bucket, key) in keys) await site.PutAsync(bucket, key, "old");
         await site.BackUpAsync();

@@ -1,5 +1,7 @@
 using System.Text;
 using System.Text.Json;
+using Dynamo.Backup;
+using Dynamo.Backup.Targets;
 using Dynamo.Client;
 
 namespace Dynamo.Cluster.Tests;
@@ -57,6 +59,13 @@ public sealed class BackupTests : IDisposable
         await DoneAsync(_new, "admin", "restore", target, "--merge");
         await AssertRestoredAsync();
 
+        await DoneAsync(_new, "admin", "drop-bucket", "default", "--yes");
+        Assert.Equal(2, (await _new.RunAsync("admin", "restore", target, "--prefix", "key-")).Status);
+        string[] undo = ["admin", "restore", target, "--bucket", "default", "--prefix", "key-"];
+        Assert.Contains("would restore 200 keys", (await DoneAsync(_new, [.. undo, "--dry-run"])).Output);
+        Assert.Contains("\"restored\":200", (await DoneAsync(_new, [.. undo, "--json"])).Output);
+        await AssertRestoredAsync();
+
         // Once the replicas are equal, a second backup moves nothing.
         await Waiting.UntilAsync(async () =>
         {
@@ -64,6 +73,16 @@ public sealed class BackupTests : IDisposable
             return report.RootElement.GetProperty("bytesRead").GetInt64() == 0;
         }, TimeSpan.FromMinutes(1));
         Assert.Contains("is undamaged", (await DoneAsync(_old, "admin", "backup", target, "--verify")).Output);
+
+        using var files = BackupTargets.Open(target);
+        var catalog = new BackupCatalog(files);
+        var newest = await catalog.ReadAsync((await catalog.NamesAsync(default))[^1], default);
+        var (partial, content) = (newest with { MayLackWrites = true }).Write();
+        await File.WriteAllBytesAsync(Path.Combine(target, "backups", $"{partial}.json"), content);
+        var list = (await DoneAsync(_old, "admin", "backup", target, "--list")).Output.Split('\n');
+        Assert.Contains(partial, Assert.Single(list, line => line.Contains("incomplete", StringComparison.Ordinal)));
+        File.Delete(Path.Combine(target, "parts", newest.Parts[0].Hash));
+        Assert.Equal(1, (await _old.RunAsync("admin", "backup", target, "--verify")).Status);
     }
 
     private async Task AssertRestoredAsync()
