@@ -10,7 +10,10 @@ namespace Dynamo.Backup.Nodes;
 
 /// <summary>A key's merged set, from the primaries that responded.</summary>
 /// <param name="Needed">The responses that overlap every write quorum of primaries.</param>
-internal readonly record struct LiveRecord(VersionSet Set, int Responses, int Needed);
+internal readonly record struct LiveRecord(VersionSet Set, int Responses, int Needed)
+{
+    public bool HasQuorum => Responses >= Needed;
+}
 
 /// <summary>Reads version sets from all primaries. A get would hide their tombstones and timestamps.</summary>
 /// <param name="down">Nodes that are known not to respond.</param>
@@ -27,7 +30,7 @@ internal sealed class LiveRecords(
         var byDown = members.Where(member => !member.IsGone).ToLookup(member => _down.ContainsKey(member.Id));
         await AddAsync(byDown[false]);
         // Asking a node that is down costs a timeout, so it is the last resort.
-        if (needsQuorum && records.Any(record => record.Responses < record.Needed)) await AddAsync(byDown[true]);
+        if (needsQuorum && records.Any(record => !record.HasQuorum)) await AddAsync(byDown[true]);
         return records;
 
         async Task AddAsync(IEnumerable<Member> replicas)

@@ -42,8 +42,11 @@ internal sealed class RecordRestorer(RestoreOptions options, BackupSurvey survey
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         // A merge is safe without a read quorum, and must work then: it is the remedy for lost replicas.
         if (options.Bucket is null)
-            return KeyRestore.Merge(saved.Set, live.Set, cluster.State.ModeOf(key, cluster.Defaults), nowMs);
-        if (live.Responses < live.Needed)
+        {
+            var merge = KeyRestore.Merge(saved.Set, live.Set, cluster.State.ModeOf(key, cluster.Defaults), nowMs);
+            return live.HasQuorum || saved.Set.IsGone(nowMs) ? merge : merge with { Outcome = RestoreOutcome.Unverified };
+        }
+        if (!live.HasQuorum)
         {
             throw new BackupException(
                 $"only {live.Responses} of the {live.Needed} replicas needed could tell whether the key {key} has a "

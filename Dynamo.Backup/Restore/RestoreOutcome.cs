@@ -23,4 +23,7 @@ public enum RestoreOutcome
 
     /// <summary>A newer delete or expired value in the backup replaced the cluster's value.</summary>
     Removed,
+
+    /// <summary>Merged, but too few complete replicas responded to tell whether the value is readable.</summary>
+    Unverified,
 }

@@ -1,5 +1,7 @@
 using Dynamo.Backup.Format;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Tests.Support;
 
 namespace Dynamo.Backup.Tests;
@@ -68,6 +70,9 @@ public sealed class RestoreTests
         await site.Client.OverwriteAsync(new("changed", "b"), "new"u8.ToArray());
         Assert.Equal("1 Present, 1 LostToValue, 1 LostToDelete", Site.Outcomes(await site.RestoreAsync(site, merges: true)));
         Assert.Equal(("", "new"), (await site.GetAsync("b", "deleted"), await site.GetAsync("b", "changed")));
+
+        site.Store(Given.N1).FailReads(new StoreException("unreadable") { Damaged = StorageKey.Of("any") });
+        Assert.Equal("3 Unverified", Site.Outcomes(await site.RestoreAsync(site, merges: true)));
     }
 
     [Fact]

@@ -20,6 +20,7 @@ internal static class RestoreCommand
         (RestoreOutcome.Expired, "expired", "have expired"),
         (RestoreOutcome.Tombstone, "tombstones", "are deleted in the backup"),
         (RestoreOutcome.Removed, "removed", "lose their values to newer deletes in the backup"),
+        (RestoreOutcome.Unverified, "unverified", "are merged, but too few complete replicas respond to tell the result"),
     ];
 
     public static Command Create()
