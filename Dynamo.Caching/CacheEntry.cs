@@ -15,6 +15,7 @@ internal sealed record CacheEntry(
 {
     private const byte Format = 1;
     private const long Never = long.MaxValue;
+    private const long Removed = 0;
 
     // A renewal adds this fraction of the window, so that the reads that follow it need not write.
     private const int SlackDivisor = 20;
@@ -34,8 +35,14 @@ internal sealed record CacheEntry(
 
     /// <summary>The sibling that was set last; null if there is none or it has expired.</summary>
     public static CacheEntry? Current(IEnumerable<ReadOnlyMemory<byte>> siblings, long nowMs) =>
-        siblings.Select(Decode).OfType<CacheEntry>().MaxBy(entry => (entry.SetMs, entry.ExpiresMs)) is { } last
-        && nowMs < last.ExpiresMs ? last : null;
+        Last(siblings) is { } last && nowMs < last.ExpiresMs ? last : null;
+
+    /// <summary>
+    /// The marker that removes a sliding entry; null: a delete suffices. The marker has expired and was set later, so
+    /// it hides a concurrent renewal, which would survive a delete as a sibling.
+    /// </summary>
+    public static CacheEntry? RemovalOf(IEnumerable<ReadOnlyMemory<byte>> siblings) =>
+        Last(siblings) is { SlidingMs: > 0 } last ? last with { SetMs = last.SetMs + 1, ExpiresMs = Removed, Value = default } : null;
 
     public bool NeedsRenewal(long nowMs) => ExpiresMs < Math.Min(AbsoluteMs, nowMs + SlidingMs);
 
@@ -44,7 +51,8 @@ internal sealed record CacheEntry(
 
     /// <summary>The TTL after which the store frees the entry; null: the bucket's.</summary>
     public TimeSpan? Ttl(long nowMs) => ExpiresMs == Never ? null
-        : TimeSpan.FromMilliseconds(Math.Clamp(ExpiresMs - nowMs, BucketOptions.MinTtlMs, BucketOptions.MaxTtlMs));
+        : TimeSpan.FromMilliseconds(Math.Clamp(
+            ExpiresMs == Removed ? 2 * SlidingMs : ExpiresMs - nowMs, BucketOptions.MinTtlMs, BucketOptions.MaxTtlMs));
 
     public byte[] Encode()
     {
@@ -57,6 +65,9 @@ internal sealed record CacheEntry(
         to.Bytes(Value.Span);
         return to.ToArray();
     }
+
+    private static CacheEntry? Last(IEnumerable<ReadOnlyMemory<byte>> siblings) =>
+        siblings.Select(Decode).OfType<CacheEntry>().MaxBy(entry => (entry.SetMs, entry.ExpiresMs));
 
     // A value in another format is a cache miss.
     private static CacheEntry? Decode(ReadOnlyMemory<byte> bytes)

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Caching.Distributed;
 namespace Dynamo.Caching;
 
 /// <summary>
-/// Sliding expiry makes a reader write the value again. All writes are therefore conditional: otherwise a renewal
-/// could survive a concurrent remove as a sibling, and bring back a session after its logout.
+/// Sliding expiry makes a reader write the value again. Writes are conditional, and a remove leaves a marker: otherwise
+/// a renewal could survive a concurrent remove as a sibling, and bring back a session after its logout.
 /// </summary>
 internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvider time) : IDistributedCache
 {
@@ -60,8 +60,9 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
         {
             var got = await client.GetAsync(key, null, token).ConfigureAwait(false);
             if (entry is null && !got.IsFound) return;
+            var next = entry ?? CacheEntry.RemovalOf(got.Values);
             // Renewals are rare. Repeated conflicts are with other sets, and any of those may win.
-            var put = await WriteAsync(key, entry, got.Context, conflicts < MaxConflicts, token).ConfigureAwait(false);
+            var put = await WriteAsync(key, next, got.Context, conflicts < MaxConflicts, token).ConfigureAwait(false);
             if (put.IsDone) return;
             if (put.Error is DynamoConditionException) conflicts++;
             else if (put.Error is not (DynamoUnavailableException or DynamoQuorumException)) throw put.Error;

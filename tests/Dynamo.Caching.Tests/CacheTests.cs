@@ -84,6 +84,18 @@ public sealed class CacheTests(Node node) : IClassFixture<Node>
     }
 
     [Fact]
+    public async Task A_renewal_that_a_stalled_node_accepted_does_not_undo_a_remove()
+    {
+        await Cache.SetStringAsync("k", "v", Sliding);
+        var read = await node.Client.GetAsync(_key);
+        await Cache.RemoveAsync("k");
+
+        await node.Client.PutAsync(_key, read.Values[0], read.Context);
+
+        Assert.Null(await Cache.GetAsync("k"));
+    }
+
+    [Fact]
     public async Task A_set_without_a_response_is_repeated_a_few_times_and_leaves_no_siblings()
     {
         var attempts = 0;
