@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Dynamo.Client.Proxy;
 using Dynamo.Core.Listing;
@@ -49,7 +48,7 @@ public sealed partial class DynamoClient
     {
         if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new DynamoBadRequestException(reason);
         if (max is < 1 or > KeysPerPage) throw new DynamoBadRequestException($"the page size must be between 1 and {KeysPerPage} (got {max})");
-        var (keys, began) = (new List<DynamoKey>(), Stopwatch.GetTimestamp());
+        var (keys, began) = (new List<DynamoKey>(), Now);
         ListPlace? place = PlaceOf(token);
         do
         {
@@ -66,7 +65,7 @@ public sealed partial class DynamoClient
                 break;
             }
         }
-        while (place is not null && keys.Count < max && Stopwatch.GetElapsedTime(began) < PageTime);
+        while (place is not null && keys.Count < max && Now - began < PageTime);
         return new ListPage(keys, place is { } next ? TokenOf(next) : null);
     }
 

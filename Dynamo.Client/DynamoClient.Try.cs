@@ -1,6 +1,5 @@
 using Dynamo.Client.DataTypes;
 using Dynamo.Client.Proxy;
-using Dynamo.Protocol;
 
 namespace Dynamo.Client;
 
@@ -45,5 +44,5 @@ public sealed partial class DynamoClient
     /// <summary>As <see cref="ApplyAsync"/>, with the failure in the result.</summary>
     /// <inheritdoc cref="ApplyAsync" path="/param"/>
     public Task<DynamoResult<PutResult>> TryApplyAsync(DynamoKey key, DynamoUpdate update, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        WriteAsync(ResultForm.TryPut, key, default, isDelete: false, DynamoContext.None, settings, cancellation, new PutTerms(Operation: update.Operation));
+        WriteAsync(ResultForm.TryPut, key, default, isDelete: false, DynamoContext.None, settings, cancellation, update.Terms);
 }

@@ -103,6 +103,10 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     internal TimeSpan Timeout => _options.Timeout;
 
+    internal Task PauseAsync(TimeSpan time, CancellationToken cancellation) => _system.Pause(time, cancellation);
+
+    internal TimeSpan Now => _system.Scheduler.MonotonicClock;
+
     /// <summary>Reads a key: one value or all siblings, and the context for the next put.</summary>
     /// <param name="key">At least 1 byte; the cluster's limit is 1 KiB by default.</param>
     /// <param name="settings">Overrides of the bucket's options for this request.</param>
@@ -168,7 +172,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <exception cref="DynamoUpdateException">The update does not fit what the key holds.</exception>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public Task<PutResult> ApplyAsync(DynamoKey key, DynamoUpdate update, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        WriteAsync(ResultForm.Put, key, default, isDelete: false, DynamoContext.None, settings, cancellation, new PutTerms(Operation: update.Operation, KeepsExpiry: update.KeepsExpiry));
+        WriteAsync(ResultForm.Put, key, default, isDelete: false, DynamoContext.None, settings, cancellation, update.Terms);
 
     /// <summary>Closes the client. Requests in flight fail as unanswered.</summary>
     public async ValueTask DisposeAsync()

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.DataTypes;
+using Dynamo.Protocol;
 
 namespace Dynamo.Client.DataTypes;
 
@@ -14,6 +15,8 @@ public sealed class DynamoUpdate
     internal DataOperation Operation { get; }
 
     internal bool KeepsExpiry { get; private init; }
+
+    internal PutTerms Terms => new(Operation: Operation, KeepsExpiry: KeepsExpiry);
 
     /// <summary>
     /// The same update, but an existing value keeps its expiry. The TTL of the request or bucket applies only if the

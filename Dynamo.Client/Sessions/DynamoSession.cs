@@ -33,6 +33,9 @@ public sealed class DynamoSession
 
     internal DynamoSession(IDynamoClient client) => _client = client;
 
+    // The scheduler's clock, where there is one, so that sessions run in virtual time too.
+    private TimeSpan Now => (_client as DynamoClient)?.Now ?? _clock.Elapsed;
+
     /// <summary>Reads a key; the result has seen all that this session has seen of it.</summary>
     /// <param name="key">At least 1 byte.</param>
     /// <param name="settings">Overrides of the bucket's options; the timeout is for all repetitions together.</param>
@@ -44,12 +47,13 @@ public sealed class DynamoSession
         // Refuses one key too many before anything is sent.
         ContextOf(key);
         var limit = settings?.Timeout ?? (_client as DynamoClient)?.Timeout ?? new DynamoClientOptions().Timeout;
-        var deadline = _clock.Elapsed + limit;
+        var deadline = Now + limit;
         var got = await _client.GetAsync(key, settings, cancellation).ConfigureAwait(false);
         for (var pause = FirstPause; !TrySee(key, got); pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
-            await Task.Delay(pause, cancellation).ConfigureAwait(false);
-            got = await GetAgainAsync(key, settings ?? RequestSettings.Default, deadline - _clock.Elapsed, cancellation).ConfigureAwait(false) ?? throw new DynamoStaleException(key, limit);
+            await ((_client as DynamoClient)?.PauseAsync(pause, cancellation) ?? Task.Delay(pause, cancellation))
+                .ConfigureAwait(false);
+            got = await GetAgainAsync(key, settings ?? RequestSettings.Default, deadline - Now, cancellation).ConfigureAwait(false) ?? throw new DynamoStaleException(key, limit);
         }
         return got;
     }
@@ -124,8 +128,8 @@ public sealed class DynamoSession
         lock (_gate)
         {
             var seen = _keys.GetValueOrDefault(stored).Seen ?? SeenKey.Nothing;
-            if (!seen.Accepts(clock, _clock.Elapsed)) return false;
-            _keys[stored] = (seen.With(clock, got.IsFound, _clock.Elapsed), got.Context);
+            if (!seen.Accepts(clock, Now)) return false;
+            _keys[stored] = (seen.With(clock, got.IsFound, Now), got.Context);
             return true;
         }
     }
@@ -134,7 +138,7 @@ public sealed class DynamoSession
     {
         var stored = DynamoClient.Stored(key);
         var clock = ContextToken.Peek(put.Context.Token);
-        lock (_gate) _keys[stored] = ((_keys.GetValueOrDefault(stored).Seen ?? SeenKey.Nothing).With(clock, isFound, _clock.Elapsed), put.Context);
+        lock (_gate) _keys[stored] = ((_keys.GetValueOrDefault(stored).Seen ?? SeenKey.Nothing).With(clock, isFound, Now), put.Context);
         return put;
     }
 }
