@@ -189,7 +189,7 @@ internal sealed class QuorumPut : QuorumRequest
             Check = _check,
             Counter = _put.Terms?.Operation is not DataOperation.Add ? null
                 : TypedSiblings.Of(Coordination.Stored!, Context.Clock.NowMs).Values
-                    .Select(value => value.View).OfType<DataView.Counter>().FirstOrDefault()?.Value,
+                    .Select(value => value.View).OfType<DataView.Counter>().FirstOrDefault()?.Value ?? 0,
         };
 
     private WriteItem Item(NodeId? hintFor, TraceParent? trace = null) =>

@@ -10,14 +10,8 @@ namespace Dynamo.Core.DataTypes;
 /// </summary>
 internal sealed class CounterContent : DataContent
 {
-    /// <summary>Increments whose ids are kept for each tenure, of those that their clients sent to this store first.</summary>
-    public const int MaxFirst = 32;
-
-    /// <summary>
-    /// The same, of those that another store was sent before. There are few of them, and each is likely to be in two tenures, which may meet only after a
-    /// crashed node has come back; the others go on counting meanwhile.
-    /// </summary>
-    public const int MaxAgain = 256;
+    public const int MaxFirst = UpdateLog.MaxFirst;
+    public const int MaxAgain = UpdateLog.MaxAgain;
 
     public static readonly CounterContent Empty = new([]);
 
@@ -64,8 +58,8 @@ internal sealed class CounterContent : DataContent
         }
     }
 
-    public override DataContent Join(CausalContext mySeen, DataContent other, CausalContext theirSeen) =>
-        new CounterContent(Dotted.Join(_parts, mySeen, ((CounterContent)other)._parts, theirSeen));
+    public override DataContent Join(DataContent other, Pasts pasts) =>
+        new CounterContent(Dotted.Join(_parts, ((CounterContent)other)._parts, pasts, IsTwinRemoved));
 
     public override DataContent Apply(DataOperation operation, DataWrite write)
     {
@@ -90,6 +84,16 @@ internal sealed class CounterContent : DataContent
         Forget(recent, isAgain: true, MaxAgain, others);
         var after = IsInRange(sum) ? new CounterContent(others.Add(new Part(write.Dot, (long)sum, [.. recent])).Sort((a, b) => a.Dot.CompareTo(b.Dot))) : null;
         return after is not null && IsInRange(after.Total) ? after : throw new BadOperationException("the counter would overflow a signed 64-bit integer");
+    }
+
+    // A part sums up its whole tenure, so the other side must have seen and removed every increment in it.
+    private static bool IsTwinRemoved(Part part, ImmutableArray<Part> theirs, Pasts pasts)
+    {
+        var (tenure, writeId) = (part.Dot.Tenure, pasts.Updates.TwinIn(pasts.Theirs, part.Dot)!.Value);
+        var summed = CausalContext.Of(
+            pasts.Mine.Vector.Where(dot => dot.Tenure == tenure), pasts.Mine.Cloud.Where(run => run.Tenure == tenure));
+        return !theirs.Any(their => their.Dot.Tenure == tenure || their.Has(writeId))
+            && pasts.Updates.WithTwins(pasts.Theirs).Covers(summed);
     }
 
     private static bool IsInRange(Int128 value) => value >= long.MinValue && value <= long.MaxValue;

@@ -40,7 +40,7 @@ internal abstract class DataContent
     };
 
     /// <param name="other">Of the same kind.</param>
-    public abstract DataContent Join(CausalContext mySeen, DataContent other, CausalContext theirSeen);
+    public abstract DataContent Join(DataContent other, Pasts pasts);
 
     /// <param name="operation">Of the same kind.</param>
     /// <exception cref="BadOperationException">The operation does not fit what is here.</exception>

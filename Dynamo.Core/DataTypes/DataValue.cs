@@ -22,7 +22,10 @@ public sealed class DataValue
     public static DataValue Empty(DataKind kind) => new(CausalContext.Empty, DataContent.EmptyOf(kind));
 
     /// <param name="other">Of the same kind.</param>
-    public DataValue Merge(DataValue other) => new(_seen.Join(other._seen), _content.Join(_seen, other._content, other._seen));
+    public DataValue Merge(DataValue other) => Merge(other, UpdateLog.Empty);
+
+    internal DataValue Merge(DataValue other, UpdateLog updates) =>
+        new(_seen.Join(other._seen), _content.Join(other._content, new Pasts(_seen, other._seen, updates)));
 
     /// <param name="operation">Of the same kind.</param>
     /// <param name="write">Its dot is newer than all dots of its tenure that the value has seen.</param>

@@ -19,8 +19,8 @@ internal sealed class FlagContent : DataContent
 
     public override DataView View => new DataView.Flag(!_on.IsEmpty);
 
-    public override DataContent Join(CausalContext mySeen, DataContent other, CausalContext theirSeen) =>
-        new FlagContent(Dotted.Join(_on, mySeen, ((FlagContent)other)._on, theirSeen));
+    public override DataContent Join(DataContent other, Pasts pasts) =>
+        new FlagContent(Dotted.Join(_on, ((FlagContent)other)._on, pasts));
 
     public override DataContent Apply(DataOperation operation, DataWrite write) =>
         ((DataOperation.Switch)operation).IsOn ? new FlagContent([new Mark(write.Dot)]) : Empty;

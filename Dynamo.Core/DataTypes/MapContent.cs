@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.DataTypes;
@@ -19,14 +18,14 @@ internal sealed class MapContent : DataContent
 
     public override DataView View => new DataView.Map(_fields.ToImmutableSortedDictionary(f => f.Key, f => f.Value.View));
 
-    public override DataContent Join(CausalContext mySeen, DataContent other, CausalContext theirSeen)
+    public override DataContent Join(DataContent other, Pasts pasts)
     {
         var theirs = ((MapContent)other)._fields;
         var joined = ImmutableSortedDictionary.CreateBuilder<Field, DataContent>();
         foreach (var field in _fields.Keys.Union(theirs.Keys))
         {
             var (mine, their) = (_fields.GetValueOrDefault(field), theirs.GetValueOrDefault(field));
-            var content = (mine ?? EmptyOf(field.Kind)).Join(mySeen, their ?? EmptyOf(field.Kind), theirSeen);
+            var content = (mine ?? EmptyOf(field.Kind)).Join(their ?? EmptyOf(field.Kind), pasts);
             if (!content.IsEmpty) joined[field] = content;
         }
         return new MapContent(joined.ToImmutable());

@@ -21,8 +21,8 @@ internal sealed class RegisterContent : DataContent
 
     public override DataView View => new DataView.Register(_writes.IsEmpty ? (ReadOnlyMemory<byte>?)null : _writes.MaxBy(w => (w.StampMs, w.Dot)).Value);
 
-    public override DataContent Join(CausalContext mySeen, DataContent other, CausalContext theirSeen) =>
-        new RegisterContent(Dotted.Join(_writes, mySeen, ((RegisterContent)other)._writes, theirSeen));
+    public override DataContent Join(DataContent other, Pasts pasts) =>
+        new RegisterContent(Dotted.Join(_writes, ((RegisterContent)other)._writes, pasts));
 
     public override DataContent Apply(DataOperation operation, DataWrite write)
     {

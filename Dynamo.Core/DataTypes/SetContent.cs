@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.DataTypes;
@@ -19,13 +18,13 @@ internal sealed class SetContent : DataContent
 
     public override DataView View => new DataView.Set([.. _elements.Keys]);
 
-    public override DataContent Join(CausalContext mySeen, DataContent other, CausalContext theirSeen)
+    public override DataContent Join(DataContent other, Pasts pasts)
     {
         var theirs = ((SetContent)other)._elements;
         var joined = ImmutableSortedDictionary.CreateBuilder<ByteString, ImmutableArray<Mark>>();
         foreach (var element in _elements.Keys.Union(theirs.Keys))
         {
-            var marks = Dotted.Join(_elements.GetValueOrDefault(element, []), mySeen, theirs.GetValueOrDefault(element, []), theirSeen);
+            var marks = Dotted.Join(_elements.GetValueOrDefault(element, []), theirs.GetValueOrDefault(element, []), pasts);
             if (!marks.IsEmpty) joined[element] = marks;
         }
         return new SetContent(joined.ToImmutable());

@@ -24,7 +24,7 @@ public readonly record struct TypedSiblings(ImmutableArray<DataValue> Values, in
             try
             {
                 var value = DataValue.Decode(sibling.Value);
-                values[value.Kind] = values.TryGetValue(value.Kind, out var other) ? other.Merge(value) : value;
+                values[value.Kind] = values.TryGetValue(value.Kind, out var other) ? other.Merge(value, set.Updates) : value;
             }
             catch (MalformedBytesException)
             {

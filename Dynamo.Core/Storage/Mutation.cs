@@ -168,13 +168,15 @@ public sealed record Mint(
     private Applied Updated(Record current, DataOperation operation, MintTerms terms, MintingStore store)
     {
         var merged = current.Merge(terms.Observed);
-        if (merged.Versions.Holding(Write.WriteId) is { } copy) return new Applied(Key, current, merged, copy.Dot);
+        if ((merged.Versions.Updates.DotOf(Write.WriteId) ?? merged.Versions.Holding(Write.WriteId)?.Dot) is { } applied)
+            return new Applied(Key, current, merged, applied);
         var begun = merged.Begun(store.NextSequence);
         var write = LaterThan(merged, long.MinValue) with
         {
             Context = Write.Context.Join(merged.Versions.Clock),
             ExpiresMs = (terms.KeepsExpiry ? merged.Versions.LatestExpiry(terms.NowMs) : null) ?? Write.ExpiresMs,
             IsTyped = true,
+            IsAgain = terms.IsAgain,
         };
         try
         {

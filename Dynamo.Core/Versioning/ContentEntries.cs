@@ -4,18 +4,19 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Core.Versioning;
 
 /// <summary>
-/// Encodes the siblings' content headers as version vector entries with a count of 0, eight bytes in each store id.
+/// Encodes the siblings' content headers and the update log as version vector entries with a count of 0, eight bytes each.
 /// Such entries name no write, so older releases skip them, whereas a new sibling flag would make them reject the
 /// whole message (docs/decisions/compatibility.md). They exist only in the encoded set, never in a clock or digest.
 /// </summary>
 internal static class ContentEntries
 {
-    /// <returns>The entries to append to the vector; empty if no sibling has content headers.</returns>
-    public static ImmutableArray<Dot> Of(ImmutableArray<Sibling> siblings)
+    /// <returns>The entries to append to the vector; empty if the set has neither.</returns>
+    public static ImmutableArray<Dot> Of(VersionSet set)
     {
-        if (siblings.All(sibling => sibling.Content is null)) return [];
-        var payload = new ByteWriter(64);
-        foreach (var sibling in siblings) ContentHeaders.Write(payload, sibling.Content);
+        if (set.Updates.IsEmpty && set.Siblings.All(sibling => sibling.Content is null)) return [];
+        var payload = new ByteWriter(64 + set.Updates.Bytes);
+        foreach (var sibling in set.Siblings) ContentHeaders.Write(payload, sibling.Content);
+        set.Updates.Write(payload);
         while (payload.Length % sizeof(ulong) != 0) payload.Byte(0);
 
         var words = ByteReader.OfLent(payload.Written);
@@ -25,7 +26,7 @@ internal static class ContentEntries
     }
 
     /// <summary>Removes the entries from the end of a decoded vector.</summary>
-    /// <returns>The encoded content headers of each sibling, in order; empty if there are none.</returns>
+    /// <returns>The encoded content headers of each sibling, in order, then the log; empty if there is neither.</returns>
     public static ReadOnlySpan<byte> Take(scoped ref ImmutableArray<Dot> vector)
     {
         var start = vector.Length;

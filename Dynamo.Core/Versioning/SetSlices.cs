@@ -35,6 +35,6 @@ public static class SetSlices
         var clock = after is null
             ? set.Clock.Without(siblings.Skip(end).Select(s => s.Dot))
             : CausalContext.Of([], taken.Select(s => new DotRun(s.Dot.Tenure, s.Dot.Count, s.Dot.Count)));
-        return (new VersionSet(clock, taken), end < siblings.Length ? taken[^1].Dot : null);
+        return (new VersionSet(clock, taken) { Updates = set.Updates }, end < siblings.Length ? taken[^1].Dot : null);
     }
 }

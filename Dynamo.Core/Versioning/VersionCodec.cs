@@ -57,7 +57,7 @@ public static class VersionCodec
 
     public static void Write(ByteWriter to, VersionSet set)
     {
-        Write(to, set.Clock, ContentEntries.Of(set.Siblings));
+        Write(to, set.Clock, ContentEntries.Of(set));
         to.Varint((ulong)set.Siblings.Length);
         foreach (var sibling in set.Siblings) Write(to, sibling);
     }
@@ -74,7 +74,10 @@ public static class VersionCodec
             if (!contents.AtEnd) siblings[i] = siblings[i] with { Content = ContentHeaders.Read(ref contents) };
             if (!clock.Covers(siblings[i].Dot)) throw new MalformedBytesException("a sibling that its own clock has not seen");
         }
-        return new VersionSet(clock, ImmutableCollectionsMarshal.AsImmutableArray(siblings));
+        return new VersionSet(clock, ImmutableCollectionsMarshal.AsImmutableArray(siblings))
+        {
+            Updates = UpdateLog.Read(ref contents),
+        };
     }
 
     public static void Write(ByteWriter to, Record record)

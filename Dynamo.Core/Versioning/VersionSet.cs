@@ -10,6 +10,9 @@ public sealed record Write(
 {
     public ContentHeaders? Content { get; init; }
 
+    /// <inheritdoc cref="UpdateLog.Entry.IsAgain"/>
+    internal bool IsAgain { get; init; }
+
     /// <summary>The sibling that the write makes.</summary>
     public Sibling Under(Dot dot) =>
         new(dot, Value, IsTombstone, WriteId, TimestampMs, ExpiresMs, IsTyped) { Content = Content };
@@ -36,6 +39,9 @@ public sealed class VersionSet : IEquatable<VersionSet>
     /// <summary>Sorted by dot.</summary>
     public ImmutableArray<Sibling> Siblings { get; }
 
+    /// <summary>Empty unless the key has held a data type.</summary>
+    internal UpdateLog Updates { get; init; } = UpdateLog.Empty;
+
     /// <summary>The dot of the only sibling; null: there are more, or none.</summary>
     public Dot? LoneDot => Siblings is [var lone] ? lone.Dot : null;
 
@@ -56,7 +62,7 @@ public sealed class VersionSet : IEquatable<VersionSet>
     }
 
     /// <summary>Approximate bytes of the set in its binary form, names of writes included.</summary>
-    public long Bytes => Siblings.Aggregate(0L, (sum, sibling) => sum + sibling.Bytes)
+    public long Bytes => Siblings.Aggregate(0L, (sum, sibling) => sum + sibling.Bytes) + Updates.Bytes
         + (DotBytes * (Clock.Vector.Length + (2L * Clock.Cloud.Length)));
 
     /// <summary>True when a sibling is a delete or was buried.</summary>
@@ -89,7 +95,8 @@ public sealed class VersionSet : IEquatable<VersionSet>
 
     /// <summary>The set with expired siblings turned into tombstones; the same object when there are none.</summary>
     public VersionSet WithoutExpired(long nowMs) =>
-        !HasExpired(nowMs) ? this : new VersionSet(Clock, [.. Siblings.Select(s => s.IsExpired(nowMs) ? s.Buried() : s)]);
+        !HasExpired(nowMs) ? this
+            : new VersionSet(Clock, [.. Siblings.Select(s => s.IsExpired(nowMs) ? s.Buried() : s)]) { Updates = Updates };
 
     /// <summary>
     /// Applies a put under a dot that this set's store has just minted. The put replaces what its context saw, and nothing else.
@@ -99,7 +106,9 @@ public sealed class VersionSet : IEquatable<VersionSet>
     {
         if (Holding(write.WriteId) is not null) return this;
         var kept = write.Context.Covers(Clock) ? [] : Siblings.RemoveAll(s => write.Context.Covers(s.Dot));
-        return new VersionSet(Clock.Join(write.Context).With(dot), Insert(kept, write.Under(dot)));
+        var put = new VersionSet(Clock.Join(write.Context).With(dot), Insert(kept, write.Under(dot)));
+        if (write.IsTyped) return put.With(LogOrDeleted.With(new(dot, write.WriteId, write.IsAgain)));
+        return Updates.IsEmpty ? put : put.With(Updates.WithDeleted(write.Context));
     }
 
     /// <summary>The sibling that this write made, if it is still here.</summary>
@@ -116,7 +125,18 @@ public sealed class VersionSet : IEquatable<VersionSet>
     public VersionSet Merge(VersionSet other, ConflictMode mode = ConflictMode.Siblings)
     {
         var merged = mode == ConflictMode.LastWriteWins ? MergeLast(other) : MergeSiblings(other);
-        return other.Revives(merged) ? other.Revive(merged) : merged;
+        if (other.Revives(merged)) merged = other.Revive(merged);
+        return Updates.IsEmpty && other.Updates.IsEmpty ? merged : merged.With(LogOrDeleted.Merge(other.LogOrDeleted));
+    }
+
+    // A store that coordinated a delete without ever holding the value has no log, but its clock tells what was deleted.
+    private UpdateLog LogOrDeleted => Updates.IsEmpty && !Siblings.Any(s => s.IsTyped) ? Updates.WithDeleted(Clock) : Updates;
+
+    // Drops late copies of deleted updates, once the delete or its successor is there to take their place.
+    private VersionSet With(UpdateLog updates)
+    {
+        var kept = Siblings.Length > 1 && Siblings.RemoveAll(updates.IsLateCopy) is { IsEmpty: false } left ? left : Siblings;
+        return updates == Updates && kept.Length == Siblings.Length ? this : new VersionSet(Clock, kept) { Updates = updates };
     }
 
     /// <summary>True when this set still has the value of a sibling that the other one has buried.</summary>
