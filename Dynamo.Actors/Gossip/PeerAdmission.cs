@@ -136,8 +136,8 @@ internal sealed class PeerAdmission
         // A difference comes only from a peer that has let this node's marks in: it is known to be a member, whichever of the two began the round.
         var isAnswer = gossip is GossipAck or GossipMarks or GossipDelta;
         if (isAnswer) _admission.Answered();
-        // A node that waits itself may send a difference, but answers no round.
-        if (gossip is GossipAck or GossipMarks) _readmission.Answered();
+        // Only a serving peer completes a round of this node, which then has the current ring and bucket options.
+        if (gossip is GossipAck or GossipDelta { Marks: null }) _readmission.Answered();
         _refusals.Accepted(from.Node, at, isAnswer);
         return true;
     }

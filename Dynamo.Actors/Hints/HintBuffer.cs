@@ -9,6 +9,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Hints;
@@ -63,6 +64,7 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
             case StoreDone done: OnStored(done); break;
             case HandOver: OnHandOver(); break;
             case HintsRequest: Sender.Tell(new HintsHeld([.. _engine.HintCounts().Select(c => new HintsFor(c.Owner, c.Hints))])); break;
+            case HintKeysRequest asked: ListKeys(asked); break;
             case HandedOver handed: OnHandedOver(handed); break;
             case Dropped dropped:
                 _failures.Note("the removal of hints that were handed over", dropped.Failure);
@@ -71,6 +73,23 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
             case ViewChanged changed: OnView(changed.View); break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
             default: Unhandled(message); break;
+        }
+    }
+
+    // Without a response, the administrator reports this node as not reached.
+    private void ListKeys(HintKeysRequest asked)
+    {
+        using var tokens = new ContextToken(_settings.Cluster.Secret.AsSpan());
+        try
+        {
+            var page = _damaged.ScanHints(_engine, asked.Owner, asked.After, _settings.Hints.Batch);
+            var keys = page.Where(hint => hint.Key.Bucket == asked.Bucket && !hint.Record.Versions.IsDeleted)
+                .Select(hint => new HintKey(hint.Key, tokens.Seal(hint.Record.Versions.Clock, hint.Key)));
+            Sender.Tell(new HintKeys([.. keys], page is [.., var last] ? last.Key : null));
+        }
+        catch (StoreException e)
+        {
+            _failures.Note("listing hints", e);
         }
     }
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Akka.Actor;
-using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -11,7 +10,6 @@ namespace Dynamo.Client.Admin;
 /// <summary>Administers a cluster. Asks each node directly, so a node that is cut off shows as such.</summary>
 public sealed partial class DynamoAdmin : IAsyncDisposable
 {
-    private static readonly TimeSpan AgreementPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan AgreementLimit = TimeSpan.FromSeconds(30);
     private const int VerifyLooks = 3;
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
@@ -70,15 +68,6 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         var clock = Stopwatch.StartNew();
         await StatusAsync(node, timeout, cancellation).ConfigureAwait(false);
         return clock.Elapsed;
-    }
-
-    /// <summary>Sets a bucket's options through one node; gossip spreads them to the others.</summary>
-    /// <exception cref="DynamoBadRequestException">The options are invalid.</exception>
-    /// <inheritdoc cref="StatusAsync"/>
-    public async Task<long> SetBucketAsync(NodeAddress node, string bucket, BucketOptions options, TimeSpan timeout, CancellationToken cancellation = default)
-    {
-        if (options.WhyNot(bucket) is { } reason) throw new DynamoBadRequestException(reason);
-        return (await _nodes.AskGossiperAsync<BucketSet>(node, new SetBucket(bucket, options), timeout, cancellation).ConfigureAwait(false)).Version;
     }
 
     /// <summary>Collects from every member all that the cluster knows about a key.</summary>
@@ -204,30 +193,21 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         NodeAddress contact, RingPlan plan, TimeSpan timeout, CancellationToken cancellation)
     {
         await SubmitPlanAsync(contact, plan, timeout, cancellation).ConfigureAwait(false);
-        var here = await AgreeAsync(contact, (a, b) => a.Ring.IsSamePlan(b.Ring), timeout, cancellation).ConfigureAwait(false)
-            ?? throw new DynamoUnavailableException($"the plan is committed at {contact}, but did not reach all nodes within {AgreementLimit.TotalSeconds:0}s");
+        var spread = new StateSpread(_nodes, contact, timeout, cancellation);
+        var here = (await spread.UntilAsync((a, b) => a.Ring.IsSamePlan(b.Ring), AgreementLimit).ConfigureAwait(false)).State;
+        if (!spread.IsAgreed)
+            throw new DynamoUnavailableException($"the plan is committed at {contact}, but did not reach all nodes within {AgreementLimit.TotalSeconds:0}s");
         return here.Ring.Epoch == plan.Target.Epoch && here.Ring.PlanId == plan.Id;
     }
 
     /// <summary>Makes what is staged at the contact known to all nodes that answer: then it does not matter which of them is asked for the plan.</summary>
-    internal async Task SpreadAsync(NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default)
+    /// <returns>The members that were not reached.</returns>
+    internal async Task<IReadOnlyList<NodeId>> SpreadAsync(
+        NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        foreach (var member in (await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false)).State.Present)
-            if (member.Address != contact) Introduce(member.Address, contact);
-        await AgreeAsync(contact, (a, b) => a.Staged.SequenceEqual(b.Staged), timeout, cancellation).ConfigureAwait(false);
-    }
-
-    // What the contact knows when all nodes that answer agree with it; null: they did not in time.
-    private async Task<ClusterState?> AgreeAsync(NodeAddress contact, Func<ClusterState, ClusterState, bool> areAlike, TimeSpan timeout, CancellationToken cancellation)
-    {
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed <= AgreementLimit; await _system.Pause(AgreementPause, cancellation).ConfigureAwait(false))
-        {
-            var here = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
-            var all = await Task.WhenAll(here.State.Present.Where(m => !here.Unreachable.Contains(m.Id))
-                .Select(m => NodeQuestions.MaybeAsync(() => DirectoryAsync(m.Address, timeout, cancellation)))).ConfigureAwait(false);
-            if (all.Where(d => d is not null).All(d => areAlike(d!.State, here.State))) return here.State;
-        }
-        return null;
+        var spread = new StateSpread(_nodes, contact, timeout, cancellation);
+        await spread.UntilAsync((a, b) => a.Staged.SequenceEqual(b.Staged), AgreementLimit).ConfigureAwait(false);
+        return spread.Unreached;
     }
 
     /// <summary>Like <see cref="CommitAsync"/>, but does not wait for the other nodes: gossip decides later whether this plan or another one wins.</summary>

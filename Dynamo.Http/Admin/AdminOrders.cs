@@ -112,8 +112,12 @@ internal sealed class AdminOrders(NodeAccess node)
 
     private async Task StagedAsync(HttpContext http, TimeSpan timeout)
     {
+        var unreached = await node.Admin.SpreadAsync(node.Self, timeout, http.RequestAborted);
         var cluster = await node.Admin.ClusterAsync(node.Self, timeout, http.RequestAborted);
-        await Answer.JsonAsync(http, new StagedDocument(cluster.Ring.Epoch, [.. cluster.Staged.Select(ChangeDocument.Of)]), HttpJson.Plain.StagedDocument);
+        var staged = new StagedDocument(
+            cluster.Ring.Epoch, [.. cluster.Staged.Select(ChangeDocument.Of)],
+            unreached.Count == 0 ? null : [.. unreached.Select(member => member.Name)]);
+        await Answer.JsonAsync(http, staged, HttpJson.Plain.StagedDocument);
     }
 
     private async Task<MemberInfo> MemberAsync(HttpContext http, string name, TimeSpan timeout)

@@ -63,7 +63,9 @@ internal sealed record ChangeDocument(string Node, string Change, string? By)
 }
 
 /// <summary>The changes that the next commit carries out.</summary>
-internal sealed record StagedDocument(long Epoch, IReadOnlyList<ChangeDocument> Staged);
+/// <param name="Unreached">Members that learn of the change later, by gossip; absent if there are none.</param>
+internal sealed record StagedDocument(
+    long Epoch, IReadOnlyList<ChangeDocument> Staged, IReadOnlyList<string>? Unreached = null);
 
 internal sealed record RingDocument(long Epoch, int Partitions, int Replicas, bool Settled, IReadOnlyList<PartitionDocument> Table);
 

@@ -95,6 +95,8 @@ internal static class CodecRegistry
         Form.Of<UpkeepState>("A15.1", StoreCodec.Write, StoreCodec.ReadState),
         Form.Of<BucketSizesRequest>("A16.1", StoreCodec.Write, StoreCodec.ReadSizesRequest),
         Form.Of<BucketSizesPage>("A17.1", StoreCodec.Write, StoreCodec.ReadSizes),
+        Form.Of<HintKeysRequest>("A18.1", HintCodec.Write, HintCodec.ReadRequest),
+        Form.Of<HintKeys>("A19.1", HintCodec.Write, HintCodec.ReadKeys),
         Form.Of<TakeSnapshot>("B1.1", BackupCodec.Write, BackupCodec.ReadTake),
         Form.Of<SnapshotQuery>("B2.1", BackupCodec.Write, BackupCodec.ReadQuery),
         Form.Of<SnapshotState>("B3.1", BackupCodec.Write, BackupCodec.ReadState),

@@ -186,6 +186,8 @@ internal static class Samples
         ["drain state"] = new DrainState(true, 2, 300),
         ["upkeep"] = new UpkeepRequest(Compact: true, MoveRate: 300),
         ["upkeep state"] = new UpkeepState(5, 300, IsCompacting: true, 2, "no"),
+        ["hint keys request"] = new HintKeysRequest(N2, "b", null),
+        ["hint keys"] = new HintKeys([new(StorageKey.Of("b", "k"u8), new byte[] { 7 })], null),
         ["bucket sizes request"] = new BucketSizesRequest("a"),
         ["bucket sizes"] = new BucketSizesPage([new("b", 2, 300)]),
         ["hints request"] = HintsRequest.Instance,

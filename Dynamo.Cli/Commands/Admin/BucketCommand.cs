@@ -25,22 +25,25 @@ internal static class BucketCommand
         {
             var bucket = call.Get(name)!;
             if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new UsageException(reason);
-            var (version, options, former) = await call.AnyAsync(async contact =>
+            var (version, options, former, unreached) = await call.AnyAsync(async contact =>
             {
                 var cluster = await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation);
                 var (set, now) = cluster.Bucket(bucket);
                 var asked = call.Get(quorum);
-                var wanted = new BucketOptions(
-                    asked.ReplaceIn(now.Quorum), ConflictWords.ModeOf(call.Get(conflicts)) ?? now.Conflicts, call.Get(warn) ?? now.WarnSiblings,
-                    (long?)call.Get(ttl)?.TotalMilliseconds ?? now.TtlMs);
+                var wanted = Changed(now);
                 var isSet = !asked.IsNone || call.Get(conflicts) is not null || call.Get(warn) is not null || call.Get(ttl) is not null;
                 if (wanted.Quorum != now.Quorum && wanted.WhyNot(bucket) is null)
                     confirm.Require(call, cluster.ShortfallOf((bucket, wanted.Quorum)), "Join more nodes first");
-                return isSet
-                    ? (await call.Admin.SetBucketAsync(contact, bucket, wanted, call.Timeout, call.Cancellation), wanted, now)
-                    : (set, now, now);
+                if (!isSet) return (set, now, now, []);
+                var done = await call.Admin.ChangeBucketAsync(contact, bucket, Changed, call.Timeout, call.Cancellation);
+                return (done.Version, done.Options, now, done.Unreached);
+
+                BucketOptions Changed(BucketOptions from) => new(
+                    asked.ReplaceIn(from.Quorum), ConflictWords.ModeOf(call.Get(conflicts)) ?? from.Conflicts,
+                    call.Get(warn) ?? from.WarnSiblings, (long?)call.Get(ttl)?.TotalMilliseconds ?? from.TtlMs);
             });
-            if (call.IsJson) PrintJson(bucket, version, options);
+            UnreachedNodes.Warn(unreached);
+            if (call.IsJson) PrintJson(bucket, version, options, unreached);
             else Print(bucket, version, options);
             if (options.Quorum.N != former.Quorum.N && !call.IsJson)
                 Console.Out.WriteLine("keys stay readable while their replicas are adjusted: see 'dynamo admin status'");
@@ -50,13 +53,14 @@ internal static class BucketCommand
 
     private static void Print(string bucket, long version, BucketOptions options) => Console.Out.WriteLine(
         $"bucket {TerminalText.Line(bucket)}: N {options.Quorum.N}, R {options.Quorum.R}, W {options.Quorum.W}, {Strict("PR", options.Quorum.PR)}{Strict("PW", options.Quorum.PW)}{Strict("DW", options.Quorum.DW)}{ConflictWords.Of(options.Conflicts)}, warns above {options.WarnSiblings} siblings{Life(options.TtlMs)} "
-        + (version == 0 ? "(the defaults)" : $"(version {version}; gossip spreads it to all nodes)"));
+        + (version == 0 ? "(the defaults)" : $"(version {version})"));
 
     private static string Life(long ttlMs) => ttlMs == 0 ? "" : $", values expire after {Human.Life(ttlMs)}";
 
     private static string Strict(string name, int needed) => needed == 0 ? "" : $"{name} {needed}, ";
 
-    private static void PrintJson(string bucket, long version, BucketOptions options) => JsonLine.Print(json =>
+    private static void PrintJson(
+        string bucket, long version, BucketOptions options, IReadOnlyList<NodeId> unreached) => JsonLine.Print(json =>
     {
         json.WriteString("bucket", bucket);
         json.WriteNumber("version", version);
@@ -69,5 +73,6 @@ internal static class BucketCommand
         json.WriteString("conflicts", ConflictWords.Of(options.Conflicts));
         json.WriteNumber("warnSiblings", options.WarnSiblings);
         json.WriteNumber("ttlMs", options.TtlMs);
+        json.WriteUnreached(unreached);
     });
 }

@@ -22,7 +22,7 @@ internal static class Changes
     /// <summary>Prints the changes that are staged now. The next command may ask another node than this one did, so all are to know them.</summary>
     public static async Task<int> SayAsync(AdminCall call, NodeAddress contact)
     {
-        await call.Admin.SpreadAsync(contact, call.Timeout, call.Cancellation);
+        UnreachedNodes.Warn(await call.Admin.SpreadAsync(contact, call.Timeout, call.Cancellation));
         var cluster = await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation);
         if (call.IsJson) PrintJson(cluster);
         else Console.Out.WriteLine($"staged: {All(cluster)}; {Next}");

@@ -11,7 +11,7 @@ internal static class ClearCommand
     {
         var (contact, cluster) = await call.FindAsync();
         await call.Admin.ClearAsync(contact, call.Timeout, call.Cancellation);
-        await call.Admin.SpreadAsync(contact, call.Timeout, call.Cancellation);
+        UnreachedNodes.Warn(await call.Admin.SpreadAsync(contact, call.Timeout, call.Cancellation));
         var staged = Changes.All(cluster);
         if (call.IsJson) JsonLine.Print(json => json.WriteNumber("cleared", cluster.Staged.Count));
         else Console.Out.WriteLine(staged.Length == 0 ? "nothing was staged" : $"cleared: {staged}");

@@ -1,0 +1,82 @@
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Protocol;
+
+namespace Dynamo.Client.Admin;
+
+/// <summary>
+/// Deletes a bucket key by key. Tombstones are reaped only once every replica has them, so a replica that is down now
+/// brings nothing back.
+/// </summary>
+internal sealed class BucketDrop(
+    NodeQuestions nodes, IDynamoClient client, string bucket, TimeSpan timeout, Action? onDeleted,
+    CancellationToken cancellation)
+{
+    private const int MaxInFlight = 128;
+    private readonly Queue<Task> _deletes = [];
+    private readonly HashSet<StorageKey> _hinted = [];
+
+    /// <returns>The members whose hints could not be read.</returns>
+    public async Task<IReadOnlyList<NodeId>> RunAsync(NodeAddress contact)
+    {
+        var cluster = await nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var unreached = new List<NodeId>();
+        // Hints come first: a hint that is delivered meanwhile is on its owner before the listing starts.
+        foreach (var member in cluster.State.Present)
+            if (cluster.Unreachable.Contains(member.Id) || !await TryDeleteHintsAsync(member).ConfigureAwait(false))
+                unreached.Add(member.Id);
+        await Task.WhenAll(_deletes).ConfigureAwait(false);
+        // Enough replicas to meet every acknowledged write, whatever the bucket's own R.
+        var quorum = cluster.State.OptionsOf(bucket, cluster.Defaults).Quorum;
+        var overlap = quorum.N - quorum.W + 1;
+        var reads = new RequestSettings(R: Math.Max(quorum.R, overlap), PR: overlap);
+        await foreach (var key in client.ListAsync(bucket, default, reads, cancellation).ConfigureAwait(false))
+            await TrackAsync(DeleteAsync(key, reads, isCounted: _hinted.Contains(key.ToStorageKey()))).ConfigureAwait(false);
+        await Task.WhenAll(_deletes).ConfigureAwait(false);
+        return unreached;
+    }
+
+    private async Task<bool> TryDeleteHintsAsync(Member member)
+    {
+        if (await AskAsync<HintsHeld>(HintsRequest.Instance).ConfigureAwait(false) is not { } held) return false;
+        foreach (var hints in held.Hints)
+        {
+            StorageKey? after = null;
+            do
+            {
+                var page = await AskAsync<HintKeys>(new HintKeysRequest(hints.Owner, bucket, after)).ConfigureAwait(false);
+                if (page is null) return false;
+                foreach (var (key, context) in page.Keys)
+                {
+                    var delete = DeleteAsync(new(key.Key.ToArray(), bucket), new DynamoContext(context), !_hinted.Add(key));
+                    await TrackAsync(delete).ConfigureAwait(false);
+                }
+                after = page.ScannedTo;
+            }
+            while (after is not null);
+        }
+        return true;
+
+        Task<T?> AskAsync<T>(IWireMessage request)
+            where T : class =>
+            NodeQuestions.MaybeAsync(() => nodes.AskAsync<T>(member, NodePaths.Hints, request, timeout, cancellation));
+    }
+
+    private async Task DeleteAsync(DynamoKey key, RequestSettings reads, bool isCounted)
+    {
+        var got = await client.GetAsync(key, reads, cancellation).ConfigureAwait(false);
+        await DeleteAsync(key, got.Context, isCounted).ConfigureAwait(false);
+    }
+
+    private async Task DeleteAsync(DynamoKey key, DynamoContext context, bool isCounted)
+    {
+        await client.DeleteAsync(key, context, cancellation: cancellation).ConfigureAwait(false);
+        if (!isCounted) onDeleted?.Invoke();
+    }
+
+    private Task TrackAsync(Task delete)
+    {
+        _deletes.Enqueue(delete);
+        return _deletes.Count < MaxInFlight ? Task.CompletedTask : _deletes.Dequeue();
+    }
+}

@@ -1,0 +1,43 @@
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Protocol;
+
+namespace Dynamo.Client.Admin;
+
+/// <summary>Makes the members gossip with a contact until they agree with it on a part of the cluster state.</summary>
+internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, TimeSpan timeout, CancellationToken cancellation)
+{
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(200);
+
+    // Not asked again, so that a dead node costs one timeout.
+    private readonly HashSet<NodeId> _silent = [];
+
+    /// <summary>The members that did not respond or did not agree.</summary>
+    public IReadOnlyList<NodeId> Unreached { get; private set; } = [];
+
+    /// <summary>Every member that responded agrees.</summary>
+    public bool IsAgreed => _silent.IsSupersetOf(Unreached);
+
+    /// <returns>The contact's directory, once all agree or the pauses have added up to the limit.</returns>
+    public async Task<ClusterDirectory> UntilAsync(Func<ClusterState, ClusterState, bool> agree, TimeSpan limit)
+    {
+        for (var pause = FirstPause; ; limit -= pause, pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
+        {
+            var here = await nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+            _silent.UnionWith(here.Unreachable);
+            Member[] asked = [.. here.State.Present.Where(member => member.Id != here.Node && !_silent.Contains(member.Id))];
+            var states = await Task.WhenAll(asked.Select(StateOfAsync)).ConfigureAwait(false);
+            _silent.UnionWith(asked.Where((_, i) => states[i] is null).Select(member => member.Id));
+            Member[] differing = [.. asked.Where((_, i) => states[i] is { } state && !agree(state, here.State))];
+            Unreached = [.. here.State.Present.Where(m => _silent.Contains(m.Id) || differing.Contains(m)).Select(m => m.Id)];
+            if (differing.Length == 0 || limit <= TimeSpan.Zero) return here;
+            foreach (var member in differing) nodes.Introduce(contact, member.Address);
+            await nodes.Pause(pause, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<ClusterState?> StateOfAsync(Member member) =>
+        await NodeQuestions.MaybeAsync(() => nodes.DirectoryAsync(member.Address, timeout, cancellation)).ConfigureAwait(false)
+            is { } directory && directory.Node == member.Id ? directory.State : null;
+}
