@@ -25,6 +25,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     // How long commits accumulate. Before handling any other message, the actor applies those that wait.
     private static readonly TimeSpan CommitsGather = TimeSpan.FromMilliseconds(100);
     private readonly DynamoSettings _settings;
+    private readonly IStorageEngine _engine;
     private readonly IActorRef _replica;
     private readonly BackgroundPace _pace;
     private readonly TreeKeeper _trees;
@@ -41,6 +42,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     public AntiEntropyActor(DynamoSettings settings, IStorageEngine engine, IActorRef replica, BackgroundPace pace)
     {
         _settings = settings;
+        _engine = engine;
         _replica = replica;
         _pace = pace;
         _trees = new TreeKeeper(settings, engine, new DamagedRecords(Context.Parent), pace, Self, _log);
@@ -90,7 +92,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case Refilling refilling: _refilling = refilling.Partitions; break;
             case Due.Round: OnRound(); break;
             case Reconcile question: OnReconcile(question); break;
-            case TreeRoots roots: Sender.Tell(_trees.Compare(roots, _owners)); break;
+            case TreeRoots roots: Sender.Tell(Compare(roots)); break;
             case TreeNodes nodes: Sender.Tell(HashesOf(nodes)); break;
             case LeafKeys leaves: Sender.Tell(_trees.Answer(leaves)); break;
             case ExchangeQuery: Sender.Tell(new ExchangeReport(_open?.Exchange.Peer, !_trees.Forest.IsBuilt, _keysDiffering)); break;
@@ -112,6 +114,12 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         _owners = new Ownership(view, _settings.Bucket);
         _trees.Reshape(view.State);
     }
+
+    // A new owner takes the comparison as proof that it has all acknowledged writes, which an incomplete store cannot give.
+    private TreeDifferences Compare(TreeRoots roots) =>
+        roots.Roots is [{ Partition: var p }] && p < View.Ring.PartitionCount && View.State.Ring.IsIncoming(roots.From, p)
+        && View.Ring.Tokens(p) is var (first, last) && _engine.Gaps.Overlaps(first, last)
+            ? new TreeDifferences([], [p]) : _trees.Compare(roots, _owners);
 
     // The request does not name its node, so the sender's address does.
     private TreeHashes HashesOf(TreeNodes nodes)
@@ -145,6 +153,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         {
             var (peer, partition) = asker.Question;
             if (ExchangeTurns.WhyNot(peer, partition, View, _trees.Forest) is { } why) asker.By.Tell(new Reconciled(asker.Question, why));
+            else if (asker.Question.IsRefill && _refilling.Contains(partition)) asker.By.Tell(new Reconciled(asker.Question, "a stream is running"));
             else Open(peer, [partition], asker);
         }
     }
@@ -155,11 +164,13 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         var shared = _trees.SharedWith(peer, View);
         var node = Context.Parent;
         // During a ring change, a stream would store only the keys that this node is going to own.
-        Action<int>? refill = asker is null && View.State.Ring.IsSettled ? p => node.Tell(new Refill(peer, p)) : null;
+        Action<int>? refill = asker is not { IsUrgent: true } && View.State.Ring.IsSettled
+            ? p => node.Tell(new Refill(peer, p)) : null;
         var exchange = new Exchange(
             peer, [.. partitions.Select(shared.Root)], asker is not null, shared, _trees.TryRead, _limits, refill);
         _open = new OpenExchange(
-            exchange, NodePaths.Of(Context.System, peer, address, NodePaths.AntiEntropy), NodePaths.Of(Context.System, peer, address, NodePaths.Replica), asker);
+            exchange, NodePaths.Of(Context.System, peer, address, NodePaths.AntiEntropy), NodePaths.Of(Context.System, peer, address, NodePaths.Replica),
+            NodePaths.Of(Context.System, peer, address, NodePaths.Scanner), asker);
         var effects = new List<ExchangeEffect>();
         exchange.Begun(effects);
         CarryOut(_open, effects);
@@ -169,9 +180,11 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     {
         _open = null;
         var peer = open.Exchange.Peer;
-        open.Asker?.By.Tell(new Reconciled(open.Asker.Question, failure is null ? null : $"node {peer} {failure}"));
+        var why = failure ?? (open is { Asker.Question.IsRefill: true, Exchange.HasSkipped: true } ? "has more keys" : null);
+        open.Asker?.By.Tell(new Reconciled(open.Asker.Question, why is null ? null : $"node {peer} {why}"));
         OpenAsked();
-        if (_open is null) Wait(open.Exchange.Walked);
+        // A refill that retries must not keep postponing the regular rounds.
+        if (_open is null && !(open.Asker is { IsUrgent: false } && Timers.IsTimerActive("round"))) Wait(open.Exchange.Walked);
         var figures = open.Exchange.Figures;
         NodeMetrics.Exchanges.Add(1);
         if (failure is null) NodeMetrics.KeysDiffering.Add(figures.KeysDiffering);
@@ -193,7 +206,8 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     {
         var sets = move.Here.AddRange(move.There);
         var rest = _pace.Charge(sets.Length, sets.Sum(held => (long)RecordSizes.Of(held.Key, held.Set)), Now);
-        if (rest > TimeSpan.Zero && moved.Of.Asker is null && _askers.Count == 0) Timers.StartSingleTimer("rest", new Rested(moved), rest);
+        if (rest > TimeSpan.Zero && !_askers.Append(moved.Of.Asker).Any(asker => asker is { IsUrgent: true }))
+            Timers.StartSingleTimer("rest", new Rested(moved), rest);
         else OnAnswer(moved);
     }
 
@@ -228,7 +242,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
                 case ExchangeEffect.AskHashes asks: Ask(open, open.AntiEntropy, effect, new TreeNodes(asks.Partition, asks.Level, asks.Nodes)); break;
                 case ExchangeEffect.AskKeys asks: Ask(open, open.AntiEntropy, effect, new LeafKeys(asks.Partition, asks.Leaves)); break;
                 case ExchangeEffect.Pull pull:
-                    LargeSets.ReadAsync(open.Replica, pull.Keys, _settings.Request.Timeout)
+                    LargeSets.ReadAsync(open.Scanner, pull.Keys, _settings.Request.Timeout)
                         .PipeTo(Self, success: answers => new Answered(open, pull, answers), failure: _ => new Answered(open, pull, null));
                     break;
                 case ExchangeEffect.Move move: Move(open, move); break;
@@ -258,11 +272,15 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     }
 
     /// <summary>A local actor that waits for the outcome of an exchange.</summary>
-    private sealed record Asker(Reconcile Question, IActorRef By);
+    private sealed record Asker(Reconcile Question, IActorRef By)
+    {
+        /// <summary>A ring change waits for the outcome.</summary>
+        public bool IsUrgent => !Question.IsRefill;
+    }
 
-    /// <param name="AntiEntropy">The peer's anti-entropy actor; Replica is the peer's too.</param>
+    /// <param name="AntiEntropy">The peer's anti-entropy actor; Replica and Scanner are the peer's too.</param>
     /// <param name="Asker">Null: the exchange is a regular round.</param>
-    private sealed record OpenExchange(Exchange Exchange, IActorRef AntiEntropy, IActorRef Replica, Asker? Asker);
+    private sealed record OpenExchange(Exchange Exchange, IActorRef AntiEntropy, IActorRef Replica, IActorRef Scanner, Asker? Asker);
 
     /// <param name="Message">Null: no answer came, or a write was refused.</param>
     private sealed record Answered(OpenExchange Of, ExchangeEffect To, object? Message);

@@ -54,6 +54,7 @@ internal sealed class Snapshot(
     private IReadOnlyList<StoredRecord> Scan(int partition, StorageKey? after, int max)
     {
         var (first, last) = partitions.Tokens(partition);
+        if (records.Gaps.Overlaps(first, last)) MarkIncomplete(partition);
         try
         {
             return records.Scan(first, last, after, max);

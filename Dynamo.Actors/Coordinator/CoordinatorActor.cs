@@ -67,7 +67,8 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         var open = _context.Quorums.All.Where(quorum => quorum != _context.Current && !quorum.Coordination.IsReplied);
         foreach (var call in open.Select(quorum => quorum.Call).Concat(admission.Delegated))
             replies.AddLost(call.Client, call.Request, isBegun: true);
-        foreach (var call in admission.Waiting) replies.AddLost(call.Client, call.Request, isBegun: false);
+        foreach (var call in admission.Waiting.Concat(admission.Deferred))
+            replies.AddLost(call.Client, call.Request, isBegun: false);
         foreach (var request in (message as ClientBatch)?.Requests.Skip(_taken) ?? [])
             replies.AddLost(Sender, request, isBegun: false);
         replies.Flush(_stateHash, Self);
@@ -115,6 +116,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         DetectPause();
         var admission = _context.Admission;
         admission.Capacity.Tick(_context.Now);
+        for (var left = admission.Deferred.Count; left > 0; left--) Start(admission.Deferred.Dequeue());
         foreach (var quorum in _context.Quorums.All) quorum.CheckDeadline();
         _context.Node.Meter.Report(
             _index, new CoordinatorLoad(admission.InFlight, admission.Capacity.Limit, _context.Replicas.Depths()));
@@ -124,6 +126,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     {
         _stateHash = changed.StateHash;
         _context.Clock.Use(changed);
+        if (!changed.View.Ring.IsNone && _context.Node.WasIncomplete) _context.Admission.ServesSince ??= _context.Now;
         Use(changed.View);
     }
 
@@ -131,7 +134,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     {
         var admission = _context.Admission;
         admission.IsDraining = drain.IsOn;
-        var open = _context.Quorums.Count + admission.Waiting.Count + admission.Delegated.Count;
+        var open = _context.Quorums.Count + admission.Waiting.Count + admission.Deferred.Count + admission.Delegated.Count;
         Sender.Tell(new DrainState(drain.IsOn, open, HintsHeld: 0));
     }
 

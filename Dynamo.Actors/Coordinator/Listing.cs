@@ -3,6 +3,7 @@ using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
@@ -16,6 +17,7 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
 {
     private const int ConcurrentReads = 32;
     private readonly List<(IActorRef Replica, ReplicaPage Page)> _listed = [];
+    private string _refusal = "";
 
     /// <summary>The former primaries while N changes. All replicas are then asked at once.</summary>
     private (IActorRef[] Replicas, int Needed)? Former { get; init; }
@@ -53,12 +55,13 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
         }
         if (_listed.Count < r)
         {
-            var reason = $"{_listed.Count} of the {r} replicas needed listed partition {partition}";
+            var reason = $"{_listed.Count} of the {r} replicas needed listed partition {partition}{_refusal}";
             return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, r, _listed.Count);
         }
         if (Former is var (former, needed) && _listed.Count(l => former.Contains(l.Replica)) is var had && had < needed)
         {
-            var reason = $"N is changing, and {had} of the {needed} former primaries needed listed partition {partition}";
+            var reason = $"N is changing, and {had} of the {needed} former primaries needed listed partition {partition}"
+                + _refusal;
             return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, needed, had);
         }
 
@@ -79,18 +82,20 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
     {
         try
         {
-            return (await replica.Ask<KeysPage>(keys, timeout)).Page;
+            var response = await replica.Ask<object>(keys, timeout);
+            if (response is AdminRefused refused) _refusal = $"; {refused.Reason}";
+            return (response as KeysPage)?.Page;
         }
-        catch (Exception e) when (e is AskTimeoutException or InvalidCastException)
+        catch (AskTimeoutException)
         {
             return null;
         }
     }
 
-    // As in a get, a replica that cannot read its record is ignored.
     private async Task<bool> IsLiveAsync(StorageKey key)
     {
         var sets = await Task.WhenAll(_listed.Select(from => LargeSets.ReadAsync(from.Replica, key, null, timeout)));
+        if (sets.Any(set => set is null)) throw new StoreException($"a replica cannot read the key {key}");
         var merged = sets.OfType<VersionSet>().Aggregate(VersionSet.Empty, (all, set) => all.Merge(set, conflicts));
         return !merged.IsGone(nowMs);
     }

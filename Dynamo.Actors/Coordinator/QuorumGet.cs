@@ -44,10 +44,12 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
         else if (!Context.Replicas.TryRead(from.Node, item, OnRead, Coordination.IsAwaited(place)))
             Coordination.NoRoom(place, Context.Now, Context.View, Effects);
 
-        void OnRead(ReadAnswer answer, bool isLate)
+        void OnRead(ReadAnswer? response, bool isLate)
         {
+            var answer = response ?? ReadAnswer.Failed;
             if (!Resume(span, answer.IsFailed)) return;
             if (Coordination.IsReplied && Context.LastWrites.MayBeSince(Key, StartedAt)) Coordination.Overtaken(Effects);
+            else if (response is { IsFailed: true } && from.IsPrimary) Coordination.Abstained(place, Effects);
             else if (answer.IsFailed) Coordination.Failed(place, isLate, Context.Now, Context.View, Effects);
             else if (answer.Set is { } set) Coordination.AnsweredWhole(place, set, Effects);
             else Coordination.AnsweredDigest(place, answer.Digest, Context.Now, Context.View, Effects);
@@ -59,6 +61,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
     {
         switch (Call.Request, outcome)
         {
+            case (_, Outcome.NotMet) when !Coordination.Abstainers.IsEmpty && Context.Admission.TryDefer(Call): break;
             case (PutRequest, Outcome.Found found):
                 if (QuorumPut.StartAfterRead(Context, Call, found, Coordination.First) is { } failed) Reply(failed);
                 break;

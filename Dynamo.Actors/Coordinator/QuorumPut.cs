@@ -45,7 +45,9 @@ internal sealed class QuorumPut : QuorumRequest
         var bucket = context.OptionsOf(request.Key.Bucket);
         var put = new QuorumPut(context, call, bucket, WriteOf(context, request, bucket));
         var read = request.Terms?.Operation is null || put.Coordination.Participants[0].Node != view.Self ? null
-            : GetCoordination.BeforeUpdate(request.Key, request.Quorum.Over(bucket.Quorum), call.Deadline, view);
+            : GetCoordination.BeforeUpdate(
+                request.Key, request.Quorum.Over(bucket.Quorum), call.Deadline, view,
+                isComplete: !context.Node.Gaps().Covers(request.Key.Token));
         var checksHere = put.IsConditional && (request.IsForwarded || put.Coordination.First == view.Self);
         if (checksHere || read is not null) QuorumGet.Start(context, call, read);
         else put.Begin(mayRelay: !request.IsForwarded);
@@ -64,7 +66,7 @@ internal sealed class QuorumPut : QuorumRequest
         {
             if (condition != PutCondition.None)
             {
-                var put = new QuorumPut(context, call, bucket, condition.Extend(write, found.Merged));
+                var put = new QuorumPut(context, call, bucket, condition.Extend(write, found.Merged)) { _observed = found.Merged };
                 put._check = new ConditionCheck(self, first == self, found.Answered);
                 put.Begin(mayRelay: false);
             }
@@ -106,10 +108,6 @@ internal sealed class QuorumPut : QuorumRequest
             case Effect.Mint: Mint(again: null); break;
             case Effect.Store store: Replicate(store.Place); break;
             case Effect.Restamp restamp: Mint(restamp.Again); break;
-            case Effect.Renew renew:
-                var to = Coordination.Participants[renew.Place];
-                Context.Replicas.TryWrite(to.Node, Item(to.FallbackFor));
-                break;
             case Effect.ForwardToIncoming forward: CopyToFutureOwner(forward.Node); break;
             case Effect.KeepHint keep: Context.Replicas.TryWrite(Context.View.Self, Item(keep.Node)); break;
             case Effect.PassOn pass:
@@ -157,11 +155,11 @@ internal sealed class QuorumPut : QuorumRequest
         if (!Context.Replicas.TryWrite(to.Node, Item(to.FallbackFor, trace), OnWritten, Coordination.IsAwaited(place)))
             Coordination.NoRoom(place, Context.Now, Context.View, Effects);
 
-        void OnWritten(WriteOutcome outcome, long? keptMs, bool isLate)
+        void OnWritten(WriteOutcome outcome, KeptWrite? kept, bool isLate)
         {
             if (!Resume(span, outcome == WriteOutcome.Refused)) return;
             if (outcome == WriteOutcome.Refused) Coordination.Failed(place, isLate, Context.Now, Context.View, Effects);
-            else Coordination.StoredAt(place, outcome == WriteOutcome.Synced, Effects, keptMs);
+            else Coordination.StoredAt(place, outcome == WriteOutcome.Synced, Effects, kept?.StampMs, kept is { IsCovered: true });
             RunEffects();
         }
     }
@@ -180,6 +178,7 @@ internal sealed class QuorumPut : QuorumRequest
     protected override void Decided(Outcome outcome)
     {
         if (outcome.IsRefusal) Context.Admission.RecentWrites.Refused(_put.WriteId, _put.Id);
+        if (outcome is Outcome.NotStored) Context.Admission.RecentWrites.NotStored(_put.WriteId, _put.Id);
         Reply(outcome, outcome is Outcome.Stored stored ? ReplyOf(stored) : null);
     }
 

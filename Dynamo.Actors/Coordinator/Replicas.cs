@@ -44,12 +44,12 @@ internal sealed class Replicas
         _hintMints = new(local, (queue, batch) => SendMints(queue, batch, node.Hints));
     }
 
+    /// <param name="answer">Null: no valid response came.</param>
     /// <param name="isLate">The ask timed out.</param>
-    public delegate void ReadHandler(ReadAnswer answer, bool isLate);
+    public delegate void ReadHandler(ReadAnswer? answer, bool isLate);
 
-    /// <param name="keptMs">See <see cref="KeptWrite"/>.</param>
     /// <param name="isLate">The ask timed out, and the replica may still store the write.</param>
-    public delegate void WriteHandler(WriteOutcome outcome, long? keptMs, bool isLate);
+    public delegate void WriteHandler(WriteOutcome outcome, KeptWrite? kept, bool isLate);
 
     public delegate void CommitHandler(Applied? applied, bool isSynced, Exception? failure);
 
@@ -66,7 +66,7 @@ internal sealed class Replicas
 
     public void ReadInSlices(NodeId node, ReadItem item, ReadHandler handle) => _asks.Await(
         item, With(node, NodePaths.Replica, replica => LargeSets.ReadAsync(replica, item.Key, item.HintFor, Timeout)),
-        (set, failure) => handle(set is null ? ReadAnswer.Failed : new(set, 0), failure is AskTimeoutException));
+        (set, failure) => handle(set is null ? null : new(set, 0), failure is AskTimeoutException));
 
     public bool TryWrite(NodeId node, WriteItem item, WriteHandler? handle = null, bool isAwaited = false)
     {
@@ -116,7 +116,7 @@ internal sealed class Replicas
             if (response?.Answers.Length != batch.Length) response = null;
             Complete(queue, batch.Length, isAnswered: response is not null);
             for (var i = 0; i < batch.Length; i++)
-                batch[i].Handle(response?.Answers[i] ?? ReadAnswer.Failed, failure is AskTimeoutException);
+                batch[i].Handle(response?.Answers[i], failure is AskTimeoutException);
         });
     }
 
@@ -130,7 +130,7 @@ internal sealed class Replicas
             Complete(queue, batch.Length, isAnswered: response is not null);
             var isLate = failure is AskTimeoutException;
             for (var i = 0; i < batch.Length; i++)
-                batch[i].Handle?.Invoke(response?.Outcomes[i] ?? WriteOutcome.Refused, response?.KeptMsOf(i), isLate);
+                batch[i].Handle?.Invoke(response?.Outcomes[i] ?? WriteOutcome.Refused, response?.KeptOf(i), isLate);
         });
     }
 

@@ -16,6 +16,10 @@ internal sealed class RequestAdmission
     // Lower bound of the adaptive concurrency limit.
     private const int MinInFlight = 16;
     private const long LargeBytesPerCpu = 512 << 10;
+
+    // The founders of a cluster learn within a few rounds of gossip that their empty stores are complete.
+    private const int FoundingRounds = 5;
+    private static readonly TimeSpan MinTimeToRetry = TimeSpan.FromMilliseconds(300);
     private readonly RequestContext _context;
     private readonly LargePuts _largePuts;
     private readonly int _maxInFlight;
@@ -39,7 +43,13 @@ internal sealed class RequestAdmission
     /// <summary>Listings and relayed puts. Their latency does not adapt the concurrency limit.</summary>
     public HashSet<ClientCall> Delegated { get; } = new(ReferenceEqualityComparer.Instance);
 
-    public int InFlight => Capacity.InFlight + Waiting.Count + Delegated.Count;
+    /// <summary>Reads that start again at the next sweep.</summary>
+    public Queue<ClientCall> Deferred { get; } = [];
+
+    /// <summary>When this coordinator first had a ring; null if its node started with a complete store.</summary>
+    public TimeSpan? ServesSince { get; set; }
+
+    public int InFlight => Capacity.InFlight + Waiting.Count + Deferred.Count + Delegated.Count;
 
     /// <returns>Null: the exception is not the client's fault.</returns>
     public static FailureKind? KindOf(Exception e) =>
@@ -73,6 +83,15 @@ internal sealed class RequestAdmission
             Reject(call, FailureKind.Overloaded, "the put timed out in the queue and was not started");
         }
         return null;
+    }
+
+    /// <summary>Retries a read that found too few complete replicas, if the cluster may have only just started.</summary>
+    public bool TryDefer(ClientCall call)
+    {
+        var mayHelp = _context.Now < ServesSince + (FoundingRounds * _context.Settings.Gossip.Interval)
+            && _context.Now + MinTimeToRetry < call.Deadline;
+        if (mayHelp) Deferred.Enqueue(call);
+        return mayHelp;
     }
 
     public bool IsDuplicate(ClientRequest request) =>

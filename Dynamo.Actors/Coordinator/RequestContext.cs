@@ -7,6 +7,7 @@ using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
@@ -15,7 +16,13 @@ namespace Dynamo.Actors.Coordinator;
 /// <summary>The parts of a node that its coordinators share. All are thread-safe.</summary>
 public sealed record NodeServices(
     DynamoSettings Settings, IActorRef Replica, IActorRef Hints, BackgroundPace Pace, PeerTraffic Traffic,
-    RequestMeter Meter);
+    RequestMeter Meter)
+{
+    internal Func<StoreGaps> Gaps { get; init; } = () => StoreGaps.None;
+
+    /// <summary>The store had gaps when the node started, as all stores of a new cluster have.</summary>
+    internal bool WasIncomplete { get; init; }
+}
 
 /// <summary>The state of one coordinator that its requests use. Only the coordinator's turns may touch it.</summary>
 internal sealed class RequestContext : IDisposable
@@ -70,6 +77,7 @@ internal sealed class RequestContext : IDisposable
         Asks.Await(call, work, (reply, failure) =>
         {
             Admission.Delegated.Remove(call);
+            if (call.Request is ListRequest && reply is RequestFailed && Admission.TryDefer(call)) return;
             if (reply is not null) Replies.Add(call.Client, reply);
             else Replies.AddFailure(call, failure!);
         });

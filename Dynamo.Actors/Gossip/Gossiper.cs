@@ -26,6 +26,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
     private readonly GossipExchange _exchange;
     private readonly Founding _founding;
     private readonly PeerAdmission _admission;
+    private readonly NewStore _newStore;
     private readonly Clocks _clocks;
     private readonly Random _random;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -53,6 +54,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         _exchange = new GossipExchange(markBytes: gossip.MaxMessageBytes / 4, differenceBytes: gossip.MaxMessageBytes / 2, isNew: past is null);
         _founding = new Founding(settings.Cluster.Founders, settings.Partitions, settings.Bucket.Quorum.N, settings.Cluster.Seeds.Any(seed => seed != self.Address));
         _admission = new PeerAdmission(this, settings, past, random, Context, _log);
+        _newStore = new NewStore(engine, isRestart: past is not null);
         _clocks = new Clocks(self.Id, settings.Clock, Context.System.Scheduler, Context.Parent, _log);
     }
 
@@ -65,6 +67,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
     Member PeerAdmission.INode.Self => _self;
 
     long PeerAdmission.INode.NowMs => _detection.NowMs;
+
+    private long SpreadsUntilMs => _detection.NowMs + (long)_settings.Transfers.DropDelay.TotalMilliseconds;
 
     private Origin Origin => _admission.OriginOf(_self);
 
@@ -130,6 +134,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
             case GossipAck ack: OnAnswer(ack.From, ack.Suspicions, ack.Clock); break;
             case GossipMarks marks: OnMarks(marks); break;
             case GossipDelta delta: OnDelta(delta); break;
+            case OpenResize open:
+                _view = _view with { Resizes = _view.Resizes.With(open.Bucket, new(open.FormerN, open.MaxN, SpreadsUntilMs)) };
+                break;
         }
         if (gossip is GossipSyn or GossipAck or GossipMarks && _clocks.HasMoved()) Publish();
     }
@@ -152,6 +159,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         if (!_view.Resizes.IsEmpty) _view = _view with { Resizes = _view.Resizes.At(_detection.NowMs) };
         // An actor that restarted since the last change has lost its view.
         Publish();
+        _newStore.Settle(_view.State);
         _saver.RoundBegan(_view);
         _admission.RoundBegan();
         _founding.RoundBegan();
@@ -191,7 +199,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
     {
         Meet(marks.Marks);
         OnAnswer(marks.From, marks.Suspicions, marks.Clock);
-        Sender.Tell(Delta(marks.Marks, _exchange.OwnMarks(_view.State, marks.Marks)));
+        SendDelta(marks.Marks, _exchange.OwnMarks(_view.State, marks.Marks));
     }
 
     private void OnDelta(GossipDelta delta)
@@ -199,16 +207,26 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         if (delta.Marks is { } marks)
         {
             Meet(marks);
-            Sender.Tell(Delta(marks, null));
+            SendDelta(marks, null);
         }
+        if (delta.Difference.Members.GetValueOrDefault(_self.Id)?.Incarnation > _self.Incarnation) _newStore.MetFormerLife();
         Change(GossipExchange.Accept(_view.State, delta.From.Node, _admission.WithoutNamesake(delta.Difference)));
     }
 
-    private GossipDelta Delta(StateMarks theirs, StateMarks? own) => new(Origin, _exchange.Difference(_view.State, theirs, _self.Id), own);
+    private void SendDelta(StateMarks theirs, StateMarks? own)
+    {
+        var difference = _exchange.Difference(_view.State, theirs, _self.Id);
+        // A peer that is new, or has missed several changes, cannot derive the former N from its own state.
+        foreach (var (bucket, resize) in _view.Resizes.ByBucket.Where(open => difference.Buckets.ContainsKey(open.Key)))
+            Sender.Tell(new OpenResize(Origin, bucket, resize.FormerN, resize.MaxN));
+        Sender.Tell(new GossipDelta(Origin, difference, own));
+    }
 
     private void Meet(StateMarks marks)
     {
-        if (_exchange.MeetsFormerLife(marks, _self.Id)) Refute(_self.Incarnation);
+        if (!_exchange.MeetsFormerLife(marks, _self.Id)) return;
+        _newStore.MetFormerLife();
+        Refute(_self.Incarnation);
     }
 
     // ---- state
@@ -216,8 +234,10 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
     private void Adopt(ClusterState state)
     {
         (_self, state) = OwnMember.Adopt(_self, state, _founding);
-        var spreadsUntilMs = _detection.NowMs + (long)_settings.Transfers.DropDelay.TotalMilliseconds;
-        var resizes = _view.Resizes.With(_view.State, state, _settings.Bucket, spreadsUntilMs);
+        // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
+        if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
+        _newStore.Settle(state);
+        var resizes = _view.Resizes.With(_view.State, state, _settings.Bucket, SpreadsUntilMs);
         _view = _view with { State = state, Resizes = resizes };
         _hash = GossipDigest.HashOf(state);
         _saver.Save(_view);

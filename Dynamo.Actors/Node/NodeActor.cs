@@ -39,6 +39,7 @@ namespace Dynamo.Actors.Node;
 ///             /transfers    receives partitions that a plan assigns to the node, and serves them to others
 ///             /hand-off     drops data that the node no longer owns, once all owners have it
 ///             /backfill     copies a bucket's keys to their primaries after a change of N
+///             /refill       completes partitions in which the store may lack writes
 ///             /upkeep       compacts the store and reports bucket sizes, for an operator
 ///             /snapshots    fixes what the store holds, for a backup that reads it
 /// /system/receptionist      the entry point for clients
@@ -65,6 +66,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private readonly StoreFailures _storeFailures;
     private readonly StoreDamage _storeDamage;
     private readonly WarningBoard _siblingWarnings = new();
+    private readonly SortedDictionary<int, int> _lost = [];
     private IActorRef[] _coordinators = [];
     private ViewChanged? _last;
     private Backfilled? _backfilled;
@@ -141,6 +143,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 _siblingWarnings.Tick(NowMs);
                 if (_last is { } last) _gauges.Take(Status(), last.View);
                 break;
+            case PartitionLost lost: _lost[lost.Partition] = lost.UpToN; break;
             case ServesHttp serves: _http = serves.Address; break;
             case Backfilled backfilled: _backfilled = backfilled; break;
             case PartitionReceived or HandedAllOff or ResizesCompleted: Context.Child(NodePaths.Gossiper).Tell(message); break;
@@ -167,23 +170,29 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var reads = ReplicaReader.Props(_self.Id, _engine, hintsUnderWay, _settings.Limits.BatchBytes);
         var readers = Enumerable.Range(1, Readers)
             .Select(i => Start(i == 1 ? NodePaths.Reader : $"{NodePaths.Reader}{i}", NearStore(reads))).ToArray();
-        var scanner = Start(NodePaths.Scanner, NearStore(reads));
+        var scanner = Start(NodePaths.Scanner, NearStore(
+            ReplicaReader.Props(_self.Id, _engine, hintsUnderWay, _settings.Limits.BatchBytes, isWitness: false)));
         var expiry = Start(NodePaths.Expiry, NearStore(ExpiryActor.Props(_settings, _engine)));
         var replica = Start(NodePaths.Replica, StorageReplica.Props(_self.Id, _engine, readers, scanner, _settings.Limits.BatchBytes).WithDispatcher(WireConfig.Dispatcher));
         var hints = Start(NodePaths.Hints, NearStore(HintBuffer.Props(_settings, _engine, hintsUnderWay, _pace), WireConfig.Dispatcher));
-        StartCoordinators(new NodeServices(_settings, replica, hints, _pace, _traffic, _requests));
+        StartCoordinators(new NodeServices(_settings, replica, hints, _pace, _traffic, _requests)
+        {
+            Gaps = () => _engine.Gaps,
+            WasIncomplete = !_engine.Gaps.IsEmpty,
+        });
         var antiEntropy = Start(NodePaths.AntiEntropy, NearStore(AntiEntropyActor.Props(_settings, _engine, replica, _pace)));
         var reaper = Start(NodePaths.Reaper, NearStore(ReaperActor.Props(_settings, _engine, _pace)));
         var transfers = Start(NodePaths.Transfers, NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace)));
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
         var backfill = Start(NodePaths.Backfill, NearStore(BackfillActor.Props(_settings, _engine, _pace)));
+        var refill = Start(NodePaths.Refill, RefillActor.Props(_settings, _engine, antiEntropy));
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));
         var snapshots = Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _pace, _settings.Limits.BatchBytes)));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
         ImmutableArray<IActorRef> listeners =
         [
             Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff, backfill,
-            snapshots, _receptionist,
+            snapshots, refill, _receptionist,
         ];
         Context.Watch(Context.ActorOf(
             Gossiper.Props(_settings, _self, _engine, random, _traffic, listeners)
@@ -300,6 +309,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         [
             .. _warnings, .. _siblingWarnings.All, _engine.Warning, _storeDamage.Warning,
             StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfResizes(_last, _backfilled),
+            StatusWarnings.OfRefills(_last?.View, _settings, _engine.Gaps), StatusWarnings.OfLosses(_lost),
             StatusWarnings.OfFounders(_last?.View.State),
         ];
         return new NodeStatus(

@@ -4,6 +4,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Transfers;
 
 namespace Dynamo.Actors.Node;
 
@@ -11,6 +12,7 @@ namespace Dynamo.Actors.Node;
 internal static class StatusWarnings
 {
     public const long SiblingsShownMs = 10 * 60_000;
+    private const int MaxNamed = 10;
 
     // The key is left to the log: a status is visible to callers that may not read the bucket.
     public static string Of(ManySiblings many) =>
@@ -36,6 +38,21 @@ internal static class StatusWarnings
             ? $"founder {first}{(others.Length > 0 ? $" (and {others.Length} more)" : "")} owns partitions but was "
                 + "never seen: start it, check dynamo.cluster.seeds, or force-remove it"
             : null;
+
+    public static string? OfRefills(ClusterView? view, DynamoSettings settings, StoreGaps gaps)
+    {
+        if (view is null || gaps.IsEmpty) return null;
+        var refills = new Refills(view, settings.Bucket, gaps);
+        var (count, awaited) = (refills.Incomplete.Count(), string.Join(", ", refills.Awaited.Take(MaxNamed)));
+        return count == 0 ? null : $"refilling {count} partitions, for which this node takes writes but counts in no read"
+            + (awaited.Length == 0 ? "" : $"; waiting for {awaited}: start, replace or force-remove these nodes");
+    }
+
+    /// <param name="lost"><see cref="PartitionLost.UpToN"/> by partition.</param>
+    public static string? OfLosses(SortedDictionary<int, int> lost) => lost.Count == 0 ? null
+        : $"{lost.Count} partitions ({string.Join(", ", lost.Keys.Take(MaxNamed))}{(lost.Count > MaxNamed ? ", …" : "")}) "
+            + $"had no complete replica left, so buckets with N <= {lost.Values.Max()} may have lost writes there. "
+            + "The remaining data is served: restore a backup for the rest. A restart of the node clears this warning";
 
     public static string? OfResizes(ViewChanged? last, Backfilled? backfilled)
     {

@@ -10,7 +10,8 @@ namespace Dynamo.Actors.Storage;
 
 /// <summary>Answers batches of reads from a store.</summary>
 /// <param name="answerBytes">See <see cref="StorageReplica.Props"/>.</param>
-internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answerBytes)
+/// <param name="isWitness">The answers count in quorums, so a read within a gap of the store fails.</param>
+internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answerBytes, bool isWitness = true)
 {
     /// <summary>The usual limit on one answer.</summary>
     public const int UsualBytes = 512 << 10;
@@ -22,7 +23,7 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
     public ReadAnswers? AnswerFromMemory(ReadBatch reads)
     {
         var answers = ImmutableArray.CreateBuilder<ReadAnswer>(reads.Items.Length);
-        var room = RoomFor(reads);
+        var (room, gaps) = (RoomFor(reads), engine.Gaps);
         for (var i = 0; i < reads.Items.Length; i++)
         {
             var item = reads.Items[i];
@@ -32,20 +33,30 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
         }
         foreach (var item in reads.Items)
             if (item.Trace is not null) NodeTraces.Apply(item.Trace, "read", self)?.Dispose();
-        return new ReadAnswers(answers.MoveToImmutable());
+        return OutsideGaps(reads, answers, gaps);
     }
 
     /// <summary>Waits for the disk if need be.</summary>
     public ReadAnswers Answer(ReadBatch reads, DamagedRecords damaged)
     {
         var answers = ImmutableArray.CreateBuilder<ReadAnswer>(reads.Items.Length);
-        var room = RoomFor(reads);
+        var (room, gaps) = (RoomFor(reads), engine.Gaps);
         foreach (var item in reads.Items)
         {
             using var span = NodeTraces.Apply(item.Trace, "read", self);
             var key = new RecordKey(item.Key, item.HintFor);
             answers.Add((item.DigestOnly ? DigestOf(damaged.TryDigest(engine, key)) : SetOf(key, damaged.TryRead(engine, key), ref room)) ?? ReadAnswer.Failed);
         }
+        return OutsideGaps(reads, answers, gaps);
+    }
+
+    // A gap may have closed or opened during the reads.
+    private ReadAnswers OutsideGaps(ReadBatch reads, ImmutableArray<ReadAnswer>.Builder answers, StoreGaps before)
+    {
+        var after = engine.Gaps;
+        for (var i = 0; isWitness && !(before.IsEmpty && after.IsEmpty) && i < answers.Count; i++)
+            if (reads.Items[i] is { HintFor: null, Key.Token: var token } && (before.Covers(token) || after.Covers(token)))
+                answers[i] = ReadAnswer.Failed;
         return new ReadAnswers(answers.MoveToImmutable());
     }
 

@@ -25,17 +25,20 @@ internal sealed class ReplicaReader : UntypedActor
     private readonly RecordReads _reads;
     private readonly ExpiryClock _clock = new(Context.System.Scheduler);
 
-    public ReplicaReader(NodeId self, IStorageEngine engine, HintsUnderWay hintsUnderWay, int answerBytes)
+    public ReplicaReader(NodeId self, IStorageEngine engine, HintsUnderWay hintsUnderWay, int answerBytes, bool isWitness)
     {
         _self = self;
         _engine = engine;
         _hintsUnderWay = hintsUnderWay;
-        _reads = new RecordReads(self, engine, answerBytes);
+        _reads = new RecordReads(self, engine, answerBytes, isWitness);
     }
 
     /// <param name="answerBytes">See <see cref="StorageReplica.Props"/>.</param>
-    public static Props Props(NodeId self, IStorageEngine engine, HintsUnderWay hintsUnderWay, int answerBytes = RecordReads.UsualBytes) =>
-        Akka.Actor.Props.Create(() => new ReplicaReader(self, engine, hintsUnderWay, answerBytes));
+    /// <param name="isWitness">False for the scanner: anti-entropy reads even an incomplete store through it.</param>
+    public static Props Props(
+        NodeId self, IStorageEngine engine, HintsUnderWay hintsUnderWay, int answerBytes = RecordReads.UsualBytes,
+        bool isWitness = true) =>
+        Akka.Actor.Props.Create(() => new ReplicaReader(self, engine, hintsUnderWay, answerBytes, isWitness));
 
     protected override void OnReceive(object message)
     {
@@ -57,12 +60,15 @@ internal sealed class ReplicaReader : UntypedActor
     {
         try
         {
-            Sender.Tell(KeyScan.Answer(asked, _engine, _clock.NowMs));
+            var page = HasGap() ? null : KeyScan.Answer(asked, _engine, _clock.NowMs);
+            Sender.Tell(page is null || HasGap() ? new AdminRefused($"node {_self} is refilling the partition") : page);
         }
         catch (StoreException e)
         {
             _failures.Note("a listing", e);
         }
+
+        bool HasGap() => _engine.Gaps.Overlaps(asked.First, asked.Last);
     }
 
     private SetSlice SliceOf(SliceRequest asked)

@@ -28,7 +28,7 @@ internal static class StoreBatches
         {
             // A repair or a hint carries a value of the past; only a put must not lose.
             if (batch.Items[i].Cause == WriteCause.Put && applied[i].KeptMs is { } keptMs)
-                (kept ??= ImmutableArray.CreateBuilder<KeptWrite>()).Add(new KeptWrite(i, keptMs));
+                (kept ??= ImmutableArray.CreateBuilder<KeptWrite>()).Add(new KeptWrite(i, keptMs, applied[i].WasCovered));
         }
         var answers = Outcomes(engine, applied.Length);
         return kept is null ? answers : answers with { Kept = kept.ToImmutable() };

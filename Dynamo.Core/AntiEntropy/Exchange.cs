@@ -29,6 +29,7 @@ public sealed class Exchange
     private readonly Queue<StorageKey> _alone = [];
     private ImmutableArray<StorageKey> _moving = [];
     private int _movesFailed;
+    private bool _metUnreadable;
 
     /// <param name="roots">Roots of the partitions to compare.</param>
     /// <param name="isForTransfer">The exchange serves a transfer, which needs every key compared: it fails where another exchange passes over keys.</param>
@@ -58,6 +59,9 @@ public sealed class Exchange
 
     /// <summary>No key was passed over.</summary>
     public bool IsWhole => _movesFailed == 0;
+
+    /// <summary>An unreadable record was skipped, or a partition was left to a stream.</summary>
+    internal bool HasSkipped => _metUnreadable || _walk.HasSkipped;
 
     public void Begun(List<ExchangeEffect> effects) => effects.Add(new ExchangeEffect.AskRoots(_roots));
 
@@ -111,7 +115,11 @@ public sealed class Exchange
         {
             var key = _moving[i];
             // An unreadable record, here or there, cannot be merged into either.
-            if (sets[i].IsFailed || _read(key) is not { } mine) continue;
+            if (sets[i].IsFailed || _read(key) is not { } mine)
+            {
+                _metUnreadable = true;
+                continue;
+            }
             if (sets[i].Set is not { } theirs)
             {
                 _together.Enqueue(key);
@@ -176,6 +184,7 @@ public sealed class Exchange
             if (mine is not null && !room.TryTake(_limits.SizeOf(key, mine))) break;
             _together.Dequeue();
             if (mine is not null) keys.Add(key);
+            else _metUnreadable = true;
         }
         if (keys.Count == 0 && _alone.TryDequeue(out var alone)) keys.Add(alone);
         return keys.ToImmutable();

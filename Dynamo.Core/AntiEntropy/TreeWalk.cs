@@ -36,6 +36,9 @@ public sealed class TreeWalk(Forest forest)
     /// <summary>Told each partition of which this node lacks most keys; the walk skips it. Null: skips none.</summary>
     public Action<int>? Refill { get; init; }
 
+    /// <summary>A partition was left to a stream, in either direction.</summary>
+    internal bool HasSkipped { get; private set; }
+
     public WalkFigures Figures => _figures;
 
     /// <param name="partitions">Partitions whose roots differ.</param>
@@ -126,6 +129,7 @@ public sealed class TreeWalk(Forest forest)
         {
             return false;
         }
+        HasSkipped = true;
         _open.Clear();
         return true;
     }

@@ -22,8 +22,8 @@ internal sealed record Resize(int FormerN, int MaxN, long? SpreadsUntilMs = null
 }
 
 /// <summary>
-/// The changes of N in progress (docs/decisions/ring-changes.md). They are not gossiped: each node derives them from
-/// the states that it adopts.
+/// The changes of N in progress (docs/decisions/ring-changes.md). Each node derives them from the states that it
+/// adopts, and passes them on with the options of their buckets.
 /// </summary>
 internal sealed record Resizes(ImmutableSortedDictionary<string, Resize> ByBucket)
 {
@@ -41,16 +41,17 @@ internal sealed record Resizes(ImmutableSortedDictionary<string, Resize> ByBucke
     {
         // A new node learns the existing buckets before it learns the ring.
         if (before.Ring.To.IsNone) return this;
-        var all = ByBucket;
+        var all = this;
         foreach (var (bucket, entry) in after.Buckets)
         {
             var (from, to) = (before.OptionsOf(bucket, defaults).Quorum.N, entry.Options.Quorum.N);
-            if (from == to) continue;
-            var open = Of(bucket) ?? new Resize(from, from);
-            all = all.SetItem(bucket, new(Math.Min(open.FormerN, from), Math.Max(open.MaxN, to), spreadsUntilMs));
+            if (from != to) all = all.With(bucket, new Resize(from, Math.Max(from, to), spreadsUntilMs));
         }
-        return new Resizes(all);
+        return all;
     }
+
+    public Resizes With(string bucket, Resize added) => new(ByBucket.SetItem(bucket, Of(bucket) is not { } open ? added
+        : added with { FormerN = Math.Min(open.FormerN, added.FormerN), MaxN = Math.Max(open.MaxN, added.MaxN) }));
 
     /// <summary>Ends the spreading phases that are over.</summary>
     public Resizes At(long nowMs) => new(ByBucket.SetItems(ByBucket.Where(open => open.Value.SpreadsUntilMs <= nowMs)

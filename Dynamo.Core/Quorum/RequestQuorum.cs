@@ -74,6 +74,10 @@ public struct RequestQuorum
         if (isSynced) _synced |= Bit(place);
     }
 
+    /// <summary>Takes back a participant's acknowledgement, because it is asked again.</summary>
+    internal void Reopen(int place) =>
+        (_pending, _acked, _synced) = (_pending | Bit(place), _acked & ~Bit(place), _synced & ~Bit(place));
+
     public void Fail(int place) => _pending &= ~Bit(place);
 
     /// <returns>The fallback's place.</returns>

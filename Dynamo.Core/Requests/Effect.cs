@@ -31,9 +31,6 @@ public abstract record Effect
     /// <summary>Let the node's own store stamp the write again, later than a write that a replica keeps in its place.</summary>
     public sealed record Restamp(StampAgain Again) : Effect;
 
-    /// <summary>Send <see cref="PutCoordination.Stored"/> to a participant that has the write under its former stamp; nobody waits for its answer.</summary>
-    public sealed record Renew(int Place) : Effect;
-
     /// <summary>Send <see cref="PutCoordination.Stored"/> to a node that will own the partition; it counts in no quorum.</summary>
     public sealed record ForwardToIncoming(NodeId Node) : Effect;
 

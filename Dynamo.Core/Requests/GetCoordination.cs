@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Numerics;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
@@ -48,6 +49,9 @@ public sealed class GetCoordination : Coordination
     /// <summary>The join of every set in hand.</summary>
     public VersionSet Merged { get; private set; } = VersionSet.Empty;
 
+    /// <summary>The primaries that responded without counting: see <see cref="Abstained"/>.</summary>
+    public ImmutableArray<NodeId> Abstainers { get; private set; } = [];
+
     private protected override bool WantsFallback => Quorum.Verdict != Verdict.Met;
 
     private protected override Verdict CurrentVerdict => Quorum.Verdict switch
@@ -71,15 +75,17 @@ public sealed class GetCoordination : Coordination
     /// The read that precedes an update of a data type. Every update needs one: on a replica that missed a delete, even
     /// an increment would bring the deleted value back. Fallbacks count, also empty ones, once no primary is pending.
     /// </summary>
+    /// <param name="isComplete">The own store has no gap at the key.</param>
     /// <returns>Null: the coordinator's own record is the whole read quorum.</returns>
-    public static GetCoordination? BeforeUpdate(StorageKey key, QuorumRules rules, TimeSpan deadline, ClusterView view)
+    public static GetCoordination? BeforeUpdate(
+        StorageKey key, QuorumRules rules, TimeSpan deadline, ClusterView view, bool isComplete = true)
     {
         var nodes = view.ParticipantsOf(view.Ring.PartitionOf(key.Token), rules.N).Participants;
         // Quorums that need not overlap promise no order, so the read demands no more nodes than the write does.
         var (r, pr) = rules.R + rules.W > rules.N
             ? (rules.R, rules.PR) : (Math.Min(rules.R, rules.W), Math.Min(rules.PR, rules.PW));
         var read = rules with { R = Math.Min(r, nodes.Length), PR = Math.Min(pr, nodes.Length) };
-        if (read is { R: 1, PR: <= 1 } && nodes[0].IsPrimary && view.ResizeOf(key) is null) return null;
+        if (read is { R: 1, PR: <= 1 } && nodes[0].IsPrimary && isComplete && view.ResizeOf(key) is null) return null;
         return new GetCoordination(key, read, ConflictMode.Siblings, deadline, view) { IsBeforeUpdate = true };
     }
 
@@ -123,6 +129,18 @@ public sealed class GetCoordination : Coordination
         }
     }
 
+    /// <summary>
+    /// A primary is up, but may lack acknowledged writes or cannot read the record. No fallback replaces it: a fallback
+    /// holds nothing for a node that is up, and would complete the quorum before the other primaries respond.
+    /// </summary>
+    public void Abstained(int place, List<Effect> effects)
+    {
+        if (HasAnswered(place)) return;
+        Abstainers = Abstainers.Add(Participants[place].Node);
+        Fail(place, effects);
+        Settle(effects);
+    }
+
     /// <summary>A write of the key has overtaken this get, which is answered: what replicas hold now does not show what they had missed.</summary>
     public void Overtaken(List<Effect> effects)
     {
@@ -135,6 +153,7 @@ public sealed class GetCoordination : Coordination
 
     private protected override Outcome NotMet(string when)
     {
+        if (!Abstainers.IsEmpty) when += $"; refilling the partition or unable to read the key: {string.Join(", ", Abstainers)}";
         if (Quorum.Verdict == Verdict.Met && LacksFormer)
         {
             var reason = $"N is changing, and {_formerAnswered} of the {FormerNeeded} former primaries needed answered";

@@ -14,6 +14,8 @@ namespace Dynamo.Core.Requests;
 public sealed class PutCoordination : Coordination
 {
     private readonly CausalContext _context;
+    private readonly int _n;
+    private bool _isConditional;
 
     // Null until the own store has taken the write.
     private Applied? _applied;
@@ -32,12 +34,12 @@ public sealed class PutCoordination : Coordination
     public PutCoordination(StorageKey key, QuorumRules rules, CausalContext context, TimeSpan deadline, ClusterView view)
         : base(key, rules.N, Needed.ForPut(rules), deadline, view)
     {
-        _context = context;
+        (_context, _n) = (context, rules.N);
         if (view.ResizeOf(key) is { } resize) Widen(resize, view, awaitsAll: resize.IsSpreading);
     }
 
     /// <summary>The coordinator's set after its store took the write; null before that.</summary>
-    public VersionSet? Stored => _applied?.Versions;
+    public VersionSet? Stored { get; private set; }
 
     /// <summary>The writer's context once the write is stored.</summary>
     public CausalContext Seen => _applied?.SeenBy(_context) ?? _context;
@@ -52,6 +54,7 @@ public sealed class PutCoordination : Coordination
     /// </param>
     public void Begun(bool isForwarded, bool isConditional, ClusterView view, List<Effect> effects)
     {
+        _isConditional = isConditional;
         var first = isConditional && !isForwarded ? First : Participants[0].Node;
         if (first == view.Self)
         {
@@ -130,16 +133,17 @@ public sealed class PutCoordination : Coordination
 
     /// <summary>A participant merged the write in.</summary>
     /// <param name="keptMs">The stamp of a write that it keeps in this one's place, in a last-write-wins bucket; null: it took this one.</param>
-    public void StoredAt(int place, bool isSynced, List<Effect> effects, long? keptMs = null)
+    /// <param name="wasCovered">See <see cref="Applied.WasCovered"/>.</param>
+    public void StoredAt(int place, bool isSynced, List<Effect> effects, long? keptMs = null, bool wasCovered = false)
     {
         if (HasAnswered(place)) return;
-        if (keptMs is not null) _restamping ??= new Restamping(_applied!.Minted!.Value);
-        switch (_restamping?.Answered(place, isSynced, keptMs))
+        if (keptMs is not null && MayBeEarlier(wasCovered)) _restamping ??= new Restamping();
+        else keptMs = null;
+        switch (_restamping?.Answered(place, keptMs))
         {
             case Restamping.Next.Send: effects.Add(Question(place)); return;
             case Restamping.Next.Wait: return;
-            case Restamping.Next.Restamp: effects.Add(new Effect.Restamp(_restamping.Begin())); return;
-            case Restamping.Next.TakeAndRenew: effects.Add(new Effect.Renew(place)); break;
+            case Restamping.Next.Restamp: Restamp(_restamping, effects); return;
             default: break;
         }
         Quorum.Ack(place, isSynced);
@@ -170,36 +174,46 @@ public sealed class PutCoordination : Coordination
 
     private void Spread(Applied applied, BucketOptions bucket, ClusterView view, List<Effect> effects)
     {
-        _applied = applied;
+        (_applied, Stored) = (applied, applied.Versions);
         for (var place = 1; place < Participants.Length; place++) effects.Add(Question(place));
         Forward(bucket.Quorum.N, view, effects);
         var siblings = applied.Versions.Siblings.Length;
         if (siblings > bucket.WarnSiblings) effects.Add(new Effect.WarnOfSiblings(siblings, bucket.WarnSiblings));
     }
 
-    // Those that hold the write under its former stamp get the new one too: a later write would win over the former.
+    // Whether a kept write may precede this put. A conditional put has read its quorum, and a majority has met the earlier
+    // writes: a new stamp would then override a later write.
+    private bool MayBeEarlier(bool wasCovered) =>
+        IsReplied ? !wasCovered && 2 * Quorum.PrimaryCount <= _n : !(wasCovered && _isConditional);
+
+    private void Restamp(Restamping restamping, List<Effect> effects) =>
+        effects.Add(new Effect.Restamp(restamping.Begin(_applied!.Minted!.Value) with { IsPending = !IsReplied }));
+
+    // Without a dot, a later write has reached the own store, and is spread in this one's place. Acknowledgements of a
+    // former stamp no longer count: the next put could be stamped between the two.
     private void Restamped(Restamping restamping, Applied applied, BucketOptions bucket, ClusterView view, List<Effect> effects)
     {
-        var waiting = restamping.End();
-        if (applied.Minted is not { } dot)
+        (_applied, Stored) = (applied.Minted is null ? _applied : applied, applied.Versions);
+        if (restamping.IsOvertaken(applied.Versions) && (applied.Minted is not null || !IsReplied))
         {
-            // A later write has come to the own store meanwhile. It replaced this one everywhere, as any later write does.
-            foreach (var (place, isSynced) in waiting) Quorum.Ack(place, isSynced);
-            Settle(effects);
+            Restamp(restamping, effects);
             return;
         }
-        _applied = applied;
-        restamping.Stamped(dot);
+        var waiting = restamping.End();
         for (var place = 1; place < Participants.Length; place++)
-            if (Quorum.HasAcked(place)) effects.Add(new Effect.Renew(place));
-        foreach (var (place, _) in waiting) effects.Add(Question(place));
+        {
+            if (!Quorum.HasAcked(place) && !waiting.Contains(place)) continue;
+            Quorum.Reopen(place);
+            effects.Add(Question(place));
+        }
         Forward(bucket.Quorum.N, view, effects);
     }
 
-    // A participant that keeps another write has not stored this one.
+    // The new stamp may still be committed, so the former one must not be acknowledged.
     private void NotRestamped(Restamping restamping, List<Effect> effects)
     {
-        foreach (var (place, _) in restamping.End()) Quorum.Fail(place);
+        foreach (var place in restamping.End()) Quorum.Fail(place);
+        Reply(NotMet(""), effects);
         Settle(effects);
     }
 

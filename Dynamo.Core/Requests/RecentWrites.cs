@@ -36,6 +36,13 @@ public sealed class RecentWrites
     /// <summary>As <see cref="Refused"/>: a repeat of this delivery must not be passed on as another one.</summary>
     public void PassedOn(ulong writeId, long request) => Refused(writeId, request);
 
+    /// <summary>The store refused a write that had begun. A relayed attempt must get a response, to try the next node.</summary>
+    public void NotStored(ulong writeId, long request)
+    {
+        LineOf(writeId).Replace(writeId, 0UL);
+        Refused(writeId, request);
+    }
+
     private static ulong Delivery(ulong writeId, long request) => writeId ^ Spread((ulong)request + 1);
 
     private static ulong Spread(ulong value) => value * 0x9E3779B97F4A7C15;

@@ -107,6 +107,9 @@ public interface IStorageEngine : IDisposable
     /// <returns>False: the range has changed since, and nothing was dropped.</returns>
     Task<bool> DropRangeAsync(Token first, Token last, ulong digests);
 
+    /// <summary>Records durably that the store may lack acknowledged writes between two tokens.</summary>
+    Task OpenGapAsync(Token first, Token last) => Task.CompletedTask;
+
     /// <summary>Returns the disk space of overwritten and deleted records. Reads and writes go on meanwhile.</summary>
     Task CompactAsync();
 

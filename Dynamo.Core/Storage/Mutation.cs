@@ -66,9 +66,12 @@ public sealed record Applied
     public MintRefusal? Refusal { get => _remark as MintRefusal; init => _remark = value ?? _remark; }
 
     /// <summary>
-    /// The stamp of the write that a last-write-wins record kept in the place of the merged one; null: it took the write, or holds one that has seen it.
+    /// The stamp of the write that a last-write-wins record kept in the place of the merged one; null: it took the write.
     /// </summary>
     public long? KeptMs { get => _remark as long?; init => _remark = value ?? _remark; }
+
+    /// <summary>The record's clock covered the write that lost: it had lost here before, or the kept write has seen it.</summary>
+    public bool WasCovered { get; init; }
 
     /// <summary>The context of the writer from now on, for a write that got a dot. Almost always it has just made the whole set: then its writer has seen all of it, and no more.</summary>
     /// <param name="context">That of the write.</param>
@@ -94,7 +97,11 @@ public abstract record Mutation(RecordKey Key)
 /// <summary>Asks for a second stamp of a write that a replica did not keep, because it holds a later one that has not seen the write.</summary>
 /// <param name="Dot">The write under its stamp so far.</param>
 /// <param name="AboveMs">The later write's stamp.</param>
-public sealed record StampAgain(Dot Dot, long AboveMs);
+public sealed record StampAgain(Dot Dot, long AboveMs)
+{
+    /// <summary>The client still waits, so any write that has replaced this one since is concurrent, and may lose.</summary>
+    public bool IsPending { get; init; }
+}
 
 /// <summary>What a write asks of the store that coordinates it, apart from storing a value.</summary>
 /// <param name="NowMs">The cluster's time: milliseconds since 1970.</param>
@@ -103,7 +110,7 @@ public sealed record StampAgain(Dot Dot, long AboveMs);
 /// <param name="IsAgain">Another store was sent the write before, and may have taken it.</param>
 public sealed record MintTerms(long NowMs, PutCondition Condition, DataOperation? Operation, int MaxValueBytes, bool IsAgain = false)
 {
-    /// <summary>What a read quorum held before the operation; merged into the record first.</summary>
+    /// <summary>What a read quorum held before the operation or condition; merged into the record first.</summary>
     public VersionSet Observed { get; init; } = VersionSet.Empty;
 
     /// <summary>The operation keeps the expiry of a living value; the write's own applies to a new one.</summary>
@@ -123,14 +130,13 @@ public sealed record MergeIn(RecordKey Key, VersionSet Set, ConflictMode Conflic
     public override Applied Apply(Record current, MintingStore store)
     {
         var after = current.Merge(Set, Conflicts);
-        return new Applied(Key, current, after) { KeptMs = Conflicts == ConflictMode.LastWriteWins ? KeptInstead(current, after) : null };
-    }
-
-    // A record's clock covers all that its write has seen. What it did not cover before the merge, its write has not seen.
-    private long? KeptInstead(Record before, Record after)
-    {
-        if (Set.Siblings is not [var write] || after.Versions.Has(write.Dot) || after.Versions.LastWrite is not { } kept) return null;
-        return before.Versions.Clock.Covers(write.Dot) ? null : kept.TimestampMs;
+        if (Conflicts != ConflictMode.LastWriteWins || Set.LoneDot is not { } dot || after.Versions.Has(dot))
+            return new Applied(Key, current, after);
+        return new Applied(Key, current, after)
+        {
+            KeptMs = after.Versions.LastWrite?.TimestampMs,
+            WasCovered = current.Versions.Clock.Covers(dot),
+        };
     }
 }
 
@@ -153,14 +159,17 @@ public sealed record Mint(
     public override Applied Apply(Record current, MintingStore store)
     {
         if (Again is { } again) return Stamped(current, again, store);
+        var held = current;
         if (Terms is { } terms && current.Versions.Holding(Write.WriteId) is null)
         {
-            if (terms.Condition.WhyNot(current.Versions, Write, terms.NowMs) is { } reason) return Refused(current, isCondition: true, reason);
             if (terms.Operation is { } operation) return Updated(current, operation, terms, store);
+            // This store may have missed a delete that the read quorum has seen.
+            held = current.Merge(terms.Observed, Conflicts);
+            if (terms.Condition.WhyNot(held.Versions, Write, terms.NowMs) is { } reason) return Refused(current, isCondition: true, reason);
         }
-        var after = current.Put(LaterThan(current, long.MinValue), store.Store, store.NextSequence, out var dot);
+        var after = held.Put(LaterThan(held, long.MinValue), store.Store, store.NextSequence, out var dot);
         var last = Conflicts == ConflictMode.LastWriteWins ? after.Versions.LastWriteOnly() : after.Versions;
-        if (last.Bytes > MaxBytes && last.Bytes > current.Versions.Bytes && last.Siblings.Length > 1) return new Applied(Key, current, current);
+        if (last.Bytes > MaxBytes && last.Bytes > held.Versions.Bytes && last.Siblings.Length > 1) return new Applied(Key, current, current);
         return new Applied(Key, current, ReferenceEquals(last, after.Versions) ? after : after with { Versions = last }, dot);
     }
 
@@ -200,7 +209,8 @@ public sealed record Mint(
     // The write under a new dot, which replaces the former one. A write that has replaced it since, other than the one to be overtaken, is later by right.
     private Applied Stamped(Record current, StampAgain again, MintingStore store)
     {
-        if (current.Versions.LastWrite is not { } held || (held.Dot != again.Dot && held.TimestampMs != again.AboveMs))
+        if (current.Versions.LastWrite is not { } held || (held.Dot != again.Dot
+            && (again.IsPending ? held.TimestampMs > again.AboveMs : held.TimestampMs != again.AboveMs)))
             return new Applied(Key, current, current);
         var without = current with { Versions = new VersionSet(current.Versions.Clock, []) };
         var after = without.Put(LaterThan(current, again.AboveMs), store.Store, store.NextSequence, out var dot);

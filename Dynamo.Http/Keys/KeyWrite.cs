@@ -49,7 +49,9 @@ internal sealed class KeyWrite(DynamoClient client, HttpContext http, RequestSet
                 throw Preconditions.Failure(http.Response, got, Verdict.IfMatchFailed);
             if (result.Error is not DynamoConditionException) return result.Value ?? throw result.Error!;
         }
-        throw new ProblemException(412, $"the key {_key} changed during each of {MaxAttempts} attempts to write it");
+        // Not 412: the preconditions held each time.
+        throw new ProblemException(
+            409, $"the key {_key} changed during each of {MaxAttempts} attempts, and nothing was written: try again");
     }
 
     private async Task<GetResult> ReadAsync(bool mustExist)

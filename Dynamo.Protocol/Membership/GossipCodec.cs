@@ -120,6 +120,17 @@ internal static class GossipCodec
 
     public static GossipRefused ReadRefusedBefore2(ref ByteReader from) => new(from.Node(), ReadKind(ref from), from.Text());
 
+    public static void Write(ByteWriter to, OpenResize m)
+    {
+        Write(to, m.From);
+        to.Text(m.Bucket);
+        to.Count(m.FormerN);
+        to.Count(m.MaxN);
+    }
+
+    public static OpenResize ReadOpenResize(ref ByteReader from) =>
+        new(ReadOrigin(ref from, isSealed: true), from.Text(), from.Int(), from.Int());
+
     public static void Write(ByteWriter to, NameConflict m)
     {
         Write(to, m.From);

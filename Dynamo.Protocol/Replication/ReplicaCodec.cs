@@ -167,7 +167,8 @@ internal static class ReplicaCodec
         to.Count(answers.Kept.Length);
         foreach (var kept in answers.Kept)
         {
-            to.Count(kept.Item);
+            // 0.5.0 would restamp such a put even after its reply, but ignores an item beyond the batch.
+            to.Count(kept.Item + (kept.IsCovered ? answers.Outcomes.Length : 0));
             to.Fixed64((ulong)kept.StampMs);
         }
     }
@@ -176,7 +177,11 @@ internal static class ReplicaCodec
     {
         var answers = ReadWriteAnswersBefore2(ref from);
         var kept = ImmutableArray.CreateBuilder<KeptWrite>(from.ListLength(9));
-        while (kept.Count < kept.Capacity) kept.Add(new KeptWrite(from.Int(), (long)from.Fixed64()));
+        while (kept.Count < kept.Capacity)
+        {
+            var (item, stampMs, count) = (from.Int(), (long)from.Fixed64(), answers.Outcomes.Length);
+            kept.Add(item < count ? new KeptWrite(item, stampMs) : new KeptWrite(item - count, stampMs, IsCovered: true));
+        }
         return answers with { Kept = kept.MoveToImmutable() };
     }
 

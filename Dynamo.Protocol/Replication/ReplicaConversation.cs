@@ -61,10 +61,11 @@ public enum WriteOutcome : byte
     Refused = 2,
 }
 
-/// <summary>A write that a last-write-wins record keeps in the place of the one it was sent: it has a later stamp, and has not seen that one.</summary>
+/// <summary>A write that a last-write-wins record keeps in the place of the one it was sent, for its later stamp.</summary>
 /// <param name="Item">The place in the batch.</param>
 /// <param name="StampMs">Milliseconds since 1970.</param>
-public readonly record struct KeptWrite(int Item, long StampMs);
+/// <param name="IsCovered">The record's clock already covered the write that it was sent.</param>
+public readonly record struct KeptWrite(int Item, long StampMs, bool IsCovered = false);
 
 /// <param name="Kept">Items that were merged in and did not win; usually none.</param>
 public sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, ImmutableArray<KeptWrite> Kept) : IWireMessage
@@ -74,11 +75,11 @@ public sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, Immutab
     {
     }
 
-    /// <summary>The stamp of the write that was kept in the item's place; null: the item was taken, or refused.</summary>
-    public long? KeptMsOf(int item)
+    /// <summary>The write that was kept in the item's place; null: the item was taken, or refused.</summary>
+    public KeptWrite? KeptOf(int item)
     {
         foreach (var kept in Kept)
-            if (kept.Item == item) return kept.StampMs;
+            if (kept.Item == item) return kept;
         return null;
     }
 }

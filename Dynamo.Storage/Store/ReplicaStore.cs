@@ -146,6 +146,9 @@ public class ReplicaStore : IStorageEngine
         return isDropped;
     }
 
+    public Task OpenGapAsync(Token first, Token last) =>
+        Exclusively(open => open.State.Gaps = open.State.Gaps.Open(first, last));
+
     public async Task<bool> CloseGapAsync(Token first, Token last, long generation)
     {
         var isClosed = false;

@@ -28,6 +28,18 @@ public sealed class CompletenessTests
     }
 
     [Fact]
+    public async Task A_refilling_replica_neither_counts_nor_contributes()
+    {
+        await using var site = await Site.StartAsync(3);
+        // N2 lost the delete of this key, and the other replicas have reaped the tombstone.
+        await site.PlantAsync(new(Key), Value("deleted", 9), N2);
+        site.Store(N2).SnapshotGaps = StoreGaps.None.Open(Key.Token, Key.Token);
+        Assert.Equal(0, (await site.BackUpAsync()).Backup.Records);
+        site.Store(N3).SnapshotGaps = StoreGaps.OfNewStore;
+        Assert.Contains(": 1 partitions may lack", await FailureAsync(site));
+    }
+
+    [Fact]
     public async Task Hints_are_saved_and_damaged_hints_count_as_damage()
     {
         await using var site = await Site.StartAsync(3);

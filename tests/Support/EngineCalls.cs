@@ -10,6 +10,14 @@ namespace Dynamo.Tests.Support;
 /// </summary>
 internal static class EngineCalls
 {
+    /// <summary>Closes the gap of a new store, as the node of a new cluster does.</summary>
+    public static T Complete<T>(this T engine)
+        where T : IStorageEngine
+    {
+        engine.CloseGapAsync(KeyRange.All.First, KeyRange.All.Last, engine.Gaps.Generation).GetAwaiter().GetResult();
+        return engine;
+    }
+
     public static async Task<ImmutableArray<Applied>> StoreAsync(
         this IStorageEngine engine, ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null)
     {

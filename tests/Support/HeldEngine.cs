@@ -40,6 +40,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public StoreGaps Gaps => inner.Gaps;
 
+    public Task OpenGapAsync(Token first, Token last) => inner.OpenGapAsync(first, last);
+
     public Task<bool> CloseGapAsync(Token first, Token last, long generation) => inner.CloseGapAsync(first, last, generation);
 
     public StoreId Store => inner.Store;

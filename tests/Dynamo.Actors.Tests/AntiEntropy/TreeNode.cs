@@ -59,6 +59,9 @@ internal sealed class TreeNode : IDisposable
         protected override void PreStart()
         {
             var replica = Context.StartReplica(engine, NodePaths.NameOf(NodePaths.Replica, settings.Node.Id));
+            Context.ActorOf(
+                ReplicaReader.Props(settings.Node.Id, engine, new HintsUnderWay(), isWitness: false),
+                NodePaths.NameOf(NodePaths.Scanner, settings.Node.Id));
             var antiEntropy = Context.ActorOf(AntiEntropyActor.Props(settings, engine, replica, Given.Pace()), NodePaths.NameOf(NodePaths.AntiEntropy, settings.Node.Id));
             _transfers = Context.ActorOf(
                 TransferActor.Props(settings, engine, replica, antiEntropy, Given.Pace()), NodePaths.NameOf(NodePaths.Transfers, settings.Node.Id));

@@ -277,17 +277,17 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
     }
 
     [Fact]
-    public void A_replica_that_cannot_read_the_record_has_failed()
+    public void No_fallback_replaces_a_primary_that_is_refilling_or_cannot_read_the_record()
     {
         Start(nodes: 5);
         var (n2, n3, n4) = (ReplicaOf(Given.N2), ReplicaOf(Given.N3), ReplicaOf(Given.N4));
-        Ask(Get(KeyOf(Given.N1), new QuorumOverrides(R: 3)));
+        Ask(Get(KeyOf(Given.N1)));
         ExpectRead(Replica, Apple);
         ExpectRead(n2);
         n2.Reply(new ReadAnswers([ReadAnswer.Failed]));
-        Assert.Equal(Given.N2, ExpectRead(n4, Apple).HintFor);
         ExpectRead(n3, Apple);
         Assert.Equal(["apple"], Texts(ExpectReply<GetReply>()));
+        Assert.False(n4.HasMessages);
     }
 
     [Fact]

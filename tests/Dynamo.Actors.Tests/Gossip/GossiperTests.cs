@@ -176,9 +176,9 @@ public sealed class GossiperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
         Start();
         var state = NextView().State;
         _gossiper.Tell(new GossipMarks(N2, GossipDigest.MarksOf(state), []), _peer);
-        Assert.Equal(2, _peer.ExpectMsg<GossipDelta>(Given.Long).Difference.Members[Given.N1].Incarnation);
+        Assert.Equal(3, _peer.ExpectMsg<GossipDelta>(Given.Long).Difference.Members[Given.N1].Incarnation);
         _gossiper.Tell(new GossipMarks(N2, GossipDigest.MarksOf(state), []), _peer);
-        Assert.Equal(2, _peer.ExpectMsg<GossipDelta>(Given.Long).Difference.Members[Given.N1].Incarnation);
+        Assert.Equal(3, _peer.ExpectMsg<GossipDelta>(Given.Long).Difference.Members[Given.N1].Incarnation);
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
     private static readonly StorageKey B = StorageKey.Of("b");
     private static readonly VersionSet Apple = Given.Value("apple", 1);
     private static readonly VersionSet Pear = Given.Value("pear", 2);
-    private readonly HeldEngine _engine = new(new MemoryEngine(new StoreId(0xABC)));
+    private readonly HeldEngine _engine = new(new MemoryEngine(new StoreId(0xABC)).Complete());
     private readonly IActorRef _replica;
 
     public StorageReplicaTests() => _replica = Sys.StartReplica(_engine);
@@ -97,8 +97,8 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
         Merge(late, WriteCause.Put);
         Assert.Equal([new KeptWrite(0, 9000)], Merge(early, WriteCause.Put).ToArray());
         Assert.Equal("late", Given.Text(_engine.Read(new RecordKey(A)).Versions));
-        // Sent again, it is not new; and a repair may carry a value of the past.
-        Assert.Empty(Merge(early, WriteCause.Put));
+        // The first response may have been late. A repair, though, may carry a value of the past.
+        Assert.Equal([new KeptWrite(0, 9000, IsCovered: true)], Merge(early, WriteCause.Put).ToArray());
         Assert.Empty(Merge(Stamped("earlier", 3, 1), WriteCause.ReadRepair));
 
         ImmutableArray<KeptWrite> Merge(VersionSet set, WriteCause cause)

@@ -120,7 +120,7 @@ public sealed class AnyOrderTests
             }
         }
         Assert.Equal(0, run.Owed);
-        Assert.InRange(restamps, 0, 3);
+        Assert.InRange(restamps, 0, put.Participants.Length - 1);
 
         void Mint()
         {
@@ -192,7 +192,6 @@ public sealed class AnyOrderTests
                         break;
                     case Effect.Done: _isDone = true; break;
                     case Effect.Repair: Assert.NotNull(Outcome); break;
-                    case Effect.Renew: break;
                     default: _open.Add(effect); break;
                 }
             }

@@ -33,6 +33,7 @@ public sealed class CaseTests
         {
             case ["begun"]: _get.Begun(_effects); break;
             case [var node, "whole", var set]: _get.AnsweredWhole(PlaceOf(_get, node), Notation.Set(set), _effects); break;
+            case [var node, "abstains"]: _get.Abstained(PlaceOf(_get, node), _effects); break;
             case [var node, "digest", var set]:
                 _get.AnsweredDigest(PlaceOf(_get, node), VersionCodec.Digest(Key, Notation.Set(set)), _now, _around.View, _effects);
                 break;
@@ -56,8 +57,9 @@ public sealed class CaseTests
             case ["too-large", var held]: Minted(_put, new Applied(new RecordKey(Key), RecordOf(held), RecordOf(held)), isSynced: false); break;
             case ["restamped", var set]: Mint(_put, set, isSynced: true); break;
             case ["overtaken", var by]: Minted(_put, new Applied(new RecordKey(Key), RecordOf(by), RecordOf(by)), isSynced: false); break;
-            case [var node, "keeps", var other]:
-                _put.StoredAt(PlaceOf(_put, node), isSynced: true, _effects, Notation.Set(other).Siblings[0].TimestampMs);
+            case [var node, "keeps", var other, .. var remark]:
+                _put.StoredAt(
+                    PlaceOf(_put, node), true, _effects, Notation.Set(other).Siblings[0].TimestampMs, remark is ["covered"]);
                 break;
             case ["not-minted", .. var reason]: _put.NotMinted(string.Join(' ', reason), isLate: false, _effects); break;
             case ["mint-late"]: _put.NotMinted("Timeout after 00:00:10", isLate: true, _effects); break;

@@ -216,14 +216,15 @@ public sealed class VersionSetTests
 
     [Theory]
     [InlineData("a later one that has not seen it", 9, 5, false, 9L)]
-    [InlineData("a later one that has seen it", 9, 5, true, null)]
+    [InlineData("a later one that has seen it", 9, 5, true, 9L)]
     [InlineData("an earlier one", 4, 5, false, null)]
-    public void A_merge_tells_whether_it_kept_another_write_that_has_not_seen_the_merged_one(string held, long heldMs, long mergedMs, bool hasSeen, long? kept)
+    public void A_merge_tells_whether_it_kept_another_write_and_whether_it_had_seen_the_merged_one(string held, long heldMs, long mergedMs, bool hasSeen, long? kept)
     {
         var merged = Minted(Record.None, 1, mergedMs, store: 1).Versions;
         var before = Minted(Record.None, 2, heldMs, store: 2, hasSeen ? merged.Clock : CausalContext.Empty);
         var merge = new MergeIn(LwwKey, merged, ConflictMode.LastWriteWins);
         Assert.True(kept == merge.Apply(before, StoreOf(2)).KeptMs, held);
+        Assert.Equal(hasSeen, merge.Apply(before, StoreOf(2)).WasCovered);
         Assert.Null(merge.Apply(Record.None, StoreOf(2)).KeptMs);
     }
 

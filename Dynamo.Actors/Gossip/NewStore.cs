@@ -1,0 +1,28 @@
+using Dynamo.Core.Membership;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Transfers;
+
+namespace Dynamo.Actors.Gossip;
+
+/// <summary>
+/// Tells a node's first store, which has acknowledged nothing and so lacks nothing, from a store that replaces a lost
+/// one (docs/decisions/refills.md).
+/// </summary>
+/// <param name="isRestart">The store has a cluster state, so gossip can no longer tell the two apart.</param>
+internal sealed class NewStore(IStorageEngine engine, bool isRestart)
+{
+    private readonly bool _wasUndecided = engine.Gaps is { IsNewStore: true, IsEmpty: false };
+    private bool _isReplacement = isRestart;
+
+    /// <summary>A peer knows an earlier life of this node.</summary>
+    public void MetFormerLife() => _isReplacement = true;
+
+    /// <summary>Records the decision in the store. The next call repeats a write that failed.</summary>
+    public void Settle(ClusterState state)
+    {
+        var (gaps, all) = (engine.Gaps, KeyRange.All);
+        if (!_wasUndecided || !gaps.IsNewStore) return;
+        if (_isReplacement) _ = engine.OpenGapAsync(all.First, all.Last);
+        else if (!gaps.IsEmpty && Refills.KnowsMajority(state)) _ = engine.CloseGapAsync(all.First, all.Last, gaps.Generation);
+    }
+}
