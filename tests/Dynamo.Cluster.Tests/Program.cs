@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Text.Json;
 using Dynamo.Cluster.Tests.Faults;
+using Dynamo.Tests.Checker;
 
 namespace Dynamo.Cluster.Tests;
 
@@ -16,7 +16,7 @@ public static class Program
         var seconds = Number("--seconds", (int)usual.Length.TotalSeconds, "Length of a round's faults, at most 50.");
         var atOnce = Number("--at-once", usual.StruckAtOnce, "Nodes that are struck at the same time.");
         var workers = Number("--workers", usual.Workers, "Requests in flight.");
-        var keys = Number("--keys", usual.Keys, "Keys of a round.");
+        var keys = Number("--keys", usual.Keys, "Contended keys in each bucket.");
         var pause = Number("--pause", (int)usual.Pause.TotalMilliseconds, "Mean pause of a worker between two requests, in ms.");
         var resend = new Option<bool>("--resend") { Description = "Clients send puts again that are not answered." };
         var settings = new Option<string>("--set") { Description = "Settings of all nodes, as HOCON.", DefaultValueFactory = _ => "" };
@@ -49,27 +49,31 @@ public static class Program
     {
         foreach (var kind in FaultKind.All.Where(k => k.WhyNot is not null)) Console.WriteLine($"without {kind.Name}: {kind.WhyNot}");
         var (all, wrong) = (new Availability(0, 0, 0), 0);
+        var covered = new List<Dictionary<string, int>>();
         await using var run = new FaultRun(nodes, settings);
         await run.StartAsync(plan.ResendsPuts);
         for (var i = 0; i < rounds; i++)
         {
             var round = await run.RoundAsync(plan);
-            var seen = Availability.Of(round.History);
+            var seen = Availability.Of(round.History.Operations);
             (all, wrong) = (all + seen, wrong + round.Wrong.Count);
             Console.WriteLine($"round {round.Round}: {seen}, healed in {round.Healing.TotalSeconds:0.0} s; {string.Join(", ", round.Struck)}");
             Console.WriteLine($"  a node holds {round.Nodes.Average(n => n.MemoryMegabytes):0} MB, {round.Nodes.Average(n => n.Threads):0} threads, {round.Nodes.Average(n => n.Files):0} files, {round.Nodes.Average(n => n.Sockets):0} sockets");
-            foreach (var failure in round.History.Where(o => o.Error is not null).GroupBy(o => $"{o.Verb}: {o.Error}").OrderByDescending(g => g.Count()).Take(5))
+            foreach (var failure in round.History.Operations.Where(o => o.Ending is Ending.Unknown or Ending.NoEffect)
+                .GroupBy(o => $"{o.Verb}: {o.Error}").OrderByDescending(g => g.Count()).Take(5))
                 Console.WriteLine($"  {failure.Count()} × {failure.Key}");
             foreach (var fault in round.Wrong) Console.WriteLine($"  WRONG: {fault}");
-            if (round.Wrong.Count > 0) await SaveAsync($"history-{plan.Seed}-{round.Round}.jsonl", round.History);
+            if (round.Wrong.Count > 0) await SaveAsync($"history-{plan.Seed}-{round.Round}.txt", round.History.Operations);
+            covered.Add(Coverage.Of(round.History));
         }
+        Console.WriteLine(new Coverage(covered, [.. plan.Kinds.Select(kind => kind.Name), BucketOperator.ChangeOfN]));
         Console.WriteLine($"{rounds} rounds: {all}; {wrong} promises broken");
         return wrong == 0 ? 0 : 1;
     }
 
     private static async Task SaveAsync(string file, IEnumerable<Operation> history)
     {
-        await File.WriteAllLinesAsync(file, history.Select(o => JsonSerializer.Serialize(o)));
+        await File.WriteAllLinesAsync(file, history.Select(o => $"{o}"));
         Console.WriteLine($"  all requests are in {file}");
     }
 }

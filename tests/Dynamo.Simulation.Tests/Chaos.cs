@@ -1,5 +1,9 @@
+using Akka.Actor;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
+using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests;
 
@@ -35,37 +39,50 @@ public enum Fault
     SlowNode,
 
     ClockJump,
+
+    /// <summary>Each commit takes a little more or a little less than one of the timeouts.</summary>
+    StalledDisk,
+
+    /// <summary>Other requests fill the coordinator, so that it sheds about half of the workload's.</summary>
+    Overload,
 }
 
 /// <summary>Faults at random times, one by one or several at once, besides late and stalled frames, broken connections, and clocks that are off from the start.</summary>
 public sealed class Chaos
 {
-    private const int MaxSkewMs = 5000;
+    /// <summary>dynamo.limits.in-flight</summary>
+    public const int MaxInFlight = 32;
+    private const string Refill = "Refill";
     private static readonly LinkFaults Bad = new(TimeSpan.FromMicroseconds(50), TimeSpan.FromMilliseconds(40), Stalls: 0.02, Breaks: 0.002);
     private static readonly TimeSpan AimLimit = TimeSpan.FromSeconds(3);
 
-    // The faults of the usual scenarios; a crash may lose something too.
-    private static readonly Fault[] Usual =
-        [Fault.Crash, Fault.Crash, Fault.Cut, Fault.CutOff, Fault.Stop, Fault.SlowDisk, Fault.FullDisk, Fault.Pause];
-
-    private static readonly Fault[] Crowded = [Fault.Crash, Fault.Crash, Fault.Cut, Fault.CutOff];
+    // Of a replica, a client's attempt, a request and readmission.
+    private static readonly int[] TimeoutsMs = [500, 500, 1000, 1000, 2000, 3000, 4000];
+    private readonly History _history;
+    private readonly List<Period> _cuts = [];
+    private readonly HashSet<SimProcess> _overloaded = [];
     private readonly SimCluster _cluster;
     private readonly Random _random;
     private readonly Scenario _scenario;
     private readonly HashSet<NodeId> _lost = [];
     private readonly int _maxLosses;
     private bool _isOver;
-    private bool _isCut;
 
-    public Chaos(SimCluster cluster, Random random, Scenario scenario)
+    public Chaos(SimCluster cluster, Random random, Scenario scenario, History history)
     {
+        _history = history;
         _cluster = cluster;
         _random = random;
         _scenario = scenario;
-        _maxLosses = scenario.IsStrict ? 0 : cluster.Shape.MaxLosses;
+        _maxLosses = cluster.Shape.MaxLosses;
         Meetings = new Meetings(cluster);
         cluster.World.Arrived = Meetings.Saw;
+        cluster.World.Arrived += Flood;
     }
+
+    /// <summary>The columns of the coverage table.</summary>
+    public static IReadOnlyList<string> FaultNames =>
+        [.. Enum.GetNames<Fault>(), Refill, BucketOperator.ChangeOfN, History.RingChange];
 
     /// <summary>No new faults for some seconds, so that work which needs every node gets done.</summary>
     public bool IsCalm { get; private set; }
@@ -79,7 +96,8 @@ public sealed class Chaos
     public void Begin()
     {
         foreach (var node in _cluster.Nodes) node.Process.ClockSkew = Skew();
-        _cluster.World.Network.Faults = _random.Next(3) > 0 ? Bad : LinkFaults.None;
+        _cluster.World.Network.Faults = _random.Next(3) > 0 && !_scenario.KeepsNodesUp ? Bad : LinkFaults.None;
+        if (_random.Next(4) > 0) StallRepair();
         if (_scenario.Reaps) Alternate();
         Next();
     }
@@ -91,8 +109,7 @@ public sealed class Chaos
         Meetings.Forget();
         _cluster.World.Network.Faults = LinkFaults.None;
         // Values expire when the clocks of the nodes agree.
-        if (_scenario.IsEverything)
-            foreach (var node in _cluster.Nodes) node.Process.ClockSkew = TimeSpan.FromMilliseconds(_random.Next(-100, 100));
+        foreach (var node in _cluster.Nodes) node.Process.ClockSkew = TimeSpan.FromMilliseconds(_random.Next(-100, 100));
         Mend();
         _cluster.World.Note("healed");
     }
@@ -100,9 +117,13 @@ public sealed class Chaos
     private void Mend()
     {
         Reconnect();
+        _overloaded.Clear();
+        _cluster.World.StallsRepair = false;
+        foreach (var period in _history.Periods.Where(p => p.Name != History.RingChange)) End(period);
         foreach (var node in _cluster.Members.ToArray())
         {
             (node.Disk.IsFull, node.Disk.Slowness, node.Process.TurnCost) = (false, TimeSpan.Zero, TimeSpan.Zero);
+            node.Disk.Stall = TimeSpan.Zero;
             node.Process.Resume();
             Revive(node);
         }
@@ -110,8 +131,29 @@ public sealed class Chaos
 
     private void Reconnect()
     {
-        _isCut = false;
+        _cuts.ForEach(End);
+        _cuts.Clear();
         _cluster.World.Network.Heal();
+    }
+
+    private void End(Period period) => period.End = Math.Min(period.End, _history.Now);
+
+    // A tiny store repairs in a moment, which would hide stale and incomplete replicas. Ring changes need comparisons.
+    private void StallRepair()
+    {
+        if (_isOver) return;
+        var world = _cluster.World;
+        world.StallsRepair = !world.StallsRepair && !IsCalm;
+        var maxMs = _scenario.ChangesRing ? 6000 : world.StallsRepair ? 20_000 : 3000;
+        world.At(TimeSpan.FromMilliseconds(_random.Next(maxMs / 4, maxMs)), StallRepair);
+    }
+
+    private void Flood(SimProcess at, object message)
+    {
+        if (message is not ClientBatch batch || !_overloaded.Contains(at) || _random.Next(2) == 0) return;
+        var get = new GetRequest(0, batch.Requests[0].Key, QuorumOverrides.None, 0);
+        at.System!.ActorSelection($"/user/{NodePaths.Root}/{NodePaths.NameOf(NodePaths.Coordinator, new NodeId(at.Name))}")
+            .Tell(new ClientBatch([.. Enumerable.Repeat(get, MaxInFlight)]), ActorRefs.Nobody);
     }
 
     // Some seconds of chaos, then calm long enough for work that needs every node.
@@ -166,24 +208,27 @@ public sealed class Chaos
 
     private void Strike(SimNode node)
     {
-        Fault[] all = _scenario.IsEverything ? Enum.GetValues<Fault>() : _scenario.IsCrowded ? Crowded : Usual;
-        var fault = all[_random.Next(all.Length)];
-        if (fault == Fault.Crash && !_scenario.IsEverything && (_scenario.IsCrowded || _random.Next(3) == 0)) fault = AnyLoss();
+        var fault = _scenario.Faults[_random.Next(_scenario.Faults.Count)];
         if (fault is Fault.Crash or Fault.LostTail or Fault.LostDisk or Fault.OldDisk or Fault.Stop)
         {
-            if (!node.Process.IsAlive || _cluster.Members.Count(n => !n.Process.IsAlive) >= 2) return;
+            if (!node.Process.IsAlive || _cluster.Members.Count(n => !n.Process.IsAlive) >= Math.Min(2, _cluster.Shape.Nodes - 2)) return;
             if (fault is Fault.LostTail or Fault.LostDisk or Fault.OldDisk && !TryLose(node.Id)) fault = Fault.Crash;
         }
         Meetings.Count(fault, node, IsOtherActive(node));
-        Strike(fault, node, TimeSpan.FromMilliseconds(_random.Next(200, 8000)));
+        var isBrief = fault == Fault.Pause && _random.Next(3) > 0;
+        Strike(fault, node, isBrief ? NearTimeout() : TimeSpan.FromMilliseconds(_random.Next(200, 8000)));
     }
 
-    private Fault AnyLoss() => _scenario.IsCrowded ? Fault.LostTail : (Fault)_random.Next((int)Fault.LostTail, (int)Fault.OldDisk + 1);
+    private TimeSpan NearTimeout() =>
+        TimeSpan.FromMilliseconds(TimeoutsMs[_random.Next(TimeoutsMs.Length)] * (0.7 + _random.NextDouble()));
 
     private void Strike(Fault fault, SimNode node, TimeSpan lasting)
     {
         var world = _cluster.World;
         world.Note($"{fault} {node.Id}");
+        var period = _history.Begin($"{fault}");
+        if (fault is Fault.Cut or Fault.CutOff) _cuts.Add(period);
+        else period.End = _history.Now + lasting.TotalSeconds;
         switch (fault)
         {
             case Fault.Crash or Fault.LostTail or Fault.LostDisk or Fault.OldDisk:
@@ -200,13 +245,25 @@ public sealed class Chaos
                 world.At(lasting, node.Process.Resume);
                 break;
             case Fault.Cut or Fault.CutOff:
-                _isCut = true;
                 var others = _cluster.Members.Where(n => n != node).ToArray();
                 foreach (var other in fault == Fault.CutOff ? others : [others[_random.Next(others.Length)]]) world.Network.Cut(node.Id.Name, other.Id.Name);
                 break;
             case Fault.SlowDisk:
                 node.Disk.Slowness = TimeSpan.FromMilliseconds(_random.Next(20, 800));
                 world.At(lasting, () => node.Disk.Slowness = TimeSpan.Zero);
+                break;
+            case Fault.StalledDisk:
+                // Sometimes at all the other nodes, so that no quorum is fast.
+                var stall = NearTimeout();
+                foreach (var slow in stall.TotalSeconds < 1 ? _cluster.Members.Except([node]) : [node])
+                {
+                    slow.Disk.Stall = stall;
+                    world.At(lasting, () => slow.Disk.Stall = TimeSpan.Zero);
+                }
+                break;
+            case Fault.Overload:
+                _overloaded.Add(node.Process);
+                world.At(lasting, () => _overloaded.Remove(node.Process));
                 break;
             case Fault.FullDisk:
                 node.Disk.IsFull = true;
@@ -222,15 +279,18 @@ public sealed class Chaos
         }
     }
 
-    private bool IsOtherActive(SimNode node) => _isCut || _cluster.Members.Any(n =>
+    private bool IsOtherActive(SimNode node) => _cuts.Count > 0 || _cluster.Members.Any(n =>
         n != node && (!n.Process.IsAlive || n.Process.IsPaused || n.Disk.IsFull || n.Disk.Slowness > TimeSpan.Zero || n.Process.TurnCost > TimeSpan.Zero));
 
-    private TimeSpan Skew() => TimeSpan.FromMilliseconds(_random.Next(-MaxSkewMs, MaxSkewMs));
+    private TimeSpan Skew() => TimeSpan.FromMilliseconds(_random.Next(-_scenario.MaxSkewMs, _scenario.MaxSkewMs));
 
     private void ReviveAfter(SimNode node, TimeSpan lasting) => _cluster.World.At(lasting, () => Revive(node));
 
     private void Revive(SimNode node)
     {
-        if (!node.Process.IsAlive && !node.IsGone) _cluster.Start(node);
+        if (node.Process.IsAlive || node.IsGone) return;
+        _cluster.Start(node);
+        // A refill takes at least this long.
+        if (!node.Engine!.Gaps.IsEmpty) _history.Begin(Refill).End = _history.Now + 2;
     }
 }

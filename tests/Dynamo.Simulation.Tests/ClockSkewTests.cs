@@ -20,7 +20,7 @@ public sealed class ClockSkewTests : IDisposable
     {
         _cluster = new SimCluster(new SimWorld(1, keepLog: false), new SimOptions(Nodes: 5, Overrides: "dynamo { anti-entropy.interval = 60s, hints.interval = 60s }\n")
         {
-            Shape = Shape.Of(Scenario.Named("clock-bucket")),
+            Shape = Shape.Of(Scenario.Usual, new Random(1)),
         });
         _client = _cluster.Client("c1", resendsPuts: false);
         _cluster.World.RunFor(TimeSpan.FromSeconds(5));
@@ -96,7 +96,7 @@ public sealed class ClockSkewTests : IDisposable
     {
         var ring = _cluster.State.Ring.Serving;
         var partition = Enumerable.Range(0, ring.PartitionCount).First(p => ring.Walk(p)[0] == _ahead.Id);
-        return [.. Enumerable.Range(0, int.MaxValue).Select(i => StorageKey.Of(Shape.ClockBucket, Encoding.UTF8.GetBytes($"key-{i}")))
+        return [.. Enumerable.Range(0, int.MaxValue).Select(i => StorageKey.Of(Dynamo.Tests.Checker.Workload.LastWrite, Encoding.UTF8.GetBytes($"key-{i}")))
             .Where(k => ring.PartitionOf(k.Token) == partition).Take(Keys)];
     }
 

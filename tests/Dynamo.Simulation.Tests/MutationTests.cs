@@ -1,32 +1,69 @@
+using Dynamo.Tests.Checker;
 using Xunit.Abstractions;
 
 namespace Dynamo.Simulation.Tests;
 
-/// <summary>Rules broken on purpose: a run must catch each of them. Three more need a course of events of their own: <see cref="RuleTests"/>.</summary>
+/// <summary>
+/// Breaks the product on purpose: the named rule must catch each mutation. Three more mutations need a scripted course
+/// of events: <see cref="RuleTests"/>.
+/// </summary>
 public sealed class MutationTests(ITestOutputHelper output)
 {
-    private const int MaxSeeds = 60;
+    private const int MaxSeeds = 80;
 
-    /// <param name="seed">Has caught it. When it no longer does, since the code has changed, others are tried.</param>
-    [Theory]
-    [InlineData("everything+AckBeforeCommit", 1)]
-    [InlineData("everything+MergeOverwrites", 1)]
-    [InlineData("everything+ReplacesUnseen", 1)]
-    [InlineData("usual+ReusesStoreId", 27)]
-    [InlineData("reaps+AllAgreeToReap", 2)]
-    [InlineData("everything+HintsNotStored", 3)]
-    [InlineData("everything+PutsNotStored", 4)]
-    [InlineData("strict+ReadsOfOthersEmpty", 1)]
-    [InlineData("everything+BothPlansWin", 17)]
-    [InlineData("everything+TablesDiffer", 1)]
-    [InlineData("everything+TreesAgree", 3)]
-    [InlineData("everything+ValuesDoNotExpire", 2)]
-    [InlineData("everything+ConditionsIgnored", 1)]
-    [InlineData("everything+ResentUpdatesAreNew", 1)]
-    public void A_broken_rule_is_caught(string broken, int seed)
+    /// <summary>With a seed that has caught the mutation. When that seed no longer does, others are tried.</summary>
+    public static TheoryData<Rule, string, int> Mutations => new()
     {
-        var caught = Enumerable.Range(1, MaxSeeds).Prepend(seed).Select(s => Simulation.Run(s, Scenario.Named(broken))).FirstOrDefault(r => r.Faults.Count > 0);
-        output.WriteLine(caught is null ? $"{broken}: not caught" : $"{broken}: caught by seed {caught.Seed}: {caught.Faults[0]}");
-        Assert.NotNull(caught);
+        { Rule.Durable, "usual+AckBeforeCommit", 1 },
+        { Rule.Durable, "usual+MergeOverwrites", 1 },
+        { Rule.Durable, "usual+ReplacesUnseen", 1 },
+        { Rule.Durable, "usual+ReusesStoreId", 1 },
+        { Rule.Durable, "everything+HintsNotStored", 1 },
+        { Rule.Durable, "refills+PutsNotStored", 1 },
+        { Rule.ReadsSeeWrites, "strict+ReadsOfOthersEmpty", 1 },
+        { Rule.ReadsSeeWrites, "refills+IgnoresGaps", 1 },
+        { Rule.DeletedStaysDeleted, "reaps+AllAgreeToReap", 1 },
+        { Rule.NoFalseSibling, "locks+ContextsIgnored", 1 },
+        { Rule.NothingWritten, "locks+FailuresSayNothingWritten", 1 },
+        { Rule.LastWriteWins, "clock-bucket+RepeatedPutsLoseSilently", 1 },
+        { Rule.UpdatesApplyOnce, "data-types+ResentUpdatesAreNew", 1 },
+        { Rule.UpdatesApplyOnce, "data-types+UpdateLogsDropped", 1 },
+        { Rule.AtomicMaps, "data-types+MapUpdatesLoseAField", 1 },
+        { Rule.TrueConditions, "locks+ConditionsIgnored", 1 },
+        { Rule.TrueConditions, "locks+ChecksOwnRecordOnly", 1 },
+        { Rule.OneWinner, "sheds-load+BusyNodesSkipped", 1 },
+        { Rule.Expiry, "locks+ValuesDoNotExpire", 1 },
+        { Rule.KeptTtl, "locks+KeepTtlDropped", 1 },
+        { Rule.CompleteListing, "locks+ListingsEndEarly", 1 },
+        { Rule.OptionsHold, "sheds-load+OptionsNotAwaited", 1 },
+        { Rule.DropHolds, "drops+DropSkipsHints", 1 },
+        { Rule.Sessions, "sessions+ReplacesUnseen", 1 },
+        { Rule.Convergence, "changes-ring+BothPlansWin", 1 },
+        { Rule.Convergence, "changes-ring+TablesDiffer", 1 },
+        { Rule.Convergence, "refills+TreesAgree", 1 },
+    };
+
+    [Theory]
+    [MemberData(nameof(Mutations))]
+    public void The_rule_catches_the_mutation(Rule rule, string mutant, int seed)
+    {
+        var caught = Enumerable.Range(1, MaxSeeds).Prepend(seed).Distinct()
+            .SelectMany(s => Simulation.Run(s, Scenario.Named(mutant)).Faults.Select(fault => (Seed: s, Fault: fault)))
+            .FirstOrDefault(found => found.Fault.StartsWith($"{rule}:", StringComparison.Ordinal));
+
+        output.WriteLine($"{mutant}: caught by seed {caught.Seed}: {caught.Fault}");
+        Assert.NotNull(caught.Fault);
+    }
+
+    [Fact]
+    public void Each_promise_of_the_manual_names_a_rule_and_one_of_its_mutations()
+    {
+        var tested = Mutations.Select(row => $"| `{row[0]}` | `{((string)row[1]).Split('+')[1]}` |").ToArray();
+        var promises = File.ReadLines(Path.Combine(AppContext.BaseDirectory, "promises.md"))
+            .SkipWhile(line => !line.StartsWith('|')).TakeWhile(line => line.StartsWith('|')).Skip(2).ToArray();
+
+        Assert.All(promises, promise => Assert.Contains(tested, end => promise.EndsWith(end, StringComparison.Ordinal)));
+        Assert.All(Enum.GetNames<Rule>(), rule =>
+            Assert.Contains(promises, promise => promise.Contains($"`{rule}`", StringComparison.Ordinal)));
     }
 }

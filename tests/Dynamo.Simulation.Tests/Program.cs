@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests;
 
@@ -9,6 +10,7 @@ namespace Dynamo.Simulation.Tests;
 public static class Program
 {
     private const string All = "all";
+    private const int MinSeedsToCover = 200;
 
     public static int Main(string[] args)
     {
@@ -29,11 +31,11 @@ public static class Program
             Print(one.Scenario, run);
             return run.Faults.Count == 0 ? 0 : 1;
         }
-        return Search(asked) ? 0 : 1;
+        return Search(asked, mustCover: args[0] == All && asked.Length >= MinSeedsToCover) ? 0 : 1;
     }
 
     // A search that is interrupted (Ctrl+C, SIGTERM) shows what it has found so far.
-    private static bool Search((string Scenario, int Seed)[] asked)
+    private static bool Search((string Scenario, int Seed)[] asked, bool mustCover)
     {
         using var stop = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
@@ -56,7 +58,10 @@ public static class Program
             Console.WriteLine("interrupted");
         }
         Console.WriteLine($"{runs.Count} runs, {broken.Count} with faults: {string.Join(", ", broken)}\n\n{MeetingTable.Of(runs)}");
-        return broken.Count == 0;
+        var coverage = new Coverage(runs.Select(run => run.Covered), Chaos.FaultNames);
+        string[] empty = mustCover ? [.. coverage.EmptyCells] : [];
+        Console.WriteLine($"{coverage}{(empty.Length > 0 ? $"\nnot covered: {string.Join(", ", empty)}" : "")}");
+        return broken.Count == 0 && empty.Length == 0;
 
         void Stop(PosixSignalContext signal)
         {

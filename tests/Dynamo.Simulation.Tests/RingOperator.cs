@@ -4,14 +4,15 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>
-/// An administrator that at random times starts a spare node and joins it, lets a node leave, replaces or removes one, or changes the bucket's number of
-/// replicas, through any node.
+/// An administrator that at random times starts a spare node and joins it, lets a node leave, replaces or removes one,
+/// through any node.
 /// </summary>
-public sealed class RingOperator(SimCluster cluster, Chaos chaos, string name, Random random)
+public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workload, string name, Random random)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
@@ -20,13 +21,11 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, string name, R
 
     private readonly DynamoAdmin _admin = cluster.Admin(name);
 
-    public bool IsOver { get; set; }
-
     public int Commits { get; private set; }
 
     public async Task RunAsync()
     {
-        while (!IsOver)
+        while (!workload.IsOver)
         {
             await cluster.World.Delay(TimeSpan.FromMilliseconds(random.Next(300, 3000)));
             // Tombstones are reaped only while the ring does not change.
@@ -53,7 +52,7 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, string name, R
         var waiting = members.Where(m => m.Status == MemberStatus.Joining).ToArray();
         if (up.Length == 0) return;
         var victim = up[random.Next(up.Length)].Id;
-        switch (random.Next(6))
+        switch (random.Next(5))
         {
             case 0 when cluster.Nodes.FirstOrDefault(n => n.Engine is null) is { } spare:
                 cluster.Start(spare);
@@ -70,13 +69,6 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, string name, R
             case 4 when up.Length > MinNodes:
                 await _admin.StageAsync(contact, victim, ChangeKind.ForceRemove, null, RequestTimeout);
                 break;
-            case 5:
-                var buckets = cluster.Shape.Buckets;
-                var (bucket, options) = buckets.IsEmpty ? new(StorageKey.DefaultBucket, BucketOptions.Default) : buckets.ElementAt(random.Next(buckets.Count));
-                var quorum = buckets.IsEmpty ? new QuorumRules(random.Next(2, 4), 2, 2) : cluster.Shape.AnotherQuorum(random);
-                cluster.World.Note($"{name}: N = {quorum.N} for {bucket}");
-                await _admin.SetBucketAsync(contact, bucket, options with { Quorum = quorum }, RequestTimeout);
-                return;
             default:
                 return;
         }
@@ -87,6 +79,7 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, string name, R
             await _admin.ClearAsync(contact, RequestTimeout);
             return;
         }
+        workload.History.Begin(History.RingChange);
         await _admin.SubmitAsync(contact, plan, RequestTimeout);
         Commits++;
         cluster.World.Note($"commit epoch {plan.Epoch} plan {plan.Id}");

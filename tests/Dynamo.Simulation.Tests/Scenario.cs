@@ -1,4 +1,5 @@
 using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests;
 
@@ -10,14 +11,21 @@ public sealed record Scenario
     private static readonly Dictionary<string, Scenario> ByName = new()
     {
         ["usual"] = Usual,
-        ["reaps"] = new() { Reaps = true },
+        ["reaps"] = new() { Reaps = true, Focus = Step.Delete },
         ["strict"] = new() { IsStrict = true },
-        ["changes-ring"] = new() { ChangesRing = true },
+        ["changes-ring"] = new() { ChangesRing = true, ChangesN = true },
+        ["changes-n"] = new() { IsStrict = true, ChangesN = true },
         ["resends-puts"] = new() { ResendsPuts = true },
-        ["clock-bucket"] = new() { HasClockBucket = true },
-        ["reaps-and-changes-ring"] = new() { Reaps = true, ChangesRing = true },
-        ["bursts"] = new() { WritesInBursts = true, ChangesRing = true },
-        ["everything"] = new() { IsEverything = true, ChangesRing = true, HasClockBucket = true },
+        ["clock-bucket"] = new() { Nodes = 3, Focus = Step.LastWrite, Faults = [Fault.Crash, Fault.StalledDisk] },
+        ["data-types"] = new() { Nodes = 3, Focus = Step.OwnData },
+        ["drops"] = new() { Focus = Step.Scratch, Faults = [Fault.Crash, Fault.CutOff] },
+        ["sessions"] = new() { HasSessions = true },
+        ["locks"] = new() { Nodes = 3, Focus = Step.Lock },
+        ["refills"] = new() { Nodes = 3, Faults = [Fault.LostDisk, Fault.Crash, Fault.Cut] },
+        ["sheds-load"] = new() { Focus = Step.Race, Faults = [Fault.Overload] },
+        ["reaps-and-changes-ring"] = new() { Reaps = true, Focus = Step.Delete, ChangesRing = true, ChangesN = true },
+        ["bursts"] = new() { Focus = Step.Batch, ChangesRing = true },
+        ["everything"] = new() { IsEverything = true },
     };
 
     public static IEnumerable<string> Names => ByName.Keys;
@@ -47,8 +55,24 @@ public sealed record Scenario
 
     public bool ResendsPuts { get; init; }
 
-    /// <summary>Clients make several writes at once, which share their messages and their coordination.</summary>
-    public bool WritesInBursts { get; init; }
+    public bool ChangesN { get; init; }
+
+    public bool HasSessions { get; init; }
+
+    public int MaxSkewMs => Focus == Step.LastWrite ? 60_000 : 5000;
+
+    /// <summary>Three nodes have no fallbacks, so even sloppy quorums must overlap.</summary>
+    public int Nodes { get; init; } = 5;
+
+    /// <inheritdoc cref="Workload.Focus"/>
+    public Step? Focus { get; init; }
+
+    public IReadOnlyList<Fault> Faults { get; init; } = Enum.GetValues<Fault>();
+
+    /// <summary>No fault makes a node look down.</summary>
+    public bool KeepsNodesUp => Faults is [Fault.Overload];
+
+    public bool IsMutant => Wire != WireMutation.None || Storage != StorageMutation.None;
 
     /// <summary>
     /// Many deletes, a short grace, and chaos that alternates with calm: tombstones are reaped during chaos and after it, until none is left. Requests are
@@ -56,31 +80,24 @@ public sealed record Scenario
     /// </summary>
     public bool Reaps { get; init; }
 
-    /// <summary>
-    /// Requests ask for two primaries, and no store loses anything: then each get shows all writes acknowledged before it began.
-    /// </summary>
+    /// <summary>All requests have PR = R and PW = W.</summary>
     public bool IsStrict { get; init; }
 
-    /// <summary>Most keys, which are few, are in a last-write-wins bucket.</summary>
-    public bool HasClockBucket { get; init; }
-
-    /// <summary>
-    /// All faults, some aimed at work in progress, while the ring changes; a cluster whose shape the seed draws; data types, values that expire, conditional puts,
-    /// hedged gets and resent puts.
-    /// </summary>
+    /// <summary>The seed draws the cluster, the quorums and the options above. Some faults aim at work in progress.</summary>
     public bool IsEverything { get; init; }
 
     /// <summary>Dots are reused only where one store often meets one key: few nodes, few keys, and a tail to lose.</summary>
     public bool IsCrowded => Storage == StorageMutation.ReusesStoreId;
 
-    /// <summary>What the seed decides: every third run of everything reaps tombstones during chaos.</summary>
-    public Scenario Drawn(Random random) => IsEverything ? this with { Reaps = random.Next(3) == 0 } : this;
+    public Scenario Drawn(Random random) =>
+        IsEverything ? this with { Reaps = random.Next(3) == 0, ChangesRing = random.Next(2) == 0, ChangesN = random.Next(2) == 0 }
+        : IsCrowded ? this with { Nodes = 3, Focus = Step.Modify, Faults = [Fault.LostTail, Fault.Cut, Fault.CutOff] }
+        : this;
 
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 
-    public int Keys => IsCrowded ? 2 : IsEverything ? 12 : Reaps ? 20 : HasClockBucket ? 3 : 6;
+    /// <summary>The virtual time with faults and requests.</summary>
+    public TimeSpan Length => TimeSpan.FromSeconds(KeepsNodesUp ? 8 : Reaps || ChangesRing ? 35 : 25);
 
-    public int RequestsPerClient => IsEverything ? (Reaps ? 40 : 80) : Reaps || WritesInBursts ? 50 : ChangesRing ? 120 : 60;
-
-    public TimeSpan MaxPause => TimeSpan.FromMilliseconds(IsEverything ? (Reaps ? 1000 : 300) : Reaps ? 1500 : WritesInBursts ? 500 : HasClockBucket ? 60 : 200);
+    public TimeSpan MaxPause => TimeSpan.FromMilliseconds(Reaps || ChangesRing ? 1200 : 600);
 }

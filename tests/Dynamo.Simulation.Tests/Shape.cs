@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
+using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests;
 
@@ -11,17 +12,6 @@ namespace Dynamo.Simulation.Tests;
 /// <param name="MaxWeight">Nodes have weights from 1 to this.</param>
 public sealed record Shape(int Nodes, int Spares, int Partitions, BucketOptions Default, int Zones = 0, int MaxWeight = 1)
 {
-    /// <summary>The last-write-wins bucket.</summary>
-    public const string ClockBucket = "clock";
-
-    /// <summary>The bucket of data types.</summary>
-    public const string DataBucket = "data";
-
-    /// <summary>The bucket whose values expire, unless their puts say otherwise.</summary>
-    public const string BriefBucket = "brief";
-
-    private const int BriefMs = 3000;
-
     /// <summary>The buckets that are created before the clients begin.</summary>
     public ImmutableSortedDictionary<string, BucketOptions> Buckets { get; init; } = ImmutableSortedDictionary<string, BucketOptions>.Empty;
 
@@ -30,27 +20,16 @@ public sealed record Shape(int Nodes, int Spares, int Partitions, BucketOptions 
     /// </summary>
     public int MaxLosses => Buckets.Values.Append(Default).Min(b => b.Quorum.W) - 1;
 
-    public static Shape Of(Scenario scenario)
-    {
-        var usual = new Shape(scenario.IsCrowded ? 3 : 5, scenario.ChangesRing ? 3 : 0, 16, BucketOptions.Default);
-        return scenario.HasClockBucket ? usual with { Buckets = usual.Buckets.Add(ClockBucket, BucketOptions.Default with { Conflicts = ConflictMode.LastWriteWins }) } : usual;
-    }
-
-    /// <summary>A shape by the seed, with a bucket of each kind.</summary>
-    public static Shape Drawn(Random random)
+    /// <summary>A shape with the workload's buckets.</summary>
+    public static Shape Of(Scenario scenario, Random random)
     {
         // In every fourth run an acknowledged write may be on one node only, and then no node may lose anything.
-        var minW = random.Next(4) == 0 ? 1 : 2;
-        return new Shape(random.Next(4, 8), 3, 16 << random.Next(3), Options(random, minW), random.Next(2) * random.Next(2, 4), random.Next(1, 4))
-        {
-            Buckets = new Dictionary<string, BucketOptions>
-            {
-                [StorageKey.DefaultBucket] = Options(random, minW),
-                [ClockBucket] = Options(random, minW) with { Conflicts = ConflictMode.LastWriteWins },
-                [DataBucket] = Options(random, minW),
-                [BriefBucket] = Options(random, minW) with { TtlMs = BriefMs },
-            }.ToImmutableSortedDictionary(),
-        };
+        var (spares, minW) = (scenario.ChangesRing ? 3 : 0, random.Next(4) == 0 ? 1 : 2);
+        var shape = !scenario.IsEverything ? new Shape(scenario.Nodes, spares, 16, Draw()) : new Shape(
+            random.Next(4, 8), spares, 16 << random.Next(3), Draw(), random.Next(2) * random.Next(2, 4), random.Next(1, 4));
+        return shape with { Buckets = Workload.BucketsOf(Draw).ToImmutableSortedDictionary() };
+
+        BucketOptions Draw() => scenario.IsEverything ? Options(random, minW) : BucketOptions.Default;
     }
 
     /// <summary>Quorum numbers that keep the promise: no W below the one that <see cref="MaxLosses"/> counts on.</summary>

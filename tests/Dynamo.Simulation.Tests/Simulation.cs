@@ -1,4 +1,7 @@
+using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
 using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests;
 
@@ -25,6 +28,9 @@ public sealed record SimulationRun(int Seed, IReadOnlyList<string> Faults)
     /// <summary>What the faults met: <see cref="Simulation.Tests.Meetings"/>.</summary>
     public IReadOnlyDictionary<string, int> Meetings { get; init; } = new Dictionary<string, int>();
 
+    /// <inheritdoc cref="Coverage"/>
+    public IReadOnlyDictionary<string, int> Covered { get; init; } = new Dictionary<string, int>();
+
     public long Events { get; init; }
 
     public TimeSpan VirtualTime { get; init; }
@@ -42,7 +48,10 @@ public sealed record SimulationRun(int Seed, IReadOnlyList<string> Faults)
 public static class Simulation
 {
     private const int Clients = 3;
-    private static readonly TimeSpan SettleLimit = TimeSpan.FromMinutes(3);
+    private const int Workers = 4;
+
+    // Some sets have several 100 kB, and the simulation throttles handoff to as little as 8 KiB/s.
+    private static readonly TimeSpan SettleLimit = TimeSpan.FromMinutes(9);
 
     public static SimulationRun Run(int seed, Scenario? scenario = null) => OwnThread.Run(() =>
     {
@@ -63,44 +72,62 @@ public static class Simulation
         var random = new Random(world.Random.Next());
         var scenario = kind.Drawn(random);
         var synced = random.Next(3) > 0 && !scenario.IsCrowded;
-        using var cluster = new SimCluster(world, new SimOptions(SyncsCommits: synced, Mutation: scenario.Storage, Overrides: (scenario.Reaps ? Slower(random) : "") + (scenario.IsEverything ? Sooner(random) : ""))
+        var settings = SettingsOf(scenario, random);
+        using var cluster = new SimCluster(world, new SimOptions(SyncsCommits: synced, Mutation: scenario.Storage, Overrides: settings)
         {
             Grace = scenario.Grace,
-            Shape = scenario.IsEverything ? Shape.Drawn(random) : Shape.Of(scenario),
+            Shape = Shape.Of(scenario, random),
         });
-        world.Note($"{cluster.Shape}");
-        var history = new History(scenario);
-        var workloads = Enumerable.Range(1, Clients).Select(i => Client(i, cluster, history, scenario)).ToArray();
-        var chaos = new Chaos(cluster, random, scenario);
+        world.Note($"{cluster.Shape}; {settings}");
+        var history = new History(cluster.Shape.Buckets, () => world.Now.TotalSeconds)
+        {
+            Nodes = cluster.Nodes.Count,
+            ClockError = (2 * scenario.MaxSkewMs / 1000d) + 2,
+            AgreedFrom = scenario.KeepsNodesUp ? 0 : double.PositiveInfinity,
+            Ended = operation => world.Note($"{operation}"),
+        };
+        IEndpoint[] endpoints = [.. Enumerable.Range(1, Clients).Select(i => Endpoint(i, cluster, scenario))];
+        var workload = new Workload(history, endpoints, world.Delay)
+        {
+            Keys = scenario.IsCrowded ? 2 : 4,
+            MaxPause = scenario.MaxPause,
+            Focus = scenario.Focus,
+            HasSessions = scenario.HasSessions,
+            StrictShare = scenario.IsStrict ? 1 : 0.5,
+        };
+        var buckets = BucketOperatorOf(cluster, workload, scenario);
+        var chaos = new Chaos(cluster, random, scenario, history);
         world.RunFor(TimeSpan.FromSeconds(3));
         cluster.MakeBuckets();
 
         // Two that do not know of each other, so that their plans may conflict.
-        RingOperator[] operators = scenario.ChangesRing ? [.. Enumerable.Range(1, 2).Select(i => new RingOperator(cluster, chaos, $"operator{i}", new Random(world.Random.Next())))] : [];
-        var operating = Task.WhenAll(operators.Select(o => o.RunAsync()));
+        RingOperator[] operators =
+        [
+            .. Enumerable.Range(1, scenario.ChangesRing ? 2 : 0)
+                .Select(i => new RingOperator(cluster, chaos, workload, $"operator{i}", new Random(world.Random.Next()))),
+        ];
+        var operating = Task.WhenAll(operators.Select(o => o.RunAsync()).Append(buckets.RunAsync()));
         chaos.Begin();
-        var running = workloads.Select(w => w.RunAsync(scenario.RequestsPerClient)).ToArray();
-        var allRan = Task.WhenAll(running);
-        world.RunUntil(() => allRan.IsCompleted, TimeSpan.FromMinutes(20));
-        foreach (var one in operators) one.IsOver = true;
-        world.RunUntil(() => operating.IsCompleted, TimeSpan.FromMinutes(1));
+        var working = Task.WhenAll(Enumerable.Range(0, Workers)
+            .Select(i => new Worker(workload, i, new Random(world.Random.Next())).RunAsync()));
+        world.RunFor(scenario.Length);
+        workload.IsOver = true;
         chaos.Heal();
         var early = cluster.Reaps;
-        IReadOnlyList<string> faults = [.. running.Append(operating).Where(r => !r.IsCompletedSuccessfully)
-            .Select(r => $"a client or the operator {(r.IsFaulted ? $"broke: {r.Exception.GetBaseException()}" : "hangs")}")];
-        if (faults.Count == 0) faults = Settle(cluster, history, scenario);
-        if (faults.Count == 0 && scenario.IsEverything) faults = [.. new Afterwards(cluster, [.. workloads.Select(w => w.Client)], history).Judge(), .. Settle(cluster, history, scenario)];
-        if (faults.Count == 0 && scenario.Reaps)
+        cluster.Finish(Task.WhenAll(working, operating));
+        // Hints are still draining now.
+        if (scenario.Focus == Step.Scratch || random.Next(3) == 0)
         {
-            // Data whose tombstone was reaped too early comes back with the next exchange.
-            world.RunFor(TimeSpan.FromSeconds(15));
-            faults = Judged(cluster, history);
+            Await(cluster, scenario, () => Suspicions(cluster));
+            cluster.Finish(buckets.DropAsync());
         }
-        return new SimulationRun(seed, faults)
+
+        return new SimulationRun(seed, Check(cluster, workload, scenario))
         {
-            Acked = history.Acked,
-            Failed = history.Failed,
-            Gets = history.Gets,
+            Acked = history.Operations.Count(o => o.IsWrite && o.IsOk),
+            Failed = history.Operations.Count(o => o.IsWrite && o.Ending is Ending.Unknown or Ending.NoEffect),
+            Gets = history.Operations.Count(o => o is { Verb: Verb.Get, IsOk: true, IsFinal: false }),
+            Covered = Coverage.Of(history),
             RingChanges = operators.Sum(o => o.Commits),
             EarlyReaps = early,
             LateReaps = cluster.Reaps - early,
@@ -113,33 +140,73 @@ public static class Simulation
         };
     }
 
-    private static Workload Client(int number, SimCluster cluster, History history, Scenario scenario)
+    private static ClientEndpoint Endpoint(int number, SimCluster cluster, Scenario scenario)
     {
-        var random = new Random(cluster.World.Random.Next());
-        var resends = scenario.IsEverything ? random.Next(3) == 0 : scenario.ResendsPuts;
+        var random = cluster.World.Random;
+        var resends = scenario.IsEverything ? random.Next(5) == 0 : scenario.ResendsPuts;
         var client = cluster.Client($"c{number}", resends, scenario.IsEverything ? random.NextDouble() : null);
-        return new Workload(cluster.World, client, history, random, scenario, resends);
+        return new ClientEndpoint(client, scenario.Grace / 2, resends);
     }
 
-    private static IReadOnlyList<string> Settle(SimCluster cluster, History history, Scenario scenario)
+    private static BucketOperator BucketOperatorOf(SimCluster cluster, Workload workload, Scenario scenario)
     {
-        // Bursts leave sets of several 100 kB, and the simulation throttles handoff to as little as 8 KiB/s.
-        var limit = scenario.WritesInBursts ? 3 * SettleLimit : SettleLimit;
-        cluster.World.RunUntil(() => cluster.World.Events % 2000 == 0 && !history.Judge(cluster).Any(), limit);
-        return Judged(cluster, history);
+        var (random, client) = (new Random(cluster.World.Random.Next()), cluster.Client("admin", resendsPuts: false));
+        var admin = DynamoAdmin.In(cluster.World.Network.Process("admin").System!);
+        return new BucketOperator(workload, admin, client, Contacts, random)
+        {
+            NextQuorum = scenario.ChangesN ? () => cluster.Shape.AnotherQuorum(random) : null,
+        };
+
+        NodeAddress[] Contacts() =>
+            [.. cluster.Members.Where(node => node.Process is { IsAlive: true, IsPaused: false }).Select(node => node.Address)];
     }
 
-    private static IReadOnlyList<string> Judged(SimCluster cluster, History history)
+    private static string[] Check(SimCluster cluster, Workload workload, Scenario scenario)
     {
-        string[] faults = [.. history.Judge(cluster)];
-        return faults.Length > 0 ? [.. faults, .. Views(cluster)] : faults;
+        var (history, convergence) = (workload.History, new Convergence(cluster, workload.History, scenario.Reaps));
+        var obstacles = Await(cluster, scenario, () => convergence.Obstacles().Concat(Suspicions(cluster)));
+        if (obstacles.Length == 0)
+        {
+            // Clients learn that all nodes are up, and data whose tombstone was reaped too early comes back.
+            cluster.World.RunFor(TimeSpan.FromSeconds(scenario.Reaps ? 10 : 3));
+            var healed = history.Operations.Count;
+            history.AgreedFrom = Math.Min(history.AgreedFrom, history.Now);
+            if (scenario.ChangesN) workload.Quorums[Workload.Plain] = cluster.State.Buckets[Workload.Plain].Options.Quorum;
+            cluster.Finish(workload.RaceAsync());
+            obstacles =
+            [
+                .. history.Operations.Skip(healed).Where(o => o.Ending is Ending.Unknown or Ending.NoEffect && !o.MayRepeat)
+                    .Select(o => $"a request failed after all faults: {o}"),
+                .. Await(cluster, scenario, convergence.Obstacles),
+            ];
+        }
+        convergence.ReadAll();
+        var violations = HistoryChecker.Check(history).Concat(obstacles.Select(text => new Violation(Rule.Convergence, text)));
+        return [.. violations.Select(violation => $"{violation}"), .. obstacles.Length > 0 ? Views(cluster) : []];
     }
 
-    // The slower missed writes are repaired, the more depends on the reaper's own rules.
-    private static string Slower(Random random) => $"dynamo {{ anti-entropy.interval = {random.Next(1, 8)}s, hints.interval = {random.Next(1, 40) * 100}ms, request.timeout = 2s }}\n";
+    private static string[] Await(SimCluster cluster, Scenario scenario, Func<IEnumerable<string>> obstacles)
+    {
+        var end = cluster.World.Now + (scenario.IsMutant ? TimeSpan.FromMinutes(2) : SettleLimit);
+        for (; obstacles().Any(); cluster.World.RunFor(TimeSpan.FromSeconds(1)))
+            if (cluster.World.Now > end) return [.. obstacles()];
+        return [];
+    }
 
-    // A change of the ring is over sooner, so that a run has room for several.
-    private static string Sooner(Random random) => $"dynamo.transfers.drop-delay = {random.Next(1, 6)}s\n";
+    private static IEnumerable<string> Suspicions(SimCluster cluster)
+    {
+        var admin = DynamoAdmin.In(cluster.World.Network.Process("admin").System!);
+        foreach (var node in cluster.Members.ToArray())
+        {
+            var status = cluster.Run(admin.TryStatusAsync(node.Address, TimeSpan.FromSeconds(2)), SettleLimit);
+            if (status is not { Unreachable.Count: 0, RingEpoch: > 0 }) yield return $"{node.Id} does not see all nodes";
+        }
+    }
+
+    private static string SettingsOf(Scenario scenario, Random random) =>
+        $"dynamo {{ hints.interval = {(scenario.Focus == Step.Scratch ? 8000 : random.Next(1, 40) * 100)}ms, "
+        + $"transfers.drop-delay = {random.Next(4, 8)}s, "
+        + $"limits.in-flight = {Chaos.MaxInFlight}{(scenario.Reaps ? ", request.timeout = 2s" : "")} }}\n";
 
     // How each node saw the cluster in the end: where to start looking.
     private static IEnumerable<string> Views(SimCluster cluster)

@@ -1,7 +1,9 @@
+using Dynamo.Tests.Checker;
+
 namespace Dynamo.Cluster.Tests.Faults;
 
 /// <summary>Strikes nodes at random, each for some seconds, and mends them all in the end.</summary>
-internal sealed class Chaos(WiredCluster cluster, FaultPlan plan, Random random)
+internal sealed class Chaos(WiredCluster cluster, FaultPlan plan, Random random, History history)
 {
     private static readonly TimeSpan MaxLasting = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(2);
@@ -14,7 +16,7 @@ internal sealed class Chaos(WiredCluster cluster, FaultPlan plan, Random random)
     /// <summary>Nodes that ended by themselves, and what they said.</summary>
     public List<string> Ended { get; } = [];
 
-    public async Task RunAsync(Func<double> nowMs)
+    public async Task RunAsync()
     {
         using var over = new CancellationTokenSource(plan.Length);
         while (!over.IsCancellationRequested)
@@ -28,7 +30,7 @@ internal sealed class Chaos(WiredCluster cluster, FaultPlan plan, Random random)
             if (_struck.Count < plan.StruckAtOnce && Next() is { } kind)
             {
                 var node = cluster.Nodes.Except(_struck.Keys).ElementAt(random.Next(cluster.Nodes.Count - _struck.Count));
-                Struck.Add($"{nowMs() / 1000:0.0} s {kind.Name} {node.Name}");
+                Struck.Add($"{history.Now:0.0} s {kind.Name} {node.Name}");
                 _hasLost |= kind.LosesData;
                 _struck[node] = StrikeAsync(kind, node, MaxLasting * random.NextDouble(), new Random(random.Next()), over.Token);
             }
@@ -53,9 +55,13 @@ internal sealed class Chaos(WiredCluster cluster, FaultPlan plan, Random random)
     private async Task StrikeAsync(FaultKind kind, WiredNode node, TimeSpan lasting, Random chance, CancellationToken over)
     {
         await ReviveAsync(node);
+        var period = history.Begin(kind.Name);
+        // A node that starts beside a wrong clock uses that clock until it has an estimate of its own.
+        if (kind.Name == "clock-step") history.ClockError = 1200;
         var mend = await kind.StrikeAsync(cluster, node, chance);
         await Pause(lasting, over);
         await mend();
+        period.End = history.Now;
     }
 
     private static Task Pause(TimeSpan length, CancellationToken over) => Task.Delay(length, over).ContinueWith(_ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);

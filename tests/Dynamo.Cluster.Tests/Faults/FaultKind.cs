@@ -1,3 +1,5 @@
+using Dynamo.Tests.Checker;
+
 namespace Dynamo.Cluster.Tests.Faults;
 
 /// <summary>Something that goes wrong at one node, or between it and the others.</summary>
@@ -18,6 +20,19 @@ internal sealed record FaultKind(string Name, Func<WiredCluster, WiredNode, Rand
         {
             Cli.Signal(node.ProcessId, "STOP");
             return Cured(() => Cli.Signal(node.ProcessId, "CONT"));
+        }),
+        // Pauses on either side of the replica timeout and of a client's attempt timeout.
+        Repeated("stutter", async (node, random) =>
+        {
+            Cli.Signal(node.ProcessId, "STOP");
+            await Task.Delay(random.Next(300, 1500));
+            Cli.Signal(node.ProcessId, "CONT");
+        }),
+        Repeated("overload", async (node, _) =>
+        {
+            using var http = new HttpEndpoint([node.HttpPort]);
+            await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => http.SendAsync(
+                [.. Enumerable.Range(0, 200).Select(i => new Operation(Verb.Get, new Key("flood", $"{i}")))])));
         }),
         new("cut", (cluster, node, _) => Cut([.. cluster.From(node), .. cluster.To(node)])),
         new("cut-one-way", (cluster, node, random) => Cut([.. random.Next(2) == 0 ? cluster.From(node) : cluster.To(node)])),
@@ -67,6 +82,20 @@ internal sealed record FaultKind(string Name, Func<WiredCluster, WiredNode, Rand
             };
         }, LosesData: true),
     ];
+
+    private static FaultKind Repeated(string name, Func<WiredNode, Random, Task> strike) => new(name, (_, node, random) =>
+    {
+        var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        var striking = Task.Run(async () =>
+        {
+            while (await timer.WaitForNextTickAsync() && await timer.WaitForNextTickAsync()) await strike(node, random);
+        });
+        return Task.FromResult<Func<Task>>(() =>
+        {
+            timer.Dispose();
+            return striking;
+        });
+    });
 
     private static Task<Func<Task>> Cut(Lane[] lanes)
     {

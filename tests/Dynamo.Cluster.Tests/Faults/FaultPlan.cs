@@ -13,12 +13,12 @@ internal sealed record FaultPlan
     /// <summary>Nodes that are struck at the same time. With N = 3 and W = 2, five nodes serve all keys without any two.</summary>
     public int StruckAtOnce { get; init; } = 2;
 
-    public int Workers { get; init; } = 24;
+    public int Workers { get; init; } = 16;
 
-    public int Keys { get; init; } = 40;
+    public int Keys { get; init; } = 10;
 
     /// <summary>The mean pause of a worker between two requests.</summary>
-    public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(30);
+    public TimeSpan Pause { get; init; } = TimeSpan.FromMilliseconds(80);
 
     /// <summary>Whether clients send a put again that is not answered: then fewer fail, and a value may be there twice.</summary>
     public bool ResendsPuts { get; init; }

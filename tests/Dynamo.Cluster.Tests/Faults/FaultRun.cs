@@ -1,30 +1,39 @@
 using System.Diagnostics;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Buckets;
+using Dynamo.Tests.Checker;
 
 namespace Dynamo.Cluster.Tests.Faults;
 
 /// <summary>What a round showed.</summary>
-/// <param name="Wrong">What the judge found; empty: all promises were kept.</param>
+/// <param name="Wrong">The violations; empty: all promises were kept.</param>
 /// <param name="Healing">From the end of the faults until all replicas were equal and no hints were left.</param>
-internal sealed record RoundResult(int Round, IReadOnlyList<string> Struck, IReadOnlyList<Operation> History, IReadOnlyList<string> Wrong, TimeSpan Healing, IReadOnlyList<NodeFigures> Nodes);
+internal sealed record RoundResult(
+    int Round, IReadOnlyList<string> Struck, History History, IReadOnlyList<Violation> Wrong, TimeSpan Healing,
+    IReadOnlyList<NodeFigures> Nodes);
 
-/// <summary>Rounds of faults on one cluster of real processes. After each all is mended, and what clients saw is judged.</summary>
+/// <summary>Rounds of faults on one cluster of real processes. After each round the cluster heals, and the history is checked.</summary>
 internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposable
 {
-    private const int Clients = 4;
+    private const int Clients = 2;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly RequestSettings Patient = new(Timeout: TimeSpan.FromSeconds(30));
     private readonly WiredCluster _cluster = new(nodes, settings);
     private readonly List<DynamoClient> _clients = [];
     private readonly DynamoAdmin _admin = DynamoAdmin.Open();
-    private Workload? _before;
+    private Dictionary<string, BucketOptions> _buckets = Workload.BucketsOf(() => BucketOptions.Default);
+    private DynamoKey[] _deleted = [];
     private int _round;
 
     public async Task StartAsync(bool resendsPuts = false)
     {
         await _cluster.StartAsync();
-        var options = new DynamoClientOptions { Contacts = [.. _cluster.Nodes.Select(n => n.Address)], ResendsPuts = resendsPuts, Timeout = TimeSpan.FromSeconds(5) };
+        var options = new DynamoClientOptions { Contacts = [.. _cluster.Nodes.Select(n => n.Address)], ResendsPuts = resendsPuts };
         while (_clients.Count < Clients) _clients.Add(await Cli.ConnectAsync(options));
+        await Waiting.UntilAsync(IsHealedAsync, Limit, "a cluster");
+        foreach (var (bucket, wanted) in _buckets) await _admin.SetBucketAsync(_cluster.Nodes[0].Address, bucket, wanted, Limit);
     }
 
     public async ValueTask DisposeAsync()
@@ -36,38 +45,78 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
 
     public async Task<RoundResult> RoundAsync(FaultPlan plan)
     {
-        var round = ++_round;
-        var workload = new Workload(_clients, plan, round);
-        var chaos = new Chaos(_cluster, plan, plan.Chance(round));
-        using var stop = new CancellationTokenSource();
-        var working = workload.RunAsync(stop.Token);
-        await chaos.RunAsync(() => workload.NowMs);
+        var (round, clock) = (++_round, Stopwatch.StartNew());
+        var history = new History(_buckets, () => clock.Elapsed.TotalSeconds) { Nodes = nodes, ClockError = 2 };
+        using var http = new HttpEndpoint([.. _cluster.Nodes.Select(node => node.HttpPort)]);
+        IEndpoint[] endpoints = [.. _clients.Select(client => new ClientEndpoint(client, Timeout, plan.ResendsPuts)), http, http];
+        var workload = new Workload(history, endpoints, Task.Delay)
+        {
+            Prefix = $"{round}-",
+            Keys = plan.Keys,
+            MaxPause = 2 * plan.Pause,
+            HasSessions = true,
+        };
+        var chaos = new Chaos(_cluster, plan, plan.Chance(round), history);
+        var working = WorkAsync(workload, plan);
+        await chaos.RunAsync();
         var healing = Stopwatch.StartNew();
-        await stop.CancelAsync();
+        workload.IsOver = true;
         await working;
-        await Waiting.UntilAsync(IsEqualAsync, Limit, "equal replicas without hints");
+        await Waiting.UntilAsync(IsHealedAsync, Limit, "equal replicas without hints");
         healing.Stop();
-        await workload.ReadAllAsync();
-        var wrong = new List<string>(chaos.Ended);
-        if (_before is not null) wrong.AddRange((await _before.FoundAsync()).Select(key => $"{key} is back: it was deleted in the round before"));
-        await workload.DeleteAllAsync();
-        _before = workload;
-        Operation[] history = [.. workload.History];
-        wrong.AddRange(Judge.Faults(history, plan.ResendsPuts));
-        return new RoundResult(round, chaos.Struck, history, wrong, healing.Elapsed, [.. _cluster.Nodes.Select(n => NodeFigures.Of(n.ProcessId))]);
+        var cluster = await _admin.ClusterAsync(_cluster.Nodes[0].Address, Limit);
+        _buckets = _buckets.Keys.ToDictionary(name => name, name => cluster.Bucket(name).Options);
+        Violation[] wrong = [.. chaos.Ended.Select(text => new Violation(Rule.Convergence, text)), .. await CheckAsync(workload)];
+        return new(round, chaos.Struck, history, wrong, healing.Elapsed, [.. _cluster.Nodes.Select(n => NodeFigures.Of(n.ProcessId))]);
     }
 
-    private async Task<bool> IsEqualAsync()
+    private Task WorkAsync(Workload workload, FaultPlan plan)
+    {
+        var random = plan.Chance(_round, plan.Workers);
+        var buckets = new BucketOperator(workload, _admin, _clients[0], () => [.. _cluster.Nodes.Select(n => n.Address)], random)
+        {
+            NextQuorum = _round % 3 == 0 ? () => new QuorumRules(random.Next(2, 4), 2, 2) : null,
+        };
+        return Task.WhenAll(Enumerable.Range(0, plan.Workers)
+            .Select(i => new Worker(workload, i, plan.Chance(_round, i)).RunAsync()).Append(buckets.RunAsync()));
+    }
+
+    private async Task<IEnumerable<Violation>> CheckAsync(Workload workload)
+    {
+        var (history, client, wrong) = (workload.History, _clients[0], new List<Violation>());
+        history.AgreedFrom = history.Now;
+        await workload.RaceAsync();
+        var patient = new ClientEndpoint(client, Patient.Timeout!.Value);
+        foreach (var key in history.Keys.Concat(_buckets.Keys.Select(bucket => new Key(bucket, ""))).ToArray())
+        {
+            await Waiting.UntilAsync(
+                async () => (await workload.SendAsync(
+                    patient, true, new Operation(key.Name == "" ? Verb.List : Verb.Get, key) { IsFinal = true })).IsOk,
+                Limit, $"a final read of {key}");
+        }
+        foreach (var key in _deleted)
+            if ((await client.GetAsync(key, Patient)).IsFound) wrong.Add(new(Rule.DeletedStaysDeleted, $"{key} of the last round"));
+        // So that a long run needs no more room than a short one.
+        _deleted = [.. history.Keys.Select(key => new DynamoKey(key.Name, key.Bucket))];
+        foreach (var keys in _deleted.Chunk(8)) await Task.WhenAll(keys.Select(key => client.RemoveAsync(key, Patient)));
+        return wrong.Concat(HistoryChecker.Check(history));
+    }
+
+    private async Task<bool> IsHealedAsync()
     {
         try
         {
-            var verified = await _admin.VerifyAsync(_cluster.Nodes[0].Address, TimeSpan.FromSeconds(10));
-            return verified.IsClean && verified.Hints == 0;
+            var statuses = await Task.WhenAll(_cluster.Nodes.Select(node => _admin.StatusAsync(node.Address, Timeout)));
+            return statuses.All(status => status is { RingEpoch: > 0, Unreachable.Count: 0, HintsHeld: 0 }
+                    && status.StateHash == statuses[0].StateHash && !status.Warnings.Any(IsMoving))
+                && await _admin.VerifyAsync(_cluster.Nodes[0].Address, 2 * Timeout) is { IsClean: true, Hints: 0 };
         }
         catch (DynamoUnavailableException)
         {
             // Some node does not see the others again yet.
             return false;
         }
+
+        static bool IsMoving(string warning) => warning.Contains("filling ", StringComparison.Ordinal);
     }
 }

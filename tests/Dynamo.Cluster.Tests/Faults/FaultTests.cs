@@ -1,3 +1,4 @@
+using Dynamo.Tests.Checker;
 using Xunit.Abstractions;
 
 namespace Dynamo.Cluster.Tests.Faults;
@@ -11,15 +12,15 @@ public sealed class FaultTests(ITestOutputHelper output)
     {
         await using var run = new FaultRun(nodes: 3);
         await run.StartAsync();
-        var plan = new FaultPlan { Length = TimeSpan.FromSeconds(12), StruckAtOnce = 1, Workers = 12, Keys = 20 };
+        var plan = new FaultPlan { Length = TimeSpan.FromSeconds(12), StruckAtOnce = 1, Workers = 12 };
         var round = await run.RoundAsync(plan);
-        output.WriteLine($"{Availability.Of(round.History)}; {string.Join(", ", round.Struck)}");
+        output.WriteLine($"{Availability.Of(round.History.Operations)}; {string.Join(", ", round.Struck)}");
         Assert.Empty(round.Wrong);
         Assert.NotEmpty(round.Struck);
 
         // W = 2: an acknowledged write survives the loss of one disk, not of all three.
         var beyond = await run.RoundAsync(plan with { Kinds = [AllDisksLost], Length = TimeSpan.FromSeconds(3) });
-        Assert.Contains(beyond.Wrong, fault => fault.Contains("in the end does not show the write", StringComparison.Ordinal));
+        Assert.Contains(beyond.Wrong, fault => fault.Rule == Rule.Durable);
     }
 
     private static FaultKind AllDisksLost => new("all-disks-lost", async (cluster, _, _) =>

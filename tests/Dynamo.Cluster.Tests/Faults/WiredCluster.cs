@@ -16,7 +16,11 @@ internal sealed class WiredCluster : IDisposable
         foreach (var node in Nodes)
             node.Settings = $$"""
                 dynamo.bucket { n = 3, r = 2, w = 2 }
-                dynamo.ring.partitions = 64
+                dynamo.ring.partitions = 16
+                dynamo.limits.in-flight = 32
+                # Repairs take seconds, as those of a large store take hours.
+                dynamo { background.rate = 256KiB, anti-entropy.interval = 3s, transfers.retry-interval = 3s }
+                dynamo.http.port = {{node.HttpPort}}
                 dynamo.cluster { founders = [{{names}}], seeds = [{{seeds}}] }
                 {{settings}}
                 """;
@@ -64,6 +68,8 @@ internal sealed class WiredNode : IDisposable
 
     /// <summary>Where others reach it: its door.</summary>
     public NodeAddress Address { get; }
+
+    public int HttpPort { get; } = Cli.FreePorts(1);
 
     public string Settings { get; set; } = "";
 

@@ -161,6 +161,13 @@ public sealed class SimCluster : IDisposable
         return act.GetAwaiter().GetResult();
     }
 
+    /// <summary>Runs the world until an asynchronous operation is over.</summary>
+    public void Finish(Task act)
+    {
+        Assert.True(World.RunUntil(() => act.IsCompleted, TimeSpan.FromMinutes(5)), $"seed {World.Seed}: a client hangs");
+        act.GetAwaiter().GetResult();
+    }
+
     public void Dispose() => World.Close();
 
     // Commits older than half of the grace are on every disk and in every copy: a store that forgets more brings back deleted data (docs/operations.md).

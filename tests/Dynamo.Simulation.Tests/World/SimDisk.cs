@@ -23,6 +23,12 @@ public enum StorageMutation
     /// <summary>A write replaces all that its store holds, whatever its context has seen.</summary>
     ReplacesUnseen = 8,
 
+    /// <summary>A store that has lost writes counts in reads at once.</summary>
+    IgnoresGaps = 16,
+
+    /// <summary>The transaction checks a condition without the versions that the read quorum held.</summary>
+    ChecksOwnRecordOnly = 32,
+
     /// <summary>A store keeps its id after a failed commit, and mints that commit's dots again.</summary>
     KeepsIdAfterFailedCommit = 1 << 10,
 }

@@ -7,12 +7,15 @@ namespace Dynamo.Simulation.Tests.World;
 
 /// <summary>The shipped store on a simulated disk, committing in virtual time.</summary>
 public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommits)
-    : ReplicaStore(disk, Options(process, disk, syncsCommits), writer => new Driver(writer, process, disk, syncsCommits))
+    : ReplicaStore(disk, Options(process, disk, syncsCommits), writer => new Driver(writer, process, disk, syncsCommits)),
+        IStorageEngine
 {
     private readonly SimDisk _disk = disk;
 
     /// <summary>Tombstones of the node's own records that were reaped.</summary>
     public int Reaps { get; private set; }
+
+    public new StoreGaps Gaps => _disk.Mutation.HasFlag(StorageMutation.IgnoresGaps) ? StoreGaps.None : base.Gaps;
 
     public override Task<ImmutableArray<Applied>> WriteAsync(
         ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null)
@@ -48,6 +51,8 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
             var (mutation, broken) = (Inner, Engine._disk.Mutation);
             if (broken.HasFlag(StorageMutation.ReplacesUnseen) && mutation is Mint { Write: var write } mint)
                 mutation = mint with { Write = write with { Context = write.Context.Join(current.Versions.Clock) } };
+            if (broken.HasFlag(StorageMutation.ChecksOwnRecordOnly) && mutation is Mint { Terms.Operation: null } put)
+                mutation = put with { Terms = put.Terms with { Observed = VersionSet.Empty } };
             var applied = mutation.Apply(current, store);
             if (applied.IsChange && mutation is DropIf && Key.HintFor is null && current.Versions.IsDeleted) Engine.Reaps++;
             return broken.HasFlag(StorageMutation.MergeOverwrites) && mutation is MergeIn merge

@@ -58,6 +58,9 @@ public sealed class SimWorld
     /// <summary>The cluster, for a tampering serializer that has to know the true state.</summary>
     public SimCluster? Cluster { get; set; }
 
+    /// <summary>Hash trees cannot be compared, as while those of a large store are built: repairs and refills wait.</summary>
+    public bool StallsRepair { get; set; }
+
     public TimeSpan Now { get; private set; }
 
     /// <summary>What a clock that is right shows, in milliseconds since 1970.</summary>

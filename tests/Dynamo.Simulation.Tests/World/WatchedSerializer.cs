@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Serialization;
+using Dynamo.Core.DataTypes;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -36,6 +37,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
     {
         (WireMutation.AllAgreeToReap, KeyStates states) when _lastAsked?.Keys.Length == states.States.Length => new KeyStates([.. _lastAsked.Keys.Select(StateWanted)]),
         (WireMutation.ReadsOfOthersEmpty, ReadAnswers answers) => new ReadAnswers([.. answers.Answers.Select(a => a.Set is null ? a : new ReadAnswer(VersionSet.Empty, 0))]),
+        (_, TreeDifferences) when _world.StallsRepair => new TreeDifferences([], [0]),
         (WireMutation.TreesAgree, TreeDifferences differences) => differences with { Partitions = [] },
         (WireMutation.AllReceivedAtOnce, GossipDelta delta) => delta with { Difference = delta.Difference with { Ring = Received(delta.Difference.Ring) } },
         _ => message,
@@ -54,6 +56,26 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
             (WireMutation.ValuesDoNotExpire, WriteBatch writes) => new WriteBatch([.. writes.Items.Select(i => i with { Set = ForEver(i.Set) })]),
             (WireMutation.ConditionsIgnored, ClientBatch batch) => Changed(batch, p => p.Terms is { } terms ? p with { Terms = terms with { Condition = PutCondition.None } } : p),
             (WireMutation.ResentUpdatesAreNew, ClientBatch batch) => Changed(batch, p => p.Terms is { IsAgain: true } ? p with { WriteId = p.WriteId + 1 } : p),
+            (WireMutation.UpdateLogsDropped, WriteBatch writes) =>
+                new WriteBatch([.. writes.Items.Select(i => i with { Set = new(i.Set.Clock, i.Set.Siblings) })]),
+            (WireMutation.UpdateLogsDropped, ReadAnswers reads) =>
+                new ReadAnswers([.. reads.Answers.Select(a => a.Set is { } set ? a with { Set = new(set.Clock, set.Siblings) } : a)]),
+            (WireMutation.ContextsIgnored, ClientBatch batch) => Changed(batch, p => p with { Context = default }),
+            (WireMutation.KeepTtlDropped, ClientBatch batch) => Changed(batch, terms => terms with { KeepsExpiry = false }),
+            (WireMutation.MapUpdatesLoseAField, ClientBatch batch) => Changed(batch, (PutTerms terms) =>
+                terms.Operation is DataOperation.Fields { Updates: [_, .. var rest] } map
+                    ? terms with { Operation = map with { Updates = rest } } : terms),
+            (WireMutation.FailuresSayNothingWritten, ClientReplies replies) =>
+                Relabelled(replies, FailureKind.QuorumNotMet, FailureKind.BadRequest),
+            (WireMutation.BusyNodesSkipped, ClientReplies replies) =>
+                Relabelled(replies, FailureKind.Overloaded, FailureKind.WrongNode),
+            (WireMutation.ListingsEndEarly, ClientReplies { Replies: [ListReply page] } replies) =>
+                replies with { Replies = [page with { Next = null }] },
+            (WireMutation.RepeatedPutsLoseSilently, WriteAnswers answers) =>
+                answers with { Kept = answers.Kept.RemoveAll(kept => kept.IsCovered) },
+            (WireMutation.OptionsNotAwaited, ClusterDirectory directory) =>
+                directory with { State = directory.State.Merge(_world.Cluster!.State) },
+            (WireMutation.DropSkipsHints, HintKeys hints) => hints with { Keys = [] },
             (WireMutation.OwnClockTrusted, GossipAck ack) => ack with { Clock = Echo(ack.Clock) },
             (WireMutation.OwnClockTrusted, GossipMarks marks) => marks with { Clock = Echo(marks.Clock) },
             (WireMutation.ScansWithoutLiveness, ScanRequest scan) when _process.Name == "n1" =>
@@ -75,6 +97,14 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
     private static VersionSet ForEver(VersionSet set) => new(set.Clock, [.. set.Siblings.Select(s => s with { ExpiresMs = 0 })]);
 
     private static ClientBatch Changed(ClientBatch batch, Func<PutRequest, PutRequest> change) => new([.. batch.Requests.Select(r => r is PutRequest put ? change(put) : r)]);
+
+    private static ClientBatch Changed(ClientBatch batch, Func<PutTerms, PutTerms> change) =>
+        Changed(batch, (PutRequest put) => put.Terms is { } terms ? put with { Terms = change(terms) } : put);
+
+    private static ClientReplies Relabelled(ClientReplies replies, FailureKind from, FailureKind to) => replies with
+    {
+        Replies = [.. replies.Replies.Select(r => r is RequestFailed failed && failed.Kind == from ? failed with { Kind = to } : r)],
+    };
 
     // A plan for the epoch that this node has another plan for.
     private bool IsRival(RingVersion ring) =>

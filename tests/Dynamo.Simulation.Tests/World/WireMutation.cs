@@ -44,6 +44,36 @@ public enum WireMutation
     /// <summary>An update that is sent again has another id, so that it counts twice.</summary>
     ResentUpdatesAreNew,
 
+    /// <summary>Replicas do not pass on the ids of recent updates.</summary>
+    UpdateLogsDropped,
+
+    /// <summary>Every put is blind.</summary>
+    ContextsIgnored,
+
+    /// <summary>A write that missed its quorum is reported as refused.</summary>
+    FailuresSayNothingWritten,
+
+    /// <summary>A replica reports a later stamp only when it first gets a put.</summary>
+    RepeatedPutsLoseSilently,
+
+    /// <summary>An update of a map skips its first field.</summary>
+    MapUpdatesLoseAField,
+
+    /// <summary>A conditional put is relayed to the next replica when the first sheds it.</summary>
+    BusyNodesSkipped,
+
+    /// <summary>Every update sets a new expiry.</summary>
+    KeepTtlDropped,
+
+    /// <summary>A listing ends with its first partition.</summary>
+    ListingsEndEarly,
+
+    /// <summary>A change of bucket options returns before the other nodes have it.</summary>
+    OptionsNotAwaited,
+
+    /// <summary>A drop sees no hints.</summary>
+    DropSkipsHints,
+
     /// <summary>A restarted process uses the reply addresses of its predecessor.</summary>
     ReplyAddressesRepeat,
 

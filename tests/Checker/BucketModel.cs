@@ -1,0 +1,64 @@
+namespace Dynamo.Tests.Checker;
+
+/// <summary>The options that a bucket may have had at each time, and so which quorums must overlap.</summary>
+internal sealed class BucketModel(History history, string bucket)
+{
+    private readonly Operation[] _changes =
+    [
+        .. history.Operations.Where(o => o.Key.Bucket == bucket && o.Verb is Verb.SetTtl or Verb.SetQuorum && o.MayHaveEffect),
+    ];
+
+    private readonly Period[] _ringChanges = [.. history.Periods.Where(p => p.Name == History.RingChange)];
+
+    /// <summary>The TTLs in seconds that a write may have got.</summary>
+    public IEnumerable<double> TtlsOf(Operation write)
+    {
+        var initial = history.Buckets[bucket].TtlMs is var ms and > 0 ? ms / 1000d : double.PositiveInfinity;
+        var end = write.IsOk && !write.MayRepeat ? write.End : double.PositiveInfinity;
+        return write.Ttl is { } own ? [own] : InForce(Verb.SetTtl, write.Start, end, initial, o => o.Ttl!.Value);
+    }
+
+    public bool UsesChangedTtl(Operation write) =>
+        write.Ttl is null && _changes.Any(change => change.Verb == Verb.SetTtl && change.End <= write.Start);
+
+    /// <summary>The write was acknowledged before the read began, and the manual promises that the read sees it.</summary>
+    public bool MustSee(Operation read, Operation write)
+    {
+        if (!write.IsOk || write.End > read.Start || read == write) return false;
+        if (read.IsFinal || (read.Session is not null && read.Session == write.Session)) return true;
+        var (r, w, pr, pw) = (read.Quorum.R, read.Quorum.W, read.Quorum.PR, read.Quorum.PW);
+        var ns = Ns(read.Start, read.End);
+        if (read.Verb is Verb.Update or Verb.Retract && r + w <= ns.Max()) (r, pr) = (Math.Min(r, w), Math.Min(pr, pw));
+        return Overlap(write, read, read.Verb == Verb.List || history.Nodes <= ns.Min() ? r : pr);
+    }
+
+    /// <summary>In a last-write-wins bucket: the later write's quorum held the earlier write.</summary>
+    public bool MustWin(Operation later, Operation earlier) =>
+        later.IsOk && earlier.IsOk && earlier.End <= later.Start && later != earlier
+        && IsMajority(earlier, earlier.Primaries) && Overlap(earlier, later, later.Primaries);
+
+    public bool MeetsRingChange(double from, double to) => _ringChanges.Any(change => change.Overlaps(from, to));
+
+    private bool Overlap(Operation write, Operation later, int primaries) =>
+        !MeetsRingChange(write.Start, later.End) && (Ns(write.Start, later.End) is [var n]
+            ? write.Primaries + primaries > n
+            : IsMajority(write, write.Primaries) && IsMajority(later, primaries)
+                && _changes.All(change => change.Start > later.End || Holds(change)));
+
+    private bool IsMajority(Operation of, int primaries) => 2 * primaries > Ns(of.Start, of.End).Max();
+
+    private int[] Ns(double from, double to) =>
+        [.. InForce(Verb.SetQuorum, from, to, history.Buckets[bucket].Quorum.N, o => o.Quorum.N).Distinct()];
+
+    // The value of the last change that held everywhere, and of every change begun since.
+    private IEnumerable<T> InForce<T>(Verb verb, double from, double to, T initial, Func<Operation, T> value)
+    {
+        var changes = Array.FindAll(_changes, change => change.Verb == verb && change.Start <= to);
+        var last = Array.FindLastIndex(changes, change => change.End <= from && Holds(change));
+        return last < 0 ? changes.Select(value).Append(initial) : changes[last..].Select(value);
+    }
+
+    // An earlier command without a response may still arrive.
+    private bool Holds(Operation change) =>
+        change.Names.Count == 0 && _changes.All(earlier => earlier.IsOk || earlier.Start > change.Start);
+}

@@ -1,0 +1,75 @@
+using Dynamo.Client;
+using Dynamo.Client.Admin;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+
+namespace Dynamo.Tests.Checker;
+
+/// <summary>An administrator who changes and drops buckets, one command after another, through any node.</summary>
+public sealed class BucketOperator(
+    Workload workload, DynamoAdmin admin, DynamoClient client, Func<NodeAddress[]> contacts, Random random)
+{
+    public const string ChangeOfN = "ChangeOfN";
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+    private double _ttl = Workload.BriefTtl;
+
+    /// <summary>Draws a bucket's next quorum; null: quorums never change.</summary>
+    public Func<QuorumRules>? NextQuorum { get; init; }
+
+    public async Task RunAsync()
+    {
+        while (!workload.IsOver)
+        {
+            await (random.Next(3) switch
+            {
+                0 => DropAsync(),
+                1 when NextQuorum is not null => SetQuorumAsync(NextQuorum()),
+                _ => ToggleTtlAsync(),
+            });
+            await workload.PauseAsync(TimeSpan.FromSeconds(6 * random.NextDouble()));
+        }
+    }
+
+    public Task DropAsync() => RunAsync(new Operation(Verb.Drop, new Key(Workload.Scratch, "")), async contact =>
+        (await admin.DropBucketAsync(contact, client, Workload.Scratch, Timeout)).Select(node => node.Name));
+
+    // Writes follow at once: they must get the new TTL, whichever node coordinates them.
+    private async Task ToggleTtlAsync()
+    {
+        _ttl = double.IsInfinity(_ttl) ? Workload.BriefTtl : double.PositiveInfinity;
+        await ChangeAsync(
+            new Operation(Verb.SetTtl, new Key(Workload.Brief, "")) { Ttl = _ttl },
+            options => options with { TtlMs = double.IsInfinity(_ttl) ? 0 : (long)(_ttl * 1000) });
+        await Task.WhenAll([.. workload.Endpoints.Select(endpoint =>
+            workload.SendAsync(endpoint, false, new Operation(Verb.Put, workload.FreshKey(Workload.Brief))))]);
+    }
+
+    private async Task SetQuorumAsync(QuorumRules quorum)
+    {
+        var (history, bucket) = (workload.History, random.GetItems([.. workload.History.Buckets.Keys], 1)[0]);
+        var change = new Operation(Verb.SetQuorum, new Key(bucket, "")) { Quorum = quorum };
+        // The replicas take at least this long to adjust.
+        if (quorum.N != workload.Quorums[bucket].N) history.Begin(ChangeOfN).End = history.Now + 3;
+        await ChangeAsync(change, options => options with { Quorum = quorum });
+        if (change.IsOk) workload.Quorums[bucket] = quorum;
+    }
+
+    private Task ChangeAsync(Operation command, Func<BucketOptions, BucketOptions> change) => RunAsync(command, async contact =>
+        (await admin.ChangeBucketAsync(contact, command.Key.Bucket, change, Timeout)).Unreached.Select(node => node.Name));
+
+    private async Task RunAsync(Operation command, Func<NodeAddress, Task<IEnumerable<string>>> run)
+    {
+        if (contacts() is not { Length: > 0 } nodes) return;
+        workload.History.Begin(command);
+        try
+        {
+            command.Names = [.. await run(nodes[random.Next(nodes.Length)])];
+            command.Ending = Ending.Ok;
+        }
+        catch (DynamoException e)
+        {
+            command.Error = e.Message;
+        }
+        workload.History.End(command);
+    }
+}

@@ -1,0 +1,78 @@
+using System.Text;
+using Dynamo.Client;
+using Dynamo.Client.Sessions;
+
+namespace Dynamo.Tests.Checker;
+
+/// <summary>Sends operations through the client library, alternating between each method and its Try twin.</summary>
+public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool resendsPuts = false) : IEndpoint
+{
+    private readonly DynamoSession _session = client.Session();
+
+    public bool Supports(Verb verb) => verb != Verb.PutIfPresent;
+
+    public Task SendAsync(IReadOnlyList<Operation> operations) => Task.WhenAll([.. operations.Select(SendAsync)]);
+
+    private async Task SendAsync(Operation o)
+    {
+        var (key, quorum) = (new DynamoKey(o.Key.Name, o.Key.Bucket), o.Quorum);
+        var ttl = o.Ttl is { } seconds ? TimeSpan.FromSeconds(double.IsInfinity(seconds) ? 0 : seconds) : (TimeSpan?)null;
+        var asked = new RequestSettings(R: quorum.R, W: quorum.W, PR: quorum.PR, PW: quorum.PW, Timeout: timeout, Ttl: ttl);
+        o.MayRepeat = resendsPuts && o is { IsWrite: true, Verb: not (Verb.Update or Verb.Retract) };
+        try
+        {
+            o.Ending = Ending.Ok;
+            switch (o.Verb)
+            {
+                case Verb.Get:
+                    var got = await (o.Session is null ? client.GetAsync(key, asked) : _session.GetAsync(key, asked));
+                    Values.Show(o, got.Values, got.Data);
+                    (o.Context, o.TtlShown) = ($"{got.Context}", got.DataTtl?.TotalSeconds);
+                    break;
+                case Verb.List:
+                    await foreach (var listed in client.ListAsync(o.Key.Bucket, default, asked))
+                        o.Names = [.. o.Names, Encoding.UTF8.GetString(listed.Bytes.Span)];
+                    break;
+                case Verb.Remove:
+                    (o.Ending, o.Primaries) = (await client.RemoveAsync(key, asked) ? Ending.Ok : Ending.Denied, quorum.PW);
+                    break;
+                default:
+                    o.Primaries = (await WriteAsync(o, key, asked)).Took.Count(took => took.FallbackFor is null);
+                    break;
+            }
+        }
+        catch (DynamoException e)
+        {
+            o.Error = e.Message;
+            o.Ending = e is DynamoConditionException or DynamoUpdateException ? Ending.Denied
+                : e.MayHaveTakenEffect ? Ending.Unknown : Ending.NoEffect;
+        }
+    }
+
+    private Task<PutResult> WriteAsync(Operation o, DynamoKey key, RequestSettings asked)
+    {
+        var value = Encoding.UTF8.GetBytes(Values.Of(o));
+        var seen = o.Basis is { Context: not "" } get ? DynamoContext.Parse(get.Context) : DynamoContext.None;
+        if (o.Session is not null) return o.IsDelete ? _session.DeleteAsync(key, asked) : _session.PutAsync(key, value, asked);
+        return (o.Verb, IsTry: o.Number % 2 == 0) switch
+        {
+            (Verb.Put, false) => client.PutAsync(key, value, seen, asked),
+            (Verb.Put, true) => OrThrowAsync(client.TryPutAsync(key, value, seen, asked)),
+            (Verb.Delete, false) => client.DeleteAsync(key, seen, asked),
+            (Verb.Delete, true) => OrThrowAsync(client.TryDeleteAsync(key, seen, asked)),
+            (Verb.Overwrite, false) => client.OverwriteAsync(key, value, asked),
+            (Verb.Overwrite, true) => OrThrowAsync(client.TryOverwriteAsync(key, value, asked)),
+            (Verb.PutIfAbsent, false) => client.PutIfAbsentAsync(key, value, asked),
+            (Verb.PutIfAbsent, true) => OrThrowAsync(client.TryPutIfAbsentAsync(key, value, asked)),
+            (Verb.PutIfUnchanged, false) => client.PutIfUnchangedAsync(key, value, seen, asked),
+            (Verb.PutIfUnchanged, true) => OrThrowAsync(client.TryPutIfUnchangedAsync(key, value, seen, asked)),
+            (Verb.DeleteIfUnchanged, false) => client.DeleteIfUnchangedAsync(key, seen, asked),
+            (Verb.DeleteIfUnchanged, true) => OrThrowAsync(client.TryDeleteIfUnchangedAsync(key, seen, asked)),
+            (_, false) => client.ApplyAsync(key, Values.UpdateOf(o), asked),
+            (_, true) => OrThrowAsync(client.TryApplyAsync(key, Values.UpdateOf(o), asked)),
+        };
+    }
+
+    private static async Task<PutResult> OrThrowAsync(Task<DynamoResult<PutResult>> attempt) =>
+        (await attempt).Value ?? throw (await attempt).Error!;
+}

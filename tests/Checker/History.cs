@@ -1,0 +1,77 @@
+using Dynamo.Core.Buckets;
+
+namespace Dynamo.Tests.Checker;
+
+/// <summary>A fault or a ring change. It lasts until its end is set.</summary>
+public sealed class Period(string name, double start)
+{
+    public string Name => name;
+
+    public double End { get; set; } = double.PositiveInfinity;
+
+    public bool Overlaps(double from, double to) => start <= to && from <= End;
+}
+
+/// <summary>The operations and faults of one run, and the facts about its cluster that the promises depend on.</summary>
+/// <param name="buckets">The options at the start.</param>
+/// <param name="now">Seconds since the start.</param>
+public sealed class History(IReadOnlyDictionary<string, BucketOptions> buckets, Func<double> now)
+{
+    public const string RingChange = "RingChange";
+    private readonly List<Operation> _operations = [];
+    private readonly List<Period> _periods = [];
+    private readonly Dictionary<Key, int> _writes = [];
+    private readonly Lock _gate = new();
+
+    public IReadOnlyDictionary<string, BucketOptions> Buckets => buckets;
+
+    /// <summary>The most nodes that the ring can have. A bucket with as many replicas has no fallbacks.</summary>
+    public int Nodes { get; init; } = int.MaxValue;
+
+    /// <summary>The largest difference between two nodes' cluster time, in seconds.</summary>
+    public double ClockError { get; set; }
+
+    /// <summary>From this time on, all nodes agree on the ring and on which nodes are up.</summary>
+    public double AgreedFrom { get; set; } = double.PositiveInfinity;
+
+    public Action<Operation>? Ended { get; init; }
+
+    public double Now => now();
+
+    /// <summary>In order of their start. Read them once the workers have stopped.</summary>
+    public IReadOnlyList<Operation> Operations => _operations;
+
+    public IReadOnlyList<Period> Periods => _periods;
+
+    public IEnumerable<Key> Keys => _operations.Select(o => o.Key).Where(key => key.Name != "").Distinct();
+
+    public int WritesOf(Key key)
+    {
+        lock (_gate) return _writes.GetValueOrDefault(key);
+    }
+
+    public Operation Begin(Operation operation)
+    {
+        lock (_gate)
+        {
+            if (operation.IsWrite && operation.Verb != Verb.Drop)
+                operation.Number = _writes[operation.Key] = _writes.GetValueOrDefault(operation.Key) + 1;
+            operation.Start = Now;
+            _operations.Add(operation);
+        }
+        return operation;
+    }
+
+    public void End(Operation operation)
+    {
+        operation.End = Now;
+        Ended?.Invoke(operation);
+    }
+
+    public Period Begin(string fault)
+    {
+        var period = new Period(fault, Now);
+        lock (_gate) _periods.Add(period);
+        return period;
+    }
+}

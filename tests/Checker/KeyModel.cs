@@ -1,0 +1,93 @@
+namespace Dynamo.Tests.Checker;
+
+/// <summary>Which writes of one key a read must show, and which it must not. It knows no dots and no merge.</summary>
+/// <param name="operations">Of the key and of its whole bucket.</param>
+internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, BucketModel bucket, double clockError)
+{
+    // A write that has not taken effect after this many seconds never will: its connection is closed.
+    private const double MaxDelay = 120;
+    private readonly Dictionary<Operation, HashSet<int>> _ancestors = [];
+
+    public Operation[] Writes { get; } = [.. operations.Where(o => o.IsWrite)];
+
+    public Operation? ValueOf(int number) => Array.Find(Writes, write => write.Number == number && write.AddsValue);
+
+    /// <summary>The writes that may have taken effect by the end of a read.</summary>
+    public IEnumerable<Operation> PossibleFor(Operation read) =>
+        Writes.Where(write => write != read && write.MayHaveEffect && write.Start <= read.End);
+
+    /// <summary>The writes that a write's context has seen, directly or through other writes.</summary>
+    public HashSet<int> AncestorsOf(Operation write) => _ancestors.GetValueOrDefault(write) ?? (_ancestors[write] =
+    [
+        .. write.Saw.Select(ValueOf).OfType<Operation>().Where(seen => seen.Number < write.Number)
+            .SelectMany(seen => AncestorsOf(seen).Append(seen.Number)),
+    ]);
+
+    /// <summary>The values that the read must see, but that are neither shown nor replaced nor expired.</summary>
+    public IEnumerable<Operation> Missing(Operation read, IReadOnlyList<int> shown)
+    {
+        var open = PossibleFor(read).ToList();
+        var explained = open.FindAll(write => !write.AddsValue || shown.Contains(write.Number) || MayExpire(write, read));
+        open.RemoveAll(explained.Contains);
+        for (var i = 0; i < explained.Count; i++)
+        {
+            var replaced = open.FindAll(value => MayReplace(explained[i], value));
+            open.RemoveAll(replaced.Contains);
+            explained.AddRange(replaced);
+        }
+        return open.Where(value => MustSee(read, value));
+    }
+
+    /// <summary>A write that the read must see and that has replaced the value for good; null: there is none.</summary>
+    public Operation? ReplacerOf(Operation value, Operation read) => value.MayRepeat ? null
+        : Array.Find(Writes, write => MustReplace(write, value, read) && MustSee(read, write));
+
+    public bool MayHaveValue(Operation read) =>
+        PossibleFor(read).Any(write => write.AddsValue && !MustExpire(write, read) && ReplacerOf(write, read) is null);
+
+    public bool MayExpire(Operation value, Operation read) =>
+        read.End >= value.Start + bucket.TtlsOf(value).Min() - clockError;
+
+    public bool MustExpire(Operation value, Operation read) =>
+        !key.IsTyped && read.Start > LatestEffect(value) + bucket.TtlsOf(value).Max() + clockError;
+
+    private static double LatestEffect(Operation write) => write.End + (write.IsOk && !write.MayRepeat ? 0 : MaxDelay);
+
+    // A session also sees the values that it has read before.
+    private bool MustSee(Operation read, Operation write) => bucket.MustSee(read, write) || (read.Session is not null
+        && operations.Any(o => o.Session == read.Session && o.End < read.Start && o.Shown.Contains(write.Number)));
+
+    private bool MayReplace(Operation write, Operation value) => (key.Kind, write.Verb) switch
+    {
+        (KeyKind.LastWrite, _) => write.MayRepeat || !bucket.MustWin(value, write),
+        (KeyKind.Register, Verb.Update) => true,
+        (_, Verb.Update) => false,
+        (KeyKind.Set, Verb.Retract) => write.Saw.Contains(value.Number),
+        (_, Verb.Retract) => value.Start <= LatestEffect(write),
+        (_, Verb.Overwrite or Verb.Remove or Verb.PutIfPresent or Verb.Drop) or (KeyKind.Flag or KeyKind.Register, _) =>
+            value.Start <= write.End,
+        _ => write.Saw.Contains(value.Number),
+    };
+
+    private bool MustReplace(Operation write, Operation value, Operation read) => (key.Kind, write.Verb) switch
+    {
+        (KeyKind.LastWrite, _) => bucket.MustWin(write, value),
+        (_, Verb.Drop) => write.Names.Count == 0 && value.IsOk && value.End <= write.Start
+            && !bucket.MeetsRingChange(write.Start, write.End),
+        (KeyKind.Siblings, _) => HasSeen(write, value),
+        (not KeyKind.Register, Verb.Update) => false,
+        _ => MayReplace(write, value) && HasSeen(write, value) && !MayRevive(write, value, read),
+    };
+
+    private bool HasSeen(Operation write, Operation earlier) => write.Verb switch
+    {
+        Verb.Overwrite or Verb.Remove or Verb.PutIfPresent or Verb.Update or Verb.Retract => bucket.MustSee(write, earlier),
+        _ => AncestorsOf(write).Contains(earlier.Number) || (write.Basis is { } get && bucket.MustSee(get, earlier)),
+    };
+
+    // An update that is concurrent with a delete of the key keeps the whole value as its coordinator had it.
+    private bool MayRevive(Operation removal, Operation value, Operation read) =>
+        PossibleFor(read).Any(write => write.IsDelete) && PossibleFor(read).Any(update =>
+            !update.IsDelete && update != value && update != removal && LatestEffect(update) >= value.Start
+            && (update.MayRepeat || !(HasSeen(removal, update) || bucket.MustSee(update, removal))));
+}

@@ -1,0 +1,137 @@
+using Dynamo.Core.Buckets;
+
+namespace Dynamo.Tests.Checker;
+
+public enum Verb
+{
+    Get,
+    Put,
+    Delete,
+
+    /// <summary>Reads the context and puts, in one call.</summary>
+    Overwrite,
+
+    /// <summary>Reads the context and deletes, in one call. Denied if the key has no value.</summary>
+    Remove,
+    PutIfAbsent,
+
+    /// <summary>HTTP's <c>If-Match: *</c>.</summary>
+    PutIfPresent,
+    PutIfUnchanged,
+    DeleteIfUnchanged,
+
+    /// <summary>Increments a counter, adds to a set, assigns a register, turns a flag on, or all four in a map.</summary>
+    Update,
+
+    /// <summary>Removes an element from a set or the fields from a map, or turns a flag off.</summary>
+    Retract,
+    List,
+    Drop,
+    SetTtl,
+    SetQuorum,
+}
+
+public enum KeyKind { Siblings, LastWrite, Counter, Set, Register, Flag, Map }
+
+public enum Ending
+{
+    /// <summary>The request failed, and may take effect at any later time.</summary>
+    Unknown,
+    Ok,
+
+    /// <summary>The store said that the condition is false.</summary>
+    Denied,
+
+    /// <summary>The request failed, and the store said that nothing was written.</summary>
+    NoEffect,
+}
+
+/// <param name="Name">Empty for an operation on the whole bucket.</param>
+public sealed record Key(string Bucket, string Name, KeyKind Kind = KeyKind.Siblings)
+{
+    public bool IsTyped => Kind >= KeyKind.Counter;
+
+    public override string ToString() => $"{Bucket}/{Name}";
+}
+
+/// <summary>One request and its response, as the client saw them. Times are seconds since the start of the run.</summary>
+public sealed class Operation(Verb verb, Key key)
+{
+    public Verb Verb => verb;
+
+    public Key Key => key;
+
+    /// <summary>Numbers the writes of a key from 1. The written value contains the number.</summary>
+    public int Number { get; set; }
+
+    public double Start { get; set; }
+
+    public double End { get; set; }
+
+    /// <summary>The get that gave a write its context.</summary>
+    public Operation? Basis { get; init; }
+
+    /// <summary>The writes that the context has seen, or the element that a set loses.</summary>
+    public IReadOnlyList<int> Saw { get; init; } = [];
+
+    /// <summary>Seconds; infinity: never; null: the bucket's TTL applies.</summary>
+    public double? Ttl { get; init; }
+
+    public bool KeepsTtl { get; init; }
+
+    /// <summary>The request's own quorum, or the bucket's new one.</summary>
+    public QuorumRules Quorum { get; set; } = QuorumRules.Default;
+
+    /// <summary>The client resends writes, so this write may take effect twice.</summary>
+    public bool MayRepeat { get; set; }
+
+    public int? Session { get; set; }
+
+    public bool IsInBatch { get; init; }
+
+    /// <summary>A read after all faults have healed and the replicas have converged.</summary>
+    public bool IsFinal { get; init; }
+
+    /// <summary>Bytes added to the value.</summary>
+    public int Padding { get; init; }
+
+    public Ending Ending { get; set; }
+
+    public string? Error { get; set; }
+
+    /// <summary>The context that a get returned.</summary>
+    public string Context { get; set; } = "";
+
+    /// <summary>The writes that a get showed; -1 for a value that fits no write. A flag that is on shows 0.</summary>
+    public IReadOnlyList<int> Shown { get; set; } = [];
+
+    /// <summary>A map shows only some fields of an update.</summary>
+    public bool IsTorn { get; set; }
+
+    /// <summary>The remaining TTL of a data type in seconds, if a get returned one.</summary>
+    public double? TtlShown { get; set; }
+
+    /// <summary>The keys of a listing, or the nodes that an admin command did not reach.</summary>
+    public IReadOnlyList<string> Names { get; set; } = [];
+
+    /// <summary>The primaries on a write's receipt.</summary>
+    public int Primaries { get; set; }
+
+    public bool IsOk => Ending == Ending.Ok;
+
+    public bool MayHaveEffect => Ending is Ending.Ok or Ending.Unknown;
+
+    public bool IsDelete => verb is Verb.Delete or Verb.Remove or Verb.DeleteIfUnchanged or Verb.Drop;
+
+    public bool AddsValue => verb
+        is Verb.Put or Verb.Overwrite or Verb.PutIfAbsent or Verb.PutIfPresent or Verb.PutIfUnchanged or Verb.Update;
+
+    public bool IsWrite => AddsValue || IsDelete || verb == Verb.Retract;
+
+    public override string ToString() =>
+        $"{(IsFinal ? "final " : "")}{verb} {key}{(Number > 0 ? $" #{Number}" : "")} {Start:0.000}-{End:0.000} s {Ending}"
+        + $" (r {Quorum.R}/{Quorum.PR}, on {Primaries} of {Quorum.N})" + (Ttl is null ? "" : $" ttl {Ttl}")
+        + (Saw.Count > 0 ? $" saw {string.Join(',', Saw)}" : "") + (MayRepeat ? " resends" : "")
+        + (verb == Verb.Get && IsOk ? $" shows [{string.Join(',', Shown)}]" : "")
+        + $" {string.Join(',', Names)}{Error}".TrimEnd();
+}

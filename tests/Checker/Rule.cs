@@ -1,0 +1,28 @@
+namespace Dynamo.Tests.Checker;
+
+/// <summary>One rule for each row of docs/promises.md.</summary>
+public enum Rule
+{
+    Durable,
+    ReadsSeeWrites,
+    DeletedStaysDeleted,
+    NoFalseSibling,
+    NothingWritten,
+    LastWriteWins,
+    UpdatesApplyOnce,
+    AtomicMaps,
+    TrueConditions,
+    OneWinner,
+    Expiry,
+    KeptTtl,
+    CompleteListing,
+    OptionsHold,
+    DropHolds,
+    Sessions,
+    Convergence,
+}
+
+public sealed record Violation(Rule Rule, string Text)
+{
+    public override string ToString() => $"{Rule}: {Text}";
+}

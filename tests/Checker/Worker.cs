@@ -1,0 +1,145 @@
+namespace Dynamo.Tests.Checker;
+
+/// <summary>A short sequence of requests, as an application would make it.</summary>
+public enum Step { Modify, Delete, Overwrite, Lock, LastWrite, Expire, OwnData, SharedData, Scratch, Batch, Race, List }
+
+/// <summary>Makes random requests of every kind through one endpoint.</summary>
+public sealed class Worker(Workload workload, int number, Random random)
+{
+    private const int MaxPadding = 300 << 10;
+    private const double Day = 24 * 3600;
+    private static readonly KeyKind[] DataKinds = [.. Values.Fields, KeyKind.Map];
+
+    // Races and listings take many messages, so they are rarer.
+    private static readonly Step[] Mix =
+    [
+        .. Enum.GetValues<Step>().SelectMany(step => Enumerable.Repeat(step, step switch
+        {
+            Step.Race or Step.List => 1,
+            Step.Modify or Step.OwnData or Step.LastWrite => 6,
+            _ => 3,
+        })),
+    ];
+
+    private readonly IEndpoint _endpoint = workload.Endpoints[number % workload.Endpoints.Count];
+    private readonly bool _writesLarge = random.Next(6) == 0;
+    private readonly Dictionary<Key, HashSet<int>> _seenInSession = [];
+    private Key? _own;
+    private bool _isStrict;
+
+    // A client endpoint has one session, which belongs to its first worker.
+    private bool HasSession => workload.HasSessions && _endpoint is ClientEndpoint && number < workload.Endpoints.Count;
+
+    public async Task RunAsync()
+    {
+        while (!workload.IsOver)
+        {
+            await workload.PauseAsync(workload.MaxPause * random.NextDouble());
+            _isStrict = random.NextDouble() < workload.StrictShare;
+            if (HasSession && OneIn(2)) await InSessionAsync(KeyOf(Workload.Plain));
+            else await TakeAsync(workload.Focus is { } focus && OneIn(2) ? focus : Any(Mix));
+        }
+    }
+
+    private Task TakeAsync(Step step) => step switch
+    {
+        Step.Modify => ModifyAsync(KeyOf(Workload.Plain), Any(Verb.Put, Verb.Put, Verb.PutIfUnchanged)),
+        Step.Delete => ModifyAsync(KeyOf(Workload.Plain, keys: 3 * workload.Keys), Any(Verb.Delete, Verb.DeleteIfUnchanged)),
+        Step.Overwrite => WriteAndReadAsync(KeyOf(Workload.Plain, "over"), Any(Verb.Overwrite, Verb.PutIfPresent, Verb.Remove)),
+        Step.Lock => LockAsync(KeyOf(Workload.Plain, "lock")),
+        Step.LastWrite => WriteAndReadAsync(
+            KeyOf(Workload.LastWrite, keys: 2 * workload.Keys) with { Kind = KeyKind.LastWrite }, OneIn(8) ? Verb.Remove : Verb.Put),
+        Step.Expire when OneIn(4) => KeepTtlAsync(workload.FreshKey(Workload.Data, KeyKind.Counter)),
+        Step.Expire => ModifyAsync(KeyOf(Workload.Brief), Verb.Put, Any<double?>(null, null, Workload.BriefTtl, Day, double.PositiveInfinity)),
+        Step.OwnData => UpdateAsync(OwnDataKey(), mayDelete: true),
+        Step.SharedData => UpdateAsync(SharedDataKey(Any(DataKinds)), mayDelete: OneIn(4)),
+        Step.Scratch => SendAsync(new Operation(Verb.Put, workload.FreshKey(Workload.Scratch))),
+        Step.Batch => BatchAsync(),
+        Step.Race => workload.RaceAsync(),
+        _ => SendAsync(new Operation(Verb.List, new Key(Any([.. workload.History.Buckets.Keys]), ""))),
+    };
+
+    // Usually a get and then a write with its context, sometimes a blind put.
+    private async Task ModifyAsync(Key key, Verb verb, double? ttl = null)
+    {
+        var get = OneIn(5) ? null : await GetAsync(key);
+        if (get is { IsOk: false }) return;
+        await SendAsync(WriteOf(get is { Shown.Count: > 0 } ? verb : Verb.Put, key, get, ttl));
+    }
+
+    private async Task WriteAndReadAsync(Key key, Verb verb)
+    {
+        await SendAsync(WriteOf(_endpoint.Supports(verb) ? verb : Verb.Overwrite, key));
+        await GetAsync(key);
+    }
+
+    private async Task LockAsync(Key key)
+    {
+        if (await SendAsync(WriteOf(Verb.PutIfAbsent, key)) is { Ending: Ending.Denied }
+            && await GetAsync(key) is { Shown.Count: > 0 } get)
+            await SendAsync(WriteOf(Verb.Delete, key, get));
+    }
+
+    private async Task UpdateAsync(Key key, bool mayDelete)
+    {
+        await SendAsync(new Operation(Verb.Update, key));
+        if (await GetAsync(key) is not { Shown.Count: > 0 } get || OneIn(2)) return;
+        if (key.Kind is KeyKind.Set or KeyKind.Flag or KeyKind.Map && OneIn(2))
+            await SendAsync(new Operation(Verb.Retract, key) { Saw = [get.Shown[^1]] });
+        else if (mayDelete) await SendAsync(WriteOf(Verb.Delete, key, get));
+    }
+
+    private async Task KeepTtlAsync(Key key)
+    {
+        foreach (var days in new[] { 1, 3, 3 })
+            await SendAsync(new Operation(Verb.Update, key) { Ttl = days * Day, KeepsTtl = true });
+        await GetAsync(key);
+    }
+
+    private async Task BatchAsync()
+    {
+        Operation[] gets =
+        [
+            .. Enumerable.Range(0, random.Next(2, 6)).Select(_ => KeyOf(Workload.Plain)).Distinct()
+                .Select(key => new Operation(Verb.Get, key) { IsInBatch = true }),
+        ];
+        await SendAsync(gets);
+        await SendAsync([.. gets.Select(get => WriteOf(Verb.Put, get.Key, get))]);
+    }
+
+    private async Task InSessionAsync(Key key)
+    {
+        var seen = _seenInSession.GetValueOrDefault(key) ?? (_seenInSession[key] = []);
+        var verb = OneIn(2) ? Verb.Get : seen.Count > 0 && OneIn(6) ? Verb.Delete : Verb.Put;
+        var done = await SendAsync(new Operation(verb, key) { Session = number, Saw = verb == Verb.Get ? [] : [.. seen] });
+        if (done.IsOk) seen.UnionWith(done.IsWrite ? [done.Number] : done.Shown);
+    }
+
+    private Operation WriteOf(Verb verb, Key key, Operation? get = null, double? ttl = null) => new(verb, key)
+    {
+        Basis = get is { IsOk: true } ? get : null,
+        Saw = get?.Shown ?? [],
+        Ttl = ttl,
+        IsInBatch = get is { IsInBatch: true },
+        Padding = _writesLarge && OneIn(16) ? random.Next(MaxPadding) : 0,
+    };
+
+    private Key KeyOf(string bucket, string name = "key", int? keys = null) =>
+        new(bucket, $"{workload.Prefix}{name}-{random.Next(keys ?? workload.Keys)}");
+
+    // With one writer, no concurrent update can excuse a value that returns.
+    private Key OwnDataKey() =>
+        _own = _own is null || workload.History.WritesOf(_own) > 4 ? workload.FreshKey(Workload.Data, Any(DataKinds)) : _own;
+
+    private Key SharedDataKey(KeyKind kind) => Enumerable.Range(0, int.MaxValue)
+        .Select(i => new Key(Workload.Data, $"{workload.Prefix}shared-{kind}-{i}", kind))
+        .First(key => workload.History.WritesOf(key) < Values.MaxUpdates / 2);
+
+    private Task<Operation> GetAsync(Key key) => SendAsync(new Operation(Verb.Get, key));
+
+    private Task<Operation> SendAsync(params Operation[] operations) => workload.SendAsync(_endpoint, _isStrict, operations);
+
+    private bool OneIn(int chances) => random.Next(chances) == 0;
+
+    private T Any<T>(params T[] choices) => choices[random.Next(choices.Length)];
+}

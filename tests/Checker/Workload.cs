@@ -1,0 +1,93 @@
+using System.Collections.Concurrent;
+using Dynamo.Core.Buckets;
+
+namespace Dynamo.Tests.Checker;
+
+/// <summary>The buckets, keys and endpoints that the workers of one run share.</summary>
+/// <param name="pause">Waits in the run's own time, virtual or real.</param>
+public sealed class Workload(History history, IReadOnlyList<IEndpoint> endpoints, Func<TimeSpan, Task> pause)
+{
+    public const string Plain = "default";
+    public const string LastWrite = "clock";
+    public const string Data = "data";
+
+    /// <summary>The bucket whose TTL is switched on and off.</summary>
+    public const string Brief = "brief";
+
+    /// <summary>The bucket that is dropped.</summary>
+    public const string Scratch = "scratch";
+    public const double BriefTtl = 3;
+    private int _fresh;
+
+    public History History => history;
+
+    public IReadOnlyList<IEndpoint> Endpoints => endpoints;
+
+    /// <summary>The latest quorum of each bucket.</summary>
+    public ConcurrentDictionary<string, QuorumRules> Quorums { get; } =
+        new(history.Buckets.ToDictionary(bucket => bucket.Key, bucket => bucket.Value.Quorum));
+
+    /// <summary>Starts every key's name.</summary>
+    public string Prefix { get; init; } = "";
+
+    /// <summary>Contended keys in each bucket.</summary>
+    public int Keys { get; init; } = 4;
+
+    public TimeSpan MaxPause { get; init; } = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>The share of requests with PR = R and PW = W.</summary>
+    public double StrictShare { get; init; } = 0.6;
+
+    /// <summary>Half of all steps are of this kind.</summary>
+    public Step? Focus { get; init; }
+
+    public bool HasSessions { get; init; }
+
+    public bool IsOver { get; set; }
+
+    public static Dictionary<string, BucketOptions> BucketsOf(Func<BucketOptions> options) => new()
+    {
+        [Plain] = options(),
+        [LastWrite] = options() with { Conflicts = ConflictMode.LastWriteWins },
+        [Data] = options(),
+        [Brief] = options() with { TtlMs = (long)(BriefTtl * 1000) },
+        [Scratch] = options(),
+    };
+
+    public Task PauseAsync(TimeSpan time) => pause(time);
+
+    public Key FreshKey(string bucket, KeyKind kind = KeyKind.Siblings) =>
+        new(bucket, $"{Prefix}{(kind == KeyKind.Siblings ? "new" : kind)}-{Interlocked.Increment(ref _fresh)}", kind);
+
+    /// <returns>The first operation.</returns>
+    public async Task<Operation> SendAsync(IEndpoint endpoint, bool isStrict, params Operation[] operations)
+    {
+        var quorum = Quorums[operations[0].Key.Bucket];
+        foreach (var operation in operations)
+            history.Begin(operation).Quorum = isStrict ? quorum with { PR = quorum.R, PW = quorum.W } : quorum;
+        await endpoint.SendAsync(operations);
+        foreach (var operation in operations) history.End(operation);
+        return operations[0];
+    }
+
+    /// <summary>All endpoints create one key at once, and then all replace its value at once.</summary>
+    public async Task RaceAsync()
+    {
+        var key = FreshKey(Plain);
+        await AllAsync(() => new Operation(Verb.PutIfAbsent, key));
+        if (await SendAsync(endpoints[0], false, new Operation(Verb.Get, key)) is not { Shown.Count: > 0 } get) return;
+        await AllAsync(() => new Operation(Verb.PutIfUnchanged, key) { Basis = get, Saw = get.Shown });
+        if (endpoints.Any(endpoint => endpoint.Supports(Verb.PutIfPresent))) await ContendAsync();
+
+        Task AllAsync(Func<Operation> put) => Task.WhenAll([.. endpoints.Select(to => SendAsync(to, false, put()))]);
+    }
+
+    // Many writers on a key that always has a value.
+    private async Task ContendAsync()
+    {
+        var (key, endpoint) = (FreshKey(Plain), endpoints.First(endpoint => endpoint.Supports(Verb.PutIfPresent)));
+        if (_fresh % 8 != 0) return;
+        await SendAsync(endpoint, true, new Operation(Verb.Put, key));
+        await Task.WhenAll(Enumerable.Range(0, 32).Select(_ => SendAsync(endpoint, true, new Operation(Verb.PutIfPresent, key))));
+    }
+}

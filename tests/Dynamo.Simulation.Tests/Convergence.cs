@@ -1,0 +1,82 @@
+using System.Text;
+using Dynamo.Client.DataTypes;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Requests;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Simulation.Tests;
+
+/// <summary>Inspects the stores of a healed cluster.</summary>
+/// <param name="reaps">All tombstones must be gone.</param>
+public sealed class Convergence(SimCluster cluster, History history, bool reaps)
+{
+    // Final reads look ahead, so that a run need not wait for values to expire.
+    private const int SecondsAhead = 600;
+
+    /// <summary>The reasons why the cluster has not converged. Lazy, with the cheap checks first.</summary>
+    public IEnumerable<string> Obstacles()
+    {
+        foreach (var node in cluster.Nodes)
+        {
+            node.NoteFailure();
+            if (node.Failure is { } failure) yield return failure;
+        }
+        foreach (var node in cluster.Members)
+            if (node.Engine!.Figures.Hints is var hints and > 0) yield return $"{node.Id} still has {hints} hints";
+        var state = cluster.State;
+        if (!state.Ring.IsSettled) yield return $"the ring of epoch {state.Ring.Epoch} is not settled";
+        // Nothing is left of a plan that lost.
+        foreach (var member in state.Members.Values)
+        {
+            var owned = state.Ring.Serving.PartitionsOwnedBy(member.Id);
+            if (owned > 0 != (member.Status == MemberStatus.Up))
+                yield return $"{member.Id} is {member.Status} and owns {owned} partitions";
+        }
+        foreach (var obstacle in history.Keys.SelectMany(key => Obstacles(state, Stored(key)))) yield return obstacle;
+    }
+
+    /// <summary>Adds to the history a final read of each distinct copy of each key.</summary>
+    public void ReadAll()
+    {
+        var (state, nowMs) = (cluster.State, cluster.World.TrueTimeMs + (1000 * SecondsAhead));
+        foreach (var key in history.Keys.ToArray())
+        {
+            var copies = Primaries(state, Stored(key)).Select(node => new Outcome.Found(SetAt(node, Stored(key)), 1));
+            foreach (var copy in copies.DistinctBy(copy => (copy.Merged, copy.Values(nowMs).Length)))
+            {
+                var get = history.Begin(new Operation(Verb.Get, key) { IsFinal = true, Ending = Ending.Ok });
+                get.End = get.Start += SecondsAhead;
+                Values.Show(get, copy.Values(nowMs), copy.Data(nowMs).Select(DynamoData.Of));
+            }
+        }
+    }
+
+    private IEnumerable<string> Obstacles(ClusterState state, StorageKey key)
+    {
+        var primaries = Primaries(state, key);
+        var first = SetAt(primaries[0], key);
+        foreach (var node in primaries)
+        {
+            if (SetAt(node, key) is var set && !set.Equals(first))
+                yield return $"{key}: {node.Id} holds {set}, {primaries[0].Id} holds {first}";
+            if (node.Engine!.Gaps.Covers(key.Token)) yield return $"{key}: {node.Id} is still refilling";
+        }
+        foreach (var node in cluster.Members.Except(primaries).Where(node => !SetAt(node, key).IsEmpty))
+            yield return $"{key}: {node.Id} still has a copy, and is no owner";
+        if (reaps && first is { IsEmpty: false, IsDeleted: true }) yield return $"{key}: tombstones are left: {first}";
+    }
+
+    private SimNode[] Primaries(ClusterState state, StorageKey key)
+    {
+        var (ring, n) = (state.Ring.Serving, state.ReplicasOf(key, cluster.Shape.Default));
+        return [.. ring.Primaries(ring.PartitionOf(key.Token), n).ToArray().Select(id => cluster.Nodes.Single(node => node.Id == id))];
+    }
+
+    private static VersionSet SetAt(SimNode node, StorageKey key) => node.Engine!.Read(new RecordKey(key)).Versions;
+
+    private static StorageKey Stored(Key key) => StorageKey.Of(key.Bucket, Encoding.UTF8.GetBytes(key.Name));
+}
