@@ -30,7 +30,8 @@ public static class StorageEngines
     /// <summary>Whether a data directory holds a store, of any format or engine.</summary>
     public static bool HasStore(string dataDir) => File.Exists(Path.Combine(dataDir, FormatMarker.FileName));
 
-    internal static ReplicaStore OpenDurable(StorageSettings settings, StoreOptions options)
+    internal static ReplicaStore OpenDurable(
+        StorageSettings settings, StoreOptions options, Func<GroupCommit, ICommitDriver>? driver = null)
     {
         var (disk, memory) = (settings.Sqlite, new MemoryBudget(settings.MemoryBytes));
         var folder = new DataFolder(disk.DataDir, memory);
@@ -43,7 +44,7 @@ public static class StorageEngines
             MaxQueue = (disk.QueueWrites, Math.Min(disk.QueueBytes, memory.QueueBytes)),
             CacheBytes = memory.RecordCacheBytes,
         };
-        return new ReplicaStore(new StoreOpener(folder, options).Open(), options);
+        return new ReplicaStore(new StoreOpener(folder, options).Open(), options, driver);
     }
 
     private static StoreId NewStoreId() => new(BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)));

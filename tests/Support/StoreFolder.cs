@@ -38,14 +38,29 @@ public sealed class StoreFolder(string engine = "rocksdb") : IDisposable
     /// <param name="from">Null: <see cref="Data"/>.</param>
     public string CrashCopy(string? from = null)
     {
-        var copy = _temp.At($"crashed-{Guid.NewGuid():n}");
-        foreach (var file in FilesIn(from ??= Data))
+        from ??= Data;
+        // A flush or compaction may change the files meanwhile. The copy is then repeated.
+        while (true)
         {
-            var target = new FileInfo(Path.Combine(copy, Path.GetRelativePath(from, file)));
-            target.Directory!.Create();
-            File.Copy(file, target.FullName);
+            var (copy, files) = (_temp.At($"crashed-{Guid.NewGuid():n}"), Listing());
+            try
+            {
+                foreach (var (file, _) in files)
+                {
+                    var target = new FileInfo(Path.Combine(copy, Path.GetRelativePath(from, file)));
+                    target.Directory!.Create();
+                    File.Copy(file, target.FullName);
+                }
+            }
+            catch (FileNotFoundException)
+            {
+                continue;
+            }
+            if (files.SequenceEqual(Listing())) return copy;
         }
-        return copy;
+
+        (string, long)[] Listing() =>
+            [.. FilesIn(from).Select(file => (file, new FileInfo(file) is { Exists: true } info ? info.Length : -1))];
     }
 
     /// <summary>The name and a hash of each file that has content, to show that nothing was changed.</summary>

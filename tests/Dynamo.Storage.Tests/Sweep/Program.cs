@@ -1,0 +1,71 @@
+using System.Diagnostics;
+using Dynamo.Cluster.Tests;
+using Dynamo.Tests.Support;
+
+namespace Dynamo.Storage.Tests.Sweep;
+
+/// <param name="Run">Returns the kind of outcome, or throws if the store broke a promise.</param>
+internal sealed record SweepCase(string Name, Func<Task<string>> Run);
+
+/// <summary>The fault sweep (docs/testing.md). Arguments: [cases per engine and sweep, or "all"] [part of a name].</summary>
+internal static class Program
+{
+    private const string PreloadedVariable = "DYNAMO_SWEEP_PRELOADED";
+
+    public static async Task<int> Main(string[] args)
+    {
+        if (Environment.GetEnvironmentVariable(PreloadedVariable) is null)
+            return await RunPreloadedAsync(args, Console.Out, CancellationToken.None);
+        var sample = int.TryParse(args.FirstOrDefault(), out var count) ? count : int.MaxValue;
+        var (filter, failed) = (args.ElementAtOrDefault(1) ?? "", 0);
+        foreach (var engine in (string[])["rocksdb", "sqlite"])
+        {
+            using var folder = new StoreFolder(engine);
+            failed += await RunAsync(await FileSweep.CasesAsync(folder), sample, filter);
+            failed += await RunAsync(await CallSweep.CasesAsync(engine), sample, filter);
+        }
+        return Math.Sign(failed);
+    }
+
+    /// <returns>The number of cases that failed.</returns>
+    private static async Task<int> RunAsync(List<SweepCase> all, int sample, string filter)
+    {
+        var cases = all.Where(c => c.Name.Contains(filter, StringComparison.Ordinal)).ToArray();
+        new Random(1).Shuffle(cases);
+        var (outcomes, failed) = (new List<string>(), 0);
+        foreach (var (name, run) in cases.Take(sample))
+        {
+            try
+            {
+                outcomes.Add(await Task.Run(run).WaitAsync(TimeSpan.FromMinutes(1)));
+            }
+            catch (Exception e)
+            {
+                failed++;
+                Console.WriteLine($"FAILED {name}: {e.GetType().Name}: {e.Message.ReplaceLineEndings(" ")}");
+            }
+        }
+        var counts = string.Concat(outcomes.CountBy(outcome => outcome).Select(c => $", {c.Value} {c.Key}"));
+        Console.WriteLine($"{outcomes.Count + failed} of {all.Count} cases: {failed} wrong{counts}");
+        return failed;
+    }
+
+    /// <summary>Compiles faults.c, and runs this program with the library preloaded.</summary>
+    public static async Task<int> RunPreloadedAsync(string[] args, TextWriter report, CancellationToken cancellation)
+    {
+        using var temp = new TempFolder();
+        var (library, source) = (temp.At("libfaults.so"), Path.Combine(AppContext.BaseDirectory, "Sweep", "faults.c"));
+        SmallDisk.Run("cc", "-shared", "-fPIC", "-o", library, source, "-ldl");
+        var dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
+        using var child = Process.Start(new ProcessStartInfo(dotnet, [typeof(Program).Assembly.Location, .. args])
+        {
+            RedirectStandardOutput = true,
+            Environment = { [PreloadedVariable] = "1", ["LD_PRELOAD"] = library, ["LD_LIBRARY_PATH"] = temp.At("") },
+        })!;
+        await using var killer = cancellation.Register(child.Kill);
+        while (await child.StandardOutput.ReadLineAsync(CancellationToken.None) is { } line)
+            await report.WriteLineAsync(line);
+        await child.WaitForExitAsync(CancellationToken.None);
+        return child.ExitCode;
+    }
+}
