@@ -42,9 +42,19 @@ public static class StorageEngines
             IsCopy = File.Exists(folder.CopyMark),
             MaxCommit = (disk.CommitWrites, Math.Min(disk.CommitBytes, memory.CommitBytes)),
             MaxQueue = (disk.QueueWrites, Math.Min(disk.QueueBytes, memory.QueueBytes)),
+            ReserveBytes = settings.ReserveBytes,
             CacheBytes = memory.RecordCacheBytes,
         };
-        return new ReplicaStore(new StoreOpener(folder, options).Open(), options, driver);
+        var backend = DiskBackend.Open(folder, options);
+        try
+        {
+            return new ReplicaStore(backend, options, driver);
+        }
+        catch
+        {
+            backend.Dispose();
+            throw;
+        }
     }
 
     private static StoreId NewStoreId() => new(BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)));

@@ -12,4 +12,7 @@ public sealed record StorageSettings(string Engine, SqliteSettings Sqlite)
 
     /// <summary>The node's memory budget. By default the container's limit, or 1 GiB without one.</summary>
     public long MemoryBytes { get; init; } = MemoryBudget.Auto.Bytes;
+
+    /// <summary>With less free disk space, new values are refused. Null: follows the size of the store.</summary>
+    public long? ReserveBytes { get; init; }
 }

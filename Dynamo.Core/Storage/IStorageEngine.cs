@@ -17,11 +17,14 @@ public sealed class StoreException : Exception
     {
     }
 
-    /// <summary>The key of the one record that could not be read.</summary>
+    /// <summary>The key of the one record that is damaged. An I/O error names no key.</summary>
     public StorageKey? Damaged { get; init; }
 
     /// <summary>The disk or the whole file failed, not just one record: another write would fail too.</summary>
     public bool IsOfDisk { get; init; }
+
+    /// <summary>The disk has no room for new values. Nothing was stored, and deletes alone may succeed.</summary>
+    public bool IsFull { get; init; }
 
     /// <summary>The write failed while it was being committed, so it may still turn out to be stored.</summary>
     public bool MayHaveCommitted { get; init; }
@@ -70,6 +73,9 @@ public interface IStorageEngine : IDisposable
 
     /// <summary>May wait for the disk.</summary>
     DiskStats Disk { get; }
+
+    /// <summary>As last measured; cheap.</summary>
+    DiskSpace Space => DiskSpace.Unlimited;
 
     StoreFigures Figures { get; }
 

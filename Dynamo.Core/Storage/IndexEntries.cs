@@ -43,4 +43,23 @@ public sealed record TreeCheckpoint(long Commit, ReadOnlyMemory<byte> Trees);
 /// <param name="FreeBytes">The free space of their file system.</param>
 /// <param name="CompactionDebtBytes">Bytes that compactions must rewrite to catch up.</param>
 /// <param name="IsStalled">Writes are delayed or stopped until compactions catch up.</param>
-public readonly record struct DiskStats(long UsedBytes, long FreeBytes, long CompactionDebtBytes, bool IsStalled);
+public readonly record struct DiskStats(long UsedBytes, long FreeBytes, long CompactionDebtBytes, bool IsStalled)
+{
+    /// <summary>With less free space, the store refuses new values.</summary>
+    public long ReserveBytes { get; init; }
+
+    /// <summary>Commits take over a second.</summary>
+    public bool IsSlow { get; init; }
+
+    /// <summary>Reads, commits and compactions that the disk has failed since the store was opened.</summary>
+    public long IoErrors { get; init; }
+}
+
+/// <param name="Reason">For the operator; null while there is enough room.</param>
+public sealed record DiskSpace(DiskRoom Room, long ReserveBytes, string? Reason)
+{
+    public static DiskSpace Unlimited { get; } = new(DiskRoom.Enough, 0, null);
+
+    /// <summary>The reason why new values are refused, or null.</summary>
+    public string? Refusal => Room >= DiskRoom.Full ? Reason : null;
+}

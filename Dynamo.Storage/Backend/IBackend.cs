@@ -14,6 +14,29 @@ internal enum Table : byte
     Trees,
 }
 
+internal enum OpenMode
+{
+    Writable,
+
+    /// <summary>No file is changed; the write-ahead log is replayed in memory only.</summary>
+    ReadOnly,
+
+    /// <summary>Read-only, and skips damaged files and log records. The tables may not match each other.</summary>
+    Salvage,
+}
+
+/// <summary>The compactions that may run.</summary>
+internal enum CompactionMode
+{
+    Automatic,
+    Manual,
+    None,
+}
+
+/// <summary>The keys of a damaged file, both ends included.</summary>
+/// <param name="Bytes">About the disk space of all rows in the range.</param>
+internal sealed record DamagedRange(string File, Table Table, byte[] First, byte[] Last, long Bytes);
+
 /// <summary>Receives one row of a scan. It must not call the back end; the spans are valid during the call.</summary>
 /// <returns>False ends the scan.</returns>
 internal delegate bool RowVisitor(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
@@ -36,6 +59,14 @@ internal interface IBackend : IRowReader
     /// <inheritdoc cref="IStorageEngine.Warning"/>
     string? Warning => null;
 
+    DiskSpace Space => DiskSpace.Unlimited;
+
+    /// <summary>The disk space that logs and compactions may need, and the part that running compactions hold.</summary>
+    (long NeededBytes, long TemporaryBytes) WorkSpace => default;
+
+    /// <summary>A range whose rows the store must write again, before it calls <see cref="EndRewrite"/>.</summary>
+    DamagedRange? RangeToRewrite => null;
+
     /// <summary>Applies a batch atomically. A batch that fails may still have been applied.</summary>
     void Write(RowBatch batch, bool sync);
 
@@ -55,8 +86,24 @@ internal interface IBackend : IRowReader
     /// <returns>A fault that no write has reported and that needs <see cref="Recover"/>, or null.</returns>
     StoreException? CheckHealth() => null;
 
+    /// <returns>The last failure of a compaction since the previous call, or null. Writes are not affected.</returns>
+    StoreException? TakeCompactionError() => null;
+
+    void SetCompactions(CompactionMode mode)
+    {
+    }
+
+    /// <returns>Null: the damage is not confined to a file that can be dropped.</returns>
+    DamagedRange? Locate(StoreException damage) => null;
+
+    /// <summary>Drops the damaged file, unless the rewrite has failed. Snapshots do not survive the drop.</summary>
+    void EndRewrite(DamagedRange range, StoreException? failure)
+    {
+    }
+
     /// <summary>Makes the back end writable: after opening, and after a fault.</summary>
-    void Recover()
+    /// <param name="mayLackWrites">Called before any read can miss a write that the back end had.</param>
+    void Recover(Action mayLackWrites)
     {
     }
 }

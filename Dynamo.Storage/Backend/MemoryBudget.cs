@@ -17,16 +17,26 @@ internal readonly record struct MemoryBudget(long Bytes)
             ? heap / 3 * 4
             : Math.Min(WithoutLimit, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
 
+    /// <summary>The size of the store's file system. A small one gets small files, and so a small reserve.</summary>
+    public long DiskBytes { get; init; } = long.MaxValue;
+
+    public long TableFileBytes => Math.Min(Math.Max(WriteBufferBytes / 3, 8 << 20), MaxFileBytes);
+
+    /// <summary>Disk space for the logs, a flush and the largest usual compaction.</summary>
+    public long ReserveBytes => 20 * TableFileBytes;
+
     public long BlockCacheBytes => Spare / 5;
 
     /// <summary>Capped, because the write-ahead log grows with it and is replayed after a crash.</summary>
-    public long WriteBufferBytes => Math.Min(Spare / 5, 192 << 20);
+    public long WriteBufferBytes => Math.Min(Spare / 5, 3 * MaxFileBytes);
 
     public int RecordCacheBytes => (int)Math.Min(Spare / 16, 1 << 30);
 
     public long QueueBytes => Bytes / 8;
 
     public long CommitBytes => Bytes / 128;
+
+    private long MaxFileBytes => Math.Clamp(DiskBytes / 80, 1 << 20, 64 << 20);
 
     private long Spare => Bytes - Baseline;
 }

@@ -5,7 +5,7 @@ namespace Dynamo.Storage.Backend;
 /// <summary>The two kinds of back-end failure, told apart by <see cref="StoreException.IsOfDisk"/>.</summary>
 internal static class StoreErrors
 {
-    /// <summary>Stored bytes are wrong or unreadable. Other rows may be intact.</summary>
+    /// <summary>Stored bytes are wrong or missing. Other rows may be intact.</summary>
     public static StoreException Damaged(string store, string cause) => new($"the store {store} is damaged ({cause})");
 
     /// <summary>The disk is full, read-only or failing. Stored bytes are intact as far as known.</summary>

@@ -36,7 +36,9 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
     // Compactions remove files at any time.
     public long Bytes => Files.Sum(file => file.Exists ? file.Length : 0);
 
-    public long FreeBytes => new DriveInfo(System.IO.Path.GetFullPath(path)).AvailableFreeSpace;
+    public long FreeBytes => Drive.AvailableFreeSpace;
+
+    private DriveInfo Drive => new(System.IO.Path.GetFullPath(path));
 
     [GeneratedRegex(
         @"^(store\.(db|sqlite)(-wal|-shm)?|snapshot\.db|last-commit|CURRENT|IDENTITY|LOCK|LOG(\.old\.\d+)?"
@@ -45,8 +47,9 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
 
     public string At(string name) => System.IO.Path.Combine(path, name);
 
-    public IBackend OpenBackend(string engine, bool isReadOnly) =>
-        engine == "sqlite" ? new SqliteBackend(path, isReadOnly) : new RocksDbBackend(path, memory, isReadOnly);
+    public IBackend OpenBackend(string engine, OpenMode mode) => engine == "sqlite"
+        ? new SqliteBackend(path, isReadOnly: mode != OpenMode.Writable)
+        : new RocksDbBackend(path, memory with { DiskBytes = Drive.TotalSize }, mode);
 
     /// <exception cref="StoreException">Another process holds the lock.</exception>
     public FileStream Lock(string name)

@@ -5,9 +5,8 @@ using Dynamo.Storage.Store;
 namespace Dynamo.Storage.Disk;
 
 /// <summary>
-/// Keeps a durable back end usable across disk faults. After a failed write it reopens the back end. After damage it
-/// copies the readable records into a new store, because neither back end can compact or overwrite a damaged block;
-/// anti-entropy then refills the rest. Reads go on throughout, and wait only while the back end is reopened.
+/// Keeps a durable back end usable across disk faults (see <see cref="Recovery"/>). Reads go on throughout, and wait
+/// only while the back end is reopened.
 /// </summary>
 /// <param name="opened">Read-only until the first <see cref="Recover"/>.</param>
 internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBackend opened, StoreOptions options)
@@ -18,20 +17,62 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     private readonly CancellationTokenSource _closing = new();
     private readonly HashSet<IRowReader> _snapshots = [];
     private readonly LastCommitFile _lastCommit = new(folder);
+    private readonly FaultMonitor _faults = new(folder, options);
+    private readonly SpaceMonitor _space = new(folder, options);
+    private readonly CommitTimer _commits = new();
     private IBackend? _backend = opened;
     private bool _hasCopyMark = options.IsCopy;
-    private bool _isDamaged;
-    private volatile Action? _failedRead;
-    private volatile string? _warning;
+    private bool _isInspected = true;
+    private long _lastWritten;
+    private volatile string[] _warnings = [];
 
-    public string? Warning => _warning;
+    public string? Warning
+    {
+        get
+        {
+            var slow = _commits.SlowCommitMs(Environment.TickCount64) is { } ms
+                ? $"the disk of node {options.Owner.Node} is slow: a commit takes {ms} ms"
+                : null;
+            string?[] all = [slow, Space is { Room: DiskRoom.Low } low ? low.Reason : null, .. _warnings];
+            return string.Join("; ", all.OfType<string>()) is { Length: > 0 } text ? text : null;
+        }
+    }
+
+    public DiskSpace Space => _space.Space;
+
+    public DamagedRange? RangeToRewrite => _faults.Rewriting;
 
     public DiskStats Stats
     {
         get
         {
-            using var use = Use();
-            return use.Backend.Stats with { UsedBytes = folder.Bytes, FreeBytes = folder.FreeBytes };
+            _gate.EnterReadLock();
+            var stats = _backend?.Stats ?? default;
+            _gate.ExitReadLock();
+            return stats with
+            {
+                UsedBytes = folder.Bytes,
+                FreeBytes = folder.FreeBytes,
+                ReserveBytes = Space.ReserveBytes,
+                IsSlow = _commits.SlowCommitMs(Environment.TickCount64) is not null,
+                IoErrors = _faults.IoErrors,
+            };
+        }
+    }
+
+    /// <exception cref="StoreException">The store cannot be used; the message says why.</exception>
+    public static DiskBackend Open(DataFolder folder, StoreOptions options)
+    {
+        var opener = new StoreOpener(folder, options);
+        var folderLock = opener.Lock();
+        try
+        {
+            return new DiskBackend(folder, folderLock, opener.Open(StorePhase.Starting, options.IsCopy).Backend, options);
+        }
+        catch
+        {
+            folderLock.Dispose();
+            throw;
         }
     }
 
@@ -44,21 +85,28 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         using var use = Use();
         try
         {
+            _commits.Begin(Environment.TickCount64);
             use.Backend.Write(batch, sync);
+            _lastWritten = batch.Commit;
+            _space.NoteWrite(use.Backend, batch.Values.Length);
             if (!sync) return;
             _lastCommit.Write(batch.Commit, sync: _hasCopyMark);
             // The first write of a copy has saved its new id.
             if (_hasCopyMark) File.Delete(folder.CopyMark);
             _hasCopyMark = false;
         }
-        catch (StoreException e) when (!e.IsOfDisk)
+        catch (StoreException e)
         {
-            _isDamaged = true;
+            _faults.NoteFailure(e);
             throw;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw StoreErrors.DiskFailed(folder.Path, e.Message);
+        }
+        finally
+        {
+            _commits.End(Environment.TickCount64);
         }
     }
 
@@ -82,12 +130,13 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     {
         try
         {
-            _warning = folder.DamagedStores is [var kept, ..]
-                ? $"damaged records were dropped from the store, and their other replicas refill them; remove {kept}, "
-                    + "which has the damaged files, once `dynamo admin verify` passes"
-                : null;
-            var fault = _backend?.CheckHealth() ?? RepairableDamage();
-            _isDamaged |= fault is { IsOfDisk: false };
+            if (_backend is null) return Closed();
+            _space.Measure(_backend);
+            var fault = _faults.Check(_backend);
+            var kept = folder.DamagedStores.Take(1).Select(path =>
+                $"damaged records were dropped from the store, and their other replicas refill them; remove {path}, "
+                + "which has the damaged files, once `dynamo admin verify` passes");
+            _warnings = [.. _faults.Warnings, .. kept];
             return fault;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or StoreException)
@@ -96,19 +145,27 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         }
     }
 
-    public void Recover()
+    public void EndRewrite(DamagedRange range, StoreException? failure)
+    {
+        try
+        {
+            if (failure is null) WithoutReaders(() => _backend?.EndRewrite(range, failure));
+        }
+        catch (StoreException e)
+        {
+            failure = e;
+        }
+        _faults.EndRewrite(failure);
+    }
+
+    public void Recover(Action mayLackWrites)
     {
         try
         {
             // While the cause lasts, the open back end keeps serving reads.
             folder.ProbeDisk();
-            if (_isDamaged && _backend is not null && StoreState.Read(_backend) is { } state)
-            {
-                new StoreBuilder(folder, options, _closing.Token)
-                    .Copy(new BackendSource(_backend, state), $"rebuilding the damaged store {folder.Path}");
-            }
-            _isDamaged = false;
-            CloseBackend(then: Reopen);
+            if (_backend is not null) _faults.PrepareReopen(_backend, mayLackWrites, _closing.Token);
+            CloseBackend(then: () => Reopen(mayLackWrites));
         }
         catch (Exception e) when (e is not StoreException)
         {
@@ -121,13 +178,14 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     private byte[]? Get(IRowReader? snapshot, Table table, byte[] key)
     {
         using var use = Use();
+        var rows = Checked(snapshot, use);
         try
         {
-            return Checked(snapshot, use).Get(table, key);
+            return rows.Get(table, key);
         }
-        catch (StoreException e) when (!e.IsOfDisk)
+        catch (StoreException e)
         {
-            RetryLater(table, key, RowKeys.After(key), rows: 1);
+            _faults.NoteFailedRead(e, GetAgain(table, key));
             throw;
         }
     }
@@ -135,59 +193,58 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     private void Scan(IRowReader? snapshot, Table table, byte[] from, byte[] to, RowVisitor visit)
     {
         using var use = Use();
-        var visited = 0;
+        var (rows, visited) = (Checked(snapshot, use), 0);
         try
         {
-            Checked(snapshot, use).Scan(table, from, to, (key, value) => ++visited > 0 && visit(key, value));
+            rows.Scan(table, from, to, (key, value) => ++visited > 0 && visit(key, value));
         }
-        catch (StoreException e) when (!e.IsOfDisk)
+        catch (StoreException e)
         {
-            RetryLater(table, from, to, (2 * visited) + 1);
+            var left = (2 * visited) + 1;
+            _faults.NoteFailedRead(e, again => again.Scan(table, from, to, (_, _) => --left > 0));
             throw;
         }
     }
 
-    private void RetryLater(Table table, byte[] from, byte[] to, int rows) => _failedRead = () =>
-    {
-        var left = rows;
-        _backend?.Scan(table, from, to, (_, _) => --left > 0);
-    };
+    // A method of its own, so that a read that succeeds allocates no closure.
+    private static Action<IRowReader> GetAgain(Table table, byte[] key) => rows => rows.Get(table, key);
 
-    // A read that fails only once is no reason for a rebuild. Without room for one, the store keeps taking writes.
-    private StoreException? RepairableDamage()
+    private void Reopen(Action mayLackWrites)
     {
+        // A writable open discards the rest of a damaged log, so the inspection comes first.
+        if (!Interlocked.Exchange(ref _isInspected, false)) Inspected(mayLackWrites).Dispose();
         try
         {
-            _failedRead?.Invoke();
-            _failedRead = null;
-            return null;
-        }
-        catch (StoreException e)
-        {
-            var noRoom = new StoreBuilder(folder, options).WhyNoRoom(StoreState.Read(this)?.Figures ?? default);
-            if (noRoom is null) return e;
-            _warning = $"{e.Message} and cannot be rebuilt: {noRoom}";
-            return null;
-        }
-    }
-
-    private void Reopen()
-    {
-        _failedRead = null;
-        folder.FinishReplacement();
-        try
-        {
-            _backend = folder.OpenBackend(options.Engine, isReadOnly: false);
+            _backend = folder.OpenBackend(options.Engine, OpenMode.Writable);
         }
         finally
         {
-            _backend ??= folder.OpenBackend(options.Engine, isReadOnly: true);
+            _backend ??= Inspected(mayLackWrites);
         }
+    }
+
+    private IBackend Inspected(Action mayLackWrites)
+    {
+        var (backend, commits) = new StoreOpener(folder, options).Open(StorePhase.Reopening, _hasCopyMark);
+        // The inspection does not cover commits that were not synced.
+        if (commits < _lastWritten) mayLackWrites();
+        return backend;
     }
 
     private void CloseBackend(Action then)
     {
         _backend?.Interrupt();
+        WithoutReaders(() =>
+        {
+            _backend?.Dispose();
+            _backend = null;
+            _lastCommit.Dispose();
+            then();
+        });
+    }
+
+    private void WithoutReaders(Action act)
+    {
         _gate.EnterWriteLock();
         try
         {
@@ -196,10 +253,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
                 foreach (var snapshot in _snapshots) snapshot.Dispose();
                 _snapshots.Clear();
             }
-            _backend?.Dispose();
-            _backend = null;
-            _lastCommit.Dispose();
-            then();
+            act();
         }
         finally
         {

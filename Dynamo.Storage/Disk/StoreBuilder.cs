@@ -24,6 +24,14 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
     private readonly Stopwatch _sinceProgress = Stopwatch.StartNew();
     private long _skipped;
 
+    /// <summary>The source lacks writes, even if all of its records can be read.</summary>
+    public bool IsSalvage { get; init; }
+
+    /// <summary>Called before a copy that lacks writes is committed.</summary>
+    public Action? OnLoss { get; init; }
+
+    private bool HasLoss => IsSalvage || _skipped > 0;
+
     /// <returns>Null: the disk has room for a copy, even if the values do not compress.</returns>
     public string? WhyNoRoom(StoreFigures size)
     {
@@ -32,7 +40,7 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
         return free >= needed ? null : $"a copy needs {needed >> 20} MiB of free disk space, and {free >> 20} MiB are free";
     }
 
-    public void CreateEmpty() => Stage(() => folder.Staging.OpenBackend(options.Engine, isReadOnly: false).Dispose());
+    public void CreateEmpty() => Stage(() => folder.Staging.OpenBackend(options.Engine, OpenMode.Writable).Dispose());
 
     /// <param name="purpose">Begins the lines of the log.</param>
     public void Copy(IStoreSource source, string purpose)
@@ -44,7 +52,7 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
         Stage(() =>
         {
             var written = Write(source, total);
-            using var copy = folder.Staging.OpenBackend(options.Engine, isReadOnly: true);
+            using var copy = folder.Staging.OpenBackend(options.Engine, OpenMode.ReadOnly);
             var stored = new BackendSource(copy, StoreState.Read(copy) ?? new StoreState(options.Owner));
             if (Checksum(stored, "verified", total, (_, _) => { }) != written)
                 throw StoreErrors.DiskFailed(folder.Path, "the new store does not read back as it was written");
@@ -59,7 +67,8 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
             Directory.CreateDirectory(folder.Staging.Path);
             FormatMarker.Write(folder.Staging.At(FormatMarker.FileName));
             build();
-            folder.CommitStaging(keepsOld: _skipped > 0);
+            if (HasLoss) OnLoss?.Invoke();
+            folder.CommitStaging(keepsOld: HasLoss);
         }
         finally
         {
@@ -69,7 +78,7 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
 
     private (long Records, ulong Hash) Write(IStoreSource source, long total)
     {
-        using var target = folder.Staging.OpenBackend(options.Engine, isReadOnly: false);
+        using var target = folder.Staging.OpenBackend(options.Engine, OpenMode.Writable);
         // No journal: the hash trees are built from the summaries.
         var transaction = new Transaction(target, cache: null, options with { IsDurable = false });
         // The state is not clean, so the store takes a new id. The gap in the commit numbers invalidates the trees.
@@ -81,7 +90,7 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
             transaction.Import(key, record);
             if (transaction.Batch.Values.Length >= BatchBytes) Commit(sync: false);
         });
-        transaction.State.Gaps = _skipped > 0 ? source.State.Gaps.OpenAll() : source.State.Gaps;
+        transaction.State.Gaps = HasLoss || source.State.MayLackTail ? source.State.Gaps.OpenAll() : source.State.Gaps;
         Commit(sync: true);
         return written;
 

@@ -8,7 +8,7 @@ using Dynamo.Storage.Store;
 
 namespace Dynamo.Storage.Disk;
 
-/// <summary>Checks, creates or converts the store in a data folder. A refused store is left unchanged.</summary>
+/// <summary>Inspects the files of a closed store, and runs the step that <see cref="Recovery"/> chooses for them.</summary>
 internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
 {
     // Earlier releases lock `lock`, which is RocksDB's `LOCK` on a case-insensitive file system.
@@ -18,83 +18,119 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
 
     private readonly string _marker = folder.At(FormatMarker.FileName);
 
-    /// <exception cref="StoreException">The store cannot be used; the message says why.</exception>
-    public DiskBackend Open()
-    {
-        FileStream? folderLock = null;
-        try
-        {
-            if (Directory.CreateDirectory(folder.Path).Parent is { } parent) DiskSync.Sync(parent.FullName);
-            folderLock = folder.Lock(LockFile);
-            folder.FinishReplacement();
-            var backend = OpenOrReplace();
-            folder.FinishReplacement();
-            backend ??= folder.OpenBackend(options.Engine, isReadOnly: true);
-            return new DiskBackend(folder, folderLock, backend, options);
-        }
-        catch (Exception e)
-        {
-            folderLock?.Dispose();
-            var cause = e is MalformedBytesException ? StoreErrors.Damaged(folder.Path, e.Message) : e;
-            if (cause is StoreException { IsOfDisk: false })
-                throw new StoreException($"{cause.Message}. It was left as it is: {Refill}", e);
-            if (cause is not (IOException or UnauthorizedAccessException)) throw;
-            var verb = cause is IOException ? "used" : "written";
-            throw new StoreException($"the folder {folder.Path} cannot be {verb} (dynamo.storage.data-dir): {e.Message}", e);
-        }
-    }
+    private string Remedy => $"Put the right files back, or {Refill}. Only if no other node has its data, create the "
+        + $"empty file {folder.CopyMark}: the node then starts with the remaining data";
 
-    /// <returns>The store, read-only; or null if a new store waits in staging.</returns>
-    private IBackend? OpenOrReplace()
+    /// <exception cref="StoreException">The folder cannot be created, or another node runs on it.</exception>
+    public FileStream Lock() => Explained(() =>
+    {
+        if (Directory.CreateDirectory(folder.Path).Parent is { } parent) DiskSync.Sync(parent.FullName);
+        return folder.Lock(LockFile);
+    });
+
+    /// <summary>Opens the store read-only. Every start and every reopen passes through here.</summary>
+    /// <param name="isMarked">The operator has created the file is-a-copy.</param>
+    /// <exception cref="StoreException">The store cannot be used; the message says why.</exception>
+    public (IBackend Backend, long Commits) Open(StorePhase phase, bool isMarked) => Explained(() =>
+    {
+        // A step that stages a new store is followed by the inspection of that store.
+        for (; ; phase = StorePhase.Reopening)
+        {
+            folder.FinishReplacement();
+            if (InspectAndAct(phase, isMarked) is { } store) return store;
+        }
+    });
+
+    private (IBackend, long)? InspectAndAct(StorePhase phase, bool isMarked)
     {
         using var legacyLock = File.Exists(folder.At(LegacyLockFile)) ? folder.Lock(LegacyLockFile) : null;
-        var (format, engine) = (FormatMarker.Read(_marker), folder.Engine);
-        if (format is > FormatMarker.Current or < FormatMarker.Oldest)
-            throw Refusal($"has format {format}; this program reads {FormatMarker.Oldest} to {FormatMarker.Current}");
-        if (format < FormatMarker.Current && engine is not null)
-            throw Refusal($"has files of two stores: {FormatMarker.FileName} of format {format}, and those of {engine}");
-        if (engine is not null) return OpenOrConvert(engine);
-        if (format != FormatMarker.Current && folder.ClashingFile is { } foreign)
-            throw Refusal($"needs a folder of its own, because RocksDB would take over the file {foreign}: move it away");
-        if (format < FormatMarker.Current) Migrate(format.Value);
-        else Create();
-        return null;
-    }
-
-    private IBackend? OpenOrConvert(string engine)
-    {
-        var backend = folder.OpenBackend(engine, isReadOnly: true);
+        IDisposable? opened = null;
         try
         {
-            var state = StoreState.Read(backend) ?? new StoreState(options.Owner);
-            Check(state);
-            if (engine == options.Engine) return Interlocked.Exchange(ref backend, null);
-            var purpose = $"converting the store {folder.Path} from {engine} to {options.Engine}";
-            new StoreBuilder(folder, options).Copy(new BackendSource(backend, state), purpose);
+            var (finding, source, refusal) = Inspect(ref opened, isMarked);
+            var builder = new StoreBuilder(folder, options);
+            var canCopy = source is not null && builder.WhyNoRoom(source.State.Figures) is null;
+            switch (Recovery.Next(phase, finding, isMarked, canCopy))
+            {
+                case RecoveryStep.Serve when opened is IBackend backend:
+                    opened = null;
+                    return (backend, source!.State.Commits);
+                case RecoveryStep.Create: Create(); break;
+                case RecoveryStep.Convert: builder.Copy(source!, ConversionOf(source!)); break;
+                case RecoveryStep.Salvage:
+                    Interlocked.Exchange(ref opened, null)?.Dispose();
+                    Salvage();
+                    break;
+                default: throw refusal ?? Refusal("was removed or replaced while the node ran: restart the node");
+            }
             return null;
         }
         finally
         {
-            backend?.Dispose();
+            opened?.Dispose();
         }
     }
 
-    private void Migrate(int format)
+    /// <param name="opened">Receives the back end or connection that the source reads from.</param>
+    private (Finding, IStoreSource?, StoreException? Refusal) Inspect(ref IDisposable? opened, bool isMarked)
     {
-        using var connection = Connection.Open(_marker, mayCreate: false);
-        connection.KeepsLog = true;
-        var source = new LegacyStore(connection, format);
-        Check(source.State);
-        var purpose = $"converting the store {folder.Path} from format {format} to {FormatMarker.Current}";
-        new StoreBuilder(folder, options).Copy(source, $"{purpose} ({options.Engine})");
+        var (format, engine) = (FormatMarker.Read(_marker), folder.Engine);
+        CheckFormat(format, engine);
+        IStoreSource? source = null;
+        try
+        {
+            if (engine is not null)
+            {
+                var backend = folder.OpenBackend(engine, OpenMode.ReadOnly);
+                opened = backend;
+                source = SourceOf(backend);
+            }
+            else if (format < FormatMarker.Current)
+            {
+                var connection = Connection.Open(_marker, mayCreate: false);
+                (opened, connection.KeepsLog) = (connection, true);
+                source = Owned(new LegacyStore(connection, format.Value));
+            }
+        }
+        catch (StoreException e) when (!e.IsOfDisk && engine is not null)
+        {
+            return (Finding.Damage, null, new StoreException($"{e.Message}. It was left as it is. {Remedy}", e) { IsOfDisk = true });
+        }
+
+        // A write-ahead log without its database, or the reverse, is the remainder of a store.
+        var hasRemains = source is not null || folder.Files.Any(file => file.Extension is ".log" or ".db-wal")
+            || (format is null && new FileInfo(_marker) is { Exists: true, Length: > 0 });
+        var lost = hasRemains ? new LastCommitFile(folder).Read() - (source?.State.Commits ?? 0) : 0;
+        var kind = source is null ? Finding.NoStore : engine == options.Engine ? Finding.Intact : Finding.OtherFormat;
+        if (lost <= 0 || (isMarked && kind != Finding.Intact)) return (kind, source, null);
+        return (Finding.LostCommits, source, Refusal(
+            $"has lost its last {lost} transactions, and with them acknowledged writes: its write-ahead log is missing "
+            + $"or damaged, or this is an old copy. {Remedy}"));
+    }
+
+    private void CheckFormat(int? format, string? engine)
+    {
+        if (format is > FormatMarker.Current or < FormatMarker.Oldest)
+            throw Refusal($"has format {format}; this program reads {FormatMarker.Oldest} to {FormatMarker.Current}");
+        if (format < FormatMarker.Current && engine is not null)
+            throw Refusal($"has files of two stores: {FormatMarker.FileName} of format {format}, and those of {engine}");
+        if (engine is null && format != FormatMarker.Current && folder.ClashingFile is { } foreign)
+            throw Refusal($"needs a folder of its own, because RocksDB would take over the file {foreign}: move it away");
+    }
+
+    private string ConversionOf(IStoreSource source) => $"converting the store {folder.Path} from " + (source is LegacyStore old
+        ? $"format {old.Format} to {FormatMarker.Current} ({options.Engine})"
+        : $"{folder.Engine} to {options.Engine}");
+
+    private void Salvage()
+    {
+        using var backend = folder.OpenBackend(folder.Engine!, OpenMode.Salvage);
+        new StoreBuilder(folder, options) { IsSalvage = true }
+            .Copy(SourceOf(backend), $"salvaging the store {folder.Path}, which is marked as a copy");
     }
 
     private void Create()
     {
-        // A write-ahead log without its database, or the reverse, is the remainder of a store.
-        var hasRemains = folder.Files.Any(file => file.Extension is ".log" or ".db-wal")
-            || (new FileInfo(_marker) is { Exists: true, Length: > 0 } && FormatMarker.Read(_marker) is null);
-        if (hasRemains) Check(new StoreState(options.Owner));
         if (new LastCommitFile(folder).Read() is > 0 and var commits)
         {
             options.Log($"the store {folder.Path} was missing or empty, though it had {commits} transactions: "
@@ -103,22 +139,34 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
         new StoreBuilder(folder, options).CreateEmpty();
     }
 
-    private void Check(StoreState state)
+    private IStoreSource SourceOf(IBackend backend) =>
+        Owned(new BackendSource(backend, StoreState.Read(backend) ?? new StoreState(options.Owner)));
+
+    private IStoreSource Owned(IStoreSource source)
     {
-        var (found, expected) = (state.Owner, options.Owner);
+        var (found, expected) = (source.State.Owner, options.Owner);
         if (found.Cluster != expected.Cluster)
             throw Refusal($"belongs to the cluster '{found.Cluster}', not '{expected.Cluster}' (dynamo.cluster.name)");
-        if (found.Node != expected.Node)
+        return found.Node == expected.Node ? source : throw Refusal(
+            $"belongs to node '{found.Node}', not '{expected.Node}' (dynamo.node.name, dynamo.storage.data-dir)");
+    }
+
+    private T Explained<T>(Func<T> open)
+    {
+        try
         {
-            throw Refusal(
-                $"belongs to node '{found.Node}', not '{expected.Node}' (dynamo.node.name, dynamo.storage.data-dir)");
+            return open();
         }
-        var lost = new LastCommitFile(folder).Read() - state.Commits;
-        if (lost <= 0 || options.IsCopy) return;
-        throw Refusal(
-            $"has lost its last {lost} transactions, and with them acknowledged writes: its write-ahead log is missing "
-            + $"or damaged, or this is an old copy. Put the right files back, or {Refill}. Only if no other node has "
-            + $"its data, create the empty file {folder.CopyMark}: the node then starts with the remaining data");
+        catch (Exception e) when (e is MalformedBytesException or StoreException { IsOfDisk: false })
+        {
+            var cause = e as StoreException ?? StoreErrors.Damaged(folder.Path, e.Message);
+            throw new StoreException($"{cause.Message}. It was left as it is: {Refill}", e);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            var verb = e is IOException ? "used" : "written";
+            throw new StoreException($"the folder {folder.Path} cannot be {verb} (dynamo.storage.data-dir): {e.Message}", e);
+        }
     }
 
     private StoreException Refusal(string reason) =>

@@ -18,6 +18,8 @@ internal sealed class LegacyStore(Connection connection, int format) : IStoreSou
     // After a damaged page, the scan resumes 1/2^24 of the ring further on, then twice as far, and so on.
     private const long FirstSkip = 1L << 40;
 
+    public int Format => format;
+
     public StoreState State => field ??= ReadState();
 
     // The other values are caches: hash trees and a transfer's cursor.

@@ -101,4 +101,33 @@ internal static unsafe partial class Native
     public static partial void rocksdb_compact_range_cf_opt(
         nint db, nint family, nint options, nint from, nint fromLength, nint to, nint toLength);
     [LibraryImport(Library)] public static partial void rocksdb_disable_manual_compaction(nint db);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_compactoptions_set_allow_write_stall(nint options, byte allow);
+    [LibraryImport(Library)] public static partial void rocksdb_abort_all_compactions(nint db);
+    [LibraryImport(Library)] public static partial void rocksdb_resume_all_compactions(nint db);
+    [LibraryImport(Library)] public static partial void rocksdb_reset_status(nint status);
+    [LibraryImport(Library)] public static partial nint rocksdb_flushoptions_create();
+    [LibraryImport(Library)] public static partial void rocksdb_flushoptions_destroy(nint options);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_flushoptions_set_allow_write_stall(nint options, byte allow);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_flush_cf(nint db, nint options, nint family, ref nint error);
+    [LibraryImport(Library)] public static partial nint rocksdb_livefiles(nint db);
+    [LibraryImport(Library)] public static partial void rocksdb_livefiles_destroy(nint files);
+    [LibraryImport(Library)] public static partial int rocksdb_livefiles_count(nint files);
+    [LibraryImport(Library)] public static partial nint rocksdb_livefiles_name(nint files, int index);
+    [LibraryImport(Library)] public static partial nint rocksdb_livefiles_column_family_name(nint files, int index);
+    [LibraryImport(Library)] public static partial int rocksdb_livefiles_level(nint files, int index);
+    [LibraryImport(Library)] public static partial nint rocksdb_livefiles_size(nint files, int index);
+    [LibraryImport(Library)]
+    public static partial byte* rocksdb_livefiles_smallestkey(nint files, int index, out nint length);
+    [LibraryImport(Library)]
+    public static partial byte* rocksdb_livefiles_largestkey(nint files, int index, out nint length);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_delete_file_in_range_cf(
+        nint db, nint family, ReadOnlySpan<byte> first, nint firstLength, ReadOnlySpan<byte> last, nint lastLength,
+        ref nint error);
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial void rocksdb_set_options_cf(
+        nint db, nint family, int count, string[] names, string[] values, ref nint error);
 }

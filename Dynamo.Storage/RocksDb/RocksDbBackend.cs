@@ -9,12 +9,15 @@ namespace Dynamo.Storage.RocksDb;
 /// RocksDB with a column family per table. A call during or after Dispose crashes the process: the owner must first
 /// wait for all calls and dispose all snapshots.
 /// </summary>
-internal sealed unsafe class RocksDbBackend : IBackend
+internal sealed unsafe partial class RocksDbBackend : IBackend
 {
-    private const byte ForceBottommostLevel = 3;
+    private const uint CompactionReason = 1;
     private static readonly Table[] Tables = Enum.GetValues<Table>();
+    private static readonly string[] FamilyNames =
+        Array.ConvertAll(Tables, table => table == Table.Meta ? "default" : table.ToString().ToLowerInvariant());
 
     private readonly string _folder;
+    private readonly MemoryBudget _memory;
     private readonly Stack<Action> _cleanUp = [];
     private readonly nint[] _families = new nint[Tables.Length];
     private readonly nint _db;
@@ -22,19 +25,18 @@ internal sealed unsafe class RocksDbBackend : IBackend
     private readonly nint _writeOptions;
     private readonly nint _batch;
     private volatile StoreException? _backgroundError;
-    private volatile bool _isInterrupted;
 
-    /// <param name="isReadOnly">No file is changed; the write-ahead log is replayed in memory only.</param>
-    public RocksDbBackend(string folder, MemoryBudget memory, bool isReadOnly)
+    public RocksDbBackend(string folder, MemoryBudget memory, OpenMode mode)
     {
-        _folder = folder;
+        (_folder, _memory) = (folder, memory);
         try
         {
             _readOptions = Own(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
             _writeOptions = Own(rocksdb_writeoptions_create(), rocksdb_writeoptions_destroy);
             _batch = Own(rocksdb_writebatch_create(), rocksdb_writebatch_destroy);
-            _db = Own(Open(memory, isReadOnly), rocksdb_close);
+            _db = Own(Open(memory, mode), rocksdb_close);
             foreach (var family in _families) Own(family, rocksdb_column_family_handle_destroy);
+            if (mode == OpenMode.Writable) SwitchLog();
         }
         catch (Exception e)
         {
@@ -79,22 +81,6 @@ internal sealed unsafe class RocksDbBackend : IBackend
 
     public IRowReader Snapshot() => new PointInTime(this);
 
-    public void Compact()
-    {
-        var options = rocksdb_compactoptions_create();
-        rocksdb_compactoptions_set_bottommost_level_compaction(options, ForceBottommostLevel);
-        foreach (var family in _families) rocksdb_compact_range_cf_opt(_db, family, options, 0, 0, 0, 0);
-        rocksdb_compactoptions_destroy(options);
-        if (_backgroundError is { } error) throw error;
-        if (_isInterrupted) throw new StoreException("the store was closed") { IsOfDisk = true };
-    }
-
-    public void Interrupt()
-    {
-        _isInterrupted = true;
-        rocksdb_disable_manual_compaction(_db);
-    }
-
     public StoreException? CheckHealth() => _backgroundError;
 
     public void Dispose()
@@ -102,7 +88,7 @@ internal sealed unsafe class RocksDbBackend : IBackend
         while (_cleanUp.TryPop(out var release)) release();
     }
 
-    private nint Open(MemoryBudget memory, bool isReadOnly)
+    private nint Open(MemoryBudget memory, OpenMode mode)
     {
         var shared = Own(rocksdb_options_create(), rocksdb_options_destroy);
         var blocks = Own(rocksdb_block_based_options_create(), rocksdb_block_based_options_destroy);
@@ -110,20 +96,28 @@ internal sealed unsafe class RocksDbBackend : IBackend
         rocksdb_block_based_options_set_block_cache(blocks, cache);
         rocksdb_options_set_block_based_table_factory(shared, blocks);
 
-        var names = Array.ConvertAll(Tables, t => t == Table.Meta ? "default" : t.ToString().ToLowerInvariant());
         var tables = Array.ConvertAll(Tables, t => Parse(shared, RocksDbOptions.OfTable(t, memory)));
         foreach (var queue in (ReadOnlySpan<Table>)[Table.Due, Table.Hints])
             rocksdb_options_add_compact_on_deletion_collector_factory(tables[(int)queue], 10_000, 5_000);
-        var options = Parse(shared, RocksDbOptions.OfDatabase(memory));
+        var options = Parse(shared, RocksDbOptions.OfDatabase(memory, mode));
         rocksdb_options_add_eventlistener(options, ErrorListener());
 
         nint error = 0;
-        var db = isReadOnly
+        var db = mode != OpenMode.Writable
             ? rocksdb_open_for_read_only_column_families(
-                options, _folder, names.Length, names, tables, _families, 0, ref error)
-            : rocksdb_open_column_families(options, _folder, names.Length, names, tables, _families, ref error);
+                options, _folder, Tables.Length, FamilyNames, tables, _families, 0, ref error)
+            : rocksdb_open_column_families(options, _folder, Tables.Length, FamilyNames, tables, _families, ref error);
         Check(error);
         return db;
+    }
+
+    // The first log after an open names no predecessor, so it would hide that the manifest has lost a flush.
+    private void SwitchLog()
+    {
+        var batch = new RowBatch();
+        batch.Delete(Table.Meta, [0]);
+        Write(batch, sync: false);
+        Flush(Table.Meta);
     }
 
     private nint Parse(nint defaults, string text)
@@ -155,7 +149,15 @@ internal sealed unsafe class RocksDbBackend : IBackend
         var backend = (RocksDbBackend)GCHandle.FromIntPtr(self).Target!;
         nint error = 0;
         rocksdb_status_ptr_get_error(status, ref error);
-        if (error != 0) backend._backgroundError = backend.ToException(error);
+        if (error == 0) return;
+        if (reason != CompactionReason)
+        {
+            backend._backgroundError = backend.ToException(error);
+            return;
+        }
+        // A failed compaction has changed nothing, so writes go on.
+        backend._compactionError = backend.ToException(error);
+        rocksdb_reset_status(status);
     }
 
     private byte[]? Get(nint options, Table table, byte[] key)
@@ -216,15 +218,15 @@ internal sealed unsafe class RocksDbBackend : IBackend
         if (error != 0) throw ToException(error);
     }
 
-    // The C API reports a status only as text. A failed pread is a bad sector.
+    // The C API reports a status only as text. While it opens a store, RocksDB calls some I/O errors corruption.
     private StoreException ToException(nint error)
     {
         var status = Marshal.PtrToStringUTF8(error)!.ReplaceLineEndings(" ");
         rocksdb_free(error);
-        return status.StartsWith("Corruption", StringComparison.Ordinal)
-            || status.Contains("While pread", StringComparison.Ordinal)
-            ? StoreErrors.Damaged(_folder, status)
-            : StoreErrors.DiskFailed(_folder, status);
+        var isDamage = status.Contains("IO error", StringComparison.Ordinal)
+            ? status.Contains("No such file or directory: While open a file for random read", StringComparison.Ordinal)
+            : status.StartsWith("Corruption", StringComparison.Ordinal);
+        return isDamage ? StoreErrors.Damaged(_folder, status) : StoreErrors.DiskFailed(_folder, status);
     }
 
     private sealed class PointInTime : IRowReader

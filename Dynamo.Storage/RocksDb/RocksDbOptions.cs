@@ -5,8 +5,12 @@ namespace Dynamo.Storage.RocksDb;
 /// <summary>RocksDB's tuning, as option strings. No option deletes data: only the cluster's rules may.</summary>
 internal static class RocksDbOptions
 {
-    public static string OfDatabase(MemoryBudget memory) => string.Join(
+    public static string OfDatabase(MemoryBudget memory, OpenMode mode) => string.Join(
         ';',
+        mode == OpenMode.Salvage
+            ? "wal_recovery_mode=kSkipAnyCorruptedRecords;paranoid_checks=false"
+            // Each log describes its predecessor, so the replay stops at a hole, and last-commit shows the loss.
+            : "track_and_verify_wals=true",
         "create_if_missing=true",
         "create_missing_column_families=true",
         $"max_background_jobs={Math.Clamp(Environment.ProcessorCount, 2, 8)}",
@@ -44,7 +48,11 @@ internal static class RocksDbOptions
             $"write_buffer_size={bufferBytes}",
             // Level 0 is merged into the whole base level, which must therefore be about as small.
             $"max_bytes_for_level_base={4 * bufferBytes}",
-            $"target_file_size_base={Math.Max(bufferBytes, 8 << 20)}",
+            $"target_file_size_base={Math.Min(Math.Max(bufferBytes, 8 << 20), memory.TableFileBytes)}",
+            $"max_compaction_bytes={12 * memory.TableFileBytes}",
+            // Writes slow down for compactions but never stop: a stopped writer could not react to a failing one.
+            "level0_stop_writes_trigger=100000",
+            "hard_pending_compaction_bytes_limit=0",
             // More files at a time mean fewer rewrites. Bloom filters keep point reads from paying for them.
             $"level0_file_num_compaction_trigger={(table is Table.Records or Table.Summaries or Table.Names ? 8 : 4)}",
             $"compression={(hasValues ? "kLZ4Compression" : "kNoCompression")}",

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Dynamo.Core.Storage;
 using Dynamo.Storage.Backend;
 using SQLitePCL;
@@ -12,6 +13,8 @@ internal sealed class Connection : IDisposable
 
     // SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE
     private const int NoCheckpointOnClose = 1006;
+    private const int EIO = 5;
+    private const int ENXIO = 6;
     private readonly string _file;
     private readonly List<Statement> _statements = [];
 
@@ -66,8 +69,14 @@ internal sealed class Connection : IDisposable
     public void Check(int code)
     {
         if (code is raw.SQLITE_OK or raw.SQLITE_ROW or raw.SQLITE_DONE) return;
+        // SQLite reports a read that fails with one of these errors as corruption. Only errno tells the two apart.
+        if (!OperatingSystem.IsWindows() && Marshal.GetLastSystemError() is (EIO or ENXIO) and var errno)
+        {
+            Marshal.SetLastSystemError(0);
+            throw StoreErrors.DiskFailed(_file, Marshal.GetPInvokeErrorMessage(errno));
+        }
         var (message, cause) = (raw.sqlite3_errmsg(Handle).utf8_to_string(), raw.sqlite3_extended_errcode(Handle));
-        throw (code & 0xff) is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB || cause == raw.SQLITE_IOERR_READ
+        throw (code & 0xff) is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB
             ? StoreErrors.Damaged(_file, message)
             : StoreErrors.DiskFailed(_file, $"{message}, SQLite error {cause}");
     }

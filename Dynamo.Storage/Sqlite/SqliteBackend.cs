@@ -35,6 +35,8 @@ internal sealed class SqliteBackend : IBackend
             """);
     }
 
+    public (long NeededBytes, long TemporaryBytes) WorkSpace => (3 * CheckpointBytes, 0);
+
     public byte[]? Get(Table table, byte[] key)
     {
         byte[]? value = null;

@@ -21,7 +21,9 @@ internal sealed class Compactor(IBackend backend, GroupCommit writer, Action<str
     public void CompactIfDue()
     {
         var state = writer.State;
-        var threshold = Math.Max(MinFreedBytes, (state.Figures.Bytes + state.Figures.HintBytes) / 2);
+        var live = state.Figures.Bytes + state.Figures.HintBytes;
+        // On a full disk, any space is worth the work.
+        var threshold = backend.Space.Room >= DiskRoom.Full ? 1 + (live / 50) : Math.Max(MinFreedBytes, live / 2);
         lock (_lock)
         {
             _attempted = Math.Min(_attempted, state.FreedBytes);

@@ -19,6 +19,7 @@ internal sealed class GroupCommit
     private readonly RecordCache? _cache;
     private readonly StoreOptions _options;
     private readonly Transaction _transaction;
+    private readonly Repairer _repairer;
     private readonly CommitMetrics? _metrics;
     private volatile StoreState _state;
     private volatile StoreException? _failure;
@@ -34,6 +35,8 @@ internal sealed class GroupCommit
         _transaction = new Transaction(backend, cache, options);
         _state = StoreState.Read(backend) ?? new StoreState(options.Owner);
         Queue = new CommitQueue(options);
+        _repairer = new Repairer(backend, Queue, options.Log);
+        if (options.IsCopy || _state.MayLackTail) OpenGap();
         _metrics = options.IsDurable ? new CommitMetrics(Queue) : null;
         Resume(keepsId: _state.IsClean && !options.IsCopy);
     }
@@ -52,6 +55,7 @@ internal sealed class GroupCommit
     /// <returns>False: no job waits.</returns>
     public bool Prepare()
     {
+        if (_failure is null) _repairer.Advance();
         (_jobs, _prepared) = (Queue.Take(), null);
         if (_jobs.Count == 0) return false;
         _began = Stopwatch.GetTimestamp();
@@ -98,7 +102,7 @@ internal sealed class GroupCommit
     /// <summary>Finishes the waiting jobs and records the clean shutdown.</summary>
     public void Close()
     {
-        Queue.Refuse(new StoreException("the store is closed"));
+        Queue.Refuse(new StoreException("the store is closed") { IsOfDisk = true });
         Drain();
         _metrics?.Dispose();
         try
@@ -141,6 +145,9 @@ internal sealed class GroupCommit
 
     private void Write(Committed commit)
     {
+        // A gap shows before the records in it go.
+        if (_transaction.State.Gaps.Generation > _state.Gaps.Generation)
+            _state = _state with { Gaps = _transaction.State.Gaps };
         try
         {
             _backend.Write(_transaction.Batch, _options.SyncsCommits);
@@ -167,12 +174,14 @@ internal sealed class GroupCommit
     {
         try
         {
-            _backend.Recover();
+            _backend.Recover(OpenGap);
             Adopt(StoreState.Read(_backend) ?? new StoreState(_options.Owner));
-            Save(_state with { Id = keepsId ? _state.Id : _options.NewId(), IsClean = false });
+            var id = keepsId ? _state.Id : _options.NewId();
+            Save(_state with { Id = id, IsClean = false, IsUnsynced = _options.IsDurable && !_options.SyncsCommits });
         }
         catch (StoreException e)
         {
+            _cache?.Clear();
             Fail(e);
             return;
         }
@@ -190,12 +199,17 @@ internal sealed class GroupCommit
             _options.Log($"the disk has lost the last {known - stored.Commits} commits; the node's peers refill them");
             // Commit numbers tell the age of tombstones, so they must not go back.
             stored.Commits = known + 2;
+            OpenGap();
         }
+        if (_state.Gaps.Generation > stored.Gaps.Generation) stored.Gaps = _state.Gaps;
         _state = stored;
         if (stored.Commits == known) return;
         var isRevived = stored.Commits == known + 1 && _inDoubt?.Number == stored.Commits;
         _observer?.Invoke(isRevived ? _inDoubt! : new Committed(stored.Commits, []) { IsReset = true });
     }
+
+    // In memory. Resume saves the gap before the store takes a write, and until then its cause is still on disk.
+    private void OpenGap() => _state = _state with { Gaps = _state.Gaps.OpenAll() };
 
     private void Save(StoreState state)
     {

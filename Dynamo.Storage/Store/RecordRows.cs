@@ -82,7 +82,8 @@ internal static class RecordRows
         return damage is null || page.Count > 0 ? page : Skip<KeySummary>(damage, first, last, after);
     }
 
-    private static StoreException? ScanToDamage(
+    /// <returns>The damage that ended the scan, or null.</returns>
+    public static StoreException? ScanToDamage(
         IRowReader rows, Table table, (byte[] From, byte[] To) range, RowVisitor visit)
     {
         try
@@ -111,7 +112,7 @@ internal static class RecordRows
     private static StoreException Unreadable(StorageKey key, Exception cause) =>
         new($"the record of the key {key} cannot be read: {cause.Message}", cause)
         {
-            Damaged = key,
+            Damaged = cause is StoreException { IsOfDisk: true } ? null : key,
             IsOfDisk = cause is StoreException { IsOfDisk: true },
         };
 }

@@ -20,6 +20,9 @@ internal sealed record StoreOptions(string Engine, StoreOwner Owner, Func<StoreI
     /// <summary>Writes that would exceed either limit while they wait are refused.</summary>
     public (int Writes, long Bytes) MaxQueue { get; init; } = (int.MaxValue, long.MaxValue);
 
+    /// <summary>The setting dynamo.storage.reserve; null: auto.</summary>
+    public long? ReserveBytes { get; init; }
+
     /// <summary>The size of the record cache; 0: no cache.</summary>
     public int CacheBytes { get; init; }
 

@@ -40,6 +40,12 @@ internal sealed record StoreState(StoreOwner Owner)
     /// <summary>In a row of its own, which 0.5.0 neither writes nor reads.</summary>
     public StoreGaps Gaps { get; set; } = StoreGaps.OfNewStore;
 
+    /// <summary>The store last ran without a sync per commit. In a row of its own too.</summary>
+    public bool IsUnsynced { get; set; }
+
+    /// <summary>For a state that was read at the start: a crash may have cost acknowledged commits.</summary>
+    public bool MayLackTail => IsUnsynced && !IsClean;
+
     /// <returns>Null: the store is new.</returns>
     public static StoreState? Read(IRowReader rows)
     {
@@ -55,6 +61,7 @@ internal sealed record StoreState(StoreOwner Owner)
             Tombstones = from.Count(),
             FreedBytes = from.Count(),
             CompactedBytes = from.Count(),
+            IsUnsynced = rows.Get(Table.Meta, RowKeys.Unsynced) is [1],
             Gaps = rows.Get(Table.Meta, RowKeys.Gaps) is { } gaps ? StoreGaps.Read(new ByteReader(gaps)) : StoreGaps.None,
         };
         while (!from.AtEnd) state.Hints = state.Hints.Add(new NodeId(from.Text()), from.Count());
@@ -69,6 +76,11 @@ internal sealed record StoreState(StoreOwner Owner)
         {
             Gaps.Write(to);
             batch.Put(Table.Meta, RowKeys.Gaps);
+        }
+        if (IsUnsynced != stored?.IsUnsynced)
+        {
+            to.Bool(IsUnsynced);
+            batch.Put(Table.Meta, RowKeys.Unsynced);
         }
         to.Text(Owner.Cluster);
         to.Text(Owner.Node);

@@ -11,7 +11,7 @@ namespace Dynamo.Storage.Store;
 /// Turns mutations into one atomic batch: the records, and every index and counter that follows from them. Writes
 /// nothing itself. Reused for each commit by one thread at a time.
 /// </summary>
-internal sealed class Transaction(IRowReader rows, RecordCache? cache, StoreOptions options)
+internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOptions options)
 {
     private readonly Dictionary<RecordKey, (Record Before, Record After)> _records = [];
     private readonly Dictionary<string, (long Keys, long Bytes)> _buckets = [];
@@ -44,7 +44,10 @@ internal sealed class Transaction(IRowReader rows, RecordCache? cache, StoreOpti
         if (record.After.IsBehind(mutation.Seen, State.Id, State.Sequence)) State.Id = options.NewId();
         if (_minting?.Store != State.Id) _minting = new MintingStore(State.Id, () => ++State.Sequence);
         var applied = mutation.Apply(record.After, _minting);
-        if (applied.IsChange) _records[key] = (record.Before, applied.After);
+        if (!applied.IsChange) return applied;
+        if (rows.Space is var space && !space.Room.Admits(mutation, record.After.Versions, applied.Versions))
+            throw new StoreException(space.Reason!) { IsOfDisk = true, IsFull = true };
+        _records[key] = (record.Before, applied.After);
         return applied;
     }
 
@@ -53,6 +56,25 @@ internal sealed class Transaction(IRowReader rows, RecordCache? cache, StoreOpti
     {
         State.Sequence = Math.Max(State.Sequence, record.TenureStart);
         Stage(key, Record.None, record);
+    }
+
+    public void PutName(StorageKey key)
+    {
+        Batch.Values.Fixed64(key.Token.Value);
+        Batch.Put(Table.Names, RowKeys.Name(RowKeys.SliceOf(key.Token), key.Encoded));
+    }
+
+    public void PutSummary(byte[] rowKey, SummaryRow summary)
+    {
+        summary.Write(Batch.Values);
+        Batch.Put(Table.Summaries, rowKey);
+    }
+
+    /// <summary>Removes a record that cannot be read from all indexes and counters.</summary>
+    public void Unindex(StorageKey key, SummaryRow summary)
+    {
+        Index(key, summary, after: default, row: default);
+        Batch.Delete(Table.Summaries, RowKeys.Of(new RecordKey(key)));
     }
 
     public void SetNamedValue(string name, byte[] value)
@@ -127,26 +149,15 @@ internal sealed class Transaction(IRowReader rows, RecordCache? cache, StoreOpti
 
         // Only the stored summary knows the commit under which a tombstone is queued.
         Index(key.Key, old.DeletedAt == 0 ? old : rows.GetSummary(key.Key), now, row);
-        if (now.Exists)
-        {
-            now.Write(Batch.Values);
-            Batch.Put(Table.Summaries, rowKey);
-        }
-        else
-        {
-            Batch.Delete(Table.Summaries, rowKey);
-        }
+        if (now.Exists) PutSummary(rowKey, now);
+        else Batch.Delete(Table.Summaries, rowKey);
     }
 
     private void Index(StorageKey key, SummaryRow before, SummaryRow after, Range row)
     {
         var (keys, bytes) = Growth(before, after);
         if (keys < 0) Batch.Delete(Table.Names, RowKeys.Name(RowKeys.SliceOf(key.Token), key.Encoded));
-        if (keys > 0)
-        {
-            Batch.Values.Fixed64(key.Token.Value);
-            Batch.Put(Table.Names, RowKeys.Name(RowKeys.SliceOf(key.Token), key.Encoded));
-        }
+        if (keys > 0) PutName(key);
         Requeue(DueKind.Expiry, key, before.ExpiresMs, after.ExpiresMs);
         Requeue(DueKind.Tombstone, key, before.DeletedAt, after.DeletedAt);
         if (before.Digest != after.Digest) _changes.Add(RecordChange.Of(key, before.Digest ^ after.Digest));

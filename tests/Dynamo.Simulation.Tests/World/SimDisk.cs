@@ -100,7 +100,7 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
 
     IRowReader IBackend.Snapshot() => _rows.Snapshot();
 
-    void IBackend.Recover()
+    void IBackend.Recover(Action mayLackWrites)
     {
         if (IsFull) throw Full();
         ReplayLog();

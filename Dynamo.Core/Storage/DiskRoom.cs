@@ -1,0 +1,47 @@
+using Dynamo.Core.Versioning;
+
+namespace Dynamo.Core.Storage;
+
+/// <summary>A store's free disk space, against the reserve that it keeps for deletes and compactions.</summary>
+public enum DiskRoom
+{
+    Enough,
+
+    /// <summary>The operator is warned.</summary>
+    Low,
+
+    /// <summary>Clients' values are refused. Repairs are taken, because a handoff waits for equal replicas.</summary>
+    Full,
+
+    /// <summary>A quarter of the reserve is used. All new values are refused.</summary>
+    DeletesOnly,
+
+    /// <summary>Two thirds are used. Deletes of values that are smaller than a tombstone are refused too.</summary>
+    Exhausted,
+}
+
+/// <summary>Decides which writes a store takes as its disk fills.</summary>
+public static class DiskRoomRules
+{
+    // A tombstone's entries in the indexes and the journal.
+    private const int TombstoneBytes = 64;
+
+    /// <summary>A full store stays full until an eighth more than the reserve is free.</summary>
+    public static DiskRoom Next(this DiskRoom room, long freeBytes, long reserveBytes, long storeBytes) =>
+        freeBytes < reserveBytes / 3 ? DiskRoom.Exhausted
+        : freeBytes < reserveBytes / 4 * 3 ? DiskRoom.DeletesOnly
+        : freeBytes < reserveBytes + (room >= DiskRoom.Full ? reserveBytes / 8 : 0) ? DiskRoom.Full
+        : freeBytes < reserveBytes + (storeBytes / 4) ? DiskRoom.Low
+        : DiskRoom.Enough;
+
+    public static bool Admits(this DiskRoom room, Mutation mutation, VersionSet before, VersionSet after)
+    {
+        if (room < DiskRoom.Full || after.IsEmpty) return true;
+        foreach (var sibling in after.Siblings)
+        {
+            if (!sibling.IsTombstone && !before.Has(sibling.Dot))
+                return room == DiskRoom.Full && mutation is MergeIn { Key.HintFor: null };
+        }
+        return room < DiskRoom.Exhausted || before.IsDeleted || before.ValueBytes - after.ValueBytes >= TombstoneBytes;
+    }
+}

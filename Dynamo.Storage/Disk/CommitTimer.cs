@@ -1,0 +1,35 @@
+namespace Dynamo.Storage.Disk;
+
+/// <summary>Tells a slow disk from the duration of its commits. Times are monotonic milliseconds.</summary>
+internal sealed class CommitTimer
+{
+    private const long SlowMs = 1000;
+    private const long StuckMs = 3000;
+    private const long MemoryMs = 60_000;
+
+    private readonly Lock _lock = new();
+    private long? _beganMs;
+    private long _endedMs;
+    private (long Previous, long Last) _durationsMs;
+
+    public void Begin(long nowMs)
+    {
+        lock (_lock) _beganMs = nowMs;
+    }
+
+    public void End(long nowMs)
+    {
+        lock (_lock) (_durationsMs, _beganMs, _endedMs) = ((_durationsMs.Last, nowMs - _beganMs ?? 0), null, nowMs);
+    }
+
+    /// <returns>The duration, if the running commit is stuck or the last two were slow; otherwise null.</returns>
+    public long? SlowCommitMs(long nowMs)
+    {
+        lock (_lock)
+        {
+            var (runningMs, (previousMs, lastMs)) = (nowMs - _beganMs ?? 0, _durationsMs);
+            var wereSlow = Math.Min(previousMs, lastMs) >= SlowMs && nowMs - _endedMs < MemoryMs;
+            return wereSlow || runningMs >= StuckMs ? Math.Max(runningMs, lastMs) : null;
+        }
+    }
+}

@@ -1,0 +1,123 @@
+using System.Runtime.InteropServices;
+using Dynamo.Core.Storage;
+using Dynamo.Storage.Backend;
+using static Dynamo.Storage.RocksDb.Native;
+
+namespace Dynamo.Storage.RocksDb;
+
+// Table files: their compaction, the space that it needs, and the removal of a damaged file.
+internal sealed unsafe partial class RocksDbBackend
+{
+    private const byte ForceBottommostLevel = 3;
+
+    private volatile StoreException? _compactionError;
+    private StoreException? _takenError;
+    private volatile CompactionMode _mode;
+    private volatile bool _isInterrupted;
+
+    public (long NeededBytes, long TemporaryBytes) WorkSpace
+    {
+        get
+        {
+            var files = LiveFiles();
+            // Keys are random, so level 0 is merged with the whole of the next level.
+            var merge = files.Where(file => file.Table == Table.Records).GroupBy(file => file.Level)
+                .OrderBy(level => level.Key).Take(2).ToArray() is [{ Key: 0 }, ..] levels
+                ? levels.Sum(level => level.Sum(file => file.Bytes))
+                : 0;
+            var live = files.Select(file => file.Name).ToHashSet();
+            var outputs = new DirectoryInfo(_folder).GetFiles("*.sst").Where(f => !live.Contains(f.Name) && f.Exists);
+            return (Math.Max(_memory.ReserveBytes, merge / 3 * 4), outputs.Sum(file => file.Length));
+        }
+    }
+
+    public void Compact()
+    {
+        var (options, before) = (rocksdb_compactoptions_create(), _compactionError);
+        rocksdb_compactoptions_set_bottommost_level_compaction(options, ForceBottommostLevel);
+        rocksdb_compactoptions_set_allow_write_stall(options, 1);
+        foreach (var family in _families) rocksdb_compact_range_cf_opt(_db, family, options, 0, 0, 0, 0);
+        rocksdb_compactoptions_destroy(options);
+        if ((_backgroundError ?? _compactionError) is { } error && error != before) throw error;
+        if (_isInterrupted) throw new StoreException("the store was closed") { IsOfDisk = true };
+        if (_mode == CompactionMode.None) throw new StoreException("the store is being repaired") { IsOfDisk = true };
+    }
+
+    public void Interrupt()
+    {
+        _isInterrupted = true;
+        rocksdb_disable_manual_compaction(_db);
+    }
+
+    public StoreException? TakeCompactionError() =>
+        _compactionError is var last && last != _takenError ? _takenError = last : null;
+
+    public void SetCompactions(CompactionMode mode)
+    {
+        if (mode == _mode) return;
+        if (_mode == CompactionMode.None) rocksdb_resume_all_compactions(_db);
+        _mode = mode;
+        foreach (var family in _families)
+        {
+            nint error = 0;
+            var isOff = mode == CompactionMode.Automatic ? "false" : "true";
+            rocksdb_set_options_cf(_db, family, 1, ["disable_auto_compactions"], [isOff], ref error);
+            // The option applies even if the OPTIONS file, which the store never reads, cannot be written.
+            rocksdb_free(error);
+        }
+        if (mode == CompactionMode.None) rocksdb_abort_all_compactions(_db);
+    }
+
+    // Only the text of a status names the file. A file of level 0 spans all keys, and RocksDB cannot drop it.
+    public DamagedRange? Locate(StoreException damage)
+    {
+        var files = LiveFiles();
+        var damaged = files.Find(file => damage.Message.Contains($"/{file.Name}", StringComparison.Ordinal));
+        if (damaged is not { Level: > 0 }) return null;
+        var beneath = files.Where(file => file.Table == damaged.Table && file.Level >= damaged.Level
+            && file.First.SequenceCompareTo(damaged.Last) <= 0 && file.Last.SequenceCompareTo(damaged.First) >= 0);
+        return new DamagedRange(damaged.Name, damaged.Table, damaged.First, damaged.Last, beneath.Sum(f => f.Bytes));
+    }
+
+    // With compactions off, the rewritten rows are in memory or in level 0, where no file is dropped.
+    public void EndRewrite(DamagedRange range, StoreException? failure)
+    {
+        if (failure is not null) return;
+        Flush(range.Table);
+        nint error = 0;
+        rocksdb_delete_file_in_range_cf(
+            _db, _families[(int)range.Table], range.First, range.First.Length, range.Last, range.Last.Length, ref error);
+        Check(error);
+        if (LiveFiles().Exists(file => file.Name == range.File))
+            throw StoreErrors.Damaged(_folder, $"{range.File} cannot be dropped");
+    }
+
+    private void Flush(Table table)
+    {
+        nint error = 0;
+        var options = rocksdb_flushoptions_create();
+        rocksdb_flushoptions_set_allow_write_stall(options, 1);
+        rocksdb_flush_cf(_db, options, _families[(int)table], ref error);
+        rocksdb_flushoptions_destroy(options);
+        Check(error);
+    }
+
+    private List<TableFile> LiveFiles()
+    {
+        var (list, files) = (rocksdb_livefiles(_db), new List<TableFile>());
+        for (var i = 0; i < rocksdb_livefiles_count(list); i++)
+        {
+            files.Add(new TableFile(
+                Path.GetFileName(Marshal.PtrToStringUTF8(rocksdb_livefiles_name(list, i))!),
+                (Table)Array.IndexOf(FamilyNames, Marshal.PtrToStringUTF8(rocksdb_livefiles_column_family_name(list, i))),
+                rocksdb_livefiles_level(list, i),
+                rocksdb_livefiles_size(list, i),
+                new ReadOnlySpan<byte>(rocksdb_livefiles_smallestkey(list, i, out var length), (int)length).ToArray(),
+                new ReadOnlySpan<byte>(rocksdb_livefiles_largestkey(list, i, out length), (int)length).ToArray()));
+        }
+        rocksdb_livefiles_destroy(list);
+        return files;
+    }
+
+    private sealed record TableFile(string Name, Table Table, int Level, long Bytes, byte[] First, byte[] Last);
+}

@@ -1,0 +1,121 @@
+using System.Buffers.Binary;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Wire;
+using Dynamo.Storage.Backend;
+
+namespace Dynamo.Storage.Store;
+
+/// <summary>
+/// Writes a damaged key range again, a page per commit, so that the back end can drop the damaged file without
+/// uncovering older rows. Indexes are derived again; only records that cannot be read are lost.
+/// </summary>
+internal sealed class RangeRewrite(IRowReader rows, DamagedRange range, Action<string> log)
+{
+    private const int PageRows = 1000;
+    private const int MaxLoggedKeys = 100;
+
+    // The name index is sorted by token only from slice to slice.
+    private readonly ulong _stepMask = range.Table == Table.Names ? (1UL << RowKeys.SliceShift) - 1 : 0;
+    private ulong _next = TokenIn(range.Table, range.First);
+
+    public DamagedRange Range => range;
+
+    public bool IsDone { get; private set; }
+
+    public long LostRecords { get; private set; }
+
+    public static bool Supports(Table table) => table is Table.Records or Table.Summaries or Table.Names;
+
+    /// <summary>Stages the next page. The rewrite must be abandoned if the transaction fails.</summary>
+    public void Step(Transaction open)
+    {
+        var (first, end) = (new Token(_next), new Token(TokenIn(range.Table, range.Last) | _stepMask));
+        var page = ReadPage(first, end, open.State.Commits, out var last);
+        var (from, to) = range.Table == Table.Names
+            ? (RowKeys.Name(RowKeys.SliceOf(first), []), RowKeys.Name(RowKeys.SliceOf(last) + 1, []))
+            : RowKeys.Range(null, first, last, null);
+        open.Batch.DeleteRange(range.Table, from, to);
+        if (range.Table == Table.Records) CopyRecords(open, page, from, to);
+        else if (range.Table == Table.Names) page.ForEach(row => open.PutName(row.Key));
+        else page.ForEach(row => open.PutSummary(RowKeys.Of(new RecordKey(row.Key)), WithDeletion(row.Key, row.Summary)));
+        (_next, IsDone) = (last.Value + 1, last == end);
+    }
+
+    // The last key of a file may be the exclusive end of a deleted range, one slice beyond the ring.
+    private static ulong TokenIn(Table table, byte[] key) => table == Table.Names
+        ? (ulong)Math.Min(BinaryPrimitives.ReadUInt16BigEndian(key), RowKeys.SliceOf(KeyRange.All.Last)) << RowKeys.SliceShift
+        : BinaryPrimitives.ReadUInt64BigEndian(key);
+
+    // From a table other than the damaged one.
+    private List<(StorageKey Key, SummaryRow Summary)> ReadPage(Token first, Token end, long commit, out Token last)
+    {
+        var (page, bytes, upTo) = (new List<(StorageKey, SummaryRow)>(), 0L, end.Value);
+        var (from, to) = RowKeys.Range(null, first, end, null);
+        var source = range.Table == Table.Summaries ? Table.Records : Table.Summaries;
+        rows.Scan(source, from, to, (row, value) =>
+        {
+            var key = RowKeys.KeyIn(row);
+            if (key.Token.Value > upTo) return false;
+            var summary = source == Table.Summaries
+                ? SummaryRow.Read(value)
+                : SummaryRow.Of(key, RecordRows.Decode(key, ByteReader.OfLent(value)), commit);
+            page.Add((key, summary));
+            if (page.Count >= PageRows || (bytes += summary.Bytes) >= PageRoom.MaxBytes) upTo = key.Token.Value | _stepMask;
+            return true;
+        });
+        last = new Token(upTo);
+        return page;
+    }
+
+    private void CopyRecords(Transaction open, List<(StorageKey Key, SummaryRow Summary)> page, byte[] from, byte[] to)
+    {
+        var (copied, lost) = (new HashSet<StorageKey>(), new List<Token>());
+        // A damaged block fails every scan across its key range, but only the point reads of the keys inside it.
+        if (RecordRows.ScanToDamage(rows, Table.Records, (from, to), Copy) is null) return;
+        foreach (var (key, summary) in page.Where(row => !copied.Contains(row.Key)))
+        {
+            var row = RowKeys.Of(new RecordKey(key));
+            if (TryGet(Table.Records, row) is { } value && Copy(row, value)) continue;
+            if (++LostRecords <= MaxLoggedKeys) log($"dropped: the record of the key {key} cannot be read");
+            open.Unindex(key, summary);
+            lost.Add(key.Token);
+        }
+        if (lost.Count > 0) open.State.Gaps = open.State.Gaps.Open(lost[0], lost[^1]);
+
+        bool Copy(ReadOnlySpan<byte> row, ReadOnlySpan<byte> value)
+        {
+            open.Batch.Values.Append(value);
+            open.Batch.Put(Table.Records, row.ToArray());
+            return copied.Add(RowKeys.KeyIn(row));
+        }
+    }
+
+    // A record does not tell the commit under which its tombstone is queued.
+    private SummaryRow WithDeletion(StorageKey key, SummaryRow derived)
+    {
+        if (derived.DeletedAt == 0) return derived;
+        var row = RowKeys.Of(new RecordKey(key));
+        if (TryGet(Table.Summaries, row) is { } stored) return SummaryRow.Read(stored);
+        var from = RowKeys.Due(DueKind.Tombstone, 0);
+        rows.Scan(Table.Due, from, RowKeys.Due(DueKind.Tombstone, long.MaxValue), (due, _) =>
+        {
+            if (!due[from.Length..].SequenceEqual(row)) return true;
+            derived = derived with { DeletedAt = RowKeys.NumberIn(due) };
+            return false;
+        });
+        return derived;
+    }
+
+    private byte[]? TryGet(Table table, byte[] row)
+    {
+        try
+        {
+            return rows.Get(table, row);
+        }
+        catch (StoreException e) when (!e.IsOfDisk)
+        {
+            return null;
+        }
+    }
+}
