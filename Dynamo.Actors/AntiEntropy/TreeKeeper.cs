@@ -56,7 +56,7 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
                 engine.ReplayCommits(checkpoint.Commit, _lastCommit, Apply);
             }
         }
-        catch (Exception e) when (e is MalformedBytesException or StoreException { IsOfDisk: false })
+        catch (Exception e) when (e is MalformedBytesException or StoreException)
         {
             log.Warning("the hash trees are rebuilt, because their checkpoint cannot be read: {0}", e.Message);
             _forests = _forests.Emptied();

@@ -134,7 +134,7 @@ internal sealed class Replicas
         });
     }
 
-    private void SendMints(PeerQueue<QueuedMint> queue, ImmutableArray<QueuedMint> batch, IActorRef store)
+    private void SendMints(PeerQueue<QueuedMint>? queue, ImmutableArray<QueuedMint> batch, IActorRef store)
     {
         var request = new MintBatch(ImmutableArray.CreateRange(batch, mint => mint.Item), _asks.Owner);
         _minting.Add(request, batch);
@@ -142,9 +142,14 @@ internal sealed class Replicas
         _asks.Await(request, store.Ask<Minted>(request, _node.Settings.Request.Timeout), (response, failure) =>
         {
             _minting.Remove(request);
-            queue.Complete(batch.Length);
+            queue?.Complete(batch.Length);
+            // A batch fails as one, but a full store still takes deletes.
+            var retriesDeletes = failure is StoreException { IsFull: true } && batch.Length > 1;
             for (var i = 0; i < batch.Length; i++)
-                batch[i].OnCommitted(response?.Applied[i], response?.Synced == true, failure);
+            {
+                if (retriesDeletes && batch[i].Item.Mint.Write.IsTombstone) SendMints(null, [batch[i]], store);
+                else batch[i].OnCommitted(response?.Applied[i], response?.Synced == true, failure);
+            }
         });
     }
 

@@ -225,6 +225,12 @@ public sealed class NodeActor : UntypedActor, IWithTimers
 
     private Directive OnFailed(IActorRef actor, Exception cause)
     {
+        // The store reports an outage of its disk, and recovers from it. Ending the node would not help.
+        if (cause is StoreException { IsOfDisk: true })
+        {
+            Brief(actor);
+            return Directive.Restart;
+        }
         if (_failures.Judge(actor, cause, Context.System.Scheduler.MonotonicClock) is { } words)
         {
             Fail(words, cause);
@@ -315,7 +321,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         return new NodeStatus(
             _self.Id, ProductVersion.Text, Environment.ProcessId, (long)uptime.TotalMilliseconds, _engine.Name,
             _last is { View: { IsInDoubt: false } view } ? view.Ring.Epoch : 0, _last?.View.State.Members.Count ?? 0, _last?.StateHash ?? 0, [.. _last?.View.Unreachable.Order() ?? Enumerable.Empty<Core.Ring.NodeId>()],
-            figures.Keys, figures.Bytes, figures.Hints, pace.Share, pace.P99Ms, _isDraining, _clock.LeadMs, _clock.IsOff, _engine.Failure ?? "")
+            figures.Keys, figures.Bytes, figures.Hints, pace.Share, pace.P99Ms, _isDraining, _clock.LeadMs, _clock.IsOff, _engine.Failure ?? _engine.Space.Refusal ?? "")
         {
             Warnings = [.. warnings.OfType<string>()],
             Requests = _requests.Now,

@@ -20,6 +20,10 @@ internal sealed class NodeGauges : IDisposable
         Show("dynamo.store.tombstones", "{key}", "Deleted keys that wait to be reaped.", () => engine.Tombstones);
         Show("dynamo.store.disk_used", "By", "Size of the store's files.", () => engine.Disk.UsedBytes);
         Show("dynamo.store.disk_free", "By", "Free space on the store's disk.", () => engine.Disk.FreeBytes);
+        Show("dynamo.store.disk_reserve", "By", "Free space below which new values are refused.", () => engine.Space.ReserveBytes);
+        Show("dynamo.store.disk_slow", "{store}", "1 while commits take over a second.", () => engine.Disk.IsSlow ? 1 : 0);
+        _meter.CreateObservableCounter(
+            "dynamo.store.io_errors", () => engine.Disk.IoErrors, "{error}", "Reads, commits and compactions that the disk failed.");
         Show("dynamo.store.compaction_debt", "By", "Bytes left to compact.", () => engine.Disk.CompactionDebtBytes);
         Show("dynamo.store.stalled", "{store}", "1 while writes wait for compaction.", () => engine.Disk.IsStalled ? 1 : 0);
         Show("dynamo.hints.held", "{hint}", "Hints stored for other nodes.", () => engine.Figures.Hints);

@@ -265,7 +265,10 @@ public sealed partial record DynamoSettings(
             storage.Size("commit-bytes", 1, 1 << 30),
             storage.Size("recent-bytes", 1, 1 << 30),
             storage.Number("queue-writes", 1, 10_000_000),
-            storage.LongSize("queue-bytes", 1, 1L << 40)));
+            storage.LongSize("queue-bytes", 1, 1L << 40)))
+    {
+        ReserveBytes = storage.Text("reserve") == "auto" ? null : storage.LongSize("reserve", 0, 1L << 50),
+    };
 
     private static int ReadCoordinators(SettingsReader request) => request.Text("coordinators") == "auto"
         ? Math.Clamp(Environment.ProcessorCount / 4, 1, 8) : request.Number("coordinators", 1, 64);

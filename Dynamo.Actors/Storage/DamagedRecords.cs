@@ -62,9 +62,10 @@ internal sealed class DamagedRecords(IActorRef node)
         {
             return read(engine, key);
         }
-        catch (StoreException e) when (e.Damaged is not null)
+        catch (StoreException e) when (e.Damaged is not null || e.IsOfDisk)
         {
-            Tell(e);
+            // The store reports I/O errors itself.
+            if (e.Damaged is not null) Tell(e);
             return default;
         }
     }

@@ -49,6 +49,7 @@ internal sealed class StorageReplica : UntypedActor
             case ExplainRequest asked: _scanner.Forward(new ExplainHere(asked.Key, _repairs.LastOf(asked.Key, Context.System.Scheduler.MonotonicClock))); break;
             case ViewChanged changed: _removed.Use(changed.View.State); break;
             case WriteBatch writes when _removed.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
+            case WriteBatch writes when _engine.Space.Room >= DiskRoom.Full: WriteOnFullDisk(writes); break;
             case WriteBatch writes:
                 Note(writes);
                 Write(StoreBatches.Merges(writes), applied => StoreBatches.Outcomes(_engine, writes, applied), _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, _self));
@@ -70,6 +71,27 @@ internal sealed class StorageReplica : UntypedActor
         StoreBatches.Mints(mints), applied => new Minted(applied, _engine.IsSynced), e => new Status.Failure(e),
         BatchSpans.Begin(mints, _self),
         mints.Notify is { } actor ? applied => actor.Tell(new DotsAssigned(mints, applied), ActorRefs.NoSender) : null);
+
+    // Item by item, so that refused values do not fail the deletes in their batch.
+    private void WriteOnFullDisk(WriteBatch writes)
+    {
+        var takesRepairs = _engine.Space.Room == DiskRoom.Full;
+        var places = Enumerable.Range(0, writes.Count).Where(i => IsTaken(writes.Items[i])).ToArray();
+        var taken = new WriteBatch([.. places.Select(i => writes.Items[i])]);
+        var refused = StoreBatches.All(writes.Count, WriteOutcome.Refused);
+        Note(taken);
+        if (places.Length == 0) Sender.Tell(refused);
+        else Write(StoreBatches.Merges(taken), applied => Spread(StoreBatches.Outcomes(_engine, taken, applied)), _ => refused);
+
+        bool IsTaken(WriteItem item) => item.Set.IsDeleted || (takesRepairs && item.Cause != WriteCause.Put);
+
+        WriteAnswers Spread(WriteAnswers stored)
+        {
+            var outcomes = refused.Outcomes.ToArray();
+            for (var i = 0; i < places.Length; i++) outcomes[places[i]] = stored.Outcomes[i];
+            return new WriteAnswers([.. outcomes], [.. stored.Kept.Select(kept => kept with { Item = places[kept.Item] })]);
+        }
+    }
 
     // Almost all are puts, which are counted together.
     private void Note(WriteBatch writes)

@@ -45,9 +45,6 @@ public sealed record TreeCheckpoint(long Commit, ReadOnlyMemory<byte> Trees);
 /// <param name="IsStalled">Writes are delayed or stopped until compactions catch up.</param>
 public readonly record struct DiskStats(long UsedBytes, long FreeBytes, long CompactionDebtBytes, bool IsStalled)
 {
-    /// <summary>With less free space, the store refuses new values.</summary>
-    public long ReserveBytes { get; init; }
-
     /// <summary>Commits take over a second.</summary>
     public bool IsSlow { get; init; }
 

@@ -53,7 +53,6 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
             {
                 UsedBytes = folder.Bytes,
                 FreeBytes = folder.FreeBytes,
-                ReserveBytes = Space.ReserveBytes,
                 IsSlow = _commits.SlowCommitMs(Environment.TickCount64) is not null,
                 IoErrors = _faults.IoErrors,
             };
@@ -216,6 +215,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         try
         {
             _backend = folder.OpenBackend(options.Engine, OpenMode.Writable);
+            _space.Measure(_backend);
         }
         finally
         {

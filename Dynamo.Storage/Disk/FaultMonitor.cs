@@ -15,6 +15,7 @@ internal sealed class FaultMonitor(DataFolder folder, StoreOptions options)
     private const long MaxRewriteBytes = 4L << 30;
     private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RewriteRetryTime = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan WarningTime = TimeSpan.FromSeconds(30);
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
@@ -25,6 +26,7 @@ internal sealed class FaultMonitor(DataFolder folder, StoreOptions options)
     private bool _hasRewriteFailed;
     private (string? Reason, TimeSpan RetryAt) _failedRebuild;
     private (TimeSpan Length, TimeSpan End) _pause;
+    private TimeSpan _rewriteRetryAt;
     private long _ioErrors;
 
     public DamagedRange? Rewriting { get; private set; }
@@ -76,6 +78,7 @@ internal sealed class FaultMonitor(DataFolder folder, StoreOptions options)
             : $"the repair of {Rewriting?.File} did not finish: {failure.Message}");
         (Rewriting, _hasRewriteFailed) = (null, failure is { IsOfDisk: false });
         if (failure is null) (_damage, _pause) = (null, default);
+        else _rewriteRetryAt = _clock.Elapsed + RewriteRetryTime;
     }
 
     /// <summary>Stages a copy of a failed back end, if reopening cannot heal it.</summary>
@@ -137,6 +140,7 @@ internal sealed class FaultMonitor(DataFolder folder, StoreOptions options)
 
     private void BeginRewrite(IBackend backend, StoreException damage)
     {
+        if (_clock.Elapsed < _rewriteRetryAt) return;
         backend.SetCompactions(CompactionMode.None);
         Rewriting = backend.Locate(damage);
         options.Log($"{damage.Message}: rewriting the key range of {Rewriting?.File} while the node serves");

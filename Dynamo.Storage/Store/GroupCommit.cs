@@ -181,6 +181,7 @@ internal sealed class GroupCommit
         }
         catch (StoreException e)
         {
+            // The files may have been refused.
             _cache?.Clear();
             Fail(e);
             return;

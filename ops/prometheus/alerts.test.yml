@@ -14,6 +14,9 @@ tests:
       - { series: 'dynamo_request_duration_seconds_bucket{node="n1", operation="get", le="+Inf"}', values: "0+6000x60" }
       - { series: 'dynamo_store_refusing{node="n1"}', values: "0x60" }
       - { series: 'dynamo_store_disk_free_bytes{node="n1"}', values: "900x60" }
+      - { series: 'dynamo_store_disk_reserve_bytes{node="n1"}', values: "100x60" }
+      - { series: 'dynamo_store_disk_slow{node="n1"}', values: "0x60" }
+      - { series: 'dynamo_store_io_errors_total{node="n1"}', values: "3x60" }
       - { series: 'dynamo_store_disk_used_bytes{node="n1"}', values: "1000x60" }
       - { series: 'dynamo_store_compaction_debt_bytes{node="n1"}', values: "1000000x60" }
       - { series: 'dynamo_store_stalled{node="n1"}', values: "0x60" }
@@ -41,7 +44,10 @@ tests:
       - { series: 'dynamo_request_duration_seconds_bucket{node="n1", operation="put", le="1"}', values: "0+6000x90" }
       - { series: 'dynamo_request_duration_seconds_bucket{node="n1", operation="put", le="+Inf"}', values: "0+6000x90" }
       - { series: 'dynamo_store_refusing{node="n1"}', values: "1x90" }
-      - { series: 'dynamo_store_disk_free_bytes{node="n1"}', values: "100x90" }
+      - { series: 'dynamo_store_disk_free_bytes{node="n1"}', values: "300x90" }
+      - { series: 'dynamo_store_disk_reserve_bytes{node="n1"}', values: "100x90" }
+      - { series: 'dynamo_store_disk_slow{node="n1"}', values: "1x90" }
+      - { series: 'dynamo_store_io_errors_total{node="n1"}', values: "0+1x90" }
       - { series: 'dynamo_store_disk_used_bytes{node="n1"}', values: "1000x90" }
       - { series: 'dynamo_store_compaction_debt_bytes{node="n1"}', values: "20000000000x90" }
       - { series: 'dynamo_store_stalled{node="n1"}', values: "1x90" }
@@ -69,6 +75,8 @@ tests:
           - { labels: '{alertname="DynamoRequestsSlow"}', value: 1 }
           - { labels: '{alertname="DynamoStoreDamaged"}', value: 1 }
           - { labels: '{alertname="DynamoDiskFillsUp"}', value: 1 }
+          - { labels: '{alertname="DynamoDiskSlow"}', value: 1 }
+          - { labels: '{alertname="DynamoDiskErrors"}', value: 1 }
           - { labels: '{alertname="DynamoCompactionLags"}', value: 1 }
           - { labels: '{alertname="DynamoWritesStall"}', value: 1 }
           - { labels: '{alertname="DynamoTombstonesPileUp"}', value: 1 }

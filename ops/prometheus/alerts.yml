@@ -36,10 +36,20 @@ groups:
         annotations: { summary: "the disk of {{ $labels.node }} takes no writes" }
 
       - alert: DynamoDiskFillsUp
-        expr: dynamo_store_disk_free_bytes < dynamo_store_disk_used_bytes / 4
+        expr: dynamo_store_disk_free_bytes < dynamo_store_disk_used_bytes / 4 + (dynamo_store_disk_reserve_bytes or 0 * dynamo_store_disk_used_bytes)
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "the free disk space of {{ $labels.node }} is below a quarter of its store" }
+        annotations: { summary: "the free disk space of {{ $labels.node }} is below its reserve plus a quarter of its store" }
+
+      - alert: DynamoDiskSlow
+        expr: avg_over_time(dynamo_store_disk_slow[5m]) > 0.5
+        labels: { severity: warning }
+        annotations: { summary: "commits on {{ $labels.node }} take over a second" }
+
+      - alert: DynamoDiskErrors
+        expr: increase(dynamo_store_io_errors_total[15m]) > 0
+        labels: { severity: warning }
+        annotations: { summary: "the disk of {{ $labels.node }} fails reads or writes" }
 
       - alert: DynamoCompactionLags
         expr: dynamo_store_compaction_debt_bytes > 16 * 2^30

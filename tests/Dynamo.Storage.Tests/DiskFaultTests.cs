@@ -26,7 +26,7 @@ public abstract class DiskFaultTests(string engineName) : IDisposable
             await first.StoreAsync([Put(0, 100_000)]);
             disk.Fill();
             Assert.True((await Assert.ThrowsAsync<StoreException>(() => first.StoreAsync([Put(1, 500_000)]))).IsOfDisk);
-            Assert.Contains(_folder.Data, first.Failure);
+            Assert.Contains(_folder.Data, first.Failure ?? first.Space.Refusal);
             Assert.True(Holds(first, 0, 100_000));
         }
         disk.Fill();
@@ -35,10 +35,47 @@ public abstract class DiskFaultTests(string engineName) : IDisposable
         Assert.True(Holds(store, 0, 100_000));
 
         disk.Free();
-        Await(() => store.Failure is null);
+        Await(() => (store.Failure ?? store.Space.Refusal) is null);
         await store.StoreAsync([Put(2, 100_000)]);
         Assert.True(Holds(store, 0, 100_000) && Holds(store, 2, 100_000));
         Assert.Contains("the store accepts writes again", _folder.Log);
+    }
+
+    [SmallDiskFact]
+    public async Task A_store_that_has_filled_its_disk_takes_deletes_and_then_values_again()
+    {
+        using var disk = new SmallDisk(_folder.Data, megabytes: 100);
+        using var store = _folder.Open();
+        var (id, puts, wasWarned) = (store.Store, new List<Applied>(), false);
+        var refusal = await Assert.ThrowsAsync<StoreException>(async () =>
+        {
+            for (; ; wasWarned |= store.Warning is not null) puts.AddRange(await store.StoreAsync([Put(puts.Count, 100_000)]));
+        });
+        Assert.True(refusal.IsFull && wasWarned, refusal.Message);
+        Assert.InRange(puts.Count, 300, 800);
+
+        await store.StoreAsync(
+            [.. puts.Take(puts.Count / 3).Select(put => new Mint(put.Key, Given.Delete(put.Versions.Clock), ConflictMode.Siblings))]);
+        await store.CompactAsync();
+        Await(() => store.Space.Refusal is null);
+        await store.StoreAsync([Put(puts.Count, 100_000)]);
+        Assert.Equal(id, store.Store);
+    }
+
+    [SmallDiskFact]
+    public async Task A_reopen_that_finds_lost_commits_serves_nothing()
+    {
+        using var disk = new SmallDisk(_folder.Data, megabytes: 32);
+        using var on = new Sweep.SteppedStore(_folder.Engine, _folder.Data);
+        on.Reopen();
+        await on.Store.WriteAsync([Put(0, 1000)]);
+        disk.Fill();
+        await Assert.ThrowsAsync<StoreException>(() => on.Store.WriteAsync([Put(1, 500_000)]));
+        await File.WriteAllBytesAsync(_folder.At("last-commit"), [.. BitConverter.GetBytes(9L), .. BitConverter.GetBytes(~9L)]);
+        disk.Free();
+        on.CheckHealth();
+        Assert.Contains("has lost its last 8 transactions", on.Store.Failure);
+        Assert.Throws<StoreException>(() => on.Store.Read(KeyOf(0)));
     }
 
     [Theory]
@@ -51,8 +88,9 @@ public abstract class DiskFaultTests(string engineName) : IDisposable
         {
             await first.StoreAsync([.. Enumerable.Range(0, Keys).Select(i => Put(i, 1000))]);
             await first.NameAsync("cluster", [1, 2]);
-            await first.CompactAsync();
         }
+        // RocksDB flushes to level 0, where damage takes a copy of the store.
+        _folder.Open().Dispose();
         var file = new DirectoryInfo(_folder.Data).GetFiles().MaxBy(f => f.Length)!.FullName;
         var bytes = await File.ReadAllBytesAsync(file);
         var rotten = ValueOf(seed, 1000)[100..116];
@@ -69,6 +107,7 @@ public abstract class DiskFaultTests(string engineName) : IDisposable
         var lost = Enumerable.Range(0, Keys).Where(i => !Holds(store, i, 1000)).ToArray();
         Assert.InRange(lost.Length, 1, 5);
         Assert.All(lost, i => Assert.Equal(0UL, store.Digest(KeyOf(i))));
+        Assert.False(store.Gaps.IsNewStore);
         Assert.Equal(Keys - lost.Length, store.Figures.Keys);
         Assert.Equal([1, 2], store.GetMeta("cluster"));
         Assert.True(Assert.Single(commits).IsReset);

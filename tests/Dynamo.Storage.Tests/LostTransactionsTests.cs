@@ -81,8 +81,21 @@ public abstract class LostTransactionsTests(string engineName) : IDisposable
     public async Task Without_syncs_a_crash_of_the_machine_may_cost_the_last_transactions()
     {
         var killed = await KillAsync(StoreFolder.Settings with { SyncsCommits = false });
-        File.Delete(LogOf(killed));
-        _folder.OpenIn(killed).Dispose();
+        File.WriteAllBytes(LogOf(killed), []);
+        using var again = _folder.OpenIn(killed);
+        Assert.False(again.Gaps.IsEmpty);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_the_crash_of_a_store_that_does_not_sync_opens_a_gap(bool syncs)
+    {
+        var killed = await KillAsync(StoreFolder.Settings with { SyncsCommits = syncs });
+        for (var start = 0; start < 2; start++)
+            using (var again = _folder.OpenIn(killed)) Assert.Equal((syncs, syncs), (again.Gaps.IsEmpty, again.Gaps.IsNewStore));
+        using var closed = _folder.Open();
+        Assert.True(closed.Gaps.IsEmpty);
     }
 
     [Fact]
@@ -171,13 +184,14 @@ public abstract class LostTransactionsTests(string engineName) : IDisposable
     /// <summary>Also when it is tried again: whatever supervises a node starts it again.</summary>
     private void AssertRefused(string folder)
     {
-        for (var i = 0; i < 2; i++) Assert.Matches("the store .* has lost its last [0-9]+ transactions", Assert.Throws<StoreException>(() => _folder.OpenIn(folder)).Message);
+        for (var i = 0; i < 2; i++) Assert.Matches("the store .* (has lost its last [0-9]+ transactions|no WAL files).*is-a-copy", Assert.Throws<StoreException>(() => _folder.OpenIn(folder)).Message);
     }
 
     /// <returns>The folder of a store that was killed after some commits.</returns>
     private async Task<string> KillAsync(SqliteSettings? settings = null)
     {
         using var engine = _folder.Open(settings: settings);
+        if (settings is not null) await engine.CloseGapAsync(KeyRange.All.First, KeyRange.All.Last, engine.Gaps.Generation);
         for (var i = 0; i < Commits; i++) await engine.StoreAsync([Put($"key-{i}")]);
         return _folder.CrashCopy();
     }

@@ -54,6 +54,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public long Tombstones => inner.Tombstones;
 
+    public DiskSpace Space { get; set; } = DiskSpace.Unlimited;
+
     public DiskStats Disk => inner.Disk;
 
     public long LastCommit => inner.LastCommit;
@@ -159,6 +161,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
     public IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max)
     {
         TakeTime();
+        lock (_gate)
+            if (_scanFailure is not null) throw _scanFailure;
         return Readable(inner.Scan(first, last, after, max));
     }
 

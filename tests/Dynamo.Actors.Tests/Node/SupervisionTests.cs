@@ -24,7 +24,7 @@ namespace Dynamo.Actors.Tests.Node;
 /// <summary>A whole one-node cluster whose actors fail.</summary>
 public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
 {
-    private static readonly StoreException NoDisk = new("the disk does not answer") { IsOfDisk = true };
+    private static readonly InvalidOperationException Bug = new("on purpose");
     private static readonly StorageKey Key = StorageKey.Of("a");
     private readonly HeldEngine _engine = new(new MemoryEngine(new StoreId(1)));
     private readonly TestProbe _errors;
@@ -70,27 +70,27 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public void An_actor_that_cannot_start_ends_the_node()
     {
-        _engine.FailTrees(NoDisk);
+        _engine.FailTrees(Bug);
         StartNode();
-        AwaitEnd("node n1 ended: its actor anti-entropy-n1 cannot start: StoreException: the disk does not answer");
+        AwaitEnd("node n1 ended: its actor anti-entropy-n1 cannot start: InvalidOperationException: on purpose");
     }
 
     [Fact]
     public void An_actor_that_cannot_restart_ends_the_node()
     {
         Start();
-        _engine.FailTrees(NoDisk);
+        _engine.FailTrees(Bug);
         Actor(NodePaths.AntiEntropy).Tell(new LeafKeys(0, default), TestActor);
-        AwaitEnd("node n1 ended: its actor anti-entropy-n1 cannot start: StoreException: the disk does not answer");
+        AwaitEnd("node n1 ended: its actor anti-entropy-n1 cannot start: InvalidOperationException: on purpose");
     }
 
     [Fact]
     public void An_actor_that_keeps_failing_ends_the_node()
     {
         Start();
-        _engine.FailReads(NoDisk);
+        _engine.FailReads(Bug);
         for (var i = 0; i <= RestartRecord.MaxRestarts; i++) Actor(NodePaths.Reader).Tell(Read(), TestActor);
-        AwaitEnd("node n1 ended: its actor reader-n1 failed 6 times within 60 s, last with StoreException: the disk does not answer");
+        AwaitEnd("node n1 ended: its actor reader-n1 failed 6 times within 60 s, last with InvalidOperationException: on purpose");
     }
 
     [Theory]
@@ -147,6 +147,22 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
     // ---- failures that the node survives
 
     [Fact]
+    public void An_outage_of_the_disk_fails_requests_but_not_the_node()
+    {
+        Start();
+        var outage = new StoreException("the disk does not answer") { IsOfDisk = true };
+        _engine.FailReads(outage);
+        _engine.FailScans(outage);
+        for (var i = 0; i <= RestartRecord.MaxRestarts; i++)
+            Actor(NodePaths.Reader).Tell(new ScanRequest(KeyRange.All.First, KeyRange.All.Last, null, 1), TestActor);
+        Actor(NodePaths.Reader).Tell(Read(), TestActor);
+        Assert.True(Assert.Single(ExpectMsg<ReadAnswers>(Given.Long).Answers).IsFailed);
+        _engine.FailReads(null);
+        Assert.IsType<GetReply>(Get());
+        Assert.Null(Ended);
+    }
+
+    [Fact]
     public void A_damaged_record_is_a_warning_in_the_status()
     {
         Start();
@@ -169,9 +185,9 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
         Start();
         for (var i = 0; i < 2; i++)
         {
-            _engine.FailReads(NoDisk);
+            _engine.FailReads(Bug);
             Actor(NodePaths.Reader).Tell(Read(), TestActor);
-            Assert.Same(NoDisk, ExpectRestart("reader-n1 failed and is restarted").Cause);
+            Assert.Same(Bug, ExpectRestart("reader-n1 failed and is restarted").Cause);
             _engine.FailReads(null);
             Actor(NodePaths.Reader).Tell(Read(), TestActor);
             ExpectMsg<ReadAnswers>(Given.Long);

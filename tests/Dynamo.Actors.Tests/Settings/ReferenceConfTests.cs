@@ -75,6 +75,7 @@ public class ReferenceConfTests
         ["storage.queue-writes"] = "1",
         ["memory"] = "200MiB",
         ["storage.queue-bytes"] = "1KiB",
+        ["storage.reserve"] = "1KiB",
         ["http.enabled"] = "off",
         ["http.hostname"] = "0.0.0.0",
         ["http.port"] = "8100",

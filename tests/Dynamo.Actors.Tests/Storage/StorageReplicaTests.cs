@@ -34,6 +34,19 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
         Assert.Equal(VersionCodec.Digest(A, Apple), answers[2].Digest);
     }
 
+    [Theory]
+    [InlineData(DiskRoom.Full, WriteOutcome.Stored)]
+    [InlineData(DiskRoom.DeletesOnly, WriteOutcome.Refused)]
+    public void A_full_store_takes_the_deletes_of_a_batch_whose_puts_it_refuses(DiskRoom room, WriteOutcome ofRepair)
+    {
+        var deleted = new Mint(new RecordKey(B), Given.Delete(Pear.Clock), ConflictMode.Siblings)
+            .Apply(new(0, Pear), new MintingStore(new StoreId(3), () => 1)).Versions;
+        _engine.Space = new DiskSpace(room, 1, "the disk is full");
+        _replica.Tell(new WriteBatch([ItemOf(A, Apple), ItemOf(B, deleted), ItemOf(A, Pear, cause: WriteCause.Transfer)]), TestActor);
+        Assert.Equal([WriteOutcome.Refused, WriteOutcome.Stored, ofRepair], ExpectMsg<WriteAnswers>(Given.Long).Outcomes.ToArray());
+        Assert.Equal(deleted, _engine.Read(new RecordKey(B)).Versions);
+    }
+
     [Fact]
     public void Sets_that_do_not_fit_the_answer_are_answered_as_digests()
     {

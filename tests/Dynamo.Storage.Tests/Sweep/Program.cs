@@ -59,6 +59,7 @@ internal static class Program
         var dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
         using var child = Process.Start(new ProcessStartInfo(dotnet, [typeof(Program).Assembly.Location, .. args])
         {
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             Environment = { [PreloadedVariable] = "1", ["LD_PRELOAD"] = library, ["LD_LIBRARY_PATH"] = temp.At("") },
         })!;

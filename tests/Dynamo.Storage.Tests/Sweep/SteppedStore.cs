@@ -7,11 +7,11 @@ namespace Dynamo.Storage.Tests.Sweep;
 /// <summary>A store on a real back end, without a writer thread: it commits and recovers when it is told to.</summary>
 internal sealed class SteppedStore(string engine, string folder) : IDisposable
 {
+    // So small that RocksDB flushes after 200 kB.
+    private const long MemoryBytes = 99 << 20;
+
     private GroupCommit? _writer;
     private ulong _ids;
-
-    /// <summary>By default so small that RocksDB flushes after 200 kB.</summary>
-    public long MemoryBytes { get; init; } = 99 << 20;
 
     public List<string> Log { get; } = [];
 
