@@ -94,7 +94,8 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
         }
         catch (StoreException e) when (!e.IsOfDisk && engine is not null)
         {
-            return (Finding.Damage, null, new StoreException($"{e.Message}. It was left as it is. {Remedy}", e) { IsOfDisk = true });
+            var reason = $"{e.Message}: a log or another file is missing or corrupt. It was left as it is. {Remedy}";
+            return (Finding.Damage, null, new StoreException(reason, e) { IsOfDisk = true });
         }
 
         // A write-ahead log without its database, or the reverse, is the remainder of a store.
