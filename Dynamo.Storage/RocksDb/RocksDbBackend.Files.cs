@@ -20,11 +20,9 @@ internal sealed unsafe partial class RocksDbBackend
         get
         {
             var files = LiveFiles();
-            // Keys are random, so level 0 is merged with the whole of the next level.
-            var merge = files.Where(file => file.Table == Table.Records).GroupBy(file => file.Level)
-                .OrderBy(level => level.Key).Take(2).ToArray() is [{ Key: 0 }, ..] levels
-                ? levels.Sum(level => level.Sum(file => file.Bytes))
-                : 0;
+            // Keys are random, so level 0 is merged with the whole base level.
+            var baseLevel = Property(_families[(int)Table.Records], "base-level");
+            var merge = files.Where(file => file.Table == Table.Records && file.Level <= baseLevel).Sum(f => f.Bytes);
             var live = files.Select(file => file.Name).ToHashSet();
             var outputs = new DirectoryInfo(_folder).GetFiles("*.sst").Where(f => !live.Contains(f.Name) && f.Exists);
             return (Math.Max(_memory.ReserveBytes, merge / 3 * 4), outputs.Sum(file => file.Length));

@@ -60,6 +60,11 @@ public abstract class DiskFaultTests(string engineName) : IDisposable
         Await(() => store.Space.Refusal is null);
         await store.StoreAsync([Put(puts.Count, 100_000)]);
         Assert.Equal(id, store.Store);
+
+        // A flush above a compacted store is not merged with all of it.
+        store.Dispose();
+        using var again = _folder.Open();
+        if (_folder.Engine == "rocksdb") Assert.InRange(again.Space.ReserveBytes >> 20, 20, 30);
     }
 
     [SmallDiskFact]
