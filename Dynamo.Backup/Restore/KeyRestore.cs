@@ -46,7 +46,7 @@ internal readonly record struct KeyRestore(RestoreOutcome Outcome, VersionSet? W
         var copies = values.Select((value, i) =>
             value with { Dot = new Dot(tenure, i + 1), TimestampMs = Math.Max(value.TimestampMs, minStampMs) });
         var clock = live.Clock.Join(saved.Clock).Join(CausalContext.Of([new Dot(tenure, values.Length)], []));
-        return new(RestoreOutcome.Restored, new VersionSet(clock, [.. copies]));
+        return new(RestoreOutcome.Restored, new VersionSet(clock, [.. copies]) { Updates = saved.Updates });
     }
 
     private static RestoreOutcome WhyGone(VersionSet saved) =>

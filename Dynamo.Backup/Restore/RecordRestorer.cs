@@ -53,7 +53,8 @@ internal sealed class RecordRestorer(RestoreOptions options, BackupSurvey survey
                 + "value: see 'dynamo admin status', then run the restore again");
         }
         // The saved clock is the history of the source key, and says nothing about a key of another bucket.
-        var set = key == saved.Key ? saved.Set : new VersionSet(CausalContext.Empty, saved.Set.Siblings);
+        var set = key == saved.Key ? saved.Set
+            : new VersionSet(CausalContext.Empty, saved.Set.Siblings) { Updates = saved.Set.Updates };
         return KeyRestore.Undelete(set, live.Set, _run, nowMs);
     }
 }

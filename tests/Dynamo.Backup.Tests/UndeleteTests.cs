@@ -2,7 +2,9 @@ using Dynamo.Backup.Format;
 using Dynamo.Backup.Restore;
 using Dynamo.Client;
 using Dynamo.Client.DataTypes;
+using Dynamo.Core.DataTypes;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
 using static Dynamo.Tests.Support.Given;
 
 namespace Dynamo.Backup.Tests;
@@ -63,6 +65,24 @@ public sealed class UndeleteTests
         }
         var typo = await Assert.ThrowsAsync<BackupException>(() => site.RestoreAsync(site, new() { Bucket = "shpo" }));
         Assert.Contains("has no keys in the bucket shpo", typo.Message);
+    }
+
+    [Fact]
+    public async Task The_late_copy_of_a_resent_update_stays_removed()
+    {
+        await using var site = await Site.StartAsync();
+        // Update 5 turned the flag on at two stores, and update 6 turned it off at one of them.
+        var off = Switch(Switch(VersionSet.Empty, true, Dot(8, 1, 1), 5), false, Dot(8, 1, 2), 6);
+        await site.PlantAsync(new(StorageKey.Of("shop", "k"u8)), off.Merge(Switch(VersionSet.Empty, true, Dot(9, 1, 1), 5)), N1);
+        await site.BackUpAsync();
+        await site.RestoreAsync(site, Shop with { Into = "copy" });
+        Assert.Equal([new FlagData(false)], (await site.Client.GetAsync(new("k", "copy"))).Data);
+
+        static VersionSet Switch(VersionSet set, bool isOn, Dot dot, ulong id)
+        {
+            var flag = TypedSiblings.Of(set, 0).ValueFor(DataKind.Flag).Apply(new DataOperation.Switch(isOn), new(dot, id, 0));
+            return set.Put(new(set.Clock, flag.Encoded(), IsTombstone: false, id, 0, IsTyped: true), dot);
+        }
     }
 
     [Fact]
