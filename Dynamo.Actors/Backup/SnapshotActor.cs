@@ -3,6 +3,7 @@ using Akka.Event;
 using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Storage;
+using Dynamo.Actors.Transfers;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
@@ -29,6 +30,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     // By owner, from the latest scan. A backup scans the hints before it takes its snapshot.
     private readonly Dictionary<NodeId, DamagedRecords> _hintScans = [];
     private ClusterView _view;
+    private PartitionSet _lost;
     private Snapshot? _snapshot;
     private int _damagedHints;
     private string _end = "the node was restarted";
@@ -48,13 +50,14 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
         {
             case TakeSnapshot asked: Sender.Tell(Try(() => Take(asked))); break;
             case SnapshotQuery asked: Sender.Tell(Try(() => StateOf(Find(asked.Id)))); break;
-            case CoverageQuery asked: Sender.Tell(Try(() => new SnapshotCoverage(Find(asked.Id).Coverage))); break;
+            case CoverageQuery asked: Sender.Tell(Try(() => new SnapshotCoverage(Find(asked.Id).Coverage with { Lost = _lost }))); break;
             case SnapshotRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(Find(asked.Id).Page(asked.Partition, asked.At)))); break;
             case HintRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(HintsOf(asked)))); break;
             case DropSnapshot drop:
                 if (drop.Id == _snapshot?.Id) End("its backup has ended");
                 break;
             case ViewChanged changed: _view = changed.View; break;
+            case PartitionLost lost: _lost = _lost.Add(lost.Partition); break;
             case Step: Advance(); break;
             case Idle: End($"nobody has read it for {MaxIdle.TotalMinutes:0} minutes"); break;
             default: Unhandled(message); break;

@@ -143,7 +143,10 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 _siblingWarnings.Tick(NowMs);
                 if (_last is { } last) _gauges.Take(Status(), last.View);
                 break;
-            case PartitionLost lost: _lost[lost.Partition] = lost.UpToN; break;
+            case PartitionLost lost:
+                _lost[lost.Partition] = lost.UpToN;
+                Context.Child(Named(NodePaths.Snapshots)).Tell(lost);
+                break;
             case ServesHttp serves: _http = serves.Address; break;
             case Backfilled backfilled: _backfilled = backfilled; break;
             case PartitionReceived or HandedAllOff or ResizesCompleted: Context.Child(NodePaths.Gossiper).Tell(message); break;

@@ -21,6 +21,8 @@ public sealed class Coverage(ClusterState state, BucketOptions defaults, IReadOn
     /// <summary>The partitions that may lack acknowledged writes.</summary>
     public IEnumerable<int> Uncovered => Enumerable.Range(0, state.Ring.Serving.PartitionCount).Where(p => !Covers(p));
 
+    public IEnumerable<NodeId> NodesWithLosses => read.Where(node => node.Value.Lost.Count > 0).Select(node => node.Key);
+
     /// <summary>The nodes that a backup must read: all that may hold data.</summary>
     public static IReadOnlySet<NodeId> Holders(ClusterState state) => state.Present.Select(m => m.Id).Union(state.Ring.Serving.Nodes).ToHashSet();
 
@@ -40,5 +42,6 @@ public sealed class Coverage(ClusterState state, BucketOptions defaults, IReadOn
     private IEnumerable<NodeId> Complete(int partition) => read.Keys.Except(Incomplete(partition));
 
     private bool Covers(int partition) => _missing + Incomplete(partition).Count() < MinCopies
+        && !read.Values.Any(node => node.Lost.Contains(partition))
         && Complete(partition).Any(node => read[node].Owned.Contains(partition));
 }

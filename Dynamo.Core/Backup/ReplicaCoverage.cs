@@ -10,6 +10,9 @@ namespace Dynamo.Core.Backup;
 /// <param name="MinCopies">The fewest nodes that an acknowledged write is known to be on.</param>
 public sealed record ReplicaCoverage(PartitionSet Owned, PartitionSet Incomplete, int MinCopies, bool HasDamagedHints)
 {
+    /// <summary>Partitions that the node serves again although no complete replica was left to refill them.</summary>
+    public PartitionSet Lost { get; init; }
+
     /// <summary>The account of an intact store.</summary>
     public static ReplicaCoverage Of(ClusterView view, BucketOptions defaults)
     {

@@ -84,10 +84,14 @@ internal static class BackupCodec
         Write(to, m.Coverage.Incomplete);
         to.Count(m.Coverage.MinCopies);
         to.Bool(m.Coverage.HasDamagedHints);
+        Write(to, m.Coverage.Lost);
     }
 
     public static SnapshotCoverage ReadCoverage(ref ByteReader from) =>
-        new(new ReplicaCoverage(ReadPartitions(ref from), ReadPartitions(ref from), from.Int(), from.Bool()));
+        new(new ReplicaCoverage(ReadPartitions(ref from), ReadPartitions(ref from), from.Int(), from.Bool())
+        {
+            Lost = ReadPartitions(ref from),
+        });
 
     private static void Write(ByteWriter to, PartitionSet partitions)
     {

@@ -66,6 +66,14 @@ internal sealed class Site : IAsyncDisposable
     public async Task<BucketOptions> OptionsAsync(string bucket) =>
         (await Admin.ClusterAsync(Contact, Given.Long)).Bucket(bucket).Options;
 
+    public async Task AwaitWarningAsync(string text)
+    {
+        using var limit = new CancellationTokenSource(Given.Long);
+        using var poll = new PeriodicTimer(Given.Often);
+        while (!(await Admin.StatusAsync(Contact, Given.Long)).Warnings.Any(w => w.Contains(text, StringComparison.Ordinal)))
+            await poll.WaitForNextTickAsync(limit.Token);
+    }
+
     public Task<BackupReport> BackUpAsync(bool isPartial = false) =>
         new ClusterBackup(Admin, Contact, Target, Given.Long, isPartial, null, default).RunAsync();
 

@@ -150,7 +150,7 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         records page, the last | B6.1 | 000000
         drop snapshot | B7.1 | 0700000000000000
         coverage query | B8.1 | 0700000000000000
-        snapshot coverage | B9.1 | 0105000000000000000101000000000000000201
+        snapshot coverage | B9.1 | 010500000000000000010100000000000000020100
         """;
 
     private static readonly IReadOnlyDictionary<string, (string Manifest, string Hex)> Lines = Golden.Split('\n', StringSplitOptions.RemoveEmptyEntries)
