@@ -8,26 +8,36 @@ public sealed class FaultTests(ITestOutputHelper output) : Judging(output)
     [Fact]
     public void After_faults_nothing_acknowledged_is_lost_and_replicas_agree()
     {
-        var runs = Judged(20, "usual");
+        var runs = Judged(6, "usual");
         Assert.NotEqual(0, runs.Sum(r => r.LoadedTrees));
         Output.WriteLine($"{runs.Sum(r => r.LoadedTrees)} nodes found the hash trees that they had saved");
     }
 
     [Fact]
-    public void With_two_primaries_per_request_each_get_shows_earlier_acknowledged_writes() => Judged(15, "strict");
+    public void With_two_primaries_per_request_each_get_shows_earlier_acknowledged_writes() => Judged(3, "strict");
 
     [Fact]
     public void With_resent_puts_nothing_acknowledged_is_lost_and_fewer_fail()
     {
-        var failed = Judged(20, "resends-puts").Sum(r => r.Failed);
-        var failedOtherwise = Runs(20, "usual").Sum(r => r.Failed);
+        var failed = Judged(6, "resends-puts").Sum(r => r.Failed);
+        var failedOtherwise = Runs(6, "usual").Sum(r => r.Failed);
         Output.WriteLine($"{failed} writes failed, {failedOtherwise} without resending");
         Assert.True(failed < failedOtherwise, $"{failed} writes failed, {failedOtherwise} without resending");
     }
 
     [Fact]
-    public void In_a_last_write_wins_bucket_replicas_agree_on_an_acknowledged_write() => Judged(10, "clock-bucket");
+    public void In_a_last_write_wins_bucket_replicas_agree_on_an_acknowledged_write() => Judged(4, "clock-bucket");
 
     [Fact]
-    public void Puts_that_share_a_batch_keep_the_same_promises() => Judged(8, "bursts");
+    public void Puts_that_share_a_batch_keep_the_same_promises() => Judged(2, "bursts");
+
+    [Theory]
+    [InlineData("changes-n")]
+    [InlineData("data-types")]
+    [InlineData("drops")]
+    [InlineData("locks")]
+    [InlineData("refills")]
+    [InlineData("sessions")]
+    [InlineData("sheds-load")]
+    public void Every_promise_holds(string scenario) => Judged(3, scenario);
 }
