@@ -34,7 +34,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private readonly BackgroundFailures _failures = new(Context.GetLogger());
     private readonly ExchangeTurns _turns = new();
     private readonly Queue<Asker> _askers = [];
-    private Ownership _owners;
+    private Placement _owners;
     private OpenExchange? _open;
     private IReadOnlySet<int> _refilling = ImmutableHashSet<int>.Empty;
     private long _keysDiffering;
@@ -47,7 +47,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         _pace = pace;
         _trees = new TreeKeeper(settings, engine, new DamagedRecords(Context.Parent), pace, Self, _log);
         _limits = new PullLimits(KeysPerPull, settings.Limits.BatchBytes, RecordSizes.Of);
-        _owners = new Ownership(new ClusterView(settings.Node.Id, ClusterState.Empty, []), settings.Bucket);
+        _owners = new Placement(new ClusterView(settings.Node.Id, ClusterState.Empty, []), settings.Bucket);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -111,7 +111,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 
     private void OnView(ClusterView view)
     {
-        _owners = new Ownership(view, _settings.Bucket);
+        _owners = new Placement(view, _settings.Bucket);
         _trees.Reshape(view.State);
     }
 

@@ -136,7 +136,7 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
         return (digests, read);
     }
 
-    public TreeDifferences Compare(TreeRoots roots, Ownership owners)
+    public TreeDifferences Compare(TreeRoots roots, Placement owners)
     {
         var shared = SharedWith(roots.From, owners.View);
         var (differing, notCompared) = TreeAnswers.Compare(roots.Epoch, roots.Roots.Select(r => new RootHash(r.Partition, r.Root)), owners, shared);

@@ -2,6 +2,8 @@ using Akka.Actor;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Listing;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -16,52 +18,43 @@ namespace Dynamo.Actors.Coordinator;
 internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeSpan timeout, long nowMs)
 {
     private const int ConcurrentReads = 32;
-    private readonly List<(IActorRef Replica, ReplicaPage Page)> _listed = [];
+    private readonly List<(Replica Replica, ReplicaPage Page)> _listed = [];
     private string _refusal = "";
-
-    /// <summary>The former primaries while N changes. All replicas are then asked at once.</summary>
-    private (IActorRef[] Replicas, int Needed)? Former { get; init; }
 
     public static Task<ClientReply> StartAsync(RequestContext context, ListRequest request)
     {
         var (view, bucket) = (context.View, context.OptionsOf(request.Bucket));
         var (quorum, partition) = (request.Quorum.Over(bucket.Quorum), view.Ring.PartitionOf(request.Place.From));
-        var (resize, timeout) = (view.Resizes.Of(request.Bucket), context.Settings.Request.ReplicaTimeout);
-        var listing = new Listing(request, bucket.Conflicts, timeout, context.Clock.NowMs)
-        {
-            Former = resize is null ? null
-                : (Replicas(resize.FormerN), Math.Max(1, resize.FormerQuorum(view, partition, isStrict: false))),
-        };
-        return listing.PageAsync(Replicas(Math.Max(resize?.MaxN ?? 0, quorum.N)), quorum.R, view.Ring, partition);
-
-        IActorRef[] Replicas(int n) =>
+        var placed = Placement.For(view, request.Bucket, partition, quorum.N);
+        Replica[] replicas =
         [
-            .. view.Ring.Primaries(partition, n).ToArray().Where(node => resize is null || view.IsHealthy(node))
-                .OrderBy(node => !view.IsHealthy(node)).ThenBy(node => node != view.Self)
-                .Select(node => context.Replicas.ActorOf(node, NodePaths.Replica)).OfType<IActorRef>(),
+            .. from node in placed.Holders.ToArray()
+               let actor = context.Replicas.ActorOf(node, NodePaths.Replica)
+               where actor is not null && (placed.Move is null || view.IsHealthy(node))
+               orderby !view.IsHealthy(node), node != view.Self
+               select new Replica(node, actor),
         ];
+        QuorumGroup[] groups = [new([.. placed.Holders], quorum.R), .. placed.FormerGroups(view, isStrict: false)];
+        return new Listing(request, bucket.Conflicts, context.Settings.Request.ReplicaTimeout, context.Clock.NowMs)
+            .PageAsync(replicas, groups, view.Ring, partition);
     }
 
-    private async Task<ClientReply> PageAsync(IActorRef[] replicas, int r, HashRing ring, int partition)
+    private async Task<ClientReply> PageAsync(Replica[] replicas, QuorumGroup[] groups, HashRing ring, int partition)
     {
         var ((first, last), max) = (ring.Tokens(partition), Math.Clamp(request.Max, 1, PageMerge.MaxKeys));
         var keys = new KeysRequest(first, last, request.Place.After, request.Bucket, request.Prefix, max);
-        for (var asked = 0; _listed.Count < r && asked < replicas.Length;)
+        var wanted = groups is [var only] ? only.Needed : replicas.Length;
+        for (var asked = 0; _listed.Count < wanted && asked < replicas.Length;)
         {
-            var round = Former is null ? [.. replicas.Skip(asked).Take(r - _listed.Count)] : replicas;
+            Replica[] round = [.. replicas.Skip(asked).Take(wanted - _listed.Count)];
             asked += round.Length;
-            foreach (var (replica, page) in round.Zip(await Task.WhenAll(round.Select(to => ListAsync(to, keys)))))
+            foreach (var (replica, page) in round.Zip(await Task.WhenAll(round.Select(to => ListAsync(to.Actor, keys)))))
                 if (page is not null) _listed.Add((replica, page));
         }
-        if (_listed.Count < r)
+        if (QuorumGroup.Shortfall(groups, [.. _listed.Select(listed => listed.Replica.Node)], min: 1) is var (needed, had))
         {
-            var reason = $"{_listed.Count} of the {r} replicas needed listed partition {partition}{_refusal}";
-            return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, r, _listed.Count);
-        }
-        if (Former is var (former, needed) && _listed.Count(l => former.Contains(l.Replica)) is var had && had < needed)
-        {
-            var reason = $"N is changing, and {had} of the {needed} former primaries needed listed partition {partition}"
-                + _refusal;
+            var reason = (groups.Length > 1 ? "N is changing, and " : "")
+                + $"{had} of the {needed} replicas needed listed partition {partition}{_refusal}";
             return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, needed, had);
         }
 
@@ -94,9 +87,11 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
 
     private async Task<bool> IsLiveAsync(StorageKey key)
     {
-        var sets = await Task.WhenAll(_listed.Select(from => LargeSets.ReadAsync(from.Replica, key, null, timeout)));
+        var sets = await Task.WhenAll(_listed.Select(from => LargeSets.ReadAsync(from.Replica.Actor, key, null, timeout)));
         if (sets.Any(set => set is null)) throw new StoreException($"a replica cannot read the key {key}");
         var merged = sets.OfType<VersionSet>().Aggregate(VersionSet.Empty, (all, set) => all.Merge(set, conflicts));
         return !merged.IsGone(nowMs);
     }
+
+    private sealed record Replica(NodeId Node, IActorRef Actor);
 }

@@ -112,7 +112,7 @@ internal sealed class QuorumPut : QuorumRequest
             case Effect.KeepHint keep: Context.Replicas.TryWrite(Context.View.Self, Item(keep.Node)); break;
             case Effect.PassOn pass:
                 Context.Admission.RecentWrites.PassedOn(_put.WriteId, _put.Id);
-                Context.Delegate(Call, Relay.StartAsync(Context, Call, pass.Node, Coordination.Participants.Length));
+                Context.Delegate(Call, Relay.StartAsync(Context, Call, pass.Node, Coordination.Replicas));
                 break;
             case Effect.WarnOfSiblings warning: Warn(warning.Siblings, warning.Limit); break;
             default: throw new NotSupportedException($"{effect} is not an effect of a put");

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -17,11 +18,11 @@ internal static class Relay
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
     /// <remarks>Reads <paramref name="context"/> only before its first await.</remarks>
-    public static async Task<ClientReply> StartAsync(RequestContext context, ClientCall call, NodeId first, int n)
+    public static async Task<ClientReply> StartAsync(RequestContext context, ClientCall call, NodeId first, ReplicaSet replicas)
     {
         var (put, view, scheduler) = (call.Request, context.View, context.System.Scheduler);
         var isConditional = put is PutRequest { Terms.Condition: not PutCondition.None };
-        var coordinators = PreferenceList.Choose(view.Ring, view.Ring.PartitionOf(put.Key.Token), n, view.IsHealthy)
+        var coordinators = replicas.Choose(view)
             .Select(participant => participant.Node).Except(isConditional ? [first] : [first, view.Self]).Prepend(first)
             .Select(node => node == view.Self ? context.Asks.Owner : context.Replicas.ActorOf(node, NodePaths.Coordinator))
             .OfType<IActorRef>().ToArray();

@@ -218,10 +218,9 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
 
     private NodeId[] Recipients(NodeId owner, bool isGone, StorageKey key)
     {
-        var partition = _view.Ring.PartitionOf(key.Token);
-        var primaries = _view.Ring.Primaries(partition, _view.State.ReplicasOf(key, _settings.Bucket));
-        var isOwner = primaries.Contains(owner) || _view.State.Ring.Incoming(partition).Contains(owner);
-        return isGone || !isOwner ? primaries.ToArray() : [owner];
+        var replicas = Placement.For(_view.State, key, _view.State.ReplicasOf(key, _settings.Bucket));
+        var isOwner = replicas.Primaries.Contains(owner) || replicas.Incoming.Contains(owner);
+        return isGone || !isOwner ? replicas.Primaries.ToArray() : [owner];
     }
 
     // A hint stays if any recipient refused it, or if it was written to meanwhile.

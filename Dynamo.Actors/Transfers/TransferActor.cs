@@ -41,7 +41,7 @@ public sealed class TransferActor : UntypedActor, IWithTimers
     private readonly BackgroundFailures _failures = new(Context.GetLogger());
     private readonly Receiving[] _streams;
     private readonly List<ReceiveEffect> _effects = [];
-    private Ownership _owners;
+    private Placement _owners;
     private int _refills;
     private TimeSpan _sourceAskedAgainAt;
     private Pace? _sourcePace;
@@ -54,7 +54,7 @@ public sealed class TransferActor : UntypedActor, IWithTimers
         _antiEntropy = antiEntropy;
         _pace = pace;
         var view = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
-        _owners = new Ownership(view, settings.Bucket);
+        _owners = new Placement(view, settings.Bucket);
         _streams = [.. Enumerable.Range(0, settings.Transfers.Streams).Select(stream =>
             new Receiving(view, () => TransferCursor.Load(engine.TryGet(CursorName(stream), _log)))
             {
@@ -113,7 +113,7 @@ public sealed class TransferActor : UntypedActor, IWithTimers
 
     private void OnView(ClusterView view)
     {
-        _owners = new Ownership(view, _settings.Bucket);
+        _owners = new Placement(view, _settings.Bucket);
         for (var stream = 0; stream < _streams.Length; stream++) Run(stream, s => s.ViewChanged(view, _effects));
     }
 
@@ -216,7 +216,7 @@ public sealed class TransferActor : UntypedActor, IWithTimers
         var chunk = await source.Ask<TransferChunk>(request, settings.Request.Timeout);
         var stored = new StoredChunk(
             chunk.Records.Length, chunk.Records.Sum(r => (long)RecordSizes.Of(r.Key, r.Set)), chunk.Records is [.., var last] ? last.Key : null, chunk.IsLast);
-        var items = chunk.Records.Where(r => owners.IsToOwn(request.Partition, r.Key))
+        var items = chunk.Records.Where(r => owners.IsToOwn(r.Key))
             .Select(r => new WriteItem(r.Key, r.Set, null, owners.View.State.ModeOf(r.Key, settings.Bucket), WriteCause.Transfer)).ToImmutableArray();
         if (items.IsEmpty) return stored;
         var answers = await replica.Ask<WriteAnswers>(new WriteBatch(items), settings.Request.Timeout);

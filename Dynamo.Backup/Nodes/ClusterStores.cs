@@ -24,7 +24,7 @@ internal sealed class ClusterStores : IDisposable
     {
         Cluster = cluster;
         var backup = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
-        _stores = [.. cluster.State.Present.Select(node => new StoreReader(nodes, node, backup, timeout, cancellation))];
+        _stores = [.. cluster.State.Holders.Select(node => new StoreReader(nodes, node, backup, timeout, cancellation))];
         foreach (var node in Coverage.Holders(cluster.State).Except(_stores.Select(s => s.Node))) _lost[node] = "it is gone";
         foreach (var store in _stores)
             _replicas[store.Node] = ReplicaCoverage.Of(new ClusterView(store.Node, cluster.State, []), cluster.Defaults);

@@ -24,7 +24,7 @@ internal sealed class LiveRecords(
 
     public async Task<LiveRecord[]> ReadAsync(ClusterDirectory cluster, StorageKey[] keys, bool needsQuorum)
     {
-        var placement = new Placement(cluster, keys);
+        var placement = new BatchReplicas(cluster, keys);
         var records = keys.Select((_, i) => new LiveRecord(VersionSet.Empty, 0, placement.ReadQuorum(i))).ToArray();
         var members = placement.Nodes.Select(node => cluster.State.Members.GetValueOrDefault(node)).OfType<Member>();
         var byDown = members.Where(member => !member.IsGone).ToLookup(member => _down.ContainsKey(member.Id));

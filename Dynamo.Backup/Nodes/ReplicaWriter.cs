@@ -31,7 +31,7 @@ internal sealed class ReplicaWriter(
 
     private async Task WriteBatchAsync(ClusterDirectory cluster, IReadOnlyList<BackupItem> items)
     {
-        var placement = new Placement(cluster, items.Select(item => item.Key));
+        var placement = new BatchReplicas(cluster, items.Select(item => item.Key));
         var stored = new int[items.Count];
         var byBehind = placement.Nodes.ToLookup(_behind.ContainsKey);
         await SendAsync(byBehind[false]);

@@ -22,7 +22,7 @@ internal sealed class BucketDrop(
         var cluster = await nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         var unreached = new List<NodeId>();
         // Hints come first: a hint that is delivered meanwhile is on its owner before the listing starts.
-        foreach (var member in cluster.State.Present)
+        foreach (var member in cluster.State.Holders)
             if (cluster.Unreachable.Contains(member.Id) || !await TryDeleteHintsAsync(member).ConfigureAwait(false))
                 unreached.Add(member.Id);
         await Task.WhenAll(_deletes).ConfigureAwait(false);

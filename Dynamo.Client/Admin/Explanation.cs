@@ -90,15 +90,14 @@ public sealed record Explanation(
 
     internal static Explanation Of(StorageKey key, ClusterDirectory directory, IReadOnlyDictionary<NodeId, ReplicaReport?> reports)
     {
-        var ring = directory.State.Ring.Serving;
-        var partition = ring.PartitionOf(key.Token);
         var rules = directory.State.OptionsOf(key.Bucket, directory.Defaults).Quorum;
-        var primaries = ring.Primaries(partition, rules.N).ToArray();
-        var others = ring.Walk(partition).Skip(primaries.Length)
+        var placed = Placement.For(directory.State, key, rules.N);
+        var (partition, primaries) = (placed.Partition, placed.Primaries.ToArray());
+        var others = placed.Walk.Skip(primaries.Length)
             .Where(n => reports.GetValueOrDefault(n) is { } report && (report.Clock.Length > 0 || report.HintsFor.Count > 0));
         var replicas = primaries.Concat(others)
             .Select(n => new ReplicaExplanation(n, primaries.Contains(n), directory.Unreachable.Contains(n), reports.GetValueOrDefault(n))).ToArray();
-        return new Explanation(key.ToString(), key.Token.ToString(), partition, rules.N, rules.R, replicas, [.. InWords(replicas, rules, ring.Walk(partition).Count(n => reports.GetValueOrDefault(n) is { IsUnreadable: false }))]);
+        return new Explanation(key.ToString(), key.Token.ToString(), partition, rules.N, rules.R, replicas, [.. InWords(replicas, rules, placed.Walk.Count(n => reports.GetValueOrDefault(n) is { IsUnreadable: false }))]);
     }
 
     // able: answering nodes of the whole walk, since any node that is not a primary can be a fallback.

@@ -13,6 +13,7 @@ internal sealed class Verifier(
     private const int PageKeys = 1000;
     private const int ExplainsAtOnce = 64;
     private readonly SortedDictionary<int, IReadOnlyDictionary<StorageKey, KeyDifference>> _differences = [];
+    private readonly Placement _placement = new(new ClusterView(directory.Node, directory.State, []), directory.Defaults);
     private long _keys;
 
     public bool HasDifferences => _differences.Count > 0;
@@ -74,15 +75,13 @@ internal sealed class Verifier(
     /// <summary>The digest of each key at each of its primaries; 0: that primary has nothing.</summary>
     private async Task<SortedDictionary<StorageKey, Dictionary<NodeId, ulong>>> HeldAsync(int partition, int flags)
     {
-        var ring = directory.State.Ring.Serving;
-        var owners = ring.Walk(partition).Take(directory.State.MaxReplicas(directory.Defaults)).Where(n => !silent.Contains(n)).ToArray();
+        var owners = _placement.Owners(partition).Where(n => !silent.Contains(n)).ToArray();
         var all = await Task.WhenAll(owners.Select(o => AllAsync(o, partition, flags))).ConfigureAwait(false);
         var held = new SortedDictionary<StorageKey, Dictionary<NodeId, ulong>>(Comparer<StorageKey>.Create(StorageKey.Compare));
         foreach (var key in all.SelectMany(h => h.Keys).Distinct())
         {
             // A bucket with a smaller N has copies on the first owners only.
-            var n = directory.State.ReplicasOf(key, directory.Defaults);
-            var primaries = ring.Primaries(partition, n).ToArray();
+            var primaries = _placement.For(key).Primaries.ToArray();
             var holders = owners.Zip(all).Where(o => primaries.Contains(o.First)).ToDictionary(o => o.First, o => o.Second.GetValueOrDefault(key));
             if (holders.Count > 0) held[key] = holders;
         }

@@ -90,7 +90,7 @@ public sealed class Exchange
     /// <param name="ours">This node's keys in the same leaves.</param>
     /// <param name="leaves">The number of these leaves: as many as fit the peer's message.</param>
     public void AnsweredKeys(
-        IEnumerable<KeyValuePair<StorageKey, ulong>> theirs, IReadOnlyDictionary<StorageKey, ulong> ours, int leaves, Ownership owners, List<ExchangeEffect> effects)
+        IEnumerable<KeyValuePair<StorageKey, ulong>> theirs, IReadOnlyDictionary<StorageKey, ulong> ours, int leaves, Placement owners, List<ExchangeEffect> effects)
     {
         if (leaves == 0)
         {

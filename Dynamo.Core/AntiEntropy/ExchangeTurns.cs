@@ -16,7 +16,7 @@ public sealed class ExchangeTurns
     private int _next;
 
     /// <returns>The next healthy peer, and the roots of the partitions shared with it whose trees are built here; null: there is none now.</returns>
-    public (NodeId Peer, ImmutableArray<RootHash> Roots)? Next(Ownership owners, Forest forest)
+    public (NodeId Peer, ImmutableArray<RootHash> Roots)? Next(Placement owners, Forest forest)
     {
         var view = owners.View;
         var peers = view.Ring.Nodes.Where(n => n != view.Self && view.IsHealthy(n)).Order().ToArray();
@@ -43,7 +43,7 @@ public sealed class ExchangeTurns
 
     private static int PerRound(int partitions) => (partitions + Rounds - 1) / Rounds;
 
-    private static ImmutableArray<RootHash> Shared(NodeId peer, Ownership owners, Forest forest) =>
+    private static ImmutableArray<RootHash> Shared(NodeId peer, Placement owners, Forest forest) =>
     [
         .. Enumerable.Range(0, owners.View.Ring.PartitionCount)
             .Where(p => owners.IsOwner(owners.View.Self, p) && owners.IsOwner(peer, p) && forest.IsPartitionBuilt(p)).Select(forest.Root),

@@ -47,8 +47,9 @@ internal sealed class ReplicaForests
     {
         var isSettled = view.State.Ring.IsSettled && view.Ring.PartitionCount == All.PartitionCount;
         if (_layers.Length == 1 || !isSettled || peer is not { } other) return All;
-        return All.Mixed(partition => Array.Find(_layers, layer => view.Ring.IsPrimary(other, partition, layer.N)
-            && view.Ring.IsPrimary(view.Self, partition, layer.N)).Forest ?? All);
+        return All.Mixed(partition => Array.Find(_layers, layer =>
+            Placement.For(view.State, partition, layer.N).Primaries is var primaries
+            && primaries.Contains(other) && primaries.Contains(view.Self)).Forest ?? All);
     }
 
     /// <inheritdoc cref="Forest.TryApply"/>

@@ -8,7 +8,7 @@ namespace Dynamo.Core.AntiEntropy;
 public static class TreeAnswers
 {
     /// <param name="epoch">The epoch of the asker's ring: in another ring it may own other partitions. By the next round the two will agree.</param>
-    public static (ImmutableArray<int> Differing, ImmutableArray<int> NotCompared) Compare(long epoch, IEnumerable<RootHash> roots, Ownership owners, Forest forest)
+    public static (ImmutableArray<int> Differing, ImmutableArray<int> NotCompared) Compare(long epoch, IEnumerable<RootHash> roots, Placement owners, Forest forest)
     {
         var ring = owners.View.Ring;
         var compared = roots.ToLookup(r => epoch == ring.Epoch && r.Partition < ring.PartitionCount && owners.IsInList(r.Partition) && forest.IsPartitionBuilt(r.Partition));

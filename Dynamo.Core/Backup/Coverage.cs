@@ -24,13 +24,13 @@ public sealed class Coverage(ClusterState state, BucketOptions defaults, IReadOn
     public IEnumerable<NodeId> NodesWithLosses => read.Where(node => node.Value.Lost.Count > 0).Select(node => node.Key);
 
     /// <summary>The nodes that a backup must read: all that may hold data.</summary>
-    public static IReadOnlySet<NodeId> Holders(ClusterState state) => state.Present.Select(m => m.Id).Union(state.Ring.Serving.Nodes).ToHashSet();
+    public static IReadOnlySet<NodeId> Holders(ClusterState state) => state.Holders.Select(m => m.Id).Union(state.Ring.Serving.Nodes).ToHashSet();
 
     /// <summary>The nodes that were read, but may lack writes of the partition that they acknowledged.</summary>
     public IEnumerable<NodeId> Incomplete(int partition) =>
         from node in read
         where node.Value.HasDamagedHints || (node.Value.Incomplete.Contains(partition)
-            && (node.Value.Owned.Contains(partition) || state.Ring.Serving.IsPrimary(node.Key, partition, _maxN)))
+            && (node.Value.Owned.Contains(partition) || Placement.For(state, partition, _maxN).Primaries.Contains(node.Key)))
         select node.Key;
 
     /// <summary>The nodes to copy. An incomplete replica may hold deleted values, so it is only a last resort.</summary>

@@ -89,10 +89,10 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     /// <summary>The next node for a request; null when every node was tried, or there is no ring yet.</summary>
     public NodeId? Next(StorageKey key, ImmutableArray<NodeId> tried)
     {
-        if (State is not { Ring.Serving: { IsNone: false } ring } state) return null;
+        if (State is not { Ring.Serving.IsNone: false } state) return null;
         NodeId? best = null;
         var (bestRank, wanted) = (int.MaxValue, 0);
-        foreach (var node in ring.Walk(ring.PartitionOf(key.Token)))
+        foreach (var node in Placement.For(state, key, n: 1).Walk)
         {
             if (tried.Contains(node) || IsGone(node)) continue;
             var rank = RankOf(node);
@@ -113,8 +113,8 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     /// <param name="inFlight">Requests that are in flight or about to be. Many are split in halves: the nodes work on one half while the client works on the other.</param>
     public NodeId? Sharing(StorageKey key, int n, Func<NodeId, Backlog> backlogOf, int inFlight)
     {
-        if (State is not { Ring.Serving: { IsNone: false } ring }) return null;
-        var replicas = ring.Primaries(ring.PartitionOf(key.Token), n);
+        if (State is not { Ring.Serving.IsNone: false } state) return null;
+        var replicas = Placement.For(state, key, n).Primaries;
         var most = Math.Clamp((inFlight + 1) / 2, LeastTogether, MostTogether);
         foreach (var node in replicas)
             if (backlogOf(node).Waiting is var together && together > 0 && together < most && IsBest(node)) return node;

@@ -31,6 +31,10 @@ public sealed record ClusterState(
     /// <summary>The members that have not left and were not removed, by name.</summary>
     public IEnumerable<Member> Present => Members.Values.Where(m => !m.IsGone);
 
+    /// <summary>The present members that may hold records or hints. A node that was never staged has got no write.</summary>
+    public IEnumerable<Member> Holders => Present.Where(m =>
+        m.Status != MemberStatus.Joining || Changes.Any(change => change.Key == m.Id || change.Value.By == m.Id));
+
     /// <summary>The node has left or was removed. True also of a founder that never came and was removed.</summary>
     public bool IsGone(NodeId node) =>
         Members.TryGetValue(node, out var member) ? member.IsGone : Ring.Standings.GetValueOrDefault(node) is MemberStatus.Left or MemberStatus.Removed;
@@ -106,8 +110,9 @@ public sealed record ClusterState(
     /// <summary>The largest N of any bucket: the number of nodes that may hold keys of a partition.</summary>
     public int MaxReplicas(BucketOptions fallback) => Buckets.Values.Select(b => b.Options.Quorum.N).Append(fallback.Quorum.N).Max();
 
-    /// <summary>The smallest N of any bucket: from this place of a partition's walk on, nodes hold the keys of some buckets only.</summary>
-    public int MinReplicas(BucketOptions fallback) => Buckets.Values.Select(b => b.Options.Quorum.N).Append(fallback.Quorum.N).Min();
+    /// <summary>Each N in use, ascending.</summary>
+    internal int[] ReplicaCounts(BucketOptions fallback) =>
+        [.. Buckets.Values.Select(b => b.Options.Quorum.N).Append(fallback.Quorum.N).Distinct().Order()];
 
     public bool Equals(ClusterState? other) =>
         other is not null && Ring.Equals(other.Ring) && Members.Values.SequenceEqual(other.Members.Values) && Buckets.SequenceEqual(other.Buckets)

@@ -54,7 +54,7 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
 
     private Choice Choose(int partition, int n)
     {
-        var chosen = PreferenceList.Choose(Ring, partition, n, IsHealthy);
+        var chosen = Placement.For(State, partition, n).Choose(this);
         return new Choice(n, chosen[0].Node, InOrder(chosen));
     }
 

@@ -12,13 +12,6 @@ internal sealed record Resize(int FormerN, int MaxN, long? SpreadsUntilMs = null
 {
     /// <summary>Other coordinators may still use a former N.</summary>
     public bool IsSpreading => SpreadsUntilMs is not null;
-
-    /// <summary>The former primaries that must answer a read: a majority or, unless it is strict, all that are up.</summary>
-    public int FormerQuorum(ClusterView view, int partition, bool isStrict)
-    {
-        var former = view.Ring.Primaries(partition, FormerN).ToArray();
-        return Math.Min((former.Length / 2) + 1, former.Count(node => isStrict || view.IsHealthy(node)));
-    }
 }
 
 /// <summary>

@@ -13,17 +13,15 @@ namespace Dynamo.Core.Requests;
 /// <remarks>All times are from one monotonic clock.</remarks>
 public abstract class Coordination
 {
-    private readonly int _n;
     private readonly TimeSpan _deadline;
     private RequestQuorum _quorum;
 
     /// <exception cref="BadQuorumException">The cluster has too few nodes.</exception>
     private protected Coordination(StorageKey key, int n, Needed needed, TimeSpan deadline, ClusterView view)
     {
-        _n = n;
         _deadline = deadline;
-        Partition = view.Ring.PartitionOf(key.Token);
-        var choice = view.ParticipantsOf(Partition, n);
+        Replicas = Placement.For(view, key, n);
+        var choice = view.ParticipantsOf(Replicas.Partition, n);
         First = choice.First;
         _quorum = new RequestQuorum(choice.Participants, needed.CheckedWith(choice.Participants.Length));
     }
@@ -45,7 +43,7 @@ public abstract class Coordination
 
     private protected virtual Verdict CurrentVerdict => Quorum.Verdict;
 
-    private protected int Partition { get; }
+    internal ReplicaSet Replicas { get; }
 
     /// <summary>Whether a participant that fails now is replaced by a fallback.</summary>
     private protected abstract bool WantsFallback { get; }
@@ -93,9 +91,9 @@ public abstract class Coordination
 
     /// <summary>Adds the former primaries as observers, to overlap with quorums under a former N.</summary>
     /// <param name="awaitsAll">Wait for every healthy primary, former or current, to respond or time out.</param>
-    private protected void Widen(Resize resize, ClusterView view, bool awaitsAll)
+    private protected void Widen(ClusterView view, bool awaitsAll)
     {
-        foreach (var node in view.Ring.Primaries(Partition, resize.MaxN).ToArray().Skip(_n).Where(view.IsHealthy))
+        foreach (var node in Replicas.Holders.ToArray().Skip(Replicas.N).Where(view.IsHealthy))
             Quorum.AddObserver(node);
         if (!awaitsAll) return;
         for (var place = 0; place < Participants.Length; place++)
@@ -146,6 +144,5 @@ public abstract class Coordination
     }
 
     private NodeId? NextFallback(TimeSpan now, ClusterView view) => !IsInTime(now) || Participants.Length >= RequestQuorum.MaxParticipants
-        ? null : PreferenceList.NextFallback(
-            view.Ring, Partition, _n, [.. Participants.Where((_, place) => !Quorum.IsObserver(place))], view.IsHealthy);
+        ? null : Replicas.NextFallback([.. Participants.Where((_, place) => !Quorum.IsObserver(place))], view);
 }

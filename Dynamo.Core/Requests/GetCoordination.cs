@@ -19,10 +19,8 @@ public sealed class GetCoordination : Coordination
     private readonly List<Known> _known;
     private readonly int _first;
 
-    // The primaries under the former N while N changes; otherwise null.
-    private readonly NodeId[]? _former;
-    private readonly int _formerQuorum;
-    private int _formerAnswered;
+    // The rest of the joint quorum while N changes, and the primaries that have responded; otherwise null.
+    private readonly (QuorumGroup[] Groups, List<NodeId> Responded)? _former;
     private int _uncounted;
     private ulong _emptyHanded;
     private ulong _askedWhole;
@@ -34,11 +32,10 @@ public sealed class GetCoordination : Coordination
     {
         _key = key;
         _conflicts = conflicts;
-        if (view.ResizeOf(key) is { } resize)
+        if (Replicas.Move is not null)
         {
-            Widen(resize, view, awaitsAll: true);
-            _former = view.Ring.Primaries(Partition, resize.FormerN).ToArray();
-            _formerQuorum = resize.FormerQuorum(view, Partition, isStrict: rules.PR > 0);
+            Widen(view, awaitsAll: true);
+            _former = (Replicas.FormerGroups(view, isStrict: rules.PR > 0), []);
         }
         _known = new List<Known>(Participants.Length);
         _first = Participants.Length;
@@ -64,10 +61,11 @@ public sealed class GetCoordination : Coordination
     };
 
     // A new primary may still be empty, so "not found" always needs a former one. Sloppy updates stay available.
-    private int FormerNeeded => _former is null || (IsBeforeUpdate && Quorum.Needed.Primaries == 0) ? 0
-        : Math.Max(_formerQuorum, Merged.IsEmpty ? 1 : 0);
+    private (int Needed, int Had)? FormerShortfall =>
+        _former is not var (groups, responded) || (IsBeforeUpdate && Quorum.Needed.Primaries == 0) ? null
+        : QuorumGroup.Shortfall(groups, responded, min: Merged.IsEmpty ? 1 : 0);
 
-    private bool LacksFormer => _formerAnswered < FormerNeeded;
+    private bool LacksFormer => FormerShortfall is not null;
 
     private bool IsBeforeUpdate { get; init; }
 
@@ -80,12 +78,13 @@ public sealed class GetCoordination : Coordination
     public static GetCoordination? BeforeUpdate(
         StorageKey key, QuorumRules rules, TimeSpan deadline, ClusterView view, bool isComplete = true)
     {
-        var nodes = view.ParticipantsOf(view.Ring.PartitionOf(key.Token), rules.N).Participants;
+        var replicas = Placement.For(view, key, rules.N);
+        var nodes = view.ParticipantsOf(replicas.Partition, rules.N).Participants;
         // Quorums that need not overlap promise no order, so the read demands no more nodes than the write does.
         var (r, pr) = rules.R + rules.W > rules.N
             ? (rules.R, rules.PR) : (Math.Min(rules.R, rules.W), Math.Min(rules.PR, rules.PW));
         var read = rules with { R = Math.Min(r, nodes.Length), PR = Math.Min(pr, nodes.Length) };
-        if (read is { R: 1, PR: <= 1 } && nodes[0].IsPrimary && isComplete && view.ResizeOf(key) is null) return null;
+        if (read is { R: 1, PR: <= 1 } && nodes[0].IsPrimary && isComplete && replicas.Move is null) return null;
         return new GetCoordination(key, read, ConflictMode.Siblings, deadline, view) { IsBeforeUpdate = true };
     }
 
@@ -154,10 +153,10 @@ public sealed class GetCoordination : Coordination
     private protected override Outcome NotMet(string when)
     {
         if (!Abstainers.IsEmpty) when += $"; refilling the partition or unable to read the key: {string.Join(", ", Abstainers)}";
-        if (Quorum.Verdict == Verdict.Met && LacksFormer)
+        if (Quorum.Verdict == Verdict.Met && FormerShortfall is var (needed, had))
         {
-            var reason = $"N is changing, and {_formerAnswered} of the {FormerNeeded} former primaries needed answered";
-            return new Outcome.NotMet(reason + when, FormerNeeded, _formerAnswered);
+            var reason = $"N is changing, and {had} of the {needed} former primaries needed answered";
+            return new Outcome.NotMet(reason + when, needed, had);
         }
         var uncounted = _uncounted == 0 ? "" : $"; fallbacks that hold nothing do not count, and {_uncounted} answered";
         return new Outcome.NotMet(Quorum.Shortfall() + when + uncounted, Quorum.Needed.Answers, Quorum.AckCount);
@@ -205,7 +204,7 @@ public sealed class GetCoordination : Coordination
 
     private void Count(int place)
     {
-        if (Participants[place].IsPrimary && _former?.Contains(Participants[place].Node) == true) _formerAnswered++;
+        if (Participants[place].IsPrimary) _former?.Responded.Add(Participants[place].Node);
         if (!Merged.IsEmpty || Participants[place].IsPrimary || IsBeforeUpdate) Quorum.Ack(place);
         else _emptyHanded |= Bit(place);
     }

@@ -14,7 +14,7 @@ namespace Dynamo.Core.Requests;
 public sealed class PutCoordination : Coordination
 {
     private readonly CausalContext _context;
-    private readonly int _n;
+    private readonly StorageKey _key;
     private bool _isConditional;
 
     // Null until the own store has taken the write.
@@ -34,8 +34,8 @@ public sealed class PutCoordination : Coordination
     public PutCoordination(StorageKey key, QuorumRules rules, CausalContext context, TimeSpan deadline, ClusterView view)
         : base(key, rules.N, Needed.ForPut(rules), deadline, view)
     {
-        (_context, _n) = (context, rules.N);
-        if (view.ResizeOf(key) is { } resize) Widen(resize, view, awaitsAll: resize.IsSpreading);
+        (_context, _key) = (context, key);
+        if (Replicas.Move is { } move) Widen(view, awaitsAll: move.IsSpreading);
     }
 
     /// <summary>The coordinator's set after its store took the write; null before that.</summary>
@@ -84,7 +84,7 @@ public sealed class PutCoordination : Coordination
     /// <inheritdoc cref="Minted" path="/param"/>
     public void Named(Applied applied, bool maySpread, BucketOptions bucket, ClusterView view, List<Effect> effects)
     {
-        _mayBeElsewhere = Participants.Length > 1 || view.State.Ring.Incoming(Partition).Length > 0;
+        _mayBeElsewhere = Participants.Length > 1 || !Placement.For(view, _key, bucket.Quorum.N).Incoming.IsEmpty;
         if (maySpread && !HasAnswered(0) && applied.Minted is not null) Spread(applied, bucket, view, effects);
     }
 
@@ -184,7 +184,7 @@ public sealed class PutCoordination : Coordination
     // Whether a kept write may precede this put. A conditional put has read its quorum, and a majority has met the earlier
     // writes: a new stamp would then override a later write.
     private bool MayBeEarlier(bool wasCovered) =>
-        IsReplied ? !wasCovered && 2 * Quorum.PrimaryCount <= _n : !(wasCovered && _isConditional);
+        IsReplied ? !wasCovered && 2 * Quorum.PrimaryCount <= Replicas.N : !(wasCovered && _isConditional);
 
     private void Restamp(Restamping restamping, List<Effect> effects) =>
         effects.Add(new Effect.Restamp(restamping.Begin(_applied!.Minted!.Value) with { IsPending = !IsReplied }));
@@ -220,8 +220,8 @@ public sealed class PutCoordination : Coordination
     // While a partition moves, its new owners get every write: a write to a key that their transfer has passed would reach them late otherwise.
     private void Forward(int n, ClusterView view, List<Effect> effects)
     {
-        foreach (var node in view.State.Ring.Incoming(Partition))
-            if (view.State.Ring.To.IsPrimary(node, Partition, n) && !IsPrimaryHere(node)) effects.Add(new Effect.ForwardToIncoming(node));
+        foreach (var node in Placement.For(view, _key, n).Incoming)
+            if (!IsPrimaryHere(node)) effects.Add(new Effect.ForwardToIncoming(node));
     }
 
     private bool IsPrimaryHere(NodeId node)

@@ -16,6 +16,8 @@ public readonly record struct HeldKey(ulong Digest, bool HasHint);
 /// <param name="fallback">The options of a bucket that has none of its own.</param>
 public sealed class Reaping(ClusterView view, BucketOptions fallback)
 {
+    private readonly Placement _placement = new(view, fallback);
+
     /// <summary>The ring is settled and all of <see cref="Witnesses"/> are healthy.</summary>
     public bool IsPossible => !view.Ring.IsNone && view.State.Ring.IsSettled
         && view.Ring.Nodes.All(view.State.Members.ContainsKey) && Witnesses.All(m => view.IsHealthy(m.Id));
@@ -24,12 +26,11 @@ public sealed class Reaping(ClusterView view, BucketOptions fallback)
     /// The members that must answer. Any member of the ring may hold a hint that the tombstone must cover. A node that
     /// was never staged to join has received no write, so it holds nothing up while it is down.
     /// </summary>
-    public IEnumerable<Member> Witnesses => view.State.Present.Where(m => m.Status != MemberStatus.Joining
-        || view.IsHealthy(m.Id) || view.State.Changes.Any(change => change.Key == m.Id || change.Value.By == m.Id));
+    public IEnumerable<Member> Witnesses => view.State.Holders.Union(view.State.Present.Where(m => view.IsHealthy(m.Id)));
 
     public bool IsFirstPrimary(StorageKey key) => Primaries(key)[0] == view.Self;
 
-    public ReadOnlySpan<NodeId> Primaries(StorageKey key) => view.Ring.Primaries(view.Ring.PartitionOf(key.Token), view.State.ReplicasOf(key, fallback));
+    public ReadOnlySpan<NodeId> Primaries(StorageKey key) => _placement.For(key).Holders;
 
     /// <param name="digest">Of the tombstone.</param>
     /// <param name="answers">Of every member.</param>

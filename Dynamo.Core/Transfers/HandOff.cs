@@ -31,7 +31,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     // This node's partitions in which a bucket with a smaller N may have left keys, and from when each is searched: at once after a change of ring or buckets, and
     // again when no late write can come.
     private readonly Dictionary<int, TimeSpan> _unswept = [];
-    private Ownership _owners = new(view, bucket);
+    private Placement _owners = new(view, bucket);
     private Giving? _giving;
     private TimeSpan? _changedAt;
     private int _changes;
@@ -45,7 +45,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     {
         var isNewToBuckets = !view.State.Ring.Equals(View.State.Ring) || !view.State.Buckets.SequenceEqual(View.State.Buckets)
             || view.Resizes.IsEmpty != View.Resizes.IsEmpty;
-        _owners = new Ownership(view, bucket);
+        _owners = new Placement(view, bucket);
         if (!isNewToBuckets) return;
         _changes++;
         _changedAt = null;
@@ -143,7 +143,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     // A partition that is on its way to this node has no strays.
     private IEnumerable<KeySummary> Strays(int partition, IEnumerable<KeySummary> records) =>
         _owners.IsIncoming(partition) || IsReadDuringResize(partition) ? []
-        : records.Where(r => !_owners.IsOwner(View.Self, partition, r.Key));
+        : records.Where(r => !_owners.IsOwner(View.Self, r.Key));
 
     // After a look at all partitions. Until others have heard of the last change, they may still send writes here.
     private bool HasHandedAllOff(TimeSpan now) =>
@@ -163,10 +163,10 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
         }
         var strays = Strays(giving.Partition, page).ToImmutableArray();
         giving.Passed(page[^1].Key);
-        effects.Add(new HandOffEffect.Prove(giving, strays, [.. _owners.Owners(giving.Partition).Select(o => PartOf(o, giving.Partition, strays))]));
+        effects.Add(new HandOffEffect.Prove(giving, strays, [.. _owners.Owners(giving.Partition).Select(o => PartOf(o, strays))]));
     }
 
-    private OwnersPart PartOf(NodeId owner, int partition, ImmutableArray<KeySummary> strays) => new(owner, [.. strays.Where(r => _owners.IsOwner(owner, partition, r.Key))]);
+    private OwnersPart PartOf(NodeId owner, ImmutableArray<KeySummary> strays) => new(owner, [.. strays.Where(r => _owners.IsOwner(owner, r.Key))]);
 
     private void End(Giving giving, bool isLookedThrough, List<HandOffEffect> effects)
     {

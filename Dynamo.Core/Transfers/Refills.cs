@@ -11,7 +11,7 @@ namespace Dynamo.Core.Transfers;
 /// </summary>
 internal sealed class Refills(ClusterView view, BucketOptions defaults, StoreGaps gaps)
 {
-    private readonly Ownership _owners = new(view, defaults);
+    private readonly Placement _owners = new(view, defaults);
 
     public StoreGaps Gaps => gaps;
 
@@ -39,7 +39,6 @@ internal sealed class Refills(ClusterView view, BucketOptions defaults, StoreGap
 
     /// <summary>The largest N in use under which this node owns the partition and no owner was complete; 0: none.</summary>
     public int LostUpToN(int partition, IReadOnlyCollection<NodeId> complete) =>
-        view.State.Buckets.Values.Select(entry => entry.Options).Append(defaults).Select(options => options.Quorum.N)
-            .Where(n => view.Ring.IsPrimary(view.Self, partition, n) && !complete.Any(p => view.Ring.IsPrimary(p, partition, n)))
-            .DefaultIfEmpty().Max();
+        _owners.Sizes.LastOrDefault(n => Placement.For(view.State, partition, n).Primaries is var primaries
+            && primaries.Contains(view.Self) && !primaries.ContainsAny([.. complete]));
 }

@@ -54,7 +54,8 @@ internal static partial class StoreCommands
         {
             var cluster = await call.ClusterAsync();
             var members = AdminCall.Members(cluster, []);
-            var sizes = await Task.WhenAll(members.Select(m => call.Admin.BucketSizesAsync(m, call.Timeout, call.Cancellation)));
+            var sizes = await Task.WhenAll(members.Select(async m =>
+                m.Status == MemberState.Joining ? [] : await call.Admin.BucketSizesAsync(m, call.Timeout, call.Cancellation)));
             var table = Tables.New(("bucket", false), ("n", true), ("keys", true), ("bytes", true));
             foreach (var (name, keys, bytes) in BucketUsage.Of(cluster, sizes))
             {

@@ -15,7 +15,7 @@ internal static class TreeFigures
     public static IEnumerable<Figure> Of(Size size, DynamoSerializer serializer)
     {
         var state = Sample.BeforeJoin(size, zones: 3, ClaimFigures.Claimed(size, zones: 3));
-        var owners = OwnershipOf(state.Members.Keys.First(), state);
+        var owners = PlacementOf(state.Members.Keys.First(), state);
         var keys = KeysOf(owners);
         var before = GC.GetTotalMemory(forceFullCollection: true);
         var ours = new TreeNode(owners, keys);
@@ -27,15 +27,15 @@ internal static class TreeFigures
         for (var turn = 0; turn < Turns; turn++) turns.Next(owners, ours.Forest);
         yield return new Figure("choice of a peer to compare with", Figure.Time(clock.Elapsed / Turns));
 
-        var theirs = OwnershipOf(peer, state);
+        var theirs = PlacementOf(peer, state);
         StorageKey[] shared = [.. keys.Where(key => owners.AreBothOwners(peer, key))];
         yield return new Figure("exchange with a peer that holds the same", new TreeExchange(ours, new TreeNode(theirs, shared), serializer).Run(roots));
         yield return new Figure("exchange that finds the one key that differs", new TreeExchange(ours, new TreeNode(theirs, shared, shared[0]), serializer).Run(roots));
     }
 
-    private static Ownership OwnershipOf(NodeId node, ClusterState state) => new(new ClusterView(node, state, []), BucketOptions.Default);
+    private static Placement PlacementOf(NodeId node, ClusterState state) => new(new ClusterView(node, state, []), BucketOptions.Default);
 
-    private static StorageKey[] KeysOf(Ownership owners)
+    private static StorageKey[] KeysOf(Placement owners)
     {
         var all = Enumerable.Range(0, int.MaxValue).Select(number => StorageKey.Of($"key-{number}"));
         return [.. all.Where(key => owners.IsOwner(owners.View.Self, owners.View.Ring.PartitionOf(key.Token))).Take(Keys)];

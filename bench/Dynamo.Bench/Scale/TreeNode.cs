@@ -15,7 +15,7 @@ internal sealed class TreeNode
     private readonly StorageKey[] _keys;
     private readonly StorageKey? _overwritten;
 
-    public TreeNode(Ownership owners, StorageKey[] keys, StorageKey? overwritten = null)
+    public TreeNode(Placement owners, StorageKey[] keys, StorageKey? overwritten = null)
     {
         (Owners, _keys, _overwritten) = (owners, keys, overwritten);
         Forest = new Forest(owners.View.Ring.PartitionCount);
@@ -23,7 +23,7 @@ internal sealed class TreeNode
         Forest.Scanned([]);
     }
 
-    public Ownership Owners { get; }
+    public Placement Owners { get; }
 
     public Forest Forest { get; }
 

@@ -29,7 +29,7 @@ internal static class Clusters
     }
 
     /// <summary>Keys have two owners, those of the bucket "narrow" one and those of "wide" three.</summary>
-    public static Ownership Owners(ClusterView view) => new(
+    public static Placement Owners(ClusterView view) => new(
         view with { State = view.State.With("narrow", new BucketEntry(1, Bucket(1))).With("wide", new BucketEntry(1, Bucket(3))) }, Bucket(2));
 
     public static BucketOptions Bucket(int n) => new(new QuorumRules(n, 1, 1), ConflictMode.Siblings, 20);

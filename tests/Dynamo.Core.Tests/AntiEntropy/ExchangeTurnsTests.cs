@@ -75,7 +75,7 @@ public sealed class ExchangeTurnsTests
         Assert.Equal("node n9 is not known", ExchangeTurns.WhyNot(new NodeId("n9"), 0, view, Trees.Built(2)));
     }
 
-    private string Next(Ownership owners, Forest forest)
+    private string Next(Placement owners, Forest forest)
     {
         var (peer, roots) = _turns.Next(owners, forest)!.Value;
         return $"{peer}: {string.Join(' ', roots.Select(r => r.Partition))}";

@@ -9,7 +9,7 @@ namespace Dynamo.Core.Tests.AntiEntropy;
 /// <summary>The answers of n1 to a peer that compares trees with it.</summary>
 public sealed class TreeAnswersTests
 {
-    private static readonly Ownership OwnerOfBoth = Owners(View(RingVersion.Founding(Table(1, "n1 n2", "n1 n2"))));
+    private static readonly Placement OwnerOfBoth = Owners(View(RingVersion.Founding(Table(1, "n1 n2", "n1 n2"))));
 
     [Fact]
     public void Roots_that_differ_are_named()
@@ -80,7 +80,7 @@ public sealed class TreeAnswersTests
         Assert.Equal([forest.Tokens(1, 3)], TreeAnswers.Tokens(1, [1 << 20, 3, int.MaxValue], forest).ToArray());
     }
 
-    private static string Compare(long epoch, RootHash[] roots, Ownership owners, Forest forest)
+    private static string Compare(long epoch, RootHash[] roots, Placement owners, Forest forest)
     {
         var (differing, notCompared) = TreeAnswers.Compare(epoch, roots, owners, forest);
         return $"differ: {Words(differing)}, not compared: {Words(notCompared)}";

@@ -20,8 +20,8 @@ internal sealed class TwoNodes
     private const int Partitions = 4096;
     private static readonly NodeId N1 = new("n1");
     private static readonly NodeId N2 = new("n2");
-    private static readonly Ownership ViewOfN1 = ViewOf(N1);
-    private static readonly Ownership ViewOfN2 = ViewOf(N2);
+    private static readonly Placement ViewOfN1 = ViewOf(N1);
+    private static readonly Placement ViewOfN2 = ViewOf(N2);
     private static readonly Forest Shape = new(Partitions);
     private readonly HashSet<StorageKey> _unreadable = [];
     private readonly List<ExchangeEffect> _effects = [];
@@ -100,11 +100,11 @@ internal sealed class TwoNodes
         return new StorageKey(StorageKey.Of(bucket, Encoding.UTF8.GetBytes(place)).Encoded, new Token(token));
     }
 
-    private static Ownership ViewOf(NodeId self)
+    private static Placement ViewOf(NodeId self)
     {
         var members = new[] { N1, N2 }.ToImmutableSortedDictionary(n => n, n => new Member(n, new NodeAddress("localhost", 1), 1, MemberStatus.Up, "", 1));
         var state = ClusterState.Empty with { Members = members, Ring = RingVersion.Founding(HashRing.Founding([N1, N2], Partitions, 2)) };
-        return new Ownership(new ClusterView(self, state.With("narrow", new BucketEntry(1, Bucket(1))), []), Bucket(2));
+        return new Placement(new ClusterView(self, state.With("narrow", new BucketEntry(1, Bucket(1))), []), Bucket(2));
     }
 
     private static BucketOptions Bucket(int n) => new(new QuorumRules(n, 1, 1), ConflictMode.Siblings, 20);

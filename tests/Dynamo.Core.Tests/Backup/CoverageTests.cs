@@ -57,6 +57,16 @@ public sealed class CoverageTests
     }
 
     [Fact]
+    public void A_node_that_was_never_staged_is_not_missing()
+    {
+        var newcomer = new Member(new NodeId("n6"), new NodeAddress("h", 1), 1, MemberStatus.Joining, "", 1);
+        var state = State.With(newcomer);
+        Assert.Empty(new Coverage(state, Options(3, 2), Read(state, "m....")).Uncovered);
+        var staged = state.Stage(newcomer.Id, ChangeKind.Join);
+        Assert.NotEmpty(new Coverage(staged, Options(3, 2), Read(staged, "m....")).Uncovered);
+    }
+
+    [Fact]
     public void A_receiver_counts_only_if_it_had_the_partition_at_its_own_snapshot()
     {
         var (from, to) = (new HashRing(1, [[Nodes[0]]]), new HashRing(2, [[Nodes[1]]]));

@@ -1,10 +1,11 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
 namespace Dynamo.Backup.Nodes;
 
 /// <summary>The primaries and quorums of a batch of keys, by index in the batch.</summary>
-internal sealed class Placement(ClusterDirectory cluster, IEnumerable<StorageKey> keys)
+internal sealed class BatchReplicas(ClusterDirectory cluster, IEnumerable<StorageKey> keys)
 {
     private readonly (NodeId[] Primaries, int W)[] _keys = [.. keys.Select(key => Place(cluster, key))];
 
@@ -19,8 +20,8 @@ internal sealed class Placement(ClusterDirectory cluster, IEnumerable<StorageKey
 
     private static (NodeId[], int) Place(ClusterDirectory cluster, StorageKey key)
     {
-        var (ring, quorum) = (cluster.State.Ring.Serving, cluster.State.OptionsOf(key.Bucket, cluster.Defaults).Quorum);
-        var primaries = ring.Primaries(ring.PartitionOf(key.Token), quorum.N).ToArray();
+        var quorum = cluster.State.OptionsOf(key.Bucket, cluster.Defaults).Quorum;
+        var primaries = Placement.For(cluster.State, key, quorum.N).Primaries.ToArray();
         return (primaries, Math.Min(quorum.W, primaries.Length));
     }
 }

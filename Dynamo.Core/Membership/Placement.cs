@@ -4,14 +4,36 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Membership;
 
-/// <summary>The owners of partitions and keys, by one node's view of the cluster and the N of each bucket.</summary>
+/// <summary>
+/// Says which nodes hold a key or a partition, under each bucket's N and any change in progress
+/// (docs/decisions/placement.md). Requests and background jobs ask here, and do not read the ring's tables.
+/// </summary>
 /// <param name="fallback">The options of a bucket that has none of its own.</param>
-public sealed class Ownership(ClusterView view, BucketOptions fallback)
+public sealed class Placement(ClusterView view, BucketOptions fallback)
 {
     // Buckets may have more replicas than the default; their keys lie in the same partitions.
     private readonly int _maxReplicas = view.State.MaxReplicas(fallback);
 
     public ClusterView View => view;
+
+    /// <summary>Each N in use, ascending.</summary>
+    internal int[] Sizes => field ??= view.State.ReplicaCounts(fallback);
+
+    /// <param name="state">Has a ring.</param>
+    /// <param name="n">The N of the key's bucket.</param>
+    public static ReplicaSet For(ClusterState state, StorageKey key, int n) =>
+        new(state.Ring, state.Ring.Serving.PartitionOf(key.Token), n);
+
+    internal static ReplicaSet For(ClusterView view, StorageKey key, int n) =>
+        new(view.State.Ring, view.Ring.PartitionOf(key.Token), n, view.ResizeOf(key));
+
+    internal static ReplicaSet For(ClusterView view, string bucket, int partition, int n) =>
+        new(view.State.Ring, partition, n, view.Resizes.Of(bucket));
+
+    /// <summary>The replicas of any bucket with this N.</summary>
+    internal static ReplicaSet For(ClusterState state, int partition, int n) => new(state.Ring, partition, n);
+
+    public ReplicaSet For(StorageKey key) => For(view.State, key, view.State.ReplicasOf(key, fallback));
 
     /// <summary>The owners of any bucket's keys in the partition.</summary>
     public ImmutableArray<NodeId> Owners(int partition) => [.. view.Ring.Primaries(partition, _maxReplicas)];
@@ -22,7 +44,7 @@ public sealed class Ownership(ClusterView view, BucketOptions fallback)
     /// <summary>The node owns some bucket's keys in the partition.</summary>
     public bool IsOwner(NodeId node, int partition) => view.Ring.IsPrimary(node, partition, _maxReplicas);
 
-    public bool IsOwner(NodeId node, int partition, StorageKey key) => view.Ring.IsPrimary(node, partition, view.State.ReplicasOf(key, fallback));
+    public bool IsOwner(NodeId node, StorageKey key) => For(key).Holders.Contains(node);
 
     /// <summary>This node may be asked to compare the partition.</summary>
     /// <remarks>The ring's lists are as long as the largest N was when they were planned: a transfer compares with all of them.</remarks>
@@ -36,15 +58,12 @@ public sealed class Ownership(ClusterView view, BucketOptions fallback)
 
     /// <summary>Some bucket has so few replicas that this node is no owner of its keys in the partition.</summary>
     public bool IsOwnerOfSomeOnly(int partition) =>
-        IsOwner(view.Self, partition) && !IsIncoming(partition) && !view.Ring.IsPrimary(view.Self, partition, view.State.MinReplicas(fallback));
+        IsOwner(view.Self, partition) && !IsIncoming(partition) && !view.Ring.IsPrimary(view.Self, partition, Sizes[0]);
 
     /// <summary>This node owns the key in the ring that a plan leads to. Late in a partition's list it owns no keys of buckets with few replicas.</summary>
-    public bool IsToOwn(int partition, StorageKey key) => view.State.Ring.To.IsPrimary(view.Self, partition, view.State.ReplicasOf(key, fallback));
+    public bool IsToOwn(StorageKey key) => For(key).WillHold(view.Self);
 
     /// <summary>The peer owns the key, and this node does or is about to.</summary>
-    public bool AreBothOwners(NodeId peer, StorageKey key)
-    {
-        var partition = view.Ring.PartitionOf(key.Token);
-        return IsOwner(peer, partition, key) && (IsOwner(view.Self, partition, key) || IsIncoming(partition));
-    }
+    public bool AreBothOwners(NodeId peer, StorageKey key) => For(key) is var replicas
+        && replicas.Holders.Contains(peer) && (replicas.Holders.Contains(view.Self) || IsIncoming(replicas.Partition));
 }

@@ -1,0 +1,61 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Quorum;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Core.Membership;
+
+/// <summary>The nodes that are read and written for one bucket's keys in one partition. Made by <see cref="Placement"/>.</summary>
+public readonly struct ReplicaSet
+{
+    private readonly RingVersion _ring;
+
+    internal ReplicaSet(RingVersion ring, int partition, int n, Resize? move = null) =>
+        (_ring, Partition, N, Move) = (ring, partition, n, move);
+
+    public int Partition { get; }
+
+    public int N { get; }
+
+    /// <summary>The nodes that count towards R and W; fewer than N in a smaller ring.</summary>
+    public ReadOnlySpan<NodeId> Primaries => _ring.Serving.Primaries(Partition, N);
+
+    /// <summary>The primaries, then their fallbacks.</summary>
+    public ImmutableArray<NodeId> Walk => _ring.Serving.Walk(Partition);
+
+    /// <summary>The bucket's change of N in progress.</summary>
+    internal Resize? Move { get; }
+
+    /// <summary>The primaries, then the nodes that were primaries under a former N.</summary>
+    internal ReadOnlySpan<NodeId> Holders => _ring.Serving.Primaries(Partition, MaxN);
+
+    /// <summary>The nodes that receive the keys under a plan. They get writes, and count in no quorum.</summary>
+    internal ImmutableArray<NodeId> Incoming =>
+        _ring.Incoming(Partition) is { IsEmpty: false } all ? [.. all.Where(WillHold)] : [];
+
+    private int MaxN => Math.Max(N, Move?.MaxN ?? 0);
+
+    /// <summary>The node holds the keys once the ring is settled.</summary>
+    internal bool WillHold(NodeId node) => _ring.To.IsPrimary(node, Partition, MaxN);
+
+    /// <inheritdoc cref="PreferenceList.Choose"/>
+    internal ImmutableArray<Participant> Choose(ClusterView view) =>
+        PreferenceList.Choose(_ring.Serving, Partition, N, view.IsHealthy);
+
+    /// <inheritdoc cref="PreferenceList.NextFallback"/>
+    internal NodeId? NextFallback(ImmutableArray<Participant> taking, ClusterView view) =>
+        PreferenceList.NextFallback(view.Ring, Partition, N, taking, view.IsHealthy);
+
+    /// <summary>The groups that a read needs besides R primaries: a majority under each former N.</summary>
+    /// <param name="isStrict">False: if a majority is down, the nodes that are up suffice.</param>
+    internal QuorumGroup[] FormerGroups(ClusterView view, bool isStrict)
+    {
+        var (ring, partition) = (_ring.Serving, Partition);
+        return
+        [
+            .. from n in Move is null ? [] : new[] { Move.FormerN }
+               let nodes = ring.Primaries(partition, n).ToImmutableArray()
+               let available = nodes.Count(node => isStrict || view.IsHealthy(node))
+               select new QuorumGroup(nodes, Math.Min((nodes.Length / 2) + 1, available)),
+        ];
+    }
+}
