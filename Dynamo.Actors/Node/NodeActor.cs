@@ -176,7 +176,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var scanner = Start(NodePaths.Scanner, NearStore(
             ReplicaReader.Props(_self.Id, _engine, hintsUnderWay, _settings.Limits.BatchBytes, isWitness: false)));
         var expiry = Start(NodePaths.Expiry, NearStore(ExpiryActor.Props(_settings, _engine)));
-        var replica = Start(NodePaths.Replica, StorageReplica.Props(_self.Id, _engine, readers, scanner, _settings.Limits.BatchBytes).WithDispatcher(WireConfig.Dispatcher));
+        var replica = Start(NodePaths.Replica, StorageReplica.Props(_self.Id, _engine, readers, scanner, _settings.Limits.BatchBytes, _settings.Request.Timeout).WithDispatcher(WireConfig.Dispatcher));
         var hints = Start(NodePaths.Hints, NearStore(HintBuffer.Props(_settings, _engine, hintsUnderWay, _pace), WireConfig.Dispatcher));
         StartCoordinators(new NodeServices(_settings, replica, hints, _pace, _traffic, _requests)
         {

@@ -22,10 +22,13 @@ internal sealed class StorageReplica : UntypedActor
     private readonly IActorRef _scanner;
     private readonly IActorRef[] _readers;
     private readonly RemovedPeers _removed = new();
+    private readonly TimeSpan? _requestTimeout;
     private int _lastReader;
 
-    public StorageReplica(NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes)
+    public StorageReplica(
+        NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes, TimeSpan? requestTimeout)
     {
+        _requestTimeout = requestTimeout;
         _self = self;
         _engine = engine;
         (_readers, _scanner) = (readers, scanner);
@@ -36,8 +39,9 @@ internal sealed class StorageReplica : UntypedActor
     /// <param name="scanner">A <see cref="ReplicaReader"/> for all other reads, so that no scan delays a get.</param>
     /// <param name="answerBytes">Limit on one answer, in which at least one set is whole if any is asked for; the rest are answered by digest and must be requested again.</param>
     public static Props Props(
-        NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes = RecordReads.UsualBytes) =>
-        Akka.Actor.Props.Create(() => new StorageReplica(self, engine, readers, scanner, answerBytes));
+        NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes = RecordReads.UsualBytes,
+        TimeSpan? requestTimeout = null) =>
+        Akka.Actor.Props.Create(() => new StorageReplica(self, engine, readers, scanner, answerBytes, requestTimeout));
 
     protected override void OnReceive(object message)
     {
@@ -53,6 +57,10 @@ internal sealed class StorageReplica : UntypedActor
             case WriteBatch writes:
                 Note(writes);
                 Write(StoreBatches.Merges(writes), applied => StoreBatches.Outcomes(_engine, writes, applied), _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, _self));
+                break;
+            // The write would time out in doubt. A refusal lets another node coordinate it.
+            case MintBatch when _engine.CommitDelay >= _requestTimeout:
+                Sender.Tell(new Status.Failure(new StoreException("a commit takes longer than dynamo.request.timeout")));
                 break;
             case MintBatch mints: Mint(mints); break;
             case ReapBatch reap:

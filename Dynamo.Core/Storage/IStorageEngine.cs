@@ -74,6 +74,9 @@ public interface IStorageEngine : IDisposable
     /// <summary>May wait for the disk.</summary>
     DiskStats Disk { get; }
 
+    /// <summary>The expected duration of the running commit; zero if none runs. Cheap.</summary>
+    TimeSpan CommitDelay => TimeSpan.Zero;
+
     /// <summary>As last measured; cheap.</summary>
     DiskSpace Space => DiskSpace.Unlimited;
 

@@ -59,6 +59,9 @@ internal interface IBackend : IRowReader
     /// <inheritdoc cref="IStorageEngine.Warning"/>
     string? Warning => null;
 
+    /// <inheritdoc cref="IStorageEngine.CommitDelay"/>
+    TimeSpan CommitDelay => TimeSpan.Zero;
+
     DiskSpace Space => DiskSpace.Unlimited;
 
     /// <summary>The disk space that logs and compactions may need, and the part that running compactions hold.</summary>

@@ -22,6 +22,12 @@ internal sealed class CommitTimer
         lock (_lock) (_durationsMs, _beganMs, _endedMs) = ((_durationsMs.Last, nowMs - _beganMs ?? 0), null, nowMs);
     }
 
+    /// <returns>0 while no commit runs: only the next one can show that the disk has recovered.</returns>
+    public long ExpectedMs(long nowMs)
+    {
+        lock (_lock) return _beganMs is { } beganMs ? Math.Max(nowMs - beganMs, _durationsMs.Last) : 0;
+    }
+
     /// <returns>The duration, if the running commit is stuck or the last two were slow; otherwise null.</returns>
     public long? SlowCommitMs(long nowMs)
     {

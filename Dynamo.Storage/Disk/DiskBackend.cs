@@ -38,6 +38,8 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         }
     }
 
+    public TimeSpan CommitDelay => TimeSpan.FromMilliseconds(_commits.ExpectedMs(Environment.TickCount64));
+
     public DiskSpace Space => _space.Space;
 
     public DamagedRange? RangeToRewrite => _faults.Rewriting;

@@ -46,6 +46,8 @@ public class ReplicaStore : IStorageEngine
 
     public DiskStats Disk => _backend.Stats;
 
+    public TimeSpan CommitDelay => _backend.CommitDelay;
+
     public DiskSpace Space => _backend.Space;
 
     public long LastCommit => _writer.State.Commits;

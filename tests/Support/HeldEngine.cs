@@ -54,6 +54,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public long Tombstones => inner.Tombstones;
 
+    public TimeSpan CommitDelay { get; set; }
+
     public DiskSpace Space { get; set; } = DiskSpace.Unlimited;
 
     public DiskStats Disk => inner.Disk;

@@ -11,6 +11,6 @@ internal static class ReplicaStart
     public static IActorRef StartReplica(this IActorRefFactory actors, IStorageEngine engine, string? name = null, int answerBytes = RecordReads.UsualBytes)
     {
         var reader = actors.ActorOf(ReplicaReader.Props(Given.N1, engine, new HintsUnderWay(), answerBytes));
-        return actors.ActorOf(StorageReplica.Props(Given.N1, engine, [reader], reader, answerBytes), name);
+        return actors.ActorOf(StorageReplica.Props(Given.N1, engine, [reader], reader, answerBytes, TimeSpan.FromSeconds(3)), name);
     }
 }

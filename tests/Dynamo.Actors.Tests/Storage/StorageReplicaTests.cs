@@ -48,6 +48,16 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public void A_disk_that_is_slower_than_the_timeout_coordinates_no_write_but_stays_a_replica()
+    {
+        _engine.CommitDelay = TimeSpan.FromSeconds(5);
+        _replica.Tell(new MintBatch([new MintItem(new Mint(new RecordKey(A), Given.Write("x"), ConflictMode.Siblings))]), TestActor);
+        Assert.False(Assert.IsType<StoreException>(ExpectMsg<Status.Failure>(Given.Long).Cause).MayHaveCommitted);
+        Assert.Empty(_engine.Written);
+        Write(A, Apple);
+    }
+
+    [Fact]
     public void Sets_that_do_not_fit_the_answer_are_answered_as_digests()
     {
         Write(A, Apple);
