@@ -28,6 +28,11 @@ public sealed record ClusterState(
         ImmutableSortedDictionary<NodeId, Member>.Empty, RingVersion.None, ImmutableSortedDictionary.Create<string, BucketEntry>(StringComparer.Ordinal),
         ImmutableSortedDictionary<NodeId, StagedChange>.Empty);
 
+    public ClusterHeader Header { get; init; }
+
+    /// <summary>Every member reads the formats of this level (docs/decisions/compatibility.md).</summary>
+    public FeatureLevel Level => Header.Level ?? FeatureLevel.V050;
+
     /// <summary>The members that have not left and were not removed, by name.</summary>
     public IEnumerable<Member> Present => Members.Values.Where(m => !m.IsGone);
 
@@ -55,6 +60,8 @@ public sealed record ClusterState(
     /// </summary>
     public bool IsGoneForGood(NodeId node) =>
         Members.TryGetValue(node, out var member) && member.IsGone && (member.Status == MemberStatus.Left || !UnawareOfChange.Any());
+
+    public ClusterState With(ClusterHeader header) => this with { Header = Header.Merge(header) };
 
     public ClusterState With(Member member) =>
         this with { Members = Members.SetItem(member.Id, Standing(Ring, Members.TryGetValue(member.Id, out var known) ? Member.Later(known, member) : member)) };
@@ -91,7 +98,7 @@ public sealed record ClusterState(
 
     public ClusterState Merge(ClusterState other)
     {
-        var merged = With(other.Ring);
+        var merged = With(other.Ring).With(other.Header);
         foreach (var member in other.Members.Values) merged = merged.With(member);
         foreach (var (name, entry) in other.Buckets) merged = merged.With(name, entry);
         foreach (var (node, change) in other.Changes) merged = merged.With(node, change);
@@ -116,7 +123,7 @@ public sealed record ClusterState(
 
     public bool Equals(ClusterState? other) =>
         other is not null && Ring.Equals(other.Ring) && Members.Values.SequenceEqual(other.Members.Values) && Buckets.SequenceEqual(other.Buckets)
-        && Changes.SequenceEqual(other.Changes);
+        && Changes.SequenceEqual(other.Changes) && Header == other.Header;
 
     public override int GetHashCode() => HashCode.Combine(Ring, Members.Count, Buckets.Count);
 }

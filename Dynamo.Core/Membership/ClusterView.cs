@@ -30,6 +30,8 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
     /// <summary>The owners that serve each partition now.</summary>
     public HashRing Ring => State.Ring.Serving;
 
+    public FeatureLevel Level => State.Level;
+
     /// <summary>The node is a member, not gone, and not believed down. A removed node may still be an owner until its partitions have moved.</summary>
     public bool IsHealthy(NodeId node) => !Unreachable.Contains(node) && State.Members.TryGetValue(node, out var member) && !member.IsGone;
 

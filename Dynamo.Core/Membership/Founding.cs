@@ -14,12 +14,16 @@ public sealed class Founding(ImmutableArray<NodeId> founders, int partitions, in
     private const int RoundsToWait = 10;
     private int _rounds = hasSeeds ? 0 : RoundsToWait;
 
+    /// <summary>This founder's proposal for <see cref="ClusterHeader.FoundingId"/>.</summary>
+    public long Id { get; init; }
+
     public void RoundBegan() => _rounds++;
 
     /// <returns>The state with the first ring, if it is time for this node to make one.</returns>
     public ClusterState Found(ClusterState state, NodeId self) =>
         state.Ring.Serving.IsNone && founders.Contains(self) && (_rounds >= RoundsToWait || HasMetAll(state))
-            ? state.With(RingVersion.Founding(HashRing.Founding(founders, partitions, replicas))) : state;
+            ? state.With(new ClusterHeader(state.Header.Level ?? FeatureLevel.V060, Id))
+                .With(RingVersion.Founding(HashRing.Founding(founders, partitions, replicas))) : state;
 
     // Who has met a member of a cluster with a ring has received that ring before the member's entry.
     private bool HasMetAll(ClusterState state) => state.Members.Count > 1 && founders.All(state.Members.ContainsKey);

@@ -29,11 +29,11 @@ public static class GossipDigest
     [
         (into, from) => into with { Ring = from.Ring },
         (into, from) => into with { Buckets = from.Buckets },
-        (into, from) => into with { Changes = from.Changes },
+        (into, from) => into with { Changes = from.Changes, Header = from.Header },
     ];
 
-    // Places in Parts. The settings of buckets precede the ring, since a node serves as soon as it has a ring. Members follow: who knows one knows the ring.
-    private static readonly int[] OrderToSend = [1, 0, 2];
+    // Places in Parts. Bucket options and the level precede the ring, since a node serves as soon as it has a ring. Members follow: who knows one knows the ring.
+    private static readonly int[] OrderToSend = [1, 2, 0];
 
     public static ulong HashOf(ClusterState state)
     {

@@ -12,6 +12,10 @@ public static class StateCodec
     // Beside a bucket's conflict mode, so that buckets without it keep the form that former versions read.
     private const int HasTtl = 0x80;
 
+    // The header is encoded as withdrawn changes of impossible node names, which 0.5.0 ignores but saves, gossips and
+    // merges by the higher version. So both releases compute the same state hash.
+    private static readonly NodeId LevelEntry = new("#level"), FoundingEntry = new("#founding");
+
     public static void Write(ByteWriter to, ClusterState state)
     {
         to.Count(state.Members.Count);
@@ -24,8 +28,11 @@ public static class StateCodec
             to.Count(entry.Version);
             Write(to, entry.Options);
         }
-        to.Count(state.Changes.Count);
-        foreach (var (node, change) in state.Changes) Write(to, node, change);
+        var changes = state.Changes;
+        if (state.Header.Level is { } level) changes = changes.SetItem(LevelEntry, new(0, (long)level, ChangeKind.None));
+        if (state.Header.FoundingId is > 0 and var id) changes = changes.SetItem(FoundingEntry, new(0, id, ChangeKind.None));
+        to.Count(changes.Count);
+        foreach (var (node, change) in changes) Write(to, node, change);
     }
 
     public static ClusterState ReadState(ref ByteReader from)
@@ -45,7 +52,10 @@ public static class StateCodec
         }
         var changes = ImmutableSortedDictionary.CreateBuilder<NodeId, StagedChange>();
         for (var left = from.ListLength(5); left > 0; left--) changes[new NodeId(from.Text())] = ReadChange(ref from);
-        return new ClusterState(members.ToImmutable(), ring, buckets.ToImmutable(), changes.ToImmutable());
+        var header = new ClusterHeader(
+            changes.Remove(LevelEntry, out var level) ? (FeatureLevel)Math.Min(level.Version, int.MaxValue) : null,
+            changes.Remove(FoundingEntry, out var founding) ? founding.Version : 0);
+        return new ClusterState(members.ToImmutable(), ring, buckets.ToImmutable(), changes.ToImmutable()) { Header = header };
     }
 
     public static void Write(ByteWriter to, Member member)

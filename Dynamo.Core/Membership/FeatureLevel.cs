@@ -1,0 +1,17 @@
+namespace Dynamo.Core.Membership;
+
+/// <summary>The release whose formats a cluster may use. The values are versions of the gossip protocol.</summary>
+public enum FeatureLevel
+{
+    V050 = 2,
+    V060 = 3,
+}
+
+/// <summary>Cluster-wide values that only rise, so merging takes the maximum of each.</summary>
+/// <param name="Level">Null: not decided yet, or the cluster was founded before 0.6.0.</param>
+/// <param name="FoundingId">Tells a rebuilt cluster from its predecessor; 0: founded before 0.6.0.</param>
+public readonly record struct ClusterHeader(FeatureLevel? Level, long FoundingId = 0)
+{
+    public ClusterHeader Merge(ClusterHeader other) =>
+        new(Level is null || other.Level > Level ? other.Level : Level, Math.Max(FoundingId, other.FoundingId));
+}
