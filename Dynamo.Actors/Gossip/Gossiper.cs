@@ -164,6 +164,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         _admission.RoundBegan();
         _founding.RoundBegan();
         Change(_founding.Found(_view.State, _self.Id));
+        if (!_admission.IsReturning) Change(Rebalancing.Apply(_view, _settings.Bucket));
         _detection.RoundEnded(_rounds.TakeUnanswered(_detection.NowMs), Sender);
         var syn = Syn();
         foreach (var peer in _rounds.Next(_detection.Peers, _detection.Opinions.IsUnreachable, _view.State, _self.Address, _detection.NowMs)) GossiperAt(peer).Tell(syn);

@@ -319,7 +319,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             .. _warnings, .. _siblingWarnings.All, _engine.Warning, _storeDamage.Warning,
             StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfResizes(_last, _backfilled),
             StatusWarnings.OfRefills(_last?.View, _settings, _engine.Gaps), StatusWarnings.OfLosses(_lost),
-            StatusWarnings.OfFounders(_last?.View.State),
+            StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),
         ];
         return new NodeStatus(
             _self.Id, ProductVersion.Text, Environment.ProcessId, (long)uptime.TotalMilliseconds, _engine.Name,

@@ -39,6 +39,11 @@ internal static class StatusWarnings
                 + "never seen: start it, check dynamo.cluster.seeds, or force-remove it"
             : null;
 
+    public static string? OfZones(ClusterState? state, DynamoSettings settings) =>
+        state is not null && Rebalancing.InOneZone(state, settings.Bucket) is > 0 and var count
+            ? $"one zone holds all replicas of {count} partitions: 'dynamo admin commit' spreads them over the zones"
+            : null;
+
     public static string? OfRefills(ClusterView? view, DynamoSettings settings, StoreGaps gaps)
     {
         if (view is null || gaps.IsEmpty) return null;

@@ -59,6 +59,7 @@ public sealed class TransferActor : UntypedActor, IWithTimers
             new Receiving(view, () => TransferCursor.Load(engine.TryGet(CursorName(stream), _log)))
             {
                 Handles = partition => StreamOf(partition) == stream,
+                Defaults = settings.Bucket,
             })];
     }
 

@@ -17,6 +17,7 @@ internal static class UpCommand
     public static Command Create()
     {
         var nodes = CommandLine.Number("--nodes", "Number of nodes in a new cluster, 1 to 50. Default 5.");
+        var zones = CommandLine.Number("--zones", "Spread the nodes of a new cluster over this many zones: n1 in z1, n2 in z2, and so on.");
         var port = CommandLine.Number("--port", "The first node's port on 127.0.0.1; the others follow. Default 7100.");
         var httpPort = CommandLine.Number("--http-port", "The first node's HTTP port on 127.0.0.1; the others follow. Default: the first free ports from --port + 1000.");
         var engine = new Option<string?>("--engine") { Description = "rocksdb (default), sqlite or memory. A change between the first two converts the data." };
@@ -30,14 +31,17 @@ internal static class UpCommand
         var unset = new Option<string[]>("--unset") { Description = "KEY: remove a setting made with --set; repeatable." };
         var detach = CommandLine.Flag("--detach", "Run the cluster in the background; stop it with 'dynamo down'.", "-d");
         var dir = CommandLine.Dir();
-        var command = new Command("up", "Starts a local cluster, or restarts the stopped nodes of the one in --dir.") { nodes, port, httpPort, engine, add, set, unset, detach, dir };
+        var command = new Command("up", "Starts a local cluster, or restarts the stopped nodes of the one in --dir.") { nodes, zones, port, httpPort, engine, add, set, unset, detach, dir };
         command.SetAction(async (parsed, cancellation) =>
         {
             var folder = new ClusterFolder(parsed.GetValue(dir)!);
             var asked = new UpRequest(
                 parsed.GetValue(nodes), parsed.GetValue(port), parsed.GetValue(httpPort), parsed.GetValue(engine), parsed.GetValue(add),
                 [.. (parsed.GetValue(set) ?? []).Select(GivenSetting.Parse)],
-                [.. (parsed.GetValue(unset) ?? []).Select(key => GivenSetting.CheckedKey("--unset", key))]);
+                [.. (parsed.GetValue(unset) ?? []).Select(key => GivenSetting.CheckedKey("--unset", key))])
+            {
+                Zones = parsed.GetValue(zones),
+            };
             var known = folder.Load()?.Nodes.Count ?? 0;
             var starting = LocalStart.Admin();
             var cluster = await LocalStart.RunAsync(folder, asked, starting, cancellation);

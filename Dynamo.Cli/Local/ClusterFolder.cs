@@ -21,6 +21,9 @@ internal sealed record LocalNode(string Name, string Address, int ProcessId, lon
 internal sealed record LocalCluster(
     string Name, string Engine, IReadOnlyList<LocalNode> Nodes, IReadOnlyList<string>? Founders = null, IReadOnlyDictionary<string, string>? Settings = null)
 {
+    /// <summary>The nodes are dealt to this many zones in turn; null: they name none.</summary>
+    public int? Zones { get; init; }
+
     [JsonIgnore]
     public IReadOnlyList<LocalNode> Present => [.. Nodes.Where(n => !n.IsGone)];
 
@@ -34,7 +37,7 @@ internal sealed record LocalCluster(
     public LocalCluster With(params IEnumerable<LocalNode> nodes)
     {
         var news = nodes.ToDictionary(n => n.Name);
-        return new LocalCluster(Name, Engine, [.. Nodes.Select(n => news.GetValueOrDefault(n.Name, n))], Founders, Settings);
+        return this with { Nodes = [.. Nodes.Select(n => news.GetValueOrDefault(n.Name, n))] };
     }
 
     /// <summary>A copy of the cluster with more settings for all nodes, and without some.</summary>
@@ -42,7 +45,7 @@ internal sealed record LocalCluster(
     {
         var settings = GivenSettings.Where(s => !unset.Contains(s.Key)).ToDictionary();
         foreach (var (key, value) in set) settings[key] = value;
-        return new LocalCluster(Name, Engine, Nodes, Founders, settings.Count > 0 ? settings : null);
+        return this with { Settings = settings.Count > 0 ? settings : null };
     }
 }
 

@@ -13,6 +13,8 @@ namespace Dynamo.Cli.Local;
 internal sealed record UpRequest(
     int? Nodes, int? Port, int? HttpPort, string? Engine, int? Add, IReadOnlyList<(string Key, string Value)> Set, IReadOnlyList<string> Unset)
 {
+    public int? Zones { get; init; }
+
     public bool ChangesSettings => Set.Count + Unset.Count > 0;
 }
 
@@ -101,8 +103,10 @@ internal static class LocalStart
             throw new UsageException($"the cluster in {folder.Path} has {known.Present.Count} nodes, not {nodes}: leave --nodes out, name another folder with --dir, or add nodes with --add");
         if (asked.Engine is { } engine && (engine == "memory") != (known.Engine == "memory"))
             throw new UsageException($"the cluster in {folder.Path} keeps its data in {known.Engine}, not {engine}: leave --engine out, or name another folder with --dir");
+        if (asked.Zones is { } zones && zones != known.Zones)
+            throw new UsageException($"the cluster in {folder.Path} has {known.Zones ?? 0} zones, not {zones}: leave --zones out, or name another folder with --dir");
         // Each node converts its store at its next start.
-        known = new LocalCluster(known.Name, asked.Engine ?? known.Engine, known.Nodes, known.Founders, known.Settings);
+        known = known with { Engine = asked.Engine ?? known.Engine };
         var running = known.Present.Count(NodeProcesses.IsRunning);
         if (running > 0 && asked.ChangesSettings)
             throw new UsageException($"the cluster in {folder.Path} is running, and settings are read at startup: run 'dynamo down --dir {ShellQuoting.Quote(folder.Path)}' first");
@@ -123,7 +127,7 @@ internal static class LocalStart
         var last = known.Nodes.Max(n => NodeAddress.Parse(n.Address).Port);
         var ports = LocalPorts.From(last + 1, add, known.Nodes.Select(n => n.HttpPort ?? 0).ToHashSet());
         var more = ports.Select((port, i) => new LocalNode($"n{known.Nodes.Count + i + 1}", $"127.0.0.1:{port}", 0, 0));
-        return new LocalCluster(known.Name, known.Engine, [.. known.Nodes, .. more], known.FounderNames, known.Settings);
+        return known with { Nodes = [.. known.Nodes, .. more], Founders = known.FounderNames };
     }
 
     private static LocalCluster New(UpRequest asked)
@@ -131,8 +135,13 @@ internal static class LocalStart
         var (nodes, port) = (asked.Nodes ?? 5, asked.Port ?? 7100);
         if (nodes is < 1 or > MaxNodes) throw new UsageException($"--nodes must be between 1 and {MaxNodes} (got {nodes})");
         if (port < 1 || port + nodes - 1 > 65535) throw new UsageException($"--port must be between 1 and {65536 - nodes} for {nodes} nodes (got {port})");
+        if (asked.Zones < 1 || asked.Zones > nodes)
+            throw new UsageException($"--zones must be between 1 and {nodes}, the number of nodes (got {asked.Zones})");
         // A unique name: nodes of two local clusters that meet at a port must not accept each other as members.
-        return new LocalCluster($"local-{Random.Shared.Next(1 << 24):x6}", asked.Engine ?? "rocksdb", [.. Enumerable.Range(0, nodes).Select(i => new LocalNode($"n{i + 1}", $"127.0.0.1:{port + i}", 0, 0))]);
+        return new LocalCluster($"local-{Random.Shared.Next(1 << 24):x6}", asked.Engine ?? "rocksdb", [.. Enumerable.Range(0, nodes).Select(i => new LocalNode($"n{i + 1}", $"127.0.0.1:{port + i}", 0, 0))])
+        {
+            Zones = asked.Zones,
+        };
     }
 
     /// <param name="isAlone">No node of the cluster runs, so that their ports may be changed.</param>

@@ -59,6 +59,8 @@ internal static partial class NodeConfigFile
     private static IEnumerable<(string Key, string Value)> Decided(LocalCluster cluster, LocalNode node, string dataDir)
     {
         yield return ("dynamo.node.name", Quoted(node.Name));
+        if (cluster.Zones is > 0 and var zones)
+            yield return ("dynamo.node.zone", $"z{(cluster.Nodes.TakeWhile(n => n.Name != node.Name).Count() % zones) + 1}");
         yield return ("dynamo.cluster.name", Quoted(cluster.Name));
         yield return ("dynamo.cluster.founders", List(cluster.FounderNames));
         yield return ("dynamo.cluster.seeds", List(cluster.Present.Select(n => n.Address)));

@@ -66,6 +66,8 @@ public sealed record Member(NodeId Id, NodeAddress Address, long Incarnation, Me
 
     public bool IsGone => Status is MemberStatus.Left or MemberStatus.Removed;
 
+    internal Claimant Claimant => new(Id, Math.Clamp(Weight, Claim.MinWeight, Claim.MaxWeight), Zone);
+
     /// <summary>This node with an incarnation above the one that others know. It keeps the status they know and overrides the rest.</summary>
     public Member After(Member said) => this with { Incarnation = Math.Max(Incarnation, said.Incarnation) + 1, Status = said.Status };
 

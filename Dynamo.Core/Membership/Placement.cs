@@ -53,6 +53,15 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     /// <summary>A plan gives this node the partition, which it does not serve yet.</summary>
     public bool IsIncoming(int partition) => view.State.Ring.IsIncoming(view.Self, partition);
 
+    /// <summary>For each N under which a plan makes this node a primary, the current primaries that are not gone.</summary>
+    internal NodeId[][] SourcesOf(int partition) =>
+    [
+        .. from n in Sizes
+           let replicas = For(view.State, partition, n)
+           where replicas.WillHold(view.Self) && !replicas.Primaries.Contains(view.Self)
+           select replicas.Primaries.ToArray().Where(node => !view.State.IsGone(node)).ToArray(),
+    ];
+
     /// <summary>This node owns some bucket's keys in the partition, or is about to.</summary>
     public bool IsMine(int partition) => IsOwner(view.Self, partition) || IsIncoming(partition);
 

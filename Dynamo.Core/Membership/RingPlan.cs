@@ -25,7 +25,11 @@ public sealed record RingPlan(
     /// <param name="fallback">Options of buckets that have none of their own. The ring has as many replicas as the largest N of any bucket.</param>
     /// <param name="isReachable">Whether the planning node believes a member reachable.</param>
     /// <exception cref="PlanException">There is no ring yet, no node would be left, or there is nothing to do.</exception>
-    public static RingPlan Of(ClusterState state, BucketOptions fallback, Func<NodeId, bool> isReachable)
+    public static RingPlan Of(ClusterState state, BucketOptions fallback, Func<NodeId, bool> isReachable) =>
+        Of(state, fallback, isReachable, mayPromote: state.Level >= FeatureLevel.V060);
+
+    /// <param name="mayPromote">Owners may move forward in their lists. False: the plan that 0.5.0 makes.</param>
+    internal static RingPlan Of(ClusterState state, BucketOptions fallback, Func<NodeId, bool> isReachable, bool mayPromote)
     {
         var ring = state.Ring;
         if (ring.To.IsNone) throw new PlanException("there is no ring yet");
@@ -34,22 +38,28 @@ public sealed record RingPlan(
         var claimants = ClaimantsOf(state, staged);
         if (claimants.IsEmpty) throw new PlanException("no node would be left: the last one cannot leave");
         var replacements = staged.Where(s => s.Value is { Kind: ChangeKind.Replace, By: not null }).ToDictionary(s => s.Key, s => s.Value.By!.Value);
-        var replicas = Math.Min(QuorumRules.MaxN, state.MaxReplicas(fallback));
-        var owners = Claim.Assign(ring.Serving.Owners, claimants, replicas, replacements);
+        var sizes = state.ReplicaCounts(fallback);
+        var replicas = Math.Min(QuorumRules.MaxN, sizes[^1]);
+        // With an N above the lists' length, primaries come from the walk, which would shift as other partitions move.
+        var current = !mayPromote ? ring.Serving.Owners
+            : [.. ring.Serving.Owners.Select((_, p) => ring.Serving.Primaries(p, replicas).ToImmutableArray())];
+        var owners = Claim.Assign(current, claimants, replicas, replacements);
+        mayPromote &= current.All(list => list.Length <= owners[0].Length);
+        if (mayPromote) owners = ClaimPrefixes.Order(owners, [.. claimants], sizes);
         var target = new HashRing(ring.Epoch + 1, owners);
         if (staged.Count == 0 && target.HasOwnersOf(ring.Serving)) throw new PlanException("nothing is staged, and the ring needs no rebalancing");
         ImmutableArray<NodeId> removed =
         [
             .. staged.Where(s => s.Value.Kind == ChangeKind.ForceRemove || (s.Value.Kind == ChangeKind.Replace && !isReachable(s.Key))).Select(s => s.Key).Order(),
         ];
-        int[] sizes = [.. state.Buckets.Values.Select(b => b.Options).Append(fallback).Select(b => b.Quorum.N).Distinct()];
-        var source = new HashRing(ring.Epoch, [.. ring.Serving.Owners.Zip(owners, WithoutPromoted)]);
+        ImmutableArray<ImmutableArray<NodeId>> complete = [.. current.Zip(owners, WithoutPromoted)];
+        var source = new HashRing(ring.Epoch, mayPromote ? current : complete);
         return new RingPlan(
-            ring.Epoch, IdOf(ring.Serving, target, staged, removed), target, claimants, removed, Claim.Moves(source.Owners, owners),
-            Claim.Risks(owners, claimants, replicas), [.. Enumerable.Range(0, target.PartitionCount).Where(p => ring.Serving.Owners[p].All(IsLost))])
+            ring.Epoch, IdOf(ring.Serving, target, staged, removed), target, claimants, removed, Claim.Moves(complete, owners),
+            Claim.Risks(owners, claimants, replicas), [.. Enumerable.Range(0, target.PartitionCount).Where(p => current[p].All(IsLost))])
         { Source = source };
 
-        // When a list gets shorter, an owner from its tail may become a primary of buckets with a smaller N. It has none
+        // An owner that moves forward may become a primary of buckets with a smaller N. It has none
         // of their keys, so it must receive the partition like a new owner.
         ImmutableArray<NodeId> WithoutPromoted(ImmutableArray<NodeId> from, ImmutableArray<NodeId> to)
         {
@@ -103,7 +113,7 @@ public sealed record RingPlan(
         [
             .. state.Members.Values
                 .Where(m => staged.TryGetValue(m.Id, out var change) ? change.Kind == ChangeKind.Join : m.Status == MemberStatus.Up || successors.Contains(m.Id))
-                .Select(m => new Claimant(m.Id, m.Weight, m.Zone)),
+                .Select(m => m.Claimant),
         ];
     }
 

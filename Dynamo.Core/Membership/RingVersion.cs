@@ -17,6 +17,9 @@ public sealed class RingVersion : IEquatable<RingVersion>
     // The first ring has its number of replicas in the top bits of its id.
     private const int ReplicasShift = 56;
 
+    // The next bits rank first rings: a provisional ring loses to any other, and a claimed ring wins.
+    private const ulong RankBits = 0x00FF_FFFF_FF00_0000;
+
     public static readonly RingVersion None = new(HashRing.None, HashRing.None, 0, ImmutableSortedDictionary<NodeId, MemberStatus>.Empty);
 
     // Of each partition, when first asked for; the same for all versions of a plan.
@@ -71,6 +74,13 @@ public sealed class RingVersion : IEquatable<RingVersion>
         HashRing.None, ring, ((ulong)ring.Replicas << ReplicasShift) | (HashOf(ring) >> (64 - ReplicasShift)),
         ring.Nodes.ToImmutableSortedDictionary(n => n, _ => MemberStatus.Up));
 
+    /// <summary>A first ring that was made without knowing every founder's zone and weight.</summary>
+    internal bool IsProvisional => Epoch == 1 && From.IsNone && (PlanId & RankBits) == 0;
+
+    internal RingVersion AsProvisional() => new(From, To, PlanId & ~RankBits, Standings);
+
+    internal RingVersion AsClaimed() => new(From, To, PlanId | RankBits, Standings);
+
     /// <summary>The id of a plan from one table to another, with its other effects.</summary>
     public static ulong IdOf(HashRing from, HashRing to, Action<ByteWriter> besides)
     {
@@ -90,19 +100,14 @@ public sealed class RingVersion : IEquatable<RingVersion>
     public bool IsMoved(int partition)
     {
         if (From.IsNone) return true;
-        foreach (var node in To.Owners[partition])
-            if (!From.Owners[partition].Contains(node) && !(Reports.TryGetValue(node, out var received) && received.Contains(partition))) return false;
+        foreach (var node in NewOwners(partition))
+            if (!(Reports.TryGetValue(node, out var received) && received.Contains(partition))) return false;
         return true;
     }
 
     /// <summary>The nodes that will own the partition but do not serve it yet: writes go to them too, and count in no quorum.</summary>
-    public ImmutableArray<NodeId> Incoming(int partition)
-    {
-        if (IsSettled || Serving.Owners[partition] == To.Owners[partition]) return [];
-        ref var incoming = ref _newOwners[partition];
-        if (incoming.IsDefault) incoming = [.. To.Owners[partition].Except(From.Owners[partition])];
-        return incoming;
-    }
+    public ImmutableArray<NodeId> Incoming(int partition) =>
+        IsSettled || Serving.Owners[partition] == To.Owners[partition] ? [] : NewOwners(partition);
 
     /// <summary>The node will own the partition but does not serve it yet.</summary>
     public bool IsIncoming(NodeId node, int partition) => Incoming(partition).Contains(node);
@@ -144,6 +149,17 @@ public sealed class RingVersion : IEquatable<RingVersion>
     public override int GetHashCode() => HashCode.Combine(Epoch, PlanId);
 
     private RingVersion With(NodeId node, PartitionSet received) => new(this, Standings, Reports.SetItem(node, received), isMoving: received.Words.Length > 0);
+
+    // An owner that moves forward may lack the keys of buckets with a smaller N. Where a list shrinks, the plan has
+    // taken such owners out of the old table.
+    private ImmutableArray<NodeId> NewOwners(int partition)
+    {
+        ref var known = ref _newOwners[partition];
+        return known.IsDefault ? known = Find(From.Owners[partition], To.Owners[partition]) : known;
+
+        static ImmutableArray<NodeId> Find(ImmutableArray<NodeId> from, ImmutableArray<NodeId> to) =>
+            [.. to.Where((node, place) => from.IndexOf(node) is var was && (was < 0 || (was > place && from.Length <= to.Length)))];
+    }
 
     private static ulong HashOf(HashRing table)
     {

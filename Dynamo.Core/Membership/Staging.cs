@@ -48,6 +48,8 @@ public static class Staging
             throw new PlanException($"node {view.Self} has not joined yet: commit through a ring member");
         if (epoch != baseEpoch) throw new PlanException($"the ring is at epoch {epoch} now, but the plan was made for epoch {baseEpoch}: plan again");
         var plan = RingPlan.Of(state, fallback, IsReachable);
+        // Clients compute the plan that they show, and a 0.5.0 client promotes no owner.
+        if (plan.Id != planId) plan = RingPlan.Of(state, fallback, IsReachable, mayPromote: false);
         return plan.Id == planId
             ? plan.Commit(state, view.Self, IsReachable)
             : throw new PlanException("the staged changes, or the reachability of a replaced node, changed since the plan: plan again");

@@ -1,3 +1,4 @@
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -27,6 +28,9 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
 
     /// <summary>The partitions of this stream. A node runs several streams, each with one chunk in flight.</summary>
     public Func<int, bool> Handles { get; init; } = _ => true;
+
+    /// <summary>The options of a bucket that has none of its own.</summary>
+    public BucketOptions Defaults { get; init; } = BucketOptions.Default;
 
     /// <summary>The partitions that wait for a refill, or are being refilled.</summary>
     public IReadOnlyCollection<int> Refills => _refills.Keys;
@@ -109,7 +113,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     {
         var missing = Incoming().Where(p => !_received.Contains(p)).ToArray();
         if (missing.Length == 0 || _view.State.UnawareOfChange.Any()) return null;
-        foreach (var partition in missing.Where(p => p > _lastTried).Concat(missing.Where(p => p <= _lastTried)))
+        foreach (var partition in missing.OrderBy(p => p <= _lastTried).ToArray())
         {
             _lastTried = partition;
             if (TryBegin(partition, now, effects) is { } incoming) return incoming;
@@ -126,16 +130,25 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
             effects.Add(new ReceiveEffect.TellLost(Ring.Epoch, Ring.PlanId, partition));
             return null;
         }
-        var healthy = owners.Where(_view.IsHealthy).ToArray();
-        // An acknowledged write might be on none of a minority of the owners.
-        if (healthy.Length == 0 || healthy.Length * 2 < owners.Length)
+        // An acknowledged write might be on none of a minority of its key's primaries.
+        var gained = new Placement(_view, Defaults).SourcesOf(partition);
+        if (gained.Prepend(owners).FirstOrDefault(group => group.Count(_view.IsHealthy) * 2 < group.Length) is { } few)
         {
-            _waiting[partition] = $"{healthy.Length} of its {owners.Length} owners answer ({string.Join(", ", owners)})";
+            _waiting[partition] = $"{few.Count(_view.IsHealthy)} of its {few.Length} owners answer ({string.Join(", ", few)})";
             return null;
         }
         _waiting.Remove(partition);
-        // The source differs by partition and by node, so that no owner has to send everything.
-        var first = (partition + _view.Self.Name.Length) % healthy.Length;
+        var healthy = owners.Where(owner => owner != _view.Self && _view.IsHealthy(owner)).ToArray();
+        if (owners.Contains(_view.Self) && gained.All(group => group.Length == 0))
+        {
+            // This owner only moves forward in the list, and no other node has keys for it.
+            _received.Add(partition);
+            effects.Add(new ReceiveEffect.TellReceived(Ring.Epoch, Ring.PlanId, partition, 0, 0));
+            return null;
+        }
+        if (healthy.Length == 0) return null;
+        // The source differs by partition and by receiver, so that no owner has to send everything.
+        var first = (partition + Ring.Incoming(partition).IndexOf(_view.Self)) % healthy.Length;
         var saved = savedCursor() is { } cursor && cursor.PlanId == Ring.PlanId && cursor.Partition == partition ? cursor.After : (StorageKey?)null;
         return new IncomingPartition(partition, _view.Ring, [.. healthy.Skip(first), .. healthy.Take(first)], saved, now);
     }

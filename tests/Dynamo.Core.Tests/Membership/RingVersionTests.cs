@@ -31,12 +31,16 @@ public sealed class RingVersionTests
     }
 
     [Fact]
-    public void A_new_order_of_the_same_owners_takes_effect_at_once() => Assert.Equal([C, B, A], Change.Serving.Owners[3].AsEnumerable());
+    public void An_owner_that_moves_forward_receives_the_partition_first()
+    {
+        Assert.Equal([A, B, C], Change.Serving.Owners[3].AsEnumerable());
+        Assert.Equal([C, B, A], Change.With(C, 3).Serving.Owners[3].AsEnumerable());
+    }
 
     [Fact]
     public void It_is_settled_when_all_partitions_have_moved()
     {
-        var after = Change.With(D, 0).With(D, 1).With(new NodeId("e"), 1);
+        var after = Change.With(D, 0).With(D, 1).With(new NodeId("e"), 1).With(C, 3);
         Assert.True(after.IsSettled);
         Assert.Equal(after.To, after.Serving);
     }

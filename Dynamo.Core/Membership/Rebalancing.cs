@@ -1,0 +1,45 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Core.Membership;
+
+/// <summary>Finds rings that ignore zones or weights, and commits the plans that need no operator.</summary>
+internal static class Rebalancing
+{
+    /// <summary>The partitions whose primaries under some N above 1 all share a zone, although the ring has several.</summary>
+    public static int InOneZone(ClusterState state, BucketOptions defaults) =>
+        Array.Find(state.ReplicaCounts(defaults), n => n > 1) is > 1 and var min ? Spanning(state, min, fewerThan: 2) : 0;
+
+    /// <summary>Replaces a provisional first ring once all founders are up.</summary>
+    public static ClusterState Apply(ClusterView view, BucketOptions defaults)
+    {
+        var (state, ring) = (view.State, view.State.Ring);
+        if (!ring.IsProvisional) return state;
+        var staying = ring.Standings.Keys.Where(node => !state.IsGone(node));
+        if (!ring.IsSettled || state.Staged.Any() || ring.To.Nodes.Min() != view.Self || !staying.All(view.IsHealthy)) return state;
+        if (ring.IsProvisional && Founding.AreAlike(Owners(state))) return state.With(RingVersion.Founding(ring.To));
+        try
+        {
+            return RingPlan.Of(state, defaults, view.IsHealthy).Commit(state, view.Self, view.IsHealthy);
+        }
+        catch (PlanException)
+        {
+            // The table needs no change.
+            return ring.IsProvisional ? state.With(RingVersion.Founding(ring.To)) : state;
+        }
+    }
+
+    private static Claimant[] Owners(ClusterState state) =>
+        [.. state.Present.Where(member => member.Status == MemberStatus.Up).Select(member => member.Claimant)];
+
+    // Counts the partitions whose n primaries span fewer zones than wanted, and than the ring has.
+    private static int Spanning(ClusterState state, int n, int fewerThan)
+    {
+        var (ring, owners) = (state.Ring.To, Owners(state));
+        var zones = owners.Zip(ClaimShares.ZonesOf(owners)).ToDictionary(owner => owner.First.Id, owner => owner.Second);
+        var count = zones.Values.Distinct().Count();
+        if (count == owners.Length || !ring.Nodes.All(zones.ContainsKey)) return 0;
+        return Enumerable.Range(0, ring.PartitionCount)
+            .Count(p => ring.Primaries(p, n).ToArray().DistinctBy(node => zones[node]).Count() < Math.Min(fewerThan, count));
+    }
+}
