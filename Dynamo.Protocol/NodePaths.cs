@@ -24,7 +24,6 @@ public static class NodePaths
     public const string Transfers = "transfers";
     public const string HandOff = "hand-off";
     public const string Refill = "refill";
-    public const string Backfill = "backfill";
     public const string Snapshots = "snapshots";
     public const string Receptionist = "receptionist";
 

@@ -25,7 +25,7 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
     {
         var (view, bucket) = (context.View, context.OptionsOf(request.Bucket));
         var (quorum, partition) = (request.Quorum.Over(bucket.Quorum), view.Ring.PartitionOf(request.Place.From));
-        var placed = Placement.For(view, request.Bucket, partition, quorum.N);
+        var placed = Placement.For(view.State, request.Bucket, partition, quorum.N);
         Replica[] replicas =
         [
             .. from node in placed.Holders.ToArray()

@@ -46,7 +46,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         var saved = SavedState.Load(engine, settings);
         var past = saved.Members.GetValueOrDefault(self.Id);
         _self = past is null ? self : self.After(past);
-        _view = new ClusterView(self.Id, saved.With(_self), []) { Resizes = SavedState.LoadResizes(engine, settings) };
+        _view = new ClusterView(self.Id, saved.With(_self), []);
         var gossip = settings.Gossip;
         _detection = new Detection(this, _self, gossip, traffic, random, Context.System, _log);
         _rounds = new GossipRounds(gossip.Interval, settings.Cluster.Seeds, random);
@@ -67,8 +67,6 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
     Member PeerAdmission.INode.Self => _self;
 
     long PeerAdmission.INode.NowMs => _detection.NowMs;
-
-    private long SpreadsUntilMs => _detection.NowMs + (long)_settings.Transfers.DropDelay.TotalMilliseconds;
 
     private Origin Origin => _admission.OriginOf(_self);
 
@@ -113,7 +111,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
             case StageChange or ClearChanges or CommitPlan or SetBucket: OnChange((IWireMessage)message); break;
             case PartitionReceived received: Change(_view.State.Received(_self.Id, received.Partition, received.Epoch, received.PlanId)); break;
             case HandedAllOff: Change(_view.State.With(_self = _self with { Status = MemberStatus.Left })); break;
-            case ResizesCompleted completed: OnResizesCompleted(completed); break;
+            case BucketMoved moved: Change(_view.State.With(moved.Bucket, moved.Move)); break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
             case DirectoryRequest request: Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _isDraining)); break;
             default: Unhandled(message); break;
@@ -134,9 +132,6 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
             case GossipAck ack: OnAnswer(ack.From, ack.Suspicions, ack.Clock); break;
             case GossipMarks marks: OnMarks(marks); break;
             case GossipDelta delta: OnDelta(delta); break;
-            case OpenResize open:
-                _view = _view with { Resizes = _view.Resizes.With(open.Bucket, new(open.FormerN, open.MaxN, SpreadsUntilMs)) };
-                break;
         }
         if (gossip is GossipSyn or GossipAck or GossipMarks && _clocks.HasMoved()) Publish();
     }
@@ -156,7 +151,6 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
 
     private void OnRound()
     {
-        if (!_view.Resizes.IsEmpty) _view = _view with { Resizes = _view.Resizes.At(_detection.NowMs) };
         // An actor that restarted since the last change has lost its view.
         Publish();
         _newStore.Settle(_view.State);
@@ -184,7 +178,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
             if (_admission.IsNewsFrom(syn.From.Node)) Sender.Tell(Syn());
             return;
         }
-        var marks = _exchange.Answer(syn.Hash, _view.State, _hash);
+        var marks = _exchange.Answer(syn.Hash, _view.Gossiped, _hash);
         var clock = _clocks.Answer(syn);
         Sender.Tell(marks is null ? new GossipAck(Origin, ToTell(), clock) : new GossipMarks(Origin, marks, ToTell(), clock));
     }
@@ -200,7 +194,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
     {
         Meet(marks.Marks);
         OnAnswer(marks.From, marks.Suspicions, marks.Clock);
-        SendDelta(marks.Marks, _exchange.OwnMarks(_view.State, marks.Marks));
+        SendDelta(marks.Marks, _exchange.OwnMarks(_view.Gossiped, marks.Marks));
     }
 
     private void OnDelta(GossipDelta delta)
@@ -214,14 +208,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         Change(GossipExchange.Accept(_view.State, delta.From.Node, _admission.WithoutNamesake(delta.Difference)));
     }
 
-    private void SendDelta(StateMarks theirs, StateMarks? own)
-    {
-        var difference = _exchange.Difference(_view.State, theirs, _self.Id);
-        // A peer that is new, or has missed several changes, cannot derive the former N from its own state.
-        foreach (var (bucket, resize) in _view.Resizes.ByBucket.Where(open => difference.Buckets.ContainsKey(open.Key)))
-            Sender.Tell(new OpenResize(Origin, bucket, resize.FormerN, resize.MaxN));
-        Sender.Tell(new GossipDelta(Origin, difference, own));
-    }
+    private void SendDelta(StateMarks theirs, StateMarks? own) =>
+        Sender.Tell(new GossipDelta(Origin, _exchange.Difference(_view.Gossiped, theirs, _self.Id), own));
 
     private void Meet(StateMarks marks)
     {
@@ -238,20 +226,13 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
         _newStore.Settle(state);
-        var resizes = _view.Resizes.With(_view.State, state, _settings.Bucket, SpreadsUntilMs);
-        _view = _view with { State = state, Resizes = resizes };
-        _hash = GossipDigest.HashOf(state);
+        state = BucketMove.Track(_view.State, state, _self.Id, _settings.Bucket);
+        foreach (var (bucket, _) in _view.State.OpenMoves.Where(open => state.OpenMoveOf(open.Key) is null))
+            _log.Info("bucket {0}: the change of N is complete", bucket);
+        _view = _view with { State = state };
+        _hash = GossipDigest.HashOf(_view.Gossiped);
         _saver.Save(_view);
         _detection.StateChanged(_self);
-    }
-
-    private void OnResizesCompleted(ResizesCompleted completed)
-    {
-        if (completed.StateHash != _hash) return;
-        foreach (var bucket in _view.Resizes.ByBucket.Keys) _log.Info("bucket {0}: the change of N is complete", bucket);
-        _view = _view with { Resizes = Resizes.None };
-        _saver.Save(_view);
-        Publish();
     }
 
     void PeerAdmission.INode.Change(ClusterState state) => Change(state);

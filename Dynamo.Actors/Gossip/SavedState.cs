@@ -9,19 +9,20 @@ namespace Dynamo.Actors.Gossip;
 public static class SavedState
 {
     private const string Name = "cluster";
+    private const string MovesName = "moves";
+
+    // The open moves for 0.5.0, before an upgrade or after a rollback.
     private const string ResizesName = "resizes";
 
     private delegate T Reader<out T>(ref ByteReader from);
 
     /// <exception cref="StoreException">The saved state is damaged. Starting without it could cost the node its ring, so the node does not start.</exception>
-    public static ClusterState Load(IStorageEngine engine, DynamoSettings settings) =>
-        Load(engine, settings, Name, StateCodec.ReadState) ?? ClusterState.Empty;
-
-    internal static Resizes LoadResizes(IStorageEngine engine, DynamoSettings settings) =>
-        Load(engine, settings, ResizesName, Resizes.Read) ?? Resizes.None;
-
-    internal static Task SaveAsync(IStorageEngine engine, Resizes resizes) =>
-        engine.SetMetaAsync(ResizesName, resizes.Save());
+    public static ClusterState Load(IStorageEngine engine, DynamoSettings settings)
+    {
+        var state = Load(engine, settings, Name, StateCodec.ReadState) ?? ClusterState.Empty;
+        state = Load(engine, settings, MovesName, (ref from) => MoveCodec.ReadInto(state, ref from)) ?? state;
+        return Load(engine, settings, ResizesName, (ref from) => MoveCodec.ReadResizesInto(state, settings.Bucket, ref from)) ?? state;
+    }
 
     private static T? Load<T>(IStorageEngine engine, DynamoSettings settings, string name, Reader<T> read)
     {
@@ -43,8 +44,15 @@ public static class SavedState
 
     public static Task SaveAsync(IStorageEngine engine, ClusterState state)
     {
-        var to = new ByteWriter(1024);
-        StateCodec.Write(to, state);
-        return engine.SetMetaAsync(Name, to.ToArray());
+        // Moves first: after a crash they could not be derived from a state that has the new N already.
+        return state.Moves.IsEmpty ? Save(Name, StateCodec.Write)
+            : Task.WhenAll(Save(ResizesName, MoveCodec.WriteResizes), Save(MovesName, MoveCodec.Write), Save(Name, StateCodec.Write));
+
+        Task Save(string name, Action<ByteWriter, ClusterState> write)
+        {
+            var to = new ByteWriter(1024);
+            write(to, state);
+            return engine.SetMetaAsync(name, to.ToArray());
+        }
     }
 }

@@ -16,16 +16,12 @@ internal sealed class StateSaver(IStorageEngine engine, IActorRef gossiper, ILog
     private readonly BackgroundFailures _failures = new(log);
     private bool _isTroubled;
     private bool _isDue;
-    private bool _hadResizes;
 
     public void Save(ClusterView view)
     {
         // While all is well, no message says so.
         Func<object>? success = _isTroubled ? () => new StateSaved(null) : null;
-        // Resizes first: after a crash they could not be derived from a state that has the new N already.
-        _hadResizes |= !view.Resizes.IsEmpty;
-        var resizes = _hadResizes ? SavedState.SaveAsync(engine, view.Resizes) : Task.CompletedTask;
-        Task.WhenAll(resizes, SavedState.SaveAsync(engine, view.State)).PipeTo(
+        SavedState.SaveAsync(engine, view.State).PipeTo(
             gossiper, ActorRefs.NoSender, success, e => new StateSaved(e.GetBaseException().Message.ReplaceLineEndings(" ")));
     }
 

@@ -1,3 +1,4 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Actors.Membership;
@@ -13,8 +14,5 @@ public sealed record HandedAllOff
     public static readonly HandedAllOff Instance = new();
 }
 
-/// <summary>This node has backfilled every bucket whose N has changed, as of a cluster state.</summary>
-internal sealed record Backfilled(ulong StateHash);
-
-/// <summary>All nodes have backfilled, as of a cluster state.</summary>
-internal sealed record ResizesCompleted(ulong StateHash);
+/// <summary>This node has handed off its keys of a bucket whose N has changed. The move has its report.</summary>
+internal sealed record BucketMoved(string Bucket, BucketMove Move);

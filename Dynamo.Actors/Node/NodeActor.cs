@@ -38,7 +38,6 @@ namespace Dynamo.Actors.Node;
 ///             /reaper       removes tombstones that all primaries hold
 ///             /transfers    receives partitions that a plan assigns to the node, and serves them to others
 ///             /hand-off     drops data that the node no longer owns, once all owners have it
-///             /backfill     copies a bucket's keys to their primaries after a change of N
 ///             /refill       completes partitions in which the store may lack writes
 ///             /upkeep       compacts the store and reports bucket sizes, for an operator
 ///             /snapshots    fixes what the store holds, for a backup that reads it
@@ -69,7 +68,6 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private readonly SortedDictionary<int, int> _lost = [];
     private IActorRef[] _coordinators = [];
     private ViewChanged? _last;
-    private Backfilled? _backfilled;
     private ClockMeasured _clock = new(0, IsOff: false);
     private ImmutableArray<string> _warnings = [];
     private string _http = "";
@@ -148,8 +146,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 Context.Child(Named(NodePaths.Snapshots)).Tell(lost);
                 break;
             case ServesHttp serves: _http = serves.Address; break;
-            case Backfilled backfilled: _backfilled = backfilled; break;
-            case PartitionReceived or HandedAllOff or ResizesCompleted: Context.Child(NodePaths.Gossiper).Tell(message); break;
+            case PartitionReceived or HandedAllOff or BucketMoved: Context.Child(NodePaths.Gossiper).Tell(message); break;
             case Refill: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
             case DrainRequest drain: Drain(drain); break;
             case ReceptionistRestarted restarted: OnRestarted(Sender, restarted.Cause); break;
@@ -187,14 +184,13 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var reaper = Start(NodePaths.Reaper, NearStore(ReaperActor.Props(_settings, _engine, _pace)));
         var transfers = Start(NodePaths.Transfers, NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace)));
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
-        var backfill = Start(NodePaths.Backfill, NearStore(BackfillActor.Props(_settings, _engine, _pace)));
         var refill = Start(NodePaths.Refill, RefillActor.Props(_settings, _engine, antiEntropy));
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));
         var snapshots = Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _pace, _settings.Limits.BatchBytes)));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
         ImmutableArray<IActorRef> listeners =
         [
-            Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff, backfill,
+            Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff,
             snapshots, refill, _receptionist,
         ];
         Context.Watch(Context.ActorOf(
@@ -317,7 +313,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         string?[] warnings =
         [
             .. _warnings, .. _siblingWarnings.All, _engine.Warning, _storeDamage.Warning,
-            StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfResizes(_last, _backfilled),
+            StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfMoves(_last?.View),
             StatusWarnings.OfRefills(_last?.View, _settings, _engine.Gaps), StatusWarnings.OfLosses(_lost),
             StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),
         ];

@@ -1,5 +1,4 @@
 using Dynamo.Actors.Coordinator;
-using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Membership;
@@ -59,12 +58,13 @@ internal static class StatusWarnings
             + $"had no complete replica left, so buckets with N <= {lost.Values.Max()} may have lost writes there. "
             + "The remaining data is served: restore a backup for the rest. A restart of the node clears this warning";
 
-    public static string? OfResizes(ViewChanged? last, Backfilled? backfilled)
+    // A 0.5.0 peer keeps its former replicas for as long as a warning starts with "backfilling ".
+    public static string? OfMoves(ClusterView? view)
     {
-        if (last?.View.Resizes.ByBucket is not { IsEmpty: false } resizes) return null;
-        var buckets = $"bucket {resizes.Keys.First()}{(resizes.Count > 1 ? $" and {resizes.Count - 1} more" : "")}";
-        return backfilled?.StateHash == last.StateHash
-            ? $"waiting for the other nodes to backfill {buckets} after a change of N"
-            : $"{BackfillActor.CopyingPrefix}{buckets} after a change of N; gets wait for all replicas meanwhile";
+        if (view?.State.OpenMoves.ToArray() is not [var (bucket, move), .. var others]) return null;
+        var awaited = move.Unaware(view.State).Any() ? move.Unaware(view.State) : move.Unfinished(view.State);
+        var cause = view.Level < FeatureLevel.V060 ? "the feature level to rise" : string.Join(", ", awaited.Take(MaxNamed));
+        return $"backfilling bucket {bucket}{(others.Length > 0 ? $" and {others.Length} more" : "")} after a change of N: "
+            + $"waiting for {cause}; see 'dynamo admin transfers'";
     }
 }

@@ -59,7 +59,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
                 Sender.Tell(Reports.Answer(asked, _handOff.Progress(Now).Select(p => Reports.Of(p, _view.Self, null)), _settings.Limits.BatchBytes));
                 return;
             case ViewChanged changed: OnView(changed.View); return;
-            case Step: _handOff.Stepped(Now, _effects); break;
+            case Step: OnStep(); break;
             case Compared compared: SendDiffering(compared); return;
             case Proved proved:
                 _failures.Note("the hand-off of records to their owners", proved.Failure);
@@ -73,6 +73,19 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
         }
         foreach (var effect in _effects) CarryOut(effect);
         _effects.Clear();
+    }
+
+    private void OnStep()
+    {
+        try
+        {
+            _handOff.Stepped(Now, _effects);
+        }
+        catch (StoreException e)
+        {
+            _failures.Note("the search for records to hand off", e.Message);
+            _effects.Add(HandOffEffect.Rest.Instance);
+        }
     }
 
     private void OnView(ClusterView view)
@@ -96,6 +109,7 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
                 _log.Info("partition {0} is handed off: all owners have its {1} keys, and the copy here is dropped", told.Partition, told.Keys);
                 break;
             case HandOffEffect.TellAllHandedOff: Context.Parent.Tell(HandedAllOff.Instance); break;
+            case HandOffEffect.TellBucketMoved moved: Context.Parent.Tell(new BucketMoved(moved.Bucket, moved.Move)); break;
             case HandOffEffect.GoOn: StepAfter(_pace.Stretch(PagePause) + _copies.TakePause()); break;
             case HandOffEffect.Rest: StepAfter(_settings.Transfers.RetryInterval); break;
             default: throw new NotSupportedException(effect.ToString());

@@ -35,8 +35,11 @@ internal sealed class ReplicaForests
     {
         if (state.Ring.Serving.IsNone) return this;
         var (partitions, n, otherN) = (state.Ring.Serving.PartitionCount, defaults.Quorum.N, new Dictionary<ulong, int>());
-        foreach (var (name, bucket) in state.Buckets.Where(bucket => bucket.Value.Options.Quorum.N != n))
-            otherN[RecordChange.BucketOf(StorageKey.EncodedStart(name, []))] = bucket.Options.Quorum.N;
+        foreach (var (name, bucket) in state.Buckets)
+        {
+            var holders = state.OpenMoveOf(name)?.MaxN ?? bucket.Options.Quorum.N;
+            if (holders != n) otherN[RecordChange.BucketOf(StorageKey.EncodedStart(name, []))] = holders;
+        }
         var fits = partitions == All.PartitionCount && n == _defaultN
             && otherN.Count == _otherN.Count && otherN.All(_otherN.Contains);
         return fits ? this : new ReplicaForests(partitions, n, otherN);

@@ -16,11 +16,11 @@ public sealed record ReplicaCoverage(PartitionSet Owned, PartitionSet Incomplete
     /// <summary>The account of an intact store.</summary>
     public static ReplicaCoverage Of(ClusterView view, BucketOptions defaults)
     {
-        var n = Math.Max(view.State.MaxReplicas(defaults), view.Resizes.MaxN);
+        var placement = new Placement(view, defaults);
         var received = view.State.Ring.Reports.GetValueOrDefault(view.Self);
-        var owned = Enumerable.Range(0, view.Ring.PartitionCount).Where(p => view.Ring.IsPrimary(view.Self, p, n));
-        // Until a change of N is backfilled, writes have only the copies of the former W, which no node records.
-        var minCopies = view.Resizes.IsEmpty ? Coverage.MinW(view.State, defaults) : 1;
+        var owned = Enumerable.Range(0, view.Ring.PartitionCount).Where(p => placement.IsOwner(view.Self, p));
+        // Until a change of N is complete, writes have only the copies of the former W, which no node records.
+        var minCopies = !view.State.OpenMoves.Any() ? Coverage.MinW(view.State, defaults) : 1;
         return new(owned.Aggregate(received, (set, p) => set.Add(p)), PartitionSet.Empty, minCopies, HasDamagedHints: false);
     }
 }

@@ -23,6 +23,9 @@ public sealed record ClusterState(
     ImmutableSortedDictionary<NodeId, Member> Members, RingVersion Ring, ImmutableSortedDictionary<string, BucketEntry> Buckets,
     ImmutableSortedDictionary<NodeId, StagedChange> Changes)
 {
+    private static readonly ImmutableSortedDictionary<string, BucketMove> NoMoves =
+        ImmutableSortedDictionary.Create<string, BucketMove>(StringComparer.Ordinal);
+
     // Buckets are in ordinal order: a node inside a user's program has that program's culture, and must still agree with the others.
     public static readonly ClusterState Empty = new(
         ImmutableSortedDictionary<NodeId, Member>.Empty, RingVersion.None, ImmutableSortedDictionary.Create<string, BucketEntry>(StringComparer.Ordinal),
@@ -32,6 +35,14 @@ public sealed record ClusterState(
 
     /// <summary>Every member reads the formats of this level (docs/decisions/compatibility.md).</summary>
     public FeatureLevel Level => Header.Level ?? FeatureLevel.V050;
+
+    /// <summary>The last move of each bucket whose N has changed. Empty in a client.</summary>
+    internal ImmutableSortedDictionary<string, BucketMove> Moves { get; init; } = NoMoves;
+
+    internal IEnumerable<KeyValuePair<string, BucketMove>> OpenMoves => Moves.Where(move => move.Value.IsOpen);
+
+    /// <summary>The nodes that are up or leaving by the ring, also those whose entry has not arrived.</summary>
+    internal IEnumerable<NodeId> RingMembers => Ring.Standings.Keys.Where(node => !IsGone(node));
 
     /// <summary>The members that have not left and were not removed, by name.</summary>
     public IEnumerable<Member> Present => Members.Values.Where(m => !m.IsGone);
@@ -85,6 +96,11 @@ public sealed record ClusterState(
     public ClusterState With(string bucket, BucketEntry entry) =>
         this with { Buckets = Buckets.SetItem(bucket, Buckets.TryGetValue(bucket, out var known) ? BucketEntry.Later(known, entry) : entry) };
 
+    internal ClusterState With(string bucket, BucketMove move) =>
+        this with { Moves = Moves.SetItem(bucket, Moves.TryGetValue(bucket, out var known) ? known.Merge(move) : move) };
+
+    internal BucketMove? OpenMoveOf(string bucket) => Moves.GetValueOrDefault(bucket) is { IsOpen: true } move ? move : null;
+
     public ClusterState With(NodeId node, StagedChange change) =>
         this with { Changes = Changes.SetItem(node, Changes.TryGetValue(node, out var known) ? StagedChange.Later(known, change) : change) };
 
@@ -101,6 +117,7 @@ public sealed record ClusterState(
         var merged = With(other.Ring).With(other.Header);
         foreach (var member in other.Members.Values) merged = merged.With(member);
         foreach (var (name, entry) in other.Buckets) merged = merged.With(name, entry);
+        foreach (var (name, move) in other.Moves) merged = merged.With(name, move);
         foreach (var (node, change) in other.Changes) merged = merged.With(node, change);
         return merged;
     }
@@ -123,7 +140,7 @@ public sealed record ClusterState(
 
     public bool Equals(ClusterState? other) =>
         other is not null && Ring.Equals(other.Ring) && Members.Values.SequenceEqual(other.Members.Values) && Buckets.SequenceEqual(other.Buckets)
-        && Changes.SequenceEqual(other.Changes) && Header == other.Header;
+        && Changes.SequenceEqual(other.Changes) && Header == other.Header && Moves.SequenceEqual(other.Moves);
 
     public override int GetHashCode() => HashCode.Combine(Ring, Members.Count, Buckets.Count);
 }

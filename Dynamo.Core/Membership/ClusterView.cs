@@ -13,7 +13,7 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
     private ClusterView(ClusterView original)
     {
         (Self, State, Unreachable, IsReversed, IsInDoubt) = (original.Self, original.State, original.Unreachable, original.IsReversed, original.IsInDoubt);
-        (Resizes, _choices) = (original.Resizes, []);
+        _choices = [];
     }
 
     /// <summary>
@@ -25,7 +25,8 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
     /// <summary>The node may have been removed, and asks (<see cref="Readmission"/>): until it knows, it takes no requests.</summary>
     public bool IsInDoubt { get; init; }
 
-    internal Resizes Resizes { get; init; } = Resizes.None;
+    /// <summary>The state as peers get it. Bucket moves stay local until every member can read them.</summary>
+    internal ClusterState Gossiped => Level >= FeatureLevel.V060 ? State : State with { Moves = State.Moves.Clear() };
 
     /// <summary>The owners that serve each partition now.</summary>
     public HashRing Ring => State.Ring.Serving;
@@ -46,13 +47,11 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
 
     public bool Equals(ClusterView? other) =>
         other is not null && Self == other.Self && IsReversed == other.IsReversed && IsInDoubt == other.IsInDoubt
-        && Resizes == other.Resizes && State.Equals(other.State) && Unreachable.Equals(other.Unreachable);
+        && State.Equals(other.State) && Unreachable.Equals(other.Unreachable);
 
     public override int GetHashCode() => HashCode.Combine(Self, State, Unreachable);
 
     public NodeAddress? AddressOf(NodeId node) => State.Members.TryGetValue(node, out var member) ? member.Address : null;
-
-    internal Resize? ResizeOf(StorageKey key) => Resizes.IsEmpty ? null : Resizes.Of(key.Bucket);
 
     private Choice Choose(int partition, int n)
     {

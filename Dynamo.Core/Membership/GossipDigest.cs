@@ -28,17 +28,19 @@ public static class GossipDigest
     private static readonly Func<ClusterState, ClusterState, ClusterState>[] Parts =
     [
         (into, from) => into with { Ring = from.Ring },
-        (into, from) => into with { Buckets = from.Buckets },
+        (into, from) => into with { Buckets = from.Buckets, Moves = from.Moves },
         (into, from) => into with { Changes = from.Changes, Header = from.Header },
     ];
 
-    // Places in Parts. Bucket options and the level precede the ring, since a node serves as soon as it has a ring. Members follow: who knows one knows the ring.
-    private static readonly int[] OrderToSend = [1, 2, 0];
+    // Places in Parts. The level decides whether buckets have moves.
+    // Bucket options precede the ring, since a node serves as soon as it has a ring. Members follow: who knows one knows the ring.
+    private static readonly int[] OrderToSend = [2, 1, 0];
 
     public static ulong HashOf(ClusterState state)
     {
         var writer = new ByteWriter(1024);
         StateCodec.Write(writer, state);
+        MoveCodec.Write(writer, state);
         return Hash(writer.Written);
     }
 
@@ -87,6 +89,7 @@ public static class GossipDigest
     {
         writer.Clear();
         StateCodec.Write(writer, part);
+        MoveCodec.Write(writer, part);
         return Mark(writer.Written);
     }
 

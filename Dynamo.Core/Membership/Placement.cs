@@ -11,24 +11,19 @@ namespace Dynamo.Core.Membership;
 /// <param name="fallback">The options of a bucket that has none of its own.</param>
 public sealed class Placement(ClusterView view, BucketOptions fallback)
 {
-    // Buckets may have more replicas than the default; their keys lie in the same partitions.
-    private readonly int _maxReplicas = view.State.MaxReplicas(fallback);
-
     public ClusterView View => view;
 
-    /// <summary>Each N in use, ascending.</summary>
-    internal int[] Sizes => field ??= view.State.ReplicaCounts(fallback);
+    /// <summary>Each N in use, ascending. A former N is in use until its bucket has moved.</summary>
+    internal int[] Sizes => field ??=
+        [.. view.State.ReplicaCounts(fallback).Union(view.State.OpenMoves.SelectMany(move => move.Value.FormerNs)).Order()];
 
     /// <param name="state">Has a ring.</param>
     /// <param name="n">The N of the key's bucket.</param>
     public static ReplicaSet For(ClusterState state, StorageKey key, int n) =>
-        new(state.Ring, state.Ring.Serving.PartitionOf(key.Token), n);
+        new(state.Ring, state.Ring.Serving.PartitionOf(key.Token), n, state.Moves.IsEmpty ? null : state.OpenMoveOf(key.Bucket));
 
-    internal static ReplicaSet For(ClusterView view, StorageKey key, int n) =>
-        new(view.State.Ring, view.Ring.PartitionOf(key.Token), n, view.ResizeOf(key));
-
-    internal static ReplicaSet For(ClusterView view, string bucket, int partition, int n) =>
-        new(view.State.Ring, partition, n, view.Resizes.Of(bucket));
+    internal static ReplicaSet For(ClusterState state, string bucket, int partition, int n) =>
+        new(state.Ring, partition, n, state.OpenMoveOf(bucket));
 
     /// <summary>The replicas of any bucket with this N.</summary>
     internal static ReplicaSet For(ClusterState state, int partition, int n) => new(state.Ring, partition, n);
@@ -36,13 +31,13 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     public ReplicaSet For(StorageKey key) => For(view.State, key, view.State.ReplicasOf(key, fallback));
 
     /// <summary>The owners of any bucket's keys in the partition.</summary>
-    public ImmutableArray<NodeId> Owners(int partition) => [.. view.Ring.Primaries(partition, _maxReplicas)];
+    public ImmutableArray<NodeId> Owners(int partition) => [.. view.Ring.Primaries(partition, Sizes[^1])];
 
     /// <summary>The owners that are not healthy now.</summary>
     public ImmutableArray<NodeId> Silent(int partition) => [.. Owners(partition).Where(o => !view.IsHealthy(o))];
 
     /// <summary>The node owns some bucket's keys in the partition.</summary>
-    public bool IsOwner(NodeId node, int partition) => view.Ring.IsPrimary(node, partition, _maxReplicas);
+    public bool IsOwner(NodeId node, int partition) => view.Ring.IsPrimary(node, partition, Sizes[^1]);
 
     public bool IsOwner(NodeId node, StorageKey key) => For(key).Holders.Contains(node);
 

@@ -10,13 +10,13 @@ internal static class Rebalancing
     public static int InOneZone(ClusterState state, BucketOptions defaults) =>
         Array.Find(state.ReplicaCounts(defaults), n => n > 1) is > 1 and var min ? Spanning(state, min, fewerThan: 2) : 0;
 
-    /// <summary>Replaces a provisional first ring once all founders are up.</summary>
+    /// <summary>Once all members are up, replaces a provisional first ring, or a table too short to spread a raised N.</summary>
     public static ClusterState Apply(ClusterView view, BucketOptions defaults)
     {
         var (state, ring) = (view.State, view.State.Ring);
-        if (!ring.IsProvisional) return state;
-        var staying = ring.Standings.Keys.Where(node => !state.IsGone(node));
-        if (!ring.IsSettled || state.Staged.Any() || ring.To.Nodes.Min() != view.Self || !staying.All(view.IsHealthy)) return state;
+        if (!ring.IsProvisional && !IsOutgrown(state)) return state;
+        if (!ring.IsSettled || state.Staged.Any() || ring.To.Nodes.Min() != view.Self) return state;
+        if (!state.RingMembers.All(view.IsHealthy)) return state;
         if (ring.IsProvisional && Founding.AreAlike(Owners(state))) return state.With(RingVersion.Founding(ring.To));
         try
         {
@@ -28,6 +28,11 @@ internal static class Rebalancing
             return ring.IsProvisional ? state.With(RingVersion.Founding(ring.To)) : state;
         }
     }
+
+    // Primaries beyond a partition's list come from the walk, which ignores zones.
+    private static bool IsOutgrown(ClusterState state) =>
+        !state.Moves.IsEmpty && !state.OpenMoves.Any() && state.Moves.Values.Max(move => move.N) is var n
+        && n > state.Ring.To.Replicas && Spanning(state, n, fewerThan: n) > 0;
 
     private static Claimant[] Owners(ClusterState state) =>
         [.. state.Present.Where(member => member.Status == MemberStatus.Up).Select(member => member.Claimant)];

@@ -9,7 +9,7 @@ public readonly struct ReplicaSet
 {
     private readonly RingVersion _ring;
 
-    internal ReplicaSet(RingVersion ring, int partition, int n, Resize? move = null) =>
+    internal ReplicaSet(RingVersion ring, int partition, int n, BucketMove? move = null) =>
         (_ring, Partition, N, Move) = (ring, partition, n, move);
 
     public int Partition { get; }
@@ -23,7 +23,7 @@ public readonly struct ReplicaSet
     public ImmutableArray<NodeId> Walk => _ring.Serving.Walk(Partition);
 
     /// <summary>The bucket's change of N in progress.</summary>
-    internal Resize? Move { get; }
+    internal BucketMove? Move { get; }
 
     /// <summary>The primaries, then the nodes that were primaries under a former N.</summary>
     internal ReadOnlySpan<NodeId> Holders => _ring.Serving.Primaries(Partition, MaxN);
@@ -52,7 +52,7 @@ public readonly struct ReplicaSet
         var (ring, partition) = (_ring.Serving, Partition);
         return
         [
-            .. from n in Move is null ? [] : new[] { Move.FormerN }
+            .. from n in Move?.FormerNs ?? []
                let nodes = ring.Primaries(partition, n).ToImmutableArray()
                let available = nodes.Count(node => isStrict || view.IsHealthy(node))
                select new QuorumGroup(nodes, Math.Min((nodes.Length / 2) + 1, available)),

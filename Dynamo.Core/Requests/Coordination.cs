@@ -20,7 +20,7 @@ public abstract class Coordination
     private protected Coordination(StorageKey key, int n, Needed needed, TimeSpan deadline, ClusterView view)
     {
         _deadline = deadline;
-        Replicas = Placement.For(view, key, n);
+        Replicas = Placement.For(view.State, key, n);
         var choice = view.ParticipantsOf(Replicas.Partition, n);
         First = choice.First;
         _quorum = new RequestQuorum(choice.Participants, needed.CheckedWith(choice.Participants.Length));

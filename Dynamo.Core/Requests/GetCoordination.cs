@@ -78,7 +78,7 @@ public sealed class GetCoordination : Coordination
     public static GetCoordination? BeforeUpdate(
         StorageKey key, QuorumRules rules, TimeSpan deadline, ClusterView view, bool isComplete = true)
     {
-        var replicas = Placement.For(view, key, rules.N);
+        var replicas = Placement.For(view.State, key, rules.N);
         var nodes = view.ParticipantsOf(replicas.Partition, rules.N).Participants;
         // Quorums that need not overlap promise no order, so the read demands no more nodes than the write does.
         var (r, pr) = rules.R + rules.W > rules.N

@@ -35,7 +35,7 @@ public sealed class PutCoordination : Coordination
         : base(key, rules.N, Needed.ForPut(rules), deadline, view)
     {
         (_context, _key) = (context, key);
-        if (Replicas.Move is { } move) Widen(view, awaitsAll: move.IsSpreading);
+        if (Replicas.Move is { } move) Widen(view, awaitsAll: move.Unaware(view.State).Any());
     }
 
     /// <summary>The coordinator's set after its store took the write; null before that.</summary>
@@ -84,7 +84,7 @@ public sealed class PutCoordination : Coordination
     /// <inheritdoc cref="Minted" path="/param"/>
     public void Named(Applied applied, bool maySpread, BucketOptions bucket, ClusterView view, List<Effect> effects)
     {
-        _mayBeElsewhere = Participants.Length > 1 || !Placement.For(view, _key, bucket.Quorum.N).Incoming.IsEmpty;
+        _mayBeElsewhere = Participants.Length > 1 || !Placement.For(view.State, _key, bucket.Quorum.N).Incoming.IsEmpty;
         if (maySpread && !HasAnswered(0) && applied.Minted is not null) Spread(applied, bucket, view, effects);
     }
 
@@ -220,7 +220,7 @@ public sealed class PutCoordination : Coordination
     // While a partition moves, its new owners get every write: a write to a key that their transfer has passed would reach them late otherwise.
     private void Forward(int n, ClusterView view, List<Effect> effects)
     {
-        foreach (var node in Placement.For(view, _key, n).Incoming)
+        foreach (var node in Placement.For(view.State, _key, n).Incoming)
             if (!IsPrimaryHere(node)) effects.Add(new Effect.ForwardToIncoming(node));
     }
 

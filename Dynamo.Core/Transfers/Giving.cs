@@ -1,3 +1,4 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Transfers;
@@ -8,11 +9,17 @@ public sealed class Giving(int partition, int change, TimeSpan began)
 {
     private long _bytes;
 
-    public int Partition => partition;
+    public int Partition { get; internal set; } = partition;
+
+    /// <summary>Set if the search is for the keys of a moving bucket. It then crosses partitions, and drops nothing.</summary>
+    internal (string Name, BucketMove Move)? Bucket { get; init; }
+
+    /// <summary>When the bucket's next page is due.</summary>
+    internal TimeSpan DueAt { get; set; } = began;
 
     public int Change => change;
 
-    public TimeSpan Began => began;
+    public TimeSpan Began { get; } = began;
 
     public bool FoundNothing { get; private set; } = true;
 
@@ -30,5 +37,5 @@ public sealed class Giving(int partition, int change, TimeSpan began)
         _bytes += bytes;
     }
 
-    public PartitionProgress Progress(HashRing ring, TimeSpan now) => new(partition, null, Dropped, _bytes, ring.Covered(partition, Cursor), now - began, "");
+    public PartitionProgress Progress(HashRing ring, TimeSpan now) => new(Partition, null, Dropped, _bytes, ring.Covered(Partition, Cursor), now - Began, "");
 }

@@ -9,7 +9,7 @@ namespace Dynamo.Core.Transfers;
 
 /// <summary>
 /// Ownership handoff: finds records that this node holds but does not own (any more), decides when to ask their owners about them, and which of them may be
-/// dropped. Each event appends its effects to a list that the caller owns.
+/// dropped. The keys of a bucket whose N has changed go to their owners in the same way. Each event appends its effects to a list that the caller owns.
 /// </summary>
 /// <param name="view">The view until another is known.</param>
 /// <param name="bucket">The options of a bucket that has none of its own.</param>
@@ -25,12 +25,14 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
 
     // After a change, writes of coordinators that had not heard of it may still arrive for so long.
     private static readonly TimeSpan LateWrites = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan PageRetry = TimeSpan.FromSeconds(5);
     private readonly Dictionary<int, TimeSpan> _strangeSince = [];
     private readonly Dictionary<int, string> _waiting = [];
 
     // This node's partitions in which a bucket with a smaller N may have left keys, and from when each is searched: at once after a change of ring or buckets, and
     // again when no late write can come.
     private readonly Dictionary<int, TimeSpan> _unswept = [];
+    private readonly SortedDictionary<string, Giving> _buckets = new(StringComparer.Ordinal);
     private Placement _owners = new(view, bucket);
     private Giving? _giving;
     private TimeSpan? _changedAt;
@@ -41,10 +43,16 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
 
     private bool IsLeaving => View.State.Members.TryGetValue(View.Self, out var self) && self.Status == MemberStatus.Leaving;
 
+    private IEnumerable<KeyValuePair<string, BucketMove>> MovingBuckets =>
+        View.State.OpenMoves.Where(open => open.Value.Unfinished(View.State).Contains(View.Self));
+
     public void ViewChanged(ClusterView view)
     {
         var isNewToBuckets = !view.State.Ring.Equals(View.State.Ring) || !view.State.Buckets.SequenceEqual(View.State.Buckets)
-            || view.Resizes.IsEmpty != View.Resizes.IsEmpty;
+            || view.State.OpenMoves.Count() != View.State.OpenMoves.Count();
+        if (!view.State.Ring.IsSamePlan(View.State.Ring)) _buckets.Clear();
+        foreach (var (name, giving) in _buckets.ToArray())
+            if (view.State.OpenMoveOf(name)?.Id != giving.Bucket?.Move.Id) _buckets.Remove(name);
         _owners = new Placement(view, bucket);
         if (!isNewToBuckets) return;
         _changes++;
@@ -56,6 +64,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     public void Stepped(TimeSpan now, List<HandOffEffect> effects)
     {
         _changedAt ??= now;
+        if (MovingBuckets.Any(open => TryGive(open.Key, open.Value, now, effects))) return;
         if (!View.Ring.IsNone) _giving ??= Look(now);
         if (_giving is { } giving)
         {
@@ -70,6 +79,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     public void Proved(HandOffEffect.Prove asked, IReadOnlyList<ImmutableArray<StorageKey>>? missing, List<HandOffEffect> effects)
     {
         var giving = asked.Of;
+        if (giving.Bucket is not null) BucketProved(asked, isProved: missing?.All(keys => keys.IsEmpty) == true, effects);
         if (giving != _giving) return;
         // Under another ring the partition may be this node's again, or have other owners.
         if (missing is null || !asked.Parts.Select(p => p.Owner).SequenceEqual(_owners.Owners(giving.Partition)))
@@ -94,6 +104,13 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
         foreach (var (partition, why) in _waiting.Where(w => w.Key != _giving?.Partition).OrderBy(w => w.Key))
             yield return PartitionProgress.Waits(partition, why == Delayed && !IsDelayed(partition, now) ? "its turn" : why);
         if (_giving is not null) yield return _giving.Progress(View.Ring, now);
+        foreach (var (name, move) in MovingBuckets.Take(1))
+        {
+            var giving = _buckets.GetValueOrDefault(name);
+            var why = WhyNotYet(move) ?? (now >= giving?.Began ? null : Delayed);
+            yield return why is null ? giving!.Progress(View.Ring, now)
+                : PartitionProgress.Waits(giving?.Partition ?? 0, $"bucket {name}: {why}");
+        }
     }
 
     // ---- finding records that are not this node's
@@ -122,14 +139,10 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
         // Coordinators that have not heard of the change yet may still ask here.
         _strangeSince.TryAdd(partition, now);
         if (IsDelayed(partition, now)) return Delayed;
-        if (IsReadDuringResize(partition)) return "a change of N to complete";
         return _owners.Silent(partition) is { IsEmpty: false } silent ? $"owners that do not answer: {string.Join(", ", silent)}" : null;
     }
 
     private bool IsDelayed(int partition, TimeSpan now) => now - _strangeSince[partition] < dropDelay;
-
-    // Gets ask the former primaries until every node has backfilled.
-    private bool IsReadDuringResize(int partition) => View.Ring.IsPrimary(View.Self, partition, View.Resizes.MaxN);
 
     private bool IsStray(int partition)
     {
@@ -142,15 +155,56 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
 
     // A partition that is on its way to this node has no strays.
     private IEnumerable<KeySummary> Strays(int partition, IEnumerable<KeySummary> records) =>
-        _owners.IsIncoming(partition) || IsReadDuringResize(partition) ? []
-        : records.Where(r => !_owners.IsOwner(View.Self, r.Key));
+        _owners.IsIncoming(partition) ? [] : records.Where(r => !_owners.IsOwner(View.Self, r.Key));
 
     // After a look at all partitions. Until others have heard of the last change, they may still send writes here.
     private bool HasHandedAllOff(TimeSpan now) =>
         IsLeaving && !View.Ring.IsNone && View.State.Ring.IsSettled && View.Ring.PartitionsOwnedBy(View.Self) == 0
         && now - _changedAt >= dropDelay && _waiting.Count == 0 && !holdings.HasHints;
 
-    // ---- giving them to their owners
+    // ---- giving the keys of a moving bucket to their owners
+
+    private string? WhyNotYet(BucketMove move) =>
+        !View.State.Ring.IsSettled ? "the ring change"
+        : View.Level < FeatureLevel.V060 && move.Unaware(View.State).Any() ? "the feature level to rise"
+        : move.Unaware(View.State).Union(View.State.RingMembers.Where(node => !View.IsHealthy(node))).ToArray() is [var first, ..]
+            ? $"node {first} is down, or has not acknowledged the change of N" : null;
+
+    private bool TryGive(string name, BucketMove move, TimeSpan now, List<HandOffEffect> effects)
+    {
+        if (WhyNotYet(move) is not null) return false;
+        // Writes under the former N may still be in flight.
+        if (!_buckets.TryGetValue(name, out var giving))
+            _buckets[name] = giving = new Giving(0, _changes, now + dropDelay) { Bucket = (name, move) };
+        if (now < giving.DueAt) return false;
+        // A page that keeps failing must leave time for other handoffs.
+        giving.DueAt = now + PageRetry;
+        ImmutableArray<KeySummary> page = [.. holdings.PageOf(name, giving.Cursor)];
+        if (page.IsEmpty)
+        {
+            effects.Add(new HandOffEffect.TellBucketMoved(name, move.With(View.Self, View.Ring.Epoch)));
+            return false;
+        }
+        var parts = from held in page
+                    from owner in _owners.For(held.Key).Primaries.ToArray()
+                    where owner != View.Self
+                    group held by owner into part
+                    select new OwnersPart(part.Key, [.. part]);
+        effects.Add(new HandOffEffect.Prove(giving, page, [.. parts]));
+        return true;
+    }
+
+    private void BucketProved(HandOffEffect.Prove asked, bool isProved, List<HandOffEffect> effects)
+    {
+        effects.Add(isProved ? HandOffEffect.GoOn.Instance : HandOffEffect.Rest.Instance);
+        if (!isProved) return;
+        var (giving, last) = (asked.Of, asked.Strays[^1].Key);
+        (giving.Partition, giving.DueAt) = (View.Ring.PartitionOf(last.Token), giving.Began);
+        giving.Passed(last);
+        giving.Gave(asked.Strays.Length, asked.Strays.Sum(held => (long)held.Bytes));
+    }
+
+    // ---- giving strays to their owners
 
     private void Give(Giving giving, List<HandOffEffect> effects)
     {

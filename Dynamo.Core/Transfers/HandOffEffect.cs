@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 
@@ -23,6 +24,10 @@ public abstract record HandOffEffect
 
     /// <summary>Tell the operator how many keys of a partition were dropped.</summary>
     public sealed record TellHandedOff(int Partition, long Keys) : HandOffEffect;
+
+    /// <summary>Tell the cluster that the owners have all of this node's keys of a moving bucket.</summary>
+    /// <param name="Move">With this node's report.</param>
+    internal sealed record TellBucketMoved(string Bucket, BucketMove Move) : HandOffEffect;
 
     /// <summary>Tell the cluster that this leaving node owns nothing, and holds nothing that others should have.</summary>
     public sealed record TellAllHandedOff : HandOffEffect

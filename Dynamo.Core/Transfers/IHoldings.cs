@@ -14,4 +14,7 @@ public interface IHoldings
 
     /// <summary>As many records between the tokens, after a key, as fit into one message; at least one if there is any.</summary>
     IReadOnlyList<KeySummary> Page(Token first, Token last, StorageKey? after);
+
+    /// <summary>As <see cref="Page"/>, for the records of one bucket in all partitions.</summary>
+    IReadOnlyList<KeySummary> PageOf(string bucket, StorageKey? after);
 }

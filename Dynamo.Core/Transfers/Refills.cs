@@ -19,8 +19,8 @@ internal sealed class Refills(ClusterView view, BucketOptions defaults, StoreGap
     public IEnumerable<int> Incomplete => !IsDue ? [] : Enumerable.Range(0, view.Ring.PartitionCount)
         .Where(p => _owners.IsInList(p) && view.Ring.Tokens(p) is var (first, last) && gaps.Overlaps(first, last));
 
-    /// <summary>The remaining gaps are in partitions that this node can get only through a transfer or backfill.</summary>
-    public bool MayCloseAll => IsDue && view.State.Ring.IsSettled && view.Resizes.IsEmpty && !Incomplete.Any();
+    /// <summary>The remaining gaps are in partitions that this node can get only through a move.</summary>
+    public bool MayCloseAll => IsDue && view.State.Ring.IsSettled && !view.State.OpenMoves.Any() && !Incomplete.Any();
 
     /// <summary>The nodes that are down and hold up a refill.</summary>
     public IEnumerable<NodeId> Awaited => Incomplete.SelectMany(PeersOf).Distinct().Where(n => !view.IsHealthy(n)).Order();

@@ -51,10 +51,15 @@ internal static class GossipCodec
         StateCodec.Write(to, m.Difference);
         to.Bool(m.Marks is not null);
         if (m.Marks is not null) Write(to, m.Marks);
+        MoveCodec.Write(to, m.Difference);
     }
 
-    public static GossipDelta ReadDelta(ref ByteReader from, bool isSealed) =>
-        new(ReadOrigin(ref from, isSealed), StateCodec.ReadState(ref from), from.Bool() ? ReadStateMarks(ref from) : null);
+    public static GossipDelta ReadDelta(ref ByteReader from, bool isSealed)
+    {
+        var (origin, state) = (ReadOrigin(ref from, isSealed), StateCodec.ReadState(ref from));
+        var marks = from.Bool() ? ReadStateMarks(ref from) : null;
+        return new(origin, MoveCodec.ReadInto(state, ref from), marks);
+    }
 
     public static void Write(ByteWriter to, SpreadSuspicions m)
     {
@@ -119,17 +124,6 @@ internal static class GossipCodec
         new(from.Node(), ReadKind(ref from), from.Text(), from.Bool() ? new NameHolder(ReadAddress(ref from), from.Count(), ReadClaim(ref from)) : null);
 
     public static GossipRefused ReadRefusedBefore2(ref ByteReader from) => new(from.Node(), ReadKind(ref from), from.Text());
-
-    public static void Write(ByteWriter to, OpenResize m)
-    {
-        Write(to, m.From);
-        to.Text(m.Bucket);
-        to.Count(m.FormerN);
-        to.Count(m.MaxN);
-    }
-
-    public static OpenResize ReadOpenResize(ref ByteReader from) =>
-        new(ReadOrigin(ref from, isSealed: true), from.Text(), from.Int(), from.Int());
 
     public static void Write(ByteWriter to, NameConflict m)
     {

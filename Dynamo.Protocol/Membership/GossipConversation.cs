@@ -58,8 +58,3 @@ public sealed record NameConflict(Origin From, NodeId Name, NodeAddress Kept, No
 /// <summary>The sender refuses to gossip with the receiver, with the reason.</summary>
 /// <param name="Holder">With <see cref="Refusal.NameTaken"/>: the live node that has the receiver's name.</param>
 public sealed record GossipRefused(NodeId From, Refusal Kind, string Reason, NameHolder? Holder = null) : IWireMessage;
-
-/// <summary>Precedes a delta with the options of a bucket whose N is still changing.</summary>
-/// <param name="FormerN">The smallest former N.</param>
-/// <param name="MaxN">The largest N, former or current.</param>
-public sealed record OpenResize(Origin From, string Bucket, int FormerN, int MaxN) : IGossip;

@@ -50,7 +50,6 @@ internal static class CodecRegistry
         Form.OnlyRead<PingReport>("G11.1", (ref from) => GossipCodec.ReadPingReport(ref from, isSealed: false)),
         Form.Of<PingReport>("G11.2", GossipCodec.Write, (ref from) => GossipCodec.ReadPingReport(ref from, isSealed: true)),
         Form.Of<NameConflict>("G12.1", GossipCodec.Write, GossipCodec.ReadNameConflict),
-        Form.Of<OpenResize>("G13.1", GossipCodec.Write, GossipCodec.ReadOpenResize),
         Form.Of<TreeRoots>("T1.1", AntiEntropyCodec.Write, AntiEntropyCodec.ReadRoots),
         Form.Of<TreeDifferences>("T2.1", AntiEntropyCodec.Write, AntiEntropyCodec.ReadDifferences),
         Form.Of<TreeNodes>("T3.1", AntiEntropyCodec.Write, AntiEntropyCodec.ReadNodes),

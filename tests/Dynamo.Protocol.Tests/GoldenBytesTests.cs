@@ -134,7 +134,6 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         upkeep state          | A15.1 | 05ac020102026e6f
         hint keys request     | A18.1 | 026e32016200
         hint keys             | A19.1 | 010301626b010700
-        open resize           | G13.1 | 0664796e616d6f026e31800102887766554433221101620103
         covered write         | R4.2  | 010101010900000000000000
         bucket sizes request  | A16.1 | 0161
         bucket sizes          | A17.1 | 01016202ac02

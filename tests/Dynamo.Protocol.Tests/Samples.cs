@@ -136,7 +136,6 @@ internal static class Samples
         ["refused"] = new GossipRefused(N1, Refusal.OtherCluster, "its cluster is 'ü'"),
         ["gone"] = new GossipRefused(N1, Refusal.Gone, "node n3 was removed"),
         ["name taken"] = new GossipRefused(N1, Refusal.NameTaken, "another", new NameHolder(new NodeAddress("::1", 7105), 300, NameClaim.Member)),
-        ["open resize"] = new OpenResize(Speaker, "b", 1, 3),
         ["covered write"] = new WriteAnswers([WriteOutcome.Synced], [new(0, 9, IsCovered: true)]),
         ["name conflict"] = new NameConflict(Speaker, N2, new NodeAddress("127.0.0.1", 7100), new NodeAddress("::1", 7105)),
         ["spread-suspicions"] = new SpreadSuspicions(Speaker, [new Suspicion(N2, 1, N1)]),

@@ -27,6 +27,9 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
         }
         foreach (var node in cluster.Members)
             if (node.Engine!.Figures.Hints is var hints and > 0) yield return $"{node.Id} still has {hints} hints";
+        // The row starts with the number of open moves.
+        foreach (var node in cluster.Members.Where(node => node.Engine!.GetMeta("resizes") is [> 0, ..]))
+            yield return $"{node.Id} still has a change of N in progress";
         var state = cluster.State;
         if (!state.Ring.IsSettled) yield return $"the ring of epoch {state.Ring.Epoch} is not settled";
         // Nothing is left of a plan that lost.

@@ -2,6 +2,7 @@ using System.Text;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.World;
 
@@ -75,6 +76,32 @@ public sealed class ResizeTests
     }
 
     [Fact]
+    public void N_goes_from_1_to_3_to_2_beside_a_join_and_a_crash()
+    {
+        using var run = new Run(4, n: 1, spares: 1);
+        var (contact, victim, spare) = (run.Cluster.Nodes[0].Address, run.Cluster.Nodes[1], run.Cluster.Nodes[4]);
+        run.Cluster.Start(spare);
+        run.Fill();
+
+        run.SetN(3);
+        run.Await(run.Admin.StageAsync(contact, spare.Id, ChangeKind.Join, null, Limit));
+        run.Await(run.Admin.CommitAsync(contact, run.Await(run.Admin.PlanAsync(contact, Limit)), Limit));
+        run.Cluster.Kill(victim, losesTail: false);
+        run.SetN(2);
+        run.Pass(15);
+        // Keys that only the victim holds are unavailable, but never absent.
+        for (var i = 0; i < Keys; i += 4) Assert.True(Xunit.Record.Exception(() => run.Read(i)) is null or DynamoException);
+        run.Cluster.Start(victim);
+        run.Pass(5);
+
+        Assert.Equal(Keys, run.CountListed());
+        run.ReadSlowly();
+        Assert.Empty(run.Warnings());
+        Assert.Equal(Keys * 2, run.Copies);
+        Assert.NotEqual(0, spare.Engine!.Figures.Keys);
+    }
+
+    [Fact]
     public void Empty_new_replicas_do_not_report_the_keys_of_a_dead_node_as_absent()
     {
         using var run = new Run(3, n: 1);
@@ -133,10 +160,10 @@ public sealed class ResizeTests
     {
         private readonly DynamoClient _client;
 
-        public Run(int nodes, int n)
+        public Run(int nodes, int n, int spares = 0)
         {
             const string overrides = "dynamo.anti-entropy.interval = 60s\ndynamo.hints.interval = 60s\n";
-            Cluster = new SimCluster(new SimWorld(1, keepLog: false), new SimOptions(nodes, Overrides: overrides));
+            Cluster = new SimCluster(new SimWorld(1, keepLog: false), new SimOptions(nodes, spares, Overrides: overrides));
             (Admin, _client) = (Cluster.Admin("admin"), Cluster.Client("c1", resendsPuts: true));
             Pass(5);
             SetN(n);
@@ -156,7 +183,7 @@ public sealed class ResizeTests
         // R is 1 for an even N, so that a single lagging replica could answer.
         public void SetN(int n) => Await(Admin.SetBucketAsync(
             Cluster.Nodes[0].Address, StorageKey.DefaultBucket,
-            BucketOptions.Default with { Quorum = new(n, (n + 1) / 2, (n / 2) + 1) }, Limit));
+            BucketOptions.Default with { Quorum = new(n, (n + 1) / 2, (n / 2) + 1) }, TimeSpan.FromSeconds(2)));
 
         public void Put(int i) => Await(_client.PutAsync($"key-{i}", Encoding.UTF8.GetBytes($"{i}"), DynamoContext.None));
 

@@ -104,7 +104,6 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
     [InlineData(NodePaths.Reaper)]
     [InlineData(NodePaths.Transfers)]
     [InlineData(NodePaths.HandOff)]
-    [InlineData(NodePaths.Backfill)]
     public void An_actor_that_stops_ends_the_node(string actor)
     {
         Start();

@@ -50,7 +50,7 @@ public sealed class CoverageTests
     {
         var before = State.With("logs", new BucketEntry(1, Options(1, 1)));
         var after = State.With("logs", new BucketEntry(2, Options(3, 2)));
-        var view = new ClusterView(Nodes[1], after, []) { Resizes = Resizes.None.With(before, after, Options(3, 2), 0) };
+        var view = new ClusterView(Nodes[1], BucketMove.Track(before, after, Nodes[1], Options(3, 2)), []);
         var read = Read(after, nodes);
         read[Nodes[1]] = ReplicaCoverage.Of(view, Options(3, 2));
         Assert.Equal(uncovered, new Coverage(after, Options(3, 2), read).Uncovered.Count());

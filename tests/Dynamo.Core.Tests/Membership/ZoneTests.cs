@@ -42,6 +42,15 @@ public sealed class ZoneTests
     }
 
     [Fact]
+    public void An_N_above_the_length_of_the_lists_is_spread_once_its_bucket_has_moved()
+    {
+        var state = Founded([.. Enumerable.Range(1, 8).Select(i => Node(i, $"z{i % 4}", 1))], late: 0)
+            .With("wide", new BucketEntry(1, Defaults with { Quorum = new(4, 1, 1) }))
+            .With("wide", BucketMove.None with { Generation = 1, N = 4 });
+        Check(Settled(Rebalanced(state)));
+    }
+
+    [Fact]
     public void A_wiped_founder_that_starts_alone_does_not_replace_the_ring()
     {
         var state = Founded(TwoZones, late: 0);

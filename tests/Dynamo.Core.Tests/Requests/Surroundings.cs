@@ -16,7 +16,7 @@ internal sealed class Surroundings
     private ImmutableHashSet<NodeId> _down = [];
     private NodeId _self = new("n1");
     private RingVersion _ring = RingVersion.None;
-    private Resizes _resizes = Resizes.None;
+    private ClusterState _moves = ClusterState.Empty;
 
     public QuorumRules Rules { get; private set; } = QuorumRules.Default;
 
@@ -26,7 +26,7 @@ internal sealed class Surroundings
 
     public bool IsForwarded { get; private set; }
 
-    public ClusterView View => new(_self, ClusterState.Empty with { Members = Members, Ring = _ring }, _down) { Resizes = _resizes };
+    public ClusterView View => new(_self, _moves with { Members = Members, Ring = _ring }, _down);
 
     private ImmutableSortedDictionary<NodeId, Member> Members => Enumerable.Range(1, 9).Select(i => new NodeId($"n{i}")).Where(n => !_unknown.Contains(n))
         .ToImmutableSortedDictionary(n => n, n => new Member(n, new NodeAddress("localhost", 1), 1, MemberStatus.Up, "", 1));
@@ -39,8 +39,7 @@ internal sealed class Surroundings
             case "ring": _ring = RingVersion.Founding(new HashRing(1, [nodes])); break;
             case "moves-to": _ring = new RingVersion(_ring.To, new HashRing(2, [nodes]), planId: 1, _ring.Standings); break;
             case "resized-from":
-                var resize = new Resize(int.Parse(words[1]), Math.Max(int.Parse(words[1]), Rules.N), SpreadsUntilMs: 1);
-                _resizes = new(_resizes.ByBucket.Add(StorageKey.DefaultBucket, resize));
+                _moves = _moves.With(StorageKey.DefaultBucket, BucketMove.None.Covering(Rules.N, [.. words[1..].Select(int.Parse)]));
                 break;
             case "self": _self = nodes[0]; break;
             case "down": _down = _down.Union(nodes); break;

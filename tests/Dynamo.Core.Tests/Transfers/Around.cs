@@ -20,7 +20,7 @@ internal sealed class Around
     private HashRing _to = HashRing.None;
     private ulong _planId = 7;
     private ImmutableHashSet<NodeId> _down = [];
-    private ClusterState _buckets = ClusterState.Empty;
+    private ClusterState _buckets = ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V060));
 
     public TimeSpan Now { get; private set; }
 
@@ -57,6 +57,10 @@ internal sealed class Around
             case ["removed", .. var nodes]: foreach (var node in Nodes(nodes)) _standings[node] = MemberStatus.Removed; break;
             case ["leaving", var node]: _standings[new NodeId(node)] = MemberStatus.Leaving; break;
             case ["bucket", var name, "has", var n, "replicas"]: _buckets = _buckets.With(name, new BucketEntry(_buckets.Buckets.Count + 1, Options(int.Parse(n)))); break;
+            case ["moves", "from", var n]:
+                var move = BucketMove.None.Covering(Bucket.Quorum.N, [int.Parse(n)]);
+                _buckets = _buckets.With(StorageKey.DefaultBucket, _from.Nodes.Except(_unaware).Aggregate(move, (m, node) => m.With(node, 0)));
+                break;
             case ["at", [.. var seconds, 's']]: Now = TimeSpan.FromSeconds(int.Parse(seconds)); break;
             default: throw new FormatException(string.Join(' ', words));
         }

@@ -79,6 +79,7 @@ public sealed class HandOffTests
         HandOffEffect.Drop(var records) => $"drop {Keys(records)}",
         HandOffEffect.TellHandedOff(var partition, var keys) => $"handed off {partition}, {keys} keys",
         HandOffEffect.TellAllHandedOff => "all handed off",
+        HandOffEffect.TellBucketMoved moved => $"moved {moved.Bucket}",
         HandOffEffect.GoOn => "go on",
         HandOffEffect.Rest => "rest",
         _ => throw new NotSupportedException(effect.ToString()),
@@ -102,6 +103,9 @@ public sealed class HandOffTests
         public void Add(StorageKey key) => _keys.Add(key);
 
         public void Remove(IEnumerable<KeySummary> records) => _keys.ExceptWith(records.Select(r => r.Key));
+
+        public IReadOnlyList<KeySummary> PageOf(string bucket, StorageKey? after) =>
+            [.. Page(KeyRange.All.First, KeyRange.All.Last, after).Where(held => held.Key.Bucket == bucket)];
 
         public bool HasAny(Token first, Token last) => Page(first, last, null).Count > 0;
 

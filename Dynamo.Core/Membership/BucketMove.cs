@@ -1,0 +1,75 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Core.Membership;
+
+/// <summary>
+/// The move of a bucket's keys to their primaries under a new N (docs/decisions/ring-changes.md). Like a plan, it starts
+/// when every member has acknowledged it, and ends by their reports.
+/// </summary>
+/// <param name="Generation">Raised by each further change of N, which discards the reports.</param>
+/// <param name="FormerNs">Each N under which keys may have been written. Empty once the move is complete.</param>
+/// <param name="Reports">The ring epoch under which each node has handed off its keys; 0: it only knows of the move.</param>
+internal sealed record BucketMove(
+    long Generation, int N, ImmutableSortedSet<int> FormerNs, ImmutableSortedDictionary<NodeId, long> Reports)
+{
+    public static readonly BucketMove None = new(0, 0, [], ImmutableSortedDictionary<NodeId, long>.Empty);
+
+    public bool IsOpen => !FormerNs.IsEmpty;
+
+    public int MaxN => Math.Max(N, FormerNs.Max);
+
+    /// <summary>Identifies the move apart from its reports. Of two moves of a bucket, the greater id wins.</summary>
+    public (long, bool, int, long) Id => (Generation, !IsOpen, N, FormerNs.Aggregate(0L, (bits, n) => bits | (1L << n)));
+
+    /// <summary>
+    /// Opens, acknowledges and completes moves as a node adopts a state. Every node checks that a move covers the N that
+    /// it has used: concurrent changes, and changes through a 0.5.0 node, come without such a move.
+    /// </summary>
+    public static ClusterState Track(ClusterState before, ClusterState state, NodeId self, BucketOptions defaults)
+    {
+        foreach (var bucket in state.Buckets.Keys.Union(state.Moves.Keys, StringComparer.Ordinal))
+        {
+            var (n, move) = (state.OptionsOf(bucket, defaults).Quorum.N, state.Moves.GetValueOrDefault(bucket, None));
+            // A new node learns the existing buckets before it learns the ring.
+            var used = before.Ring.To.IsNone ? n : before.OptionsOf(bucket, defaults).Quorum.N;
+            var former = move.IsOpen ? before.Moves.GetValueOrDefault(bucket, None).FormerNs : [];
+            move = move.Covering(n, used == n ? former : former.Add(used));
+            if (!move.IsOpen) continue;
+            move = move.With(self, 0);
+            var isComplete = state.Ring is { IsSettled: true, Epoch: > 0 } && !move.Unfinished(state).Any();
+            state = state.With(bucket, isComplete ? None with { Generation = move.Generation, N = n } : move);
+        }
+        return state;
+    }
+
+    /// <summary>This move if it leads from all of these former Ns to this N; otherwise a successor that does.</summary>
+    public BucketMove Covering(int n, ImmutableSortedSet<int> former)
+    {
+        var isRedirected = Generation > 0 && N != n;
+        return !isRedirected && former.IsSubsetOf(FormerNs) ? this
+            : new(Generation + 1, n, FormerNs.Union(isRedirected ? former.Add(N) : former), None.Reports);
+    }
+
+    /// <summary>The members that may still coordinate requests under a former N.</summary>
+    public IEnumerable<NodeId> Unaware(ClusterState state) => state.RingMembers.Where(node => !Reports.ContainsKey(node));
+
+    /// <summary>The members that may still hold the only copy of a write.</summary>
+    public IEnumerable<NodeId> Unfinished(ClusterState state) =>
+        state.RingMembers.Where(node => Reports.GetValueOrDefault(node) < state.Ring.Epoch);
+
+    public BucketMove With(NodeId node, long epoch) =>
+        Reports.GetValueOrDefault(node, -1) >= epoch ? this : this with { Reports = Reports.SetItem(node, epoch) };
+
+    public BucketMove Merge(BucketMove other) => Id.CompareTo(other.Id) switch
+    {
+        < 0 => other,
+        > 0 => this,
+        0 => other.Reports.Aggregate(this, (move, report) => move.With(report.Key, report.Value)),
+    };
+
+    public bool Equals(BucketMove? other) => other is not null && Id == other.Id && Reports.SequenceEqual(other.Reports);
+
+    public override int GetHashCode() => Id.GetHashCode();
+}

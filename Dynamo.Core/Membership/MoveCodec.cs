@@ -1,0 +1,67 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Core.Membership;
+
+/// <summary>The binary format of a state's bucket moves. Clients and 0.5.0 nodes get the state without them.</summary>
+public static class MoveCodec
+{
+    /// <summary>Writes nothing if there are no moves. The list must end its message.</summary>
+    public static void Write(ByteWriter to, ClusterState state)
+    {
+        if (!state.Moves.IsEmpty) to.Count(state.Moves.Count);
+        foreach (var (bucket, move) in state.Moves)
+        {
+            to.Text(bucket);
+            to.Count(move.Generation);
+            to.Count(move.N);
+            to.Count(move.FormerNs.Count);
+            foreach (var n in move.FormerNs) to.Count(n);
+            to.Count(move.Reports.Count);
+            foreach (var (node, epoch) in move.Reports)
+            {
+                to.Text(node.Name);
+                to.Count(epoch);
+            }
+        }
+    }
+
+    public static ClusterState ReadInto(ClusterState state, ref ByteReader from)
+    {
+        if (from.AtEnd) return state;
+        var left = from.ListLength(5);
+        if (left == 0) throw new MalformedBytesException("an empty list of bucket moves");
+        for (; left > 0; left--)
+        {
+            var (bucket, move) = (from.Text(), BucketMove.None with { Generation = from.Count(), N = from.Int() });
+            for (var ns = from.ListLength(); ns > 0; ns--) move = move with { FormerNs = move.FormerNs.Add(from.Int()) };
+            for (var nodes = from.ListLength(2); nodes > 0; nodes--) move = move.With(new NodeId(from.Text()), from.Count());
+            state = state.With(bucket, move);
+        }
+        return state;
+    }
+
+    /// <summary>The open moves as 0.5.0 saves them: the smallest former N, and the largest N.</summary>
+    internal static void WriteResizes(ByteWriter to, ClusterState state)
+    {
+        to.Count(state.OpenMoves.Count());
+        foreach (var (bucket, move) in state.OpenMoves)
+        {
+            to.Text(bucket);
+            to.Count(move.FormerNs.Min);
+            to.Count(move.MaxN);
+        }
+    }
+
+    internal static ClusterState ReadResizesInto(ClusterState state, BucketOptions defaults, ref ByteReader from)
+    {
+        for (var left = from.ListLength(); left > 0; left--)
+        {
+            var (bucket, min, max) = (from.Text(), from.Int(), from.Int());
+            var (n, known) = (state.OptionsOf(bucket, defaults).Quorum.N, state.Moves.GetValueOrDefault(bucket, BucketMove.None));
+            state = state.With(bucket, known.Covering(n, max == n ? [min] : [min, max]));
+        }
+        return state;
+    }
+}
