@@ -117,7 +117,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 
     // A new owner takes the comparison as proof that it has all acknowledged writes, which an incomplete store cannot give.
     private TreeDifferences Compare(TreeRoots roots) =>
-        roots.Roots is [{ Partition: var p }] && p < View.Ring.PartitionCount && View.State.Ring.IsIncoming(roots.From, p)
+        roots.Roots is [{ Partition: var p }] && p < View.Ring.PartitionCount && _owners.NeedsCompleteSource(roots.From, p)
         && View.Ring.Tokens(p) is var (first, last) && _engine.Gaps.Overlaps(first, last)
             ? new TreeDifferences([], [p]) : _trees.Compare(roots, _owners);
 

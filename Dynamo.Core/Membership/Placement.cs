@@ -43,10 +43,17 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
 
     /// <summary>This node may be asked to compare the partition.</summary>
     /// <remarks>The ring's lists are as long as the largest N was when they were planned: a transfer compares with all of them.</remarks>
-    public bool IsInList(int partition) => IsOwner(view.Self, partition) || view.Ring.Owners[partition].Contains(view.Self);
+    public bool IsInList(int partition) => Listed(partition).Contains(view.Self);
 
     /// <summary>A plan gives this node the partition, which it does not serve yet.</summary>
     public bool IsIncoming(int partition) => view.State.Ring.IsIncoming(view.Self, partition);
+
+    /// <summary>
+    /// The peer receives the partition, and must wait for this node's refill. Two owners that both move forward do not
+    /// wait, because each one's refill needs the other.
+    /// </summary>
+    internal bool NeedsCompleteSource(NodeId peer, int partition) =>
+        view.State.Ring.IsIncoming(peer, partition) && !(IsIncoming(partition) && Listed(partition).Contains(peer));
 
     /// <summary>For each N under which a plan makes this node a primary, the current primaries that are not gone.</summary>
     internal NodeId[][] SourcesOf(int partition) =>
@@ -70,4 +77,7 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     /// <summary>The peer owns the key, and this node does or is about to.</summary>
     public bool AreBothOwners(NodeId peer, StorageKey key) => For(key) is var replicas
         && replicas.Holders.Contains(peer) && (replicas.Holders.Contains(view.Self) || IsIncoming(replicas.Partition));
+
+    private ReadOnlySpan<NodeId> Listed(int partition) =>
+        view.Ring.Primaries(partition, Math.Max(Sizes[^1], view.Ring.Owners[partition].Length));
 }
