@@ -214,6 +214,8 @@ public sealed class Chaos
             if (!node.Process.IsAlive || _cluster.Members.Count(n => !n.Process.IsAlive) >= Math.Min(2, _cluster.Shape.Nodes - 2)) return;
             if (fault is Fault.LostTail or Fault.LostDisk or Fault.OldDisk && !TryLose(node.Id)) fault = Fault.Crash;
         }
+        // Two of three nodes must take writes, or nothing would be left to check.
+        if (fault == Fault.FullDisk && _cluster.Shape.Nodes == 3 && IsOtherActive(node)) return;
         Meetings.Count(fault, node, IsOtherActive(node));
         var isBrief = fault == Fault.Pause && _random.Next(3) > 0;
         Strike(fault, node, isBrief ? NearTimeout() : TimeSpan.FromMilliseconds(_random.Next(200, 8000)));
@@ -253,13 +255,7 @@ public sealed class Chaos
                 world.At(lasting, () => node.Disk.Slowness = TimeSpan.Zero);
                 break;
             case Fault.StalledDisk:
-                // Sometimes at all the other nodes, so that no quorum is fast.
-                var stall = NearTimeout();
-                foreach (var slow in stall.TotalSeconds < 1 ? _cluster.Members.Except([node]) : [node])
-                {
-                    slow.Disk.Stall = stall;
-                    world.At(lasting, () => slow.Disk.Stall = TimeSpan.Zero);
-                }
+                Stall([node], NearTimeout(), lasting);
                 break;
             case Fault.Overload:
                 _overloaded.Add(node.Process);
@@ -268,6 +264,7 @@ public sealed class Chaos
             case Fault.FullDisk:
                 node.Disk.IsFull = true;
                 world.At(lasting, () => node.Disk.IsFull = false);
+                if (_scenario.Focus == Step.LastWrite || _random.Next(4) == 0) world.At(lasting, () => StallPeersOf(node));
                 break;
             case Fault.SlowNode:
                 node.Process.TurnCost = TimeSpan.FromMicroseconds(_random.Next(100, 3000));
@@ -276,6 +273,21 @@ public sealed class Chaos
             default:
                 node.Process.ClockSkew = Skew();
                 break;
+        }
+    }
+
+    // The node has missed writes, and now has to ask each of the other replicas twice.
+    private void StallPeersOf(SimNode node)
+    {
+        if (!_isOver) Stall(_cluster.Members.Except([node]), TimeSpan.FromMilliseconds(550), TimeSpan.FromSeconds(3));
+    }
+
+    private void Stall(IEnumerable<SimNode> nodes, TimeSpan stall, TimeSpan lasting)
+    {
+        foreach (var node in nodes)
+        {
+            node.Disk.Stall = stall;
+            _cluster.World.At(lasting, () => node.Disk.Stall = TimeSpan.Zero);
         }
     }
 
