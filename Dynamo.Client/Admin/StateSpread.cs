@@ -10,6 +10,9 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(200);
 
+    // A member that has just died must not hold up a caller with a generous timeout.
+    private readonly TimeSpan _memberTimeout = TimeSpan.FromSeconds(Math.Min(timeout.TotalSeconds, 5));
+
     // Not asked again, so that a dead node costs one timeout.
     private readonly HashSet<NodeId> _silent = [];
 
@@ -38,6 +41,6 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
     }
 
     private async Task<ClusterState?> StateOfAsync(Member member) =>
-        await NodeQuestions.MaybeAsync(() => nodes.DirectoryAsync(member.Address, timeout, cancellation)).ConfigureAwait(false)
-            is { } directory && directory.Node == member.Id ? directory.State : null;
+        await NodeQuestions.MaybeAsync(() => nodes.DirectoryAsync(member.Address, _memberTimeout, cancellation))
+            .ConfigureAwait(false) is { } directory && directory.Node == member.Id ? directory.State : null;
 }
