@@ -36,6 +36,7 @@ internal static class RocksDbOptions
         var hasValues = table is Table.Records or Table.Hints;
         var hasPointReads = hasValues || table is Table.Summaries;
         var bufferBytes = memory.WriteBufferBytes / (hasValues ? 3 : 8);
+        var fileBytes = Math.Min(Math.Max(bufferBytes, 8 << 20), memory.TableFileBytes);
         var blocks = string.Join(
             ';',
             // Indexes and filters count against the cache, in pieces small enough to evict.
@@ -48,7 +49,7 @@ internal static class RocksDbOptions
             $"write_buffer_size={bufferBytes}",
             // Level 0 is merged into the whole base level, which must therefore be about as small.
             $"max_bytes_for_level_base={4 * bufferBytes}",
-            $"target_file_size_base={Math.Min(Math.Max(bufferBytes, 8 << 20), memory.TableFileBytes)}",
+            $"target_file_size_base={fileBytes}",
             $"max_compaction_bytes={12 * memory.TableFileBytes}",
             // Writes slow down for compactions but never stop: a stopped writer could not react to a failing one.
             "level0_stop_writes_trigger=100000",

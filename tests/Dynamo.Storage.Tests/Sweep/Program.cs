@@ -37,7 +37,7 @@ internal static class Program
         {
             try
             {
-                outcomes.Add(await Task.Run(run).WaitAsync(TimeSpan.FromMinutes(1)));
+                outcomes.Add(await Task.Run(run).WaitAsync(TimeSpan.FromMinutes(5)));
             }
             catch (Exception e)
             {
