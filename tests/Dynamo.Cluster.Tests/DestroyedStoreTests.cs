@@ -34,6 +34,8 @@ public sealed class DestroyedStoreTests : IDisposable
                 && status.Warnings.Any(warning => warning.Contains("damaged-1", StringComparison.Ordinal)),
             Limit);
         await dynamo.PutAsync("key-0", "new"u8.ToArray(), DynamoContext.None);
+        // Reads fail until the node has closed the gap that the rebuild opened.
+        await Waiting.UntilAsync(async () => await Record.ExceptionAsync(async () => await dynamo.GetAsync("key-0")) is null, Limit);
         Assert.Equal("new"u8.ToArray(), (await dynamo.GetAsync("key-0")).Values.Single().ToArray());
     }
 
