@@ -41,6 +41,7 @@ internal static class StatusWarnings
     public static string? OfZones(ClusterState? state, DynamoSettings settings) =>
         state is not null && Rebalancing.InOneZone(state, settings.Bucket) is > 0 and var count
             ? $"one zone holds all replicas of {count} partitions: 'dynamo admin commit' spreads them over the zones"
+                + (state.Level < FeatureLevel.V060 ? " (for every N once the feature level has risen)" : "")
             : null;
 
     public static string? OfRefills(ClusterView? view, DynamoSettings settings, StoreGaps gaps)

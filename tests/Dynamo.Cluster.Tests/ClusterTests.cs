@@ -15,9 +15,10 @@ public sealed class ClusterTests : IDisposable
     [Fact]
     public async Task A_cluster_keeps_acknowledged_writes_through_a_kill_of_one_node_and_of_all()
     {
-        var up = await _dynamo.RunAsync("up", "--nodes", "5", "--detach", "--port", Cli.FreePorts(5).ToString());
+        var up = await _dynamo.RunAsync("up", "--nodes", "5", "--zones", "3", "--detach", "--port", Cli.FreePorts(5).ToString());
         Assert.True(up.Status == 0, up.Errors);
         Assert.Contains("n5", up.Output);
+        Assert.Contains("\"z3\"", (await DoneAsync("admin", "status", "--json")).Output);
 
         await DoneAsync("put", "cart:1", "apple");
         await DoneAsync("put", "cart:1", "pear", "--blind");
