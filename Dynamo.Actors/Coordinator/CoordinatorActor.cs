@@ -141,7 +141,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     // After a long pause the node may have been removed. Buffered requests arrive before the gossiper reports that.
     private void DetectPause()
     {
-        if (_context.Now - _awakeAt >= Readmission.LeastAbsence) Use(_context.View with { IsInDoubt = true });
+        if (_context.Now - _awakeAt >= Lifecycle.MinPause) Use(_context.View with { IsInDoubt = true });
         _awakeAt = _context.Now;
     }
 

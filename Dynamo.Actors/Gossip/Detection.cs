@@ -18,7 +18,7 @@ namespace Dynamo.Actors.Gossip;
 /// </summary>
 internal sealed class Detection
 {
-    private readonly INode _node;
+    private readonly IGossipNode _node;
     private readonly PeerTraffic _traffic;
     private readonly ActorSystem _system;
     private readonly ILoggingAdapter _log;
@@ -26,24 +26,12 @@ internal sealed class Detection
     private readonly FailureDetector _detector;
     private readonly List<FailureEffect> _effects = [];
 
-    public Detection(INode node, Member self, GossipSettings settings, PeerTraffic traffic, Random random, ActorSystem system, ILoggingAdapter log)
+    public Detection(IGossipNode node, Member self, GossipSettings settings, PeerTraffic traffic, Random random, ActorSystem system, ILoggingAdapter log)
     {
         (_node, _traffic, _system, _log) = (node, traffic, system, log);
         _rules = new DetectionRules(settings.HeartbeatInterval, settings.ProbeTimeout, settings.Watchers, settings.ProbePeers, settings.SuspicionPeers);
         _detector = new FailureDetector(
             _rules, new PeerMonitor(settings), self, random, MonotonicMs, ReplyAddresses.Of(system).NextCounterStart());
-    }
-
-    /// <summary>The gossiper as failure detection sees it. Its state may change while effects are carried out.</summary>
-    internal interface INode
-    {
-        /// <summary>Heads every message that this node sends.</summary>
-        Origin Origin { get; }
-
-        ClusterState State { get; }
-
-        /// <summary>Refutes a suspicion: raises this node's incarnation above the suspected one.</summary>
-        void Refute(long incarnation);
     }
 
     public Opinions Opinions => _detector.Opinions;

@@ -16,9 +16,13 @@ namespace Dynamo.Actors.Gossip;
 /// Membership and failure detection (section 4.8 of the paper): a push-pull round with a random peer each interval, heartbeats, and this node's opinion of
 /// which peers are down. Sends <see cref="ViewChanged"/> to the node's other actors on each change. The rules are in Core/Membership and Core/FailureDetection.
 /// </summary>
-public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
+public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 {
+    // A peer has this many probe timeouts to confirm a name or a membership.
+    private const int ProbesToAnswer = 5;
     private readonly DynamoSettings _settings;
+    private readonly ImmutableArray<AgreedSetting> _agreed;
+    private readonly ClusterSeal _seal;
     private readonly ImmutableArray<IActorRef> _listeners;
     private readonly StateSaver _saver;
     private readonly Detection _detection;
@@ -26,6 +30,12 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
     private readonly GossipExchange _exchange;
     private readonly Founding _founding;
     private readonly PeerAdmission _admission;
+    private readonly OwnLifecycle _life;
+    private readonly NameChecks _names;
+    private readonly LevelVotes _levels;
+    private readonly ReachChecks _reach;
+    private readonly WarningBoard _warnings;
+    private readonly Refusals _refusals;
     private readonly NewStore _newStore;
     private readonly Clocks _clocks;
     private readonly Random _random;
@@ -46,29 +56,45 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         var saved = SavedState.Load(engine, settings);
         var past = saved.Members.GetValueOrDefault(self.Id);
         _self = past is null ? self : self.After(past);
-        _view = new ClusterView(self.Id, saved.With(_self), []);
+        _levels = new LevelVotes(settings.Cluster.HoldsFeatureLevel, isNew: past is null);
+        _view = new ClusterView(self.Id, _levels.Start(saved).With(_self), []);
         var gossip = settings.Gossip;
         _detection = new Detection(this, _self, gossip, traffic, random, Context.System, _log);
         _rounds = new GossipRounds(gossip.Interval, settings.Cluster.Seeds, random);
         // Marks, suspicions and the state difference share one message.
         _exchange = new GossipExchange(markBytes: gossip.MaxMessageBytes / 4, differenceBytes: gossip.MaxMessageBytes / 2, isNew: past is null);
-        _founding = new Founding(settings.Cluster.Founders, settings.Partitions, settings.Bucket.Quorum.N, settings.Cluster.Seeds.Any(seed => seed != self.Address));
-        _admission = new PeerAdmission(this, settings, past, random, Context, _log);
+        _founding = new Founding(settings.Cluster.Founders, settings.Partitions, settings.Bucket.Quorum.N, settings.Cluster.Seeds.Any(seed => seed != self.Address))
+        {
+            Id = Context.System.Scheduler.Now.ToUnixTimeMilliseconds(),
+        };
+        (_agreed, _seal) = (AgreedSettings.Of(settings, Context.System.Settings.Config), new ClusterSeal(settings.Cluster.Secret));
+        _warnings = new WarningBoard(all => Context.Parent.Tell(new NodeWarnings(all)));
+        _refusals = new Refusals(settings.Cluster.Name, _log, _warnings);
+        _life = new OwnLifecycle(this, past is { IsGone: false }, (long)gossip.ProbeTimeout.TotalMilliseconds * ProbesToAnswer, random, Context);
+        _names = new NameChecks(this, _life, _refusals, Context);
+        _reach = ReachChecks.Of(this, Context.System, Self);
+        _admission = new PeerAdmission(this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals);
         _newStore = new NewStore(engine, isRestart: past is not null);
         _clocks = new Clocks(self.Id, settings.Clock, Context.System.Scheduler, Context.Parent, _log);
+        _names.Start(past);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    ClusterState Detection.INode.State => _view.State;
+    ClusterState IGossipNode.State => _view.State;
 
-    Origin Detection.INode.Origin => Origin;
+    Origin IGossipNode.Origin => Origin;
 
-    Member PeerAdmission.INode.Self => _self;
+    Member IGossipNode.Self => _self;
 
-    long PeerAdmission.INode.NowMs => _detection.NowMs;
+    long IGossipNode.NowMs => _detection.NowMs;
 
-    private Origin Origin => _admission.OriginOf(_self);
+    private Origin Origin => new(
+        _settings.Cluster.Name, _self.Id, _self.Incarnation, (int)_levels.Announced(_view.State),
+        _seal.Of(_settings.Cluster.Name, _self.Id, _self.Incarnation));
+
+    // A node that may be a duplicate must not spread its entry.
+    private bool IsSilent => _life.State.Phase is Phase.CheckingName or Phase.Ended;
 
     public static Props Props(
         DynamoSettings settings, Member self, IStorageEngine engine, Random random, PeerTraffic traffic, ImmutableArray<IActorRef> listeners) =>
@@ -76,7 +102,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
 
     protected override void PreStart()
     {
-        if (!_admission.IsHeld) Begin();
+        if (!IsSilent) Begin();
         OnTick();
     }
 
@@ -84,30 +110,32 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
     {
         Adopt(_view.State);
         Publish();
+        if (_settings.Cluster.HoldsFeatureLevel)
+            _warnings.Raise("hold", "the feature level is held (dynamo.cluster.hold-feature-level)", long.MaxValue);
         Timers.StartPeriodicTimer("round", Due.Round, TimeSpan.Zero, _settings.Gossip.Interval);
         Timers.StartPeriodicTimer("beat", Due.Beat, TimeSpan.Zero, _settings.Gossip.HeartbeatInterval);
     }
 
     protected override void OnReceive(object message)
     {
-        var wasReturning = _admission.IsReturning;
+        var wasServing = _life.IsServing;
         _detection.Begin();
-        _admission.Begin();
-        // A node that may be a second one with its name tells nobody, and without a view its actors serve nobody.
-        if (_admission.IsHeld && message is not (Due.Tick or Ping or Pong)) return;
+        _life.DetectPause(_log);
+        if (IsSilent && message is not (Due.Tick or Ping or Pong)) return;
         switch (message)
         {
             case Due.Round: OnRound(); break;
             case Due.Beat: _detection.Beat(); break;
             case Due.Tick: OnTick(); break;
             case IGossip gossip: OnGossip(gossip); break;
-            case GossipRefused refused: _admission.OnRefused(refused); break;
+            case GossipRefused refused: OnRefused(refused); break;
             case StateSaved saved: _saver.Note(saved); break;
             case Introduce introduce: GossiperAt(introduce.To).Tell(Syn()); break;
-            case ReachRequest request: _admission.CheckReach(request, Sender); break;
-            case DialEnded ended: _admission.DialHasEnded(ended); break;
+            case ReachRequest request: _reach.Begin(request, Sender, _detection.NowMs); break;
+            case RefusalQuery query: Sender.Tell(new RefusalReport(_refusals.Between(query.Node, query.At))); break;
+            case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
-            case StageChange or ClearChanges or CommitPlan or SetBucket or DirectoryRequest when _admission.IsReturning: break;
+            case StageChange or ClearChanges or CommitPlan or SetBucket or DirectoryRequest when !_life.IsServing: break;
             case StageChange or ClearChanges or CommitPlan or SetBucket: OnChange((IWireMessage)message); break;
             case PartitionReceived received: Change(_view.State.Received(_self.Id, received.Partition, received.Epoch, received.PlanId)); break;
             case HandedAllOff: Change(_view.State.With(_self = _self with { Status = MemberStatus.Left })); break;
@@ -118,16 +146,21 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         }
         _detection.Settle(Sender);
         PublishOpinions();
-        if (wasReturning) Publish();
-        else if (_admission.IsReturning) Tell(_view with { IsInDoubt = true });
+        if (!wasServing) Publish();
+        else if (!_life.IsServing) Tell(_view with { IsInDoubt = true });
     }
 
     private void OnGossip(IGossip gossip)
     {
         if (!_admission.LetIn(gossip, Sender)) return;
+        // A delta proves that the peer has admitted this node, whichever of the two began the round.
+        if (gossip is GossipAck or GossipMarks or GossipDelta)
+            _life.On(new LifeEvent.Admitted(EndsRound: gossip is GossipAck or GossipDelta { Marks: null }));
+        if (gossip.From.Node != _self.Id) Change(_levels.Heard(gossip.From, _view.State));
         _detection.Hear(gossip, Sender);
         switch (gossip)
         {
+            case Pong pong: _reach.Answered(pong.From.Node, pong.Number); break;
             case GossipSyn syn: OnSyn(syn); break;
             case GossipAck ack: OnAnswer(ack.From, ack.Suspicions, ack.Clock); break;
             case GossipMarks marks: OnMarks(marks); break;
@@ -136,13 +169,23 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         if (gossip is GossipSyn or GossipAck or GossipMarks && _clocks.HasMoved()) Publish();
     }
 
+    private void OnRefused(GossipRefused refused)
+    {
+        _refusals.RefusedBy(refused, _self.Id, _detection.NowMs);
+        if (refused.Holder is { } holder) _names.OnRefused(holder);
+        else if (refused.Kind == Refusal.Gone) _life.Refused(refused.Reason);
+    }
+
     private void OnTick()
     {
         _detection.Tick();
-        var wasHeld = _admission.IsHeld;
-        _admission.Tick();
-        if (wasHeld && !_admission.IsHeld) Begin();
-        if (_admission.NextToAsk() is { } member) GossiperAt(member.Address).Tell(Syn());
+        var wasSilent = IsSilent;
+        _names.Tick();
+        _life.On(new LifeEvent.Tick());
+        _reach.Tick(_detection.NowMs);
+        _warnings.Tick(_detection.NowMs);
+        if (wasSilent && !IsSilent) Begin();
+        if (_life.State.ToAsk is { } member) GossiperAt(member.Address).Tell(Syn());
         // One-shot, not periodic: ticks must not pile up behind a slow mailbox, and each one shows how late the node is.
         Timers.StartSingleTimer("tick", Due.Tick, _detection.TickInterval);
     }
@@ -155,16 +198,17 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         Publish();
         _newStore.Settle(_view.State);
         _saver.RoundBegan(_view);
-        _admission.RoundBegan();
+        _life.On(new LifeEvent.RoundBegan());
+        if (_life.IsServing) Change(_levels.Count(_view));
         _founding.RoundBegan();
         Change(_founding.Found(_view.State, _self.Id));
-        if (!_admission.IsReturning) Change(Rebalancing.Apply(_view, _settings.Bucket));
+        if (_life.IsServing) Change(Rebalancing.Apply(_view, _settings.Bucket));
         _detection.RoundEnded(_rounds.TakeUnanswered(_detection.NowMs), Sender);
         var syn = Syn();
         foreach (var peer in _rounds.Next(_detection.Peers, _detection.Opinions.IsUnreachable, _view.State, _self.Address, _detection.NowMs)) GossiperAt(peer).Tell(syn);
     }
 
-    private GossipSyn Syn() => new(Origin, _hash, ToTell(), _admission.Settings, _clocks.NowMs);
+    private GossipSyn Syn() => new(Origin, _hash, ToTell(), _agreed, _clocks.NowMs);
 
     private ImmutableArray<Suspicion> ToTell() => _detection.Opinions.ToTell(_settings.Gossip.MaxMessageBytes / 4, _random);
 
@@ -172,10 +216,10 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
     {
         _clocks.Heard(syn);
         _detection.Hear(syn.Suspicions, Sender);
-        if (_admission.IsReturning)
+        if (!_life.IsServing)
         {
             // An answer would be taken for that of a member that serves.
-            if (_admission.IsNewsFrom(syn.From.Node)) Sender.Tell(Syn());
+            if (_life.AskedBy(syn.From.Node)) Sender.Tell(Syn());
             return;
         }
         var marks = _exchange.Answer(syn.Hash, _view.Gossiped, _hash);
@@ -205,7 +249,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
             SendDelta(marks, null);
         }
         if (delta.Difference.Members.GetValueOrDefault(_self.Id)?.Incarnation > _self.Incarnation) _newStore.MetFormerLife();
-        Change(GossipExchange.Accept(_view.State, delta.From.Node, _admission.WithoutNamesake(delta.Difference)));
+        Change(GossipExchange.Accept(_view.State, delta.From.Node, _names.WithoutNamesake(delta.Difference)));
     }
 
     private void SendDelta(StateMarks theirs, StateMarks? own) =>
@@ -213,6 +257,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
 
     private void Meet(StateMarks marks)
     {
+        Change(_levels.Met(marks, _view.State));
         if (!_exchange.MeetsFormerLife(marks, _self.Id)) return;
         _newStore.MetFormerLife();
         Refute(_self.Incarnation);
@@ -223,6 +268,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
     private void Adopt(ClusterState state)
     {
         (_self, state) = OwnMember.Adopt(_self, state, _founding);
+        if (state.Level > _view.Level && !_view.Ring.IsNone) _log.Info("the feature level is now {0}", state.Level.Release());
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
         _newStore.Settle(state);
@@ -235,7 +281,12 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         _detection.StateChanged(_self);
     }
 
-    void PeerAdmission.INode.Change(ClusterState state) => Change(state);
+    void IGossipNode.Change(ClusterState state) => Change(state);
+
+    private void Change(ClusterHeader header)
+    {
+        if (header != _view.State.Header) Change(_view.State with { Header = header });
+    }
 
     private void Change(ClusterState state)
     {
@@ -244,9 +295,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
         Publish();
     }
 
-    void Detection.INode.Refute(long incarnation) => Refute(incarnation);
+    void IGossipNode.Refute(long incarnation) => Refute(incarnation);
 
-    bool PeerAdmission.INode.IsUnreachable(NodeId peer) => _detection.Opinions.IsUnreachable(peer);
+    bool IGossipNode.IsUnreachable(NodeId peer) => _detection.Opinions.IsUnreachable(peer);
 
     private void Refute(long incarnation)
     {
@@ -277,7 +328,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, PeerAdmission.INode
 
     private void Publish()
     {
-        if (_admission.IsHeld || _admission.IsReturning) return;
+        if (!_life.IsServing) return;
         _clocks.Use(_view);
         Tell(_view);
     }

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Actors.Gossip;
 
@@ -19,6 +20,12 @@ internal sealed class ReachChecks(Action<NodeAddress, long> ping, Action<NodeAdd
     private const long AgainMs = 500;
     private readonly Dictionary<long, Check> _checks = [];
     private long _lastNumber = counterStart;
+
+    public static ReachChecks Of(IGossipNode node, ActorSystem system, IActorRef gossiper) => new(
+        (to, number) => NodePaths.GossiperAt(system, to).Tell(new Ping(node.Origin, number)),
+        (to, number) => TransportCommands.CheckDial(
+            system, NodePaths.AddressOf(system, to), isReached => gossiper.Tell(new DialEnded(number, isReached), ActorRefs.NoSender)),
+        ReplyAddresses.Of(system).NextCounterStart());
 
     public void Begin(ReachRequest request, IActorRef asker, long nowMs)
     {

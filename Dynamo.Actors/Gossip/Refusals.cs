@@ -45,6 +45,9 @@ internal sealed class Refusals(string cluster, ILoggingAdapter log, WarningBoard
         if (refused.Kind != Refusal.Gone) warnings.Raise($"by {refused.From}", $"node {refused.From} refuses node {self}: {refused.Reason}", nowMs + RefusalShownMs);
     }
 
+    /// <summary>Why this node refuses the peer, or the peer this node; empty: neither does.</summary>
+    public string Between(NodeId peer, NodeAddress at) => warnings.Find($"refused {Named(peer, at)}") ?? warnings.Find($"by {peer}") ?? "";
+
     /// <summary>A peer's message was accepted.</summary>
     /// <param name="isAnswer">The peer accepts this node too.</param>
     public void Accepted(NodeId from, NodeAddress? at, bool isAnswer)

@@ -25,6 +25,8 @@ internal sealed class WarningBoard(Action<ImmutableArray<string>>? changed = nul
         return true;
     }
 
+    public string? Find(string subject) => _current.GetValueOrDefault(subject).Text;
+
     public void Clear(string subject)
     {
         if (_current.Remove(subject)) Publish();

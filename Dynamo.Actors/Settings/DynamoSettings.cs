@@ -16,7 +16,10 @@ namespace Dynamo.Actors.Settings;
 
 public sealed record NodeSettings(NodeId Id, string Zone, int Weight);
 
-public sealed record ClusterSettings(string Name, ImmutableArray<byte> Secret, ImmutableArray<NodeAddress> Seeds, ImmutableArray<NodeId> Founders);
+public sealed record ClusterSettings(string Name, ImmutableArray<byte> Secret, ImmutableArray<NodeAddress> Seeds, ImmutableArray<NodeId> Founders)
+{
+    public bool HoldsFeatureLevel { get; init; }
+}
 
 public sealed record LimitSettings(RequestLimits Requests, int InFlight, int ReplicaQueue, int BatchBytes, int RecordBytes);
 
@@ -203,7 +206,10 @@ public sealed partial record DynamoSettings(
         foreach (var founder in founders)
             if (!NodeName().IsMatch(founder)) throw cluster.Refused("founders", $"node names (got '{founder}')");
         if (founders.Count == 0 && seeds.IsEmpty) founders = [self.Name];
-        return new ClusterSettings(name, [.. Encoding.UTF8.GetBytes(secret)], seeds, [.. founders.Select(f => new NodeId(f))]);
+        return new ClusterSettings(name, [.. Encoding.UTF8.GetBytes(secret)], seeds, [.. founders.Select(f => new NodeId(f))])
+        {
+            HoldsFeatureLevel = cluster.OneOf("hold-feature-level", ("on", true), ("off", false)),
+        };
     }
 
     private static NodeAddress Address(SettingsReader cluster, string text)

@@ -101,6 +101,9 @@ public sealed class ClusterInfo
     /// <summary>The cluster's name.</summary>
     public string Name => Directory.ClusterName;
 
+    /// <summary>The release whose formats the cluster uses, such as "0.6.0". Older nodes are refused.</summary>
+    public string FeatureLevel => Directory.State.Level.Release();
+
     /// <summary>The node that was asked.</summary>
     public NodeId Node => Directory.Node;
 

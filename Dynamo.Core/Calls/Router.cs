@@ -52,7 +52,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
         var isHeeded = IsHeeded(opinion);
         if (State is { } known)
         {
-            if (state.Ring.Epoch < known.Ring.Epoch || (state.Ring.Epoch == known.Ring.Epoch && !isHeeded)) return false;
+            if (state.Ring.Epoch < known.Ring.Epoch ? !IsRebuilt(known, state) : state.Ring.Epoch == known.Ring.Epoch && !isHeeded) return false;
             foreach (var (node, member) in known.Members)
                 if (!state.Members.TryGetValue(node, out var now) || now.Address != member.Address) Reach.Forget(node);
         }
@@ -69,6 +69,12 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
         var opinion = OpinionOf(source, State!, unreachable);
         if (IsHeeded(opinion)) _opinion = opinion;
     }
+
+    // Epochs of different foundings do not compare. A founder that lost its disk also founds anew, but then members
+    // that it does not know still respond.
+    private bool IsRebuilt(ClusterState known, ClusterState state) =>
+        state.Header.FoundingId != known.Header.FoundingId && !state.Ring.To.IsNone
+        && known.Present.All(member => state.Members.ContainsKey(member.Id) || !Reach.Answers(member.Id));
 
     private static Opinion OpinionOf(NodeId source, ClusterState state, IEnumerable<NodeId> unreachable)
     {

@@ -27,28 +27,13 @@ public enum Refusal : byte
     OutOfReach = 6,
 }
 
-/// <summary>Decides which peers a node gossips with, and when a node that all refuse must stop.</summary>
+/// <summary>Decides which peers a node gossips with.</summary>
 /// <param name="settings">This node's, to be compared with each peer's.</param>
 public sealed class Admission(string cluster, ClusterSeal seal, ImmutableArray<AgreedSetting> settings)
 {
-    // A refusal may come from a plan that loses to another.
-    private const int RoundsToEnd = 5;
-
-    private const int RoundsToBeAlone = 10;
-
     // A stranger that keeps changing its name must not fill the memory.
     private const int MaxDiffering = 1000;
     private readonly Dictionary<NodeId, long> _differing = [];
-    private int _refusedRounds;
-    private int _lastRefusedRound = -1;
-    private int _rounds;
-    private bool _isAnswered;
-
-    /// <summary>This node is no longer a member. <see cref="Refused"/> reports it once.</summary>
-    public bool IsOver { get; private set; }
-
-    /// <summary>This node's claim to its name.</summary>
-    public NameClaim Claim => _isAnswered ? NameClaim.Member : _rounds >= RoundsToBeAlone ? NameClaim.Alone : NameClaim.Begun;
 
     /// <param name="isAnswer">The message answers this node's round. It is accepted from a gone node too, which may be the one that knows it is gone.</param>
     /// <returns>Null: the message is accepted.</returns>
@@ -71,28 +56,5 @@ public sealed class Admission(string cluster, ClusterSeal seal, ImmutableArray<A
         if (!differences.Any(d => d.IsRefused)) _differing.Remove(from.Node);
         else if (_differing.Count < MaxDiffering || _differing.ContainsKey(from.Node)) _differing[from.Node] = from.Incarnation;
         return differences;
-    }
-
-    /// <summary>A peer took part in a round of this node's.</summary>
-    public void Answered() => (_isAnswered, _refusedRounds) = (true, 0);
-
-    public void RoundBegan() => _rounds++;
-
-    /// <summary>A peer refused to gossip with this node, since it is gone. A node that has left stops at once; any other stops after several rounds that were refused and not answered.</summary>
-    /// <returns>True: the node must stop.</returns>
-    public bool Refused(MemberStatus own)
-    {
-        if (IsOver) return false;
-        if (_lastRefusedRound != _rounds) _refusedRounds++;
-        _lastRefusedRound = _rounds;
-        return IsOver = own == MemberStatus.Left || _refusedRounds >= RoundsToEnd;
-    }
-
-    /// <summary>A peer refused this node because another live node has its name.</summary>
-    /// <returns>True: the node must stop, for the other one stays.</returns>
-    public bool Refused(NameHolder holder, Member self)
-    {
-        if (IsOver || !holder.Outranks(self, Claim)) return false;
-        return IsOver = true;
     }
 }

@@ -7,6 +7,13 @@ public enum FeatureLevel
     V060 = 3,
 }
 
+public static class FeatureLevels
+{
+    /// <summary>The name that operators see.</summary>
+    public static string Release(this FeatureLevel level) =>
+        level switch { FeatureLevel.V050 => "0.5.0", FeatureLevel.V060 => "0.6.0", _ => $"protocol {(int)level}" };
+}
+
 /// <summary>Cluster-wide values that only rise, so merging takes the maximum of each.</summary>
 /// <param name="Level">Null: not decided yet, or the cluster was founded before 0.6.0.</param>
 /// <param name="FoundingId">Tells a rebuilt cluster from its predecessor; 0: founded before 0.6.0.</param>

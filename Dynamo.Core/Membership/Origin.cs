@@ -7,13 +7,13 @@ namespace Dynamo.Core.Membership;
 /// <param name="Seal">Shows that it has the cluster's secret; see <see cref="ClusterSeal"/>.</param>
 public readonly record struct Origin(string Cluster, NodeId Node, long Incarnation, int Protocol, ulong Seal);
 
-/// <summary>The version of the protocol between nodes. It is raised only by a change that nodes of the former version cannot work with.</summary>
+/// <summary>The version of the protocol between nodes. A node announces the highest <see cref="FeatureLevel"/> that it accepts.</summary>
 public static class NodeProtocol
 {
     /// <summary>The version before gossip named one: its messages carry no seal.</summary>
     public const int Unsealed = 1;
 
-    public const int Current = 2;
+    public const int Current = (int)FeatureLevel.V060;
 
     /// <summary>Nodes of an older version are refused.</summary>
     public const int Oldest = 2;

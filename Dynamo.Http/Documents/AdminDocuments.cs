@@ -7,7 +7,8 @@ namespace Dynamo.Http.Documents;
 // The names are those of the CLI's --json.
 
 internal sealed record StatusDocument(
-    string Cluster, long Epoch, int Partitions, int Replicas, int Moving, IReadOnlyList<NodeDocument> Nodes, IReadOnlyList<ChangeDocument> Staged, IReadOnlyList<string> Gone)
+    string Cluster, long Epoch, int Partitions, int Replicas, int Moving, IReadOnlyList<NodeDocument> Nodes, IReadOnlyList<ChangeDocument> Staged, IReadOnlyList<string> Gone,
+    string FeatureLevel)
 {
     /// <param name="statuses">Of each present member; null: it does not answer.</param>
     public static StatusDocument Of(ClusterInfo cluster, NodeStatus?[] statuses)
@@ -15,7 +16,7 @@ internal sealed record StatusDocument(
         var ring = cluster.Ring;
         return new StatusDocument(
             cluster.Name, ring.Epoch, ring.PartitionCount, ring.Replicas, ring.Moving, [.. cluster.Present.Zip(statuses).Select(m => NodeDocument.Of(m.First, m.Second, ring, statuses))],
-            [.. cluster.Staged.Select(ChangeDocument.Of)], [.. cluster.Members.Where(m => m.IsGone).Select(m => m.Id.Name)]);
+            [.. cluster.Staged.Select(ChangeDocument.Of)], [.. cluster.Members.Where(m => m.IsGone).Select(m => m.Id.Name)], cluster.FeatureLevel);
     }
 }
 

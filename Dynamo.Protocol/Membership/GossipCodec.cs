@@ -136,6 +136,14 @@ internal static class GossipCodec
     public static NameConflict ReadNameConflict(ref ByteReader from) =>
         new(ReadOrigin(ref from, isSealed: true), from.Node(), ReadAddress(ref from), ReadAddress(ref from));
 
+    public static void Write(ByteWriter to, RefusalQuery m)
+    {
+        to.Node(m.Node);
+        Write(to, m.At);
+    }
+
+    public static RefusalQuery ReadRefusalQuery(ref ByteReader from) => new(from.Node(), ReadAddress(ref from));
+
     private static void Write(ByteWriter to, Origin origin)
     {
         to.Text(origin.Cluster);

@@ -12,6 +12,12 @@ public sealed record ReachRequest(NodeId Node, NodeAddress At, int TimeoutMs) : 
 
 public sealed record ReachReport(bool IsReached) : IWireMessage;
 
+/// <summary>Asks a node why it does not gossip with a peer. Needs feature level 0.6.0.</summary>
+public sealed record RefusalQuery(NodeId Node, NodeAddress At) : IWireMessage;
+
+/// <param name="Reason">Empty: neither refuses the other.</param>
+public sealed record RefusalReport(string Reason) : IWireMessage;
+
 /// <summary>Stages a change for a node; answered by <see cref="ChangeAccepted"/> or <see cref="AdminRefused"/>.</summary>
 /// <param name="By">With <see cref="ChangeKind.Replace"/>: the node that takes over.</param>
 public sealed record StageChange(NodeId Node, ChangeKind Kind, NodeId? By) : IWireMessage;

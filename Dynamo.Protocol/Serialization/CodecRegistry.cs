@@ -82,6 +82,8 @@ internal static class CodecRegistry
         Form.Of<ChangeAccepted>("M5.1", RingCodec.Write, RingCodec.ReadAccepted),
         Form.Of<ReachRequest>("M6.1", RingCodec.Write, RingCodec.ReadReachRequest),
         Form.Of<ReachReport>("M7.1", RingCodec.Write, RingCodec.ReadReachReport),
+        Form.Of<RefusalQuery>("M8.1", GossipCodec.Write, GossipCodec.ReadRefusalQuery),
+        Form.Of<RefusalReport>("M9.1", (to, m) => to.Text(m.Reason), (ref from) => new(from.Text())),
         Form.OnlyRead<TransfersRequest>("X1.1", (ref _) => new TransfersRequest(0)),
         Form.Of<TransfersRequest>("X1.2", RingCodec.Write, RingCodec.ReadTransfersRequest),
         Form.Of<TransferReports>("X2.1", RingCodec.Write, RingCodec.ReadReports),

@@ -121,6 +121,8 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         transfers request     | X1.2 | 00
         transfers request, more | X1.2 | ac02
         reach request         | M6.1 | 026e32033a3a31c1378827
+        refusal query         | M8.1 | 026e32033a3a31c137
+        refusal report        | M9.1 | 0161
         reach report          | M7.1 | 01
         stage replace         | M2.1 | 026e3103026e32
         chunk                 | X4.2 | 01050063617274010807060504030201010100010008070605040302010101056170706c6501

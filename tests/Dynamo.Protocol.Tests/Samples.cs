@@ -170,6 +170,8 @@ internal static class Samples
         ["bucket set"] = new BucketSet("logs", 2),
         ["introduce"] = new Introduce(new NodeAddress("::1", 7105)),
         ["reach request"] = new ReachRequest(N2, new NodeAddress("::1", 7105), 5000),
+        ["refusal query"] = new RefusalQuery(N2, new NodeAddress("::1", 7105)),
+        ["refusal report"] = new RefusalReport("a"),
         ["reach report"] = new ReachReport(true),
         ["stage"] = new StageChange(N1, ChangeKind.Leave, null),
         ["stage replace"] = new StageChange(N1, ChangeKind.Replace, N2),

@@ -34,7 +34,8 @@ internal static class StatusCommand
         var ring = picture.Ring;
         Console.Out.WriteLine(
             $"cluster {picture.Cluster.Name}: ring epoch {ring.Epoch}, {ring.PartitionCount} partitions of {ring.Replicas} replicas, "
-            + $"{picture.Statuses.Count} members{(ring.Moving > 0 ? $"; {ring.Moving} partitions still to move" : "")}");
+            + $"{picture.Statuses.Count} members{(ring.Moving > 0 ? $"; {ring.Moving} partitions still to move" : "")}"
+            + $"; feature level {picture.Cluster.FeatureLevel}");
         var table = Tables.New(
             ("node", false), ("address", false), ("status", false), ("seen", false), ("partitions", true), ("share", true), ("keys", true), ("bytes", true),
             ("hints", true), ("engine", false), ("background", true), ("p99", true), ("version", false), ("uptime", true));
@@ -96,6 +97,7 @@ internal static class StatusCommand
         json.WriteEndArray();
         json.WriteStaged(picture.Cluster);
         json.WriteNodes("gone", picture.Gone.Select(m => m.Id));
+        json.WriteString("featureLevel", picture.Cluster.FeatureLevel);
     });
 
     private static void WriteNode(Utf8JsonWriter json, Picture picture, MemberInfo member)

@@ -18,6 +18,7 @@ public class ReferenceConfTests
         ["cluster.secret"] = "s",
         ["cluster.seeds"] = "[\"127.0.0.1:7101\"]",
         ["cluster.founders"] = "[n1, n2]",
+        ["cluster.hold-feature-level"] = "on",
         ["ring.partitions"] = "64",
         ["bucket.n"] = "4",
         ["bucket.r"] = "1",

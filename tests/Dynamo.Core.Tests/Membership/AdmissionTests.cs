@@ -11,7 +11,7 @@ public sealed class AdmissionTests
     private static readonly NodeId B = new("b");
     private static readonly ClusterState Two = ClusterState.Empty.With(Of(A)).With(Of(B));
     private static readonly ImmutableArray<AgreedSetting> Settings = Pairs("dynamo.ring.partitions=256 dynamo.bucket.n=3 dynamo.bucket.r=2 dynamo.limits.value-bytes=100");
-    private readonly Admission _admission = AdmissionOf("one");
+    private readonly Admission _admission = new("one", new ClusterSeal(Bytes("secret")), Settings);
 
     // ---- strangers
 
@@ -76,28 +76,6 @@ public sealed class AdmissionTests
 
     // ---- being refused
 
-    [Fact]
-    public void A_node_ends_after_five_refused_rounds_with_no_answer_in_between()
-    {
-        for (var i = 0; i < 4; i++) Assert.False(IsRefusedInARound());
-        _admission.Answered();
-        for (var i = 0; i < 4; i++) Assert.False(IsRefusedInARound());
-        // Many members may know a plan that loses to another: they count as one.
-        Assert.False(_admission.Refused(MemberStatus.Up));
-        _admission.RoundBegan();
-        Assert.True(_admission.Refused(MemberStatus.Up));
-        Assert.False(_admission.Refused(MemberStatus.Up));
-
-        bool IsRefusedInARound()
-        {
-            _admission.RoundBegan();
-            return _admission.Refused(MemberStatus.Up);
-        }
-    }
-
-    [Fact]
-    public void A_node_that_has_left_ends_at_the_first_refusal() => Assert.True(_admission.Refused(MemberStatus.Left));
-
     [Theory]
     [InlineData(NameClaim.Begun, 9, NameClaim.Member, 1, true)] // Members gossip with the other one: it stays, whatever its incarnation.
     [InlineData(NameClaim.Alone, 9, NameClaim.Member, 1, true)]
@@ -110,29 +88,8 @@ public sealed class AdmissionTests
     public void Of_two_live_nodes_with_one_name_exactly_one_goes(NameClaim claim, long incarnation, NameClaim othersClaim, long othersIncarnation, bool goes)
     {
         var (own, other) = (Of(A) with { Incarnation = incarnation }, Of(A) with { Incarnation = othersIncarnation, Address = new NodeAddress("z", 1) });
-        Assert.Equal(goes, AdmissionOf("one", claim).Refused(new NameHolder(other.Address, othersIncarnation, othersClaim), own));
-        Assert.Equal(!goes, AdmissionOf("one", othersClaim).Refused(new NameHolder(own.Address, incarnation, claim), other));
-    }
-
-    [Fact]
-    public void A_claim_to_a_name_begins_when_the_node_does_and_is_best_once_a_peer_answered()
-    {
-        for (var i = 0; i < 10; i++)
-        {
-            Assert.Equal(NameClaim.Begun, _admission.Claim);
-            _admission.RoundBegan();
-        }
-        Assert.Equal(NameClaim.Alone, _admission.Claim);
-        _admission.Answered();
-        Assert.Equal(NameClaim.Member, _admission.Claim);
-    }
-
-    private static Admission AdmissionOf(string cluster, NameClaim claim = NameClaim.Begun)
-    {
-        var admission = new Admission(cluster, new ClusterSeal(Bytes("secret")), Settings);
-        for (var i = 0; i < 10 && claim == NameClaim.Alone; i++) admission.RoundBegan();
-        if (claim == NameClaim.Member) admission.Answered();
-        return admission;
+        Assert.Equal(goes, new NameHolder(other.Address, othersIncarnation, othersClaim).Outranks(own, claim));
+        Assert.Equal(!goes, new NameHolder(own.Address, incarnation, claim).Outranks(other, othersClaim));
     }
 
     private static Origin Origin(NodeId node, string cluster = "one", string secret = "secret", long incarnation = 1, int protocol = NodeProtocol.Current) =>

@@ -1,0 +1,65 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Event;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Actors.Gossip;
+
+/// <summary>Feeds this node's <see cref="Lifecycle"/>: detects pauses, chooses members to ask, and reports the end.</summary>
+internal sealed class OwnLifecycle
+{
+    private const int MaxAsked = 10;
+    private readonly IGossipNode _node;
+    private readonly Random _random;
+    private readonly IActorContext _context;
+    private long _asleepMs;
+
+    public OwnLifecycle(IGossipNode node, bool wasMember, long timeoutMs, Random random, IActorContext context)
+    {
+        (_node, _random, _context) = (node, random, context);
+        _asleepMs = AsleepMs;
+        State = new Lifecycle(Phase.CheckingName, Choose(wasMember ? Others : []), timeoutMs);
+    }
+
+    public Lifecycle State { get; private set; }
+
+    public bool IsServing => State.Phase == Phase.Serving;
+
+    // By the wall clock, because the monotonic clock may stop while a machine is suspended.
+    private long AsleepMs => _context.System.Scheduler.Now.ToUnixTimeMilliseconds() - _node.NowMs;
+
+    private ImmutableArray<Member> Others =>
+        _node.State.Ring.Serving.IsNone ? [] : [.. _node.State.Present.Where(member => member.Id != _node.Self.Id)];
+
+    /// <param name="reason">For the operator, if the event ends the node.</param>
+    public void On(LifeEvent e, string reason = "")
+    {
+        if (State.Phase == Phase.Ended) return;
+        State = State.Next(e, _node.NowMs);
+        if (State.Phase == Phase.Ended) _context.Parent.Tell(new Expelled(reason));
+    }
+
+    public void DetectPause(ILoggingAdapter log)
+    {
+        var pauseMs = AsleepMs - _asleepMs;
+        _asleepMs += pauseMs;
+        if (pauseMs < Lifecycle.MinPause.TotalMilliseconds) return;
+        var reachable = Others.RemoveAll(member => _node.IsUnreachable(member.Id));
+        On(new LifeEvent.Paused(Choose(reachable.IsEmpty ? Others : reachable), !reachable.IsEmpty));
+        if (!IsServing) log.Warning("this node was paused for {0} ms, or its clock jumped: rejecting requests until a member responds", pauseMs);
+    }
+
+    public void Refused(string reason) =>
+        On(new LifeEvent.Refused(IsServing ? Choose(Others) : [], _node.Self.Status == MemberStatus.Left), reason);
+
+    /// <returns>True the first time: the member may have missed this node's request.</returns>
+    public bool AskedBy(NodeId member)
+    {
+        var before = State.Askers.Count;
+        On(new LifeEvent.AskedBy(member));
+        return State.Askers.Count > before;
+    }
+
+    private ImmutableArray<Member> Choose(ImmutableArray<Member> members) => PeerChoice.Some(members, MaxAsked, _ => false, _random);
+}

@@ -1,0 +1,49 @@
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Core.Membership;
+
+/// <summary>Decides the feature level from the levels that peers announce (docs/decisions/compatibility.md).</summary>
+/// <param name="isHeld">The operator keeps the level from rising.</param>
+/// <param name="isNew">This node started with an empty store.</param>
+internal sealed class LevelVotes(bool isHeld, bool isNew)
+{
+    private const FeatureLevel Latest = (FeatureLevel)NodeProtocol.Current;
+    private static readonly ulong NoRing = GossipDigest.MarksOf(ClusterState.Empty).Parts[0];
+    private readonly Dictionary<NodeId, Origin> _votes = [];
+    private bool _hasPeers;
+
+    public FeatureLevel Announced(ClusterState state) => isHeld && state.Level < Latest ? state.Level : Latest;
+
+    /// <summary>A held node founds its cluster at the previous level.</summary>
+    public ClusterState Start(ClusterState saved) => isHeld ? saved.With(new ClusterHeader(FeatureLevel.V050)) : saved;
+
+    public bool IsTooOld(Origin peer, ClusterState state) => peer.Protocol < (int)state.Level && !IsAlone(state);
+
+    /// <summary>Counts an admitted peer's vote. Before the founding, one old peer decides the first level.</summary>
+    public ClusterHeader Heard(Origin peer, ClusterState state)
+    {
+        _hasPeers = true;
+        if (state.Level < Latest && state.Members.ContainsKey(peer.Node)) _votes[peer.Node] = peer;
+        return peer.Protocol < (int)Latest && (IsAlone(state) || (state.Ring.To.IsNone && state.Header.Level is null))
+            ? state.Header with { Level = (FeatureLevel)peer.Protocol } : state.Header;
+    }
+
+    /// <summary>A lone founder that meets a running cluster drops its own header, and receives the cluster's.</summary>
+    public ClusterHeader Met(StateMarks peer, ClusterState state) =>
+        IsAlone(state) && peer is { Members.Length: > 1, Parts: [var ring, ..] } && ring != NoRing ? default : state.Header;
+
+    /// <summary>Raises the level if all members accept it. A member that is down may be rolling back.</summary>
+    public ClusterHeader Count(ClusterView view)
+    {
+        var state = view.State;
+        if (isHeld || state.Level >= Latest || view.Ring.IsNone || (_hasPeers && IsAlone(state))) return state.Header;
+        var voters = state.Holders.Union(state.Present.Where(member => view.IsHealthy(member.Id)));
+        return voters.All(Accepts) && !view.Ring.Nodes.Any(state.IsUnmetOwner) ? state.Header with { Level = Latest } : state.Header;
+
+        bool Accepts(Member member) => member.Id == view.Self || (view.IsHealthy(member.Id)
+            && _votes.TryGetValue(member.Id, out var vote) && vote.Incarnation >= member.Incarnation && vote.Protocol >= (int)Latest);
+    }
+
+    // Such a node may be a founder that lost its disk, whose real cluster is at a lower level.
+    private bool IsAlone(ClusterState state) => isNew && state.Members.Count == 1;
+}

@@ -1,0 +1,94 @@
+using Dynamo.Core.Calls;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Wire;
+using static Dynamo.Core.Membership.FeatureLevel;
+
+namespace Dynamo.Core.Tests.Membership;
+
+/// <summary>The cluster header as node a decides it.</summary>
+public sealed class FeatureLevelTests
+{
+    private static readonly NodeId A = new("a"), B = new("b"), C = new("c");
+    private static readonly ClusterState Alone = ClusterState.Empty.With(Of(A));
+    private static readonly ClusterState Upgraded = Found(Alone.With(Of(B))) with { Header = default };
+    private readonly LevelVotes _votes = new(isHeld: false, isNew: true);
+
+    [Theory]
+    [InlineData(V060, 2, false, false, V060)]
+    [InlineData(V050, 2, false, false, null)]
+    [InlineData(V060, 1, false, false, null)] // The peer has restarted since its vote.
+    [InlineData(V060, 2, true, false, null)]
+    [InlineData(V060, 2, false, true, null)]
+    public void The_level_rises_when_all_accept_it(FeatureLevel vote, long incarnation, bool isDown, bool isHeld, FeatureLevel? level)
+    {
+        var votes = new LevelVotes(isHeld, isNew: false);
+        votes.Heard(Vote(vote) with { Incarnation = incarnation }, Upgraded);
+        Assert.Equal(level, votes.Count(new ClusterView(A, Upgraded, isDown ? [B] : [])).Level);
+    }
+
+    [Fact]
+    public void A_newcomer_has_a_vote_only_while_it_runs()
+    {
+        _votes.Heard(Vote(V060), Upgraded);
+        Assert.Null(_votes.Count(new ClusterView(A, Upgraded.With(Of(C)), [])).Level);
+        Assert.Equal(V060, _votes.Count(new ClusterView(A, Upgraded.With(Of(C)), [C])).Level);
+    }
+
+    [Fact]
+    public void A_cluster_is_founded_at_the_latest_level_unless_a_node_is_old_or_held()
+    {
+        Assert.Equal(new ClusterHeader(V060, 7), Found(Alone).Header);
+        Assert.Equal(V050, Found(Alone.With(_votes.Heard(Vote(V050), Alone))).Level);
+        Assert.Equal(V050, Found(new LevelVotes(isHeld: true, isNew: true).Start(Alone)).Level);
+    }
+
+    [Fact]
+    public void A_raised_level_refuses_old_nodes_and_outlasts_a_hold()
+    {
+        var (raised, held) = (Upgraded.With(new ClusterHeader(V060)), new LevelVotes(isHeld: true, isNew: false));
+        Assert.Equal((false, true), (_votes.IsTooOld(Vote(V050), Upgraded), _votes.IsTooOld(Vote(V050), raised)));
+        Assert.Equal((V050, V060), (held.Announced(held.Start(Upgraded)), held.Announced(held.Start(raised))));
+    }
+
+    [Fact]
+    public void A_founder_that_lost_its_disk_does_not_raise_its_cluster()
+    {
+        var refounded = Found(Alone);
+        Assert.False(_votes.IsTooOld(Vote(V050), refounded));
+        Assert.Equal(V050, _votes.Heard(Vote(V050), refounded).Level);
+        Assert.Equal(default, _votes.Met(GossipDigest.MarksOf(Upgraded), refounded));
+        Assert.Equal(refounded.Header, _votes.Met(GossipDigest.MarksOf(ClusterState.Empty.With(Of(B)).With(Of(C))), refounded));
+    }
+
+    [Fact]
+    public void The_header_is_saved_and_gossiped_as_entries_that_the_previous_release_relays()
+    {
+        var (state, to) = (Upgraded.With(new ClusterHeader(V060, 7)), new ByteWriter(256));
+        StateCodec.Write(to, state);
+        var from = new ByteReader(to.ToArray());
+        Assert.Equal(state, StateCodec.ReadState(ref from));
+        Assert.Equal(state, Upgraded.Merge(GossipDigest.Difference(state, GossipDigest.MarksOf(Upgraded))));
+        var relayed = Upgraded.With(new NodeId("#level"), new StagedChange(0, 3, ChangeKind.None))
+            .With(new NodeId("#founding"), new StagedChange(0, 7, ChangeKind.None));
+        Assert.Equal(GossipDigest.HashOf(relayed), GossipDigest.HashOf(state));
+    }
+
+    [Fact]
+    public void A_client_follows_another_founding_once_the_former_members_are_silent()
+    {
+        var router = new Router(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
+        router.TryUse(B, Upgraded.With(Upgraded.Ring.Again()), []);
+        router.Reach.Heard(B);
+        Assert.False(router.TryUse(A, Found(Alone), []));
+        router.Reach.Failed(B, TimeSpan.Zero);
+        Assert.False(router.TryUse(A, Upgraded, []));
+        Assert.True(router.TryUse(A, Found(Alone), []));
+    }
+
+    private static ClusterState Found(ClusterState state) => new Founding([A, B], 8, 2, hasSeeds: false) { Id = 7 }.Found(state, A);
+
+    private static Member Of(NodeId id) => new(id, new NodeAddress(id.Name, 1), 2, MemberStatus.Joining, "", 1);
+
+    private static Origin Vote(FeatureLevel level) => new("dynamo", B, 2, (int)level, 0);
+}
