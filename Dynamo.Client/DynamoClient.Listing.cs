@@ -111,7 +111,7 @@ public sealed partial class DynamoClient
         }
         catch (Exception e) when (e is MalformedBytesException or BadContextException)
         {
-            throw new DynamoBadRequestException($"'{token}' is not the token of a listing");
+            throw DynamoBadRequestException.Of(new($"'{token}' is not the token of a listing", "after", "the token `next` of a page"));
         }
     }
 }

@@ -4,6 +4,7 @@ using Dynamo.Client.DataTypes;
 using Dynamo.Client.Proxy;
 using Dynamo.Client.Telemetry;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Errors;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
@@ -244,14 +245,14 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
             ? throw new DynamoBadRequestException(reason)
             : ContentHeaders.Of(settings.ContentType, settings.ContentEncoding);
 
-    // A node of e485c56 rejects content headers as an invalid TTL (see ClientCodec), and gets the bare value instead.
+    // A node of 0.4.0 rejects content headers as an invalid TTL (see RequestCodec), and gets the bare value instead.
     private async Task<T> OrWithoutContentAsync<T>(
         Task<T> first, ResultForm<T> form, PutRequest bare, RequestSettings asked, CancellationToken cancellation)
     {
         await ((Task)first).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var error = first.IsCompletedSuccessfully
             ? (await first.ConfigureAwait(false) as DynamoResult<PutResult>)?.Error : first.Exception?.InnerException;
-        var isOld = error is DynamoBadRequestException && error.Message.StartsWith("ttl = ", StringComparison.Ordinal);
+        var isOld = error is DynamoException { Code: FailureCodes.Unsupported };
         return await (isOld ? AskAsync(form, bare, asked, cancellation) : first).ConfigureAwait(false);
     }
 
@@ -265,7 +266,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     {
         // Zero means never, so a part of a millisecond must not become zero.
         var ms = (long)(ttl > TimeSpan.Zero ? Math.Ceiling(ttl.TotalMilliseconds) : Math.Floor(ttl.TotalMilliseconds));
-        return BucketOptions.WhyNotTtl(ms) is { } reason ? throw new DynamoBadRequestException(reason) : ms;
+        return BucketOptions.ValidateTtl(ms) is { } bad ? throw DynamoBadRequestException.Of(bad) : ms;
     }
 
     private Task<T> AskAsync<T>(ResultForm<T> form, ClientRequest request, RequestSettings asked, CancellationToken cancellation)
@@ -276,7 +277,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         if (timeout <= TimeSpan.Zero || timeout > LongestTimeout)
             throw new DynamoBadRequestException($"the timeout is {timeout.TotalSeconds:0.###}s: must be over 0s and at most {LongestTimeout.TotalSeconds}s");
         // The nodes know the bucket's narrower rules; but a negative number cannot even be sent.
-        if (asked.WhyNot() is { } reason) throw new DynamoBadRequestException(reason);
+        if (asked.Validate() is { } bad) throw DynamoBadRequestException.Of(bad);
         var measured = MeasuredRequest.Begin(request);
         var call = new Call<T>(measured?.Marked(request) ?? request, form, _options, timeout, _system.Scheduler.MonotonicClock, cancellation);
         _completions.Submit(call);

@@ -1,3 +1,4 @@
+using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
 using Dynamo.Remoting;
 
@@ -20,10 +21,37 @@ public abstract class DynamoException : Exception
 
     /// <summary>True: the request was a write, and may have taken effect all the same, or still take effect. False: nothing was written.</summary>
     public bool MayHaveTakenEffect { get; init; }
+
+    /// <summary>One of <see cref="FailureCodes"/>. Unlike the message, it is stable across releases.</summary>
+    public string Code => this switch
+    {
+        DynamoBadRequestException => Violation?.Code ?? FailureCodes.BadRequest,
+        DynamoBadContextException => FailureCodes.BadContext,
+        DynamoOverloadedException => FailureCodes.Overloaded,
+        DynamoConditionException => FailureCodes.ConditionFailed,
+        DynamoConflictException => FailureCodes.Conflict,
+        DynamoFormatException => FailureCodes.BadFormat,
+        DynamoUpdateException => FailureCodes.UpdateFailed,
+        DynamoStaleException => FailureCodes.Stale,
+        DynamoQuorumException => FailureCodes.QuorumNotMet,
+        DynamoUnavailableException { IsTimeout: true } => FailureCodes.Timeout,
+        _ => FailureCodes.Unavailable,
+    };
+
+    /// <summary>The invalid part of the request, such as "r" or "value"; null: none in particular.</summary>
+    public string? Field => this is DynamoBadContextException ? "context" : Violation?.Field;
+
+    /// <summary>What <see cref="Field"/> allows, such as "from 1 to 3"; null: no limit applies.</summary>
+    public string? Limit => Violation?.Limit;
+
+    private protected Violation? Violation { get; init; }
 }
 
 /// <summary>The request is invalid: an empty key, a value over the limit, an impossible quorum. Nothing was done.</summary>
-public sealed class DynamoBadRequestException(string message) : DynamoException(message);
+public sealed class DynamoBadRequestException(string message) : DynamoException(message)
+{
+    internal static DynamoBadRequestException Of(Violation violation) => new(violation.Reason) { Violation = violation };
+}
 
 /// <summary>The context is forged, truncated, or belongs to another key or cluster. Nothing was done.</summary>
 public sealed class DynamoBadContextException(string message) : DynamoException(message);

@@ -2,7 +2,9 @@ using Akka.Actor;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Coordinator;
@@ -93,9 +95,13 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
                 default: QuorumGet.Start(_context, call); break;
             }
         }
-        catch (Exception e) when (RequestAdmission.KindOf(e) is { } kind)
+        catch (BadQuorumException e)
         {
-            _context.Admission.Reject(call, kind, e.Message);
+            _context.Admission.Reject(call, e.Violation);
+        }
+        catch (BadContextException e)
+        {
+            _context.Admission.Reject(call, FailureKind.BadContext, e.Message);
         }
     }
 

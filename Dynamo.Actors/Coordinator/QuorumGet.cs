@@ -66,8 +66,8 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
                 if (QuorumPut.StartAfterRead(Context, Call, found, Coordination.First) is { } failed) Reply(failed);
                 break;
             case (PutRequest put, Outcome.NotMet notMet):
-                var cause = put.Terms?.Operation is null ? RequestFailed.NotChecked : RequestFailed.NotRead;
-                Reply(notMet with { Reason = $"{cause}: {notMet.Reason}" });
+                var cause = put.Terms?.Operation is null ? LegacyTexts.NotChecked : LegacyTexts.NotRead;
+                Reply(notMet, Context.Replies.FailureOf(put.Id, notMet) with { Reason = $"{cause}: {notMet.Reason}", IsBeforeWrite = true });
                 break;
             case (_, Outcome.Found found): Reply(found, ReplyOf(found, Context.Clock.NowMs)); break;
             default: Reply(outcome); break;

@@ -79,7 +79,7 @@ internal sealed class QuorumPut : QuorumRequest
         catch (BadQuorumException e)
         {
             // The bucket or the ring changed during the read.
-            context.Admission.Reject(call, FailureKind.BadRequest, e.Message);
+            context.Admission.Reject(call, e.Violation);
         }
         return null;
     }

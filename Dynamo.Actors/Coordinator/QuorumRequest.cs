@@ -70,11 +70,11 @@ internal abstract class QuorumRequest(RequestContext context, ClientCall call) :
     protected abstract void Decided(Outcome outcome);
 
     /// <param name="success">Null: the outcome is a failure.</param>
-    protected void Reply(Outcome outcome, ClientReply? success = null)
+    protected void Reply(Outcome outcome, ClientReply? reply = null)
     {
         Context.Node.Meter.Answered(Call.Request, outcome, Context.Now - Call.ArrivedAt);
         var held = outcome is Outcome.ConditionFailed failed ? Seal(failed.Held) : [];
-        Context.Replies.Add(Call.Client, success ?? Context.Replies.FailureOf(Call.Request.Id, outcome, held));
+        Context.Replies.Add(Call, reply ?? Context.Replies.FailureOf(Call.Request.Id, outcome, held));
     }
 
     protected byte[] Seal(VersionSet set) => set.IsEmpty ? [] : Context.Tokens.Seal(set.Clock, Key);

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Errors;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
@@ -21,9 +22,15 @@ internal sealed class Replies(DynamoSettings settings)
     // Keyed by reference, because hashing an actor path is slow.
     private readonly Dictionary<IActorRef, BatchQueue<ClientReply>> _queues = new(ReferenceEqualityComparer.Instance);
 
-    public void Add(IActorRef client, ClientReply reply)
+    public void Add(ClientCall call, ClientReply reply) => Add(call.Client, call.Request, reply);
+
+    private void Add(IActorRef client, ClientRequest request, ClientReply reply)
     {
-        if (reply is RequestFailed failed) NodeMetrics.RequestFailures.Add(failed.Kind);
+        if (reply is RequestFailed failed)
+        {
+            NodeMetrics.RequestFailures.Add(failed.Kind);
+            reply = failed with { IsCoded = request.WantsCodes };
+        }
         if (!_queues.TryGetValue(client, out var queue)) _queues[client] = queue = new(settings.Limits.BatchBytes);
         var bytes = SizeOf(reply);
         if (bytes <= RecordSizes.SliceBytes || reply is not GetReply large) queue.Add(reply, bytes);
@@ -34,13 +41,13 @@ internal sealed class Replies(DynamoSettings settings)
     public void AddLost(IActorRef client, ClientRequest request, bool isBegun)
     {
         var reason = $"the coordinator of node {_self} failed and lost the request";
-        Add(client, request is PutRequest && isBegun
+        Add(client, request, request is PutRequest && isBegun
             ? new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason + MayTakeEffect)
             : new RequestFailed(request.Id, FailureKind.WrongNode, reason));
     }
 
     /// <summary>Fails a listing or a relayed put.</summary>
-    public void AddFailure(ClientCall call, Exception e) => Add(call.Client, new RequestFailed(
+    public void AddFailure(ClientCall call, Exception e) => Add(call, new RequestFailed(
         call.Request.Id, FailureKind.QuorumNotMet,
         call.Request is PutRequest ? $"relaying failed: {e.Message}{MayTakeEffect}" : $"the listing failed: {e.Message}"));
 
@@ -60,11 +67,10 @@ internal sealed class Replies(DynamoSettings settings)
         Outcome.OwnStoreLate o => new(id, FailureKind.QuorumNotMet, o.Reason, o.Needed, o.Answered),
         Outcome.NotStored o => new(id, FailureKind.NotStored, $"node {_self} could not store the write: {o.Reason}"),
         Outcome.NoReplica => new(id, FailureKind.WrongNode, $"node {_self} is not a replica of the key"),
-        Outcome.TooLarge o => new(
-            id, FailureKind.BadRequest,
+        Outcome.TooLarge o => RequestFailed.Of(id, new Violation(
             $"the key has {o.Siblings} siblings of {o.Bytes} bytes together, and this value beside them is over the "
             + $"limit of {settings.Limits.RecordBytes} (dynamo.limits.record-bytes): a put with the context of a get "
-            + "replaces them"),
+            + "replaces them", "value", $"{settings.Limits.RecordBytes} bytes with its siblings", FailureCodes.RecordTooLarge)),
         Outcome.NoRoom => new(
             id, FailureKind.Overloaded,
             $"node {_self} has {settings.Request.PerCoordinator(settings.Limits.ReplicaQueue)} writes waiting for its "
@@ -90,7 +96,8 @@ internal sealed class Replies(DynamoSettings settings)
             + (int)get.Data.Aggregate(0L, (sum, data) => sum + data.Bytes) + (get.Metadata?.Bytes ?? 0),
         PutReply put => put.Context.Length + (put.Took.Length * MaxReceiptLineBytes),
         ListReply list => list.Keys.Sum(key => key.Encoded.Length + 4),
-        RequestFailed failed => failed.Context.Length + Encoding.UTF8.GetByteCount(failed.Reason),
+        RequestFailed failed => failed.Context.Length + Encoding.UTF8.GetByteCount(failed.Reason)
+            + (failed.Violation is { } bad ? $"{bad.Code}{bad.Field}{bad.Limit}".Length : 0),
         _ => 0,
     };
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Errors;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -51,10 +52,6 @@ internal sealed class RequestAdmission
 
     public int InFlight => Capacity.InFlight + Waiting.Count + Deferred.Count + Delegated.Count;
 
-    /// <returns>Null: the exception is not the client's fault.</returns>
-    public static FailureKind? KindOf(Exception e) =>
-        e is BadQuorumException ? FailureKind.BadRequest : e is BadContextException ? FailureKind.BadContext : null;
-
     /// <returns>The call, if it may start now.</returns>
     public ClientCall? Admit(ClientRequest request, IActorRef client)
     {
@@ -63,7 +60,7 @@ internal sealed class RequestAdmission
         var timeout = request.TimeoutMs > 0 ? TimeSpan.FromMilliseconds(request.TimeoutMs) : settings.Request.Timeout;
         var deadline = Coordination.DeadlineOf(now, timeout, settings.Tombstones.Grace);
         var call = new ClientCall(request, client, now, deadline);
-        if (WhyInvalid(request) is { } invalid) Reject(call, FailureKind.BadRequest, invalid);
+        if (WhyInvalid(request) is { } invalid) Reject(call, invalid);
         else if (WhyUnavailable() is { } why) Reject(call, FailureKind.WrongNode, $"node {settings.Node.Id} {why}");
         else if (InFlight >= Capacity.Limit) Reject(call, FailureKind.Overloaded, DescribeOverload());
         // A relayed put has already waited at the first node.
@@ -97,10 +94,14 @@ internal sealed class RequestAdmission
     public bool IsDuplicate(ClientRequest request) =>
         request is PutRequest put && RecentWrites.IsRepeated(put.WriteId, put.Id);
 
-    public void Reject(ClientCall call, FailureKind kind, string reason)
+    public void Reject(ClientCall call, FailureKind kind, string reason) => Reject(call, new RequestFailed(call.Request.Id, kind, reason));
+
+    public void Reject(ClientCall call, Violation violation) => Reject(call, RequestFailed.Of(call.Request.Id, violation));
+
+    private void Reject(ClientCall call, RequestFailed failed)
     {
         if (call.Request is PutRequest put) RecentWrites.Refused(put.WriteId, put.Id);
-        _context.Replies.Add(call.Client, new RequestFailed(call.Request.Id, kind, reason));
+        _context.Replies.Add(call, failed);
     }
 
     public void Acquire(ClientCall call)
@@ -119,22 +120,23 @@ internal sealed class RequestAdmission
             _largePuts.AnsweredSmall(call.Client, _context.Now);
     }
 
-    private string? WhyInvalid(ClientRequest request)
+    private Violation? WhyInvalid(ClientRequest request)
     {
         var limits = _context.Settings.Limits.Requests;
         if (request is ListRequest { Prefix.Length: var bytes } && bytes > limits.MaxKeyBytes)
-            return $"the prefix has {bytes} bytes: {limits.MaxKeyBytes} is the limit of a key (dynamo.limits.key-bytes)";
-        if (request is ListRequest list) return list.Bucket.Length > 0 ? StorageKey.WhyNotBucket(list.Bucket) : null;
-        if (request is not PutRequest put) return limits.Check(request.Key, 0);
+            return new($"the prefix has {bytes} bytes: {limits.MaxKeyBytes} is the limit of a key (dynamo.limits.key-bytes)", "prefix", $"{limits.MaxKeyBytes} bytes");
+        if (request is ListRequest list)
+            return list.Bucket.Length > 0 && StorageKey.WhyNotBucket(list.Bucket) is { } why ? new(why, "bucket") : null;
+        if (request is not PutRequest put) return limits.Validate(request.Key, 0);
         var valueBytes = (int)Math.Min(put.Terms?.Operation?.Bytes ?? put.Value.Length, int.MaxValue);
-        if (limits.Check(put.Key, valueBytes) is { } tooLarge) return tooLarge;
+        if (limits.Validate(put.Key, valueBytes) is { } tooLarge) return tooLarge;
         if (put.Terms is not { } terms) return null;
-        if (terms.TtlMs is { } ttl && BucketOptions.WhyNotTtl(ttl) is { } badTtl) return badTtl;
-        if (terms.Operation is null) return terms.KeepsExpiry ? "only an update of a data type can keep expiry" : null;
+        if (terms.TtlMs is { } ttl && BucketOptions.ValidateTtl(ttl) is { } badTtl) return badTtl;
+        if (terms.Operation is null) return terms.KeepsExpiry ? new("only an update of a data type can keep expiry") : null;
         if (put.IsDelete || terms.Condition != PutCondition.None)
-            return "an update of a data type can be neither a delete nor conditional";
+            return new("an update of a data type can be neither a delete nor conditional");
         return _context.OptionsOf(put.Key.Bucket).Conflicts != ConflictMode.LastWriteWins ? null
-            : $"the bucket {put.Key.Bucket} keeps only the last write, and data types need siblings: use another bucket";
+            : new($"the bucket {put.Key.Bucket} keeps only the last write, and data types need siblings: use another bucket", "bucket");
     }
 
     private string? WhyUnavailable() =>

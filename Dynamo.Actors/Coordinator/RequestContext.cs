@@ -78,7 +78,7 @@ internal sealed class RequestContext : IDisposable
         {
             Admission.Delegated.Remove(call);
             if (call.Request is ListRequest && reply is RequestFailed && Admission.TryDefer(call)) return;
-            if (reply is not null) Replies.Add(call.Client, reply);
+            if (reply is not null) Replies.Add(call, reply);
             else Replies.AddFailure(call, failure!);
         });
     }

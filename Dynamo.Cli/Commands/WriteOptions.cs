@@ -47,7 +47,7 @@ internal sealed class WriteOptions
         }
         catch (DynamoException e) when (e is DynamoQuorumException or DynamoUnavailableException or DynamoOverloadedException)
         {
-            throw new FailedException($"the key's context could not be read: {e.Message}. Nothing was written; --context or --blind writes without reading");
+            throw new FailedException($"the key's context could not be read: {e.Message}. Nothing was written; --context or --blind writes without reading", e);
         }
     }
 }

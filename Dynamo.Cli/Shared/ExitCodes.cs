@@ -17,4 +17,4 @@ internal static class ExitCodes
 internal sealed class UsageException(string message) : Exception(message);
 
 /// <summary>The user's request failed; the message is one line.</summary>
-internal sealed class FailedException(string message) : Exception(message);
+internal sealed class FailedException(string message, Exception? cause = null) : Exception(message, cause);

@@ -26,13 +26,27 @@ internal static class Invocation
         catch (Exception e)
         {
             // Words of the user may have line ends.
-            Console.Error.WriteLine($"dynamo: {TerminalText.Line(Words(e).ReplaceLineEndings(" "))}");
+            var line = TerminalText.Line(Words(e).ReplaceLineEndings(" "));
+            var failed = e as DynamoException ?? e.InnerException as DynamoException;
+            Console.Error.WriteLine(failed is not null && IsJson(parsed) ? JsonOf(failed, line) : $"dynamo: {line}");
             return StatusOf(e);
         }
     }
 
     // A key or value may begin with @, which must not be read as a response file.
     public static ParseResult Parse(RootCommand root, IReadOnlyList<string> words) => root.Parse(words, new ParserConfiguration { ResponseFileTokenReplacer = null });
+
+    private static bool IsJson(ParseResult parsed) =>
+        parsed.CommandResult.Command.Options.Any(option => option is Option<bool> { Name: "--json" } json && parsed.GetValue(json));
+
+    private static string JsonOf(DynamoException failed, string detail) => JsonLine.Of(json =>
+    {
+        json.WriteString("code", failed.Code);
+        json.WriteString("detail", detail);
+        if (failed.Field is { } field) json.WriteString("field", field);
+        if (failed.Limit is { } limit) json.WriteString("limit", limit);
+        json.WriteBoolean("mayHaveTakenEffect", failed.MayHaveTakenEffect);
+    });
 
     // The last kind is, for example, a closed output pipe or a full disk: a stack trace helps nobody.
     private static string Words(Exception e) => e switch

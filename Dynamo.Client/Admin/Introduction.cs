@@ -26,7 +26,8 @@ internal sealed class Introduction(NodeQuestions nodes, NodeAddress contact, Nod
         var clock = Stopwatch.StartNew();
         while (!ours.State.Members.ContainsKey(theirs.Node))
         {
-            if (clock.Elapsed > RefusalPause && await RefusalAsync(theirs.Node).ConfigureAwait(false) is { } refusal) throw new DynamoBadRequestException(refusal);
+            if (clock.Elapsed > RefusalPause && await NodeQuestions.MaybeAsync(() => RefusalAsync(ours, theirs)).ConfigureAwait(false) is { Length: > 0 } refusal)
+                throw new DynamoBadRequestException(refusal);
             if (clock.Elapsed > timeout) throw new DynamoUnavailableException($"node {theirs.Node} at {newcomer} did not become known to the cluster within {timeout.TotalSeconds:0.###}s");
             nodes.Introduce(contact, newcomer);
             await nodes.Pause(Between, cancellation).ConfigureAwait(false);
@@ -36,9 +37,13 @@ internal sealed class Introduction(NodeQuestions nodes, NodeAddress contact, Nod
         return theirs.Node;
     }
 
-    // The contact's warning about a node that it refuses.
-    private async Task<string?> RefusalAsync(NodeId node) =>
-        (await NodeQuestions.MaybeAsync(() => nodes.StatusAsync(contact, timeout, cancellation)).ConfigureAwait(false))?.Warnings.FirstOrDefault(w => w.StartsWith($"node {node} ", StringComparison.Ordinal));
+    private async Task<string> RefusalAsync(ClusterDirectory ours, ClusterDirectory theirs)
+    {
+        if (ours.State.Level < FeatureLevel.V060)
+            return LegacyTexts.RefusalOf(theirs.Node, (await nodes.StatusAsync(contact, timeout, cancellation).ConfigureAwait(false)).Warnings) ?? "";
+        var query = new RefusalQuery(theirs.Node, theirs.State.Members[theirs.Node].Address);
+        return (await nodes.AskGossiperAsync<RefusalReport>(contact, query, timeout, cancellation).ConfigureAwait(false)).Reason;
+    }
 
     // A node that dials the others may be in gossip although they cannot dial it.
     private async Task DemandReachAsync(ClusterDirectory ours, Member node)

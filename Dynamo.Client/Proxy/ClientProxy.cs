@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Core.Calls;
@@ -29,21 +28,15 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private readonly ClusterAccess _cluster;
     private readonly Router _router;
     private readonly IndexedSet<Call> _calls = new();
-    private readonly Dictionary<long, Attempt> _attempts = [];
+    private readonly Attempts _attempts;
     private readonly CallQueue _queue;
     private readonly HedgedReads _hedges;
     private readonly Outbox _outbox = new();
 
     // Cached to avoid a delegate allocation per request.
     private readonly Func<NodeId, Backlog> _backlogOf;
-    private readonly Throttle _throttle = new();
-
-    // Limits retries of requests that an overloaded node rejected.
-    private readonly Throttle _retryBudget = new();
-    private readonly Random _random;
+    private readonly LoadShedding _shedding;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private string _refusal = "";
-    private long _lastId = ReplyAddresses.Of(Context.System).NextCounterStart();
     private int _idleSweeps;
     private bool _isFlushQueued;
     private bool _isHedgeTimerSet;
@@ -51,11 +44,12 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     public ClientProxy(DynamoClientOptions options, Random random, CompletionQueue completions)
     {
         _options = options;
-        _random = random;
+        _shedding = new LoadShedding(random);
         _completions = completions;
         _queue = new CallQueue(options.MaxInFlight, options.AttemptTimeout / 2);
         _hedges = new HedgedReads(options);
         _cluster = new ClusterAccess((ExtendedActorSystem)Context.System, options, random, Self);
+        _attempts = new Attempts(_cluster, _outbox, ReplyAddresses.Of(Context.System).NextCounterStart());
         _router = _cluster.Router;
         _backlogOf = _outbox.BacklogOf;
     }
@@ -134,7 +128,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             if (call.IsOver || call.Cancellation.IsCancellationRequested) continue;
             _calls.Add(call);
             if (now >= call.Deadline) End(call, Failures.Unsent(call, _queue.InFlight));
-            else if (!_throttle.Admits(_random.NextDouble())) Refuse(call, Failures.Throttled(_refusal), now);
+            else if (_shedding.Shed(now) is { } shed) End(call, shed);
             else _queue.Add(call);
         }
     }
@@ -145,43 +139,29 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         while (_queue.TryTake(now, out var call, out var isLate))
         {
             if (!_calls.Contains(call)) continue;
-            if (call.Cancellation.IsCancellationRequested)
-            {
-                End(call, new OperationCanceledException(call.Cancellation));
-                continue;
-            }
-            if (!isLate)
-            {
-                Begin(call, _cluster.Directory!.Limits, now);
-                continue;
-            }
+            if (call.Cancellation.IsCancellationRequested) End(call, new OperationCanceledException(call.Cancellation));
+            else if (!isLate) Begin(call, _cluster.Directory!.Limits, now);
             // The queue also backs up when no node is reachable, which is not overload.
-            if (_router.IsAlone)
-            {
-                End(call, Failures.Alone(call));
-                continue;
-            }
-            var waited = Failures.Waited(call, _queue.InFlight);
-            _refusal = waited.Message;
-            Refuse(call, waited, now);
+            else if (_router.IsAlone) End(call, Failures.Alone(call));
+            else Refuse(call, Failures.Waited(call, _queue.InFlight), now);
         }
     }
 
     private void Refuse(Call call, DynamoException reason, TimeSpan now)
     {
-        _throttle.Ended(isOverload: true, now);
+        _shedding.Overloaded(reason.Message, now);
         End(call, reason);
     }
 
     private void Begin(Call call, RequestLimits limits, TimeSpan now)
     {
-        if (limits.Check(call.Request.Key, call.Request is PutRequest put ? put.Value.Length : 0) is { } reason)
+        if (limits.Validate(call.Request.Key, call.Request is PutRequest put ? put.Value.Length : 0) is { } reason)
         {
-            End(call, new DynamoBadRequestException(reason));
+            End(call, DynamoBadRequestException.Of(reason));
             return;
         }
         _queue.Began(call, now);
-        if (SharingNode(call) is { } node) Send(call, node, call.BeginAt(node), isAgain: false);
+        if (SharingNode(call) is { } node) _attempts.Send(call, node, call.BeginAt(node), isAgain: false);
         else Do(call, call.Route.Next(_router, now));
         _hedges.Began(call);
         if (_hedges.HasPending && !_isHedgeTimerSet) SetHedgeTimer();
@@ -197,54 +177,34 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     {
         switch (step)
         {
-            case CallStep.Send send: Send(call, send.Node, send.Timeout, send.IsAgain); break;
-            case CallStep.GiveUp end:
-                if (end.Why == CallFailure.NoAnswer) _cluster.Doubt(Now);
-                if (end.Why != CallFailure.Overloaded)
-                {
-                    End(call, Failures.Of(end, call, _options));
-                    break;
-                }
-                _refusal = end.Refusal!;
+            case CallStep.Send send: _attempts.Send(call, send.Node, send.Timeout, send.IsAgain); break;
+            case CallStep.GiveUp { Why: CallFailure.Overloaded } end:
                 _queue.Ended(call, isRefused: true);
                 Refuse(call, Failures.Of(end, call, _options), Now);
                 break;
+            case CallStep.GiveUp end:
+                if (end.Why == CallFailure.NoAnswer) _cluster.Doubt(Now);
+                End(call, Failures.Of(end, call, _options));
+                break;
         }
-    }
-
-    private void Send(Call call, NodeId node, TimeSpan timeout, bool isAgain)
-    {
-        _attempts[++_lastId] = call.Open = new Attempt(_lastId, node, call, call.Open);
-        call.Tries++;
-        var request = call.Request with { Id = _lastId, TimeoutMs = (int)timeout.TotalMilliseconds };
-        _outbox.Add(node, isAgain && request is PutRequest { Terms: { Operation: not null } terms } update ? update with { Terms = terms with { IsAgain = true } } : request);
     }
 
     // False when a node has left the cluster since its requests were queued: they were queued again for others, to be sent now.
     private bool OnFlush()
     {
         _isFlushQueued = false;
-        List<ClientBatch>? unsent = null;
-        foreach (var (node, batch) in _outbox.Flush(Now))
-        {
-            if (_cluster.CoordinatorOf(node) is { } coordinator) coordinator.Tell(coordinator.IsLocal() ? WithOwnValues(batch) : batch);
-            else (unsent ??= []).Add(batch);
-        }
+        var unsent = _attempts.Flush(Now);
         unsent?.ForEach(OnUnsent);
         return unsent is null;
     }
-
-    // A local node gets no serialized copy, and may still replicate a value after the caller has reused its buffer.
-    private static ClientBatch WithOwnValues(ClientBatch batch) =>
-        new(ImmutableArray.CreateRange(batch.Requests, request => request is PutRequest put ? put with { Value = put.Value.ToArray() } : request));
 
     private void OnReplies(ClientReplies replies)
     {
         var now = Now;
         foreach (var reply in replies.Replies)
         {
-            if (reply is GetReply { HasMore: true } part) _attempts.GetValueOrDefault(part.Id)?.Add(part);
-            else if (Close(reply.Id) is { } attempt) OnReply(attempt, Failures.Explained(attempt.Whole(reply), attempt), now);
+            if (reply is GetReply { HasMore: true } part) _attempts.Open.GetValueOrDefault(part.Id)?.Add(part);
+            else if (_attempts.Close(reply.Id) is { } attempt) OnReply(attempt, Failures.Explained(attempt.Whole(reply), attempt), now);
         }
         _cluster.Seen(replies.StateHash, now);
     }
@@ -255,40 +215,23 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         {
             // A node that does not serve yet has failed, and requests that it refused together are one failure.
             if (kind != RefusalKind.WrongNode) _router.Reach.Heard(attempt.Node);
-            var mayRetry = kind != RefusalKind.Overloaded || MayRetry(attempt.Call, now);
+            var mayRetry = kind != RefusalKind.Overloaded || _shedding.MayRetry(attempt.Call, now);
             Do(attempt.Call, attempt.Call.Route.Refused(attempt.Node, kind, ((RequestFailed)reply).Reason, _router, now, mayRetry));
             return;
         }
         if (Failures.IsWantOfAnswers(reply)) _cluster.Doubt(now);
         _router.Reach.Served(attempt.Node);
         _hedges.Answered(attempt.Call, now);
-        _throttle.Ended(isOverload: false, now);
-        if (attempt.Call.IsRefused) _retryBudget.Ended(isOverload: false, now);
+        _shedding.Served(attempt.Call, now);
         if (reply is RequestFailed { MayBeWritten: false } refusal && attempt.Call.Route.MayBeDoneElsewhere) attempt.Call.EndWith(Failures.Unclear(refusal));
         else attempt.Call.EndWith(reply);
         End(attempt.Call);
-    }
-
-    // One busy node should fail no request. But when all are, each request would cost them three refusals.
-    private bool MayRetry(Call call, TimeSpan now)
-    {
-        if (call.IsRefused) _retryBudget.Ended(isOverload: true, now);
-        call.IsRefused = true;
-        return _retryBudget.Admits(_random.NextDouble());
     }
 
     private void LookForContacts()
     {
         if (_cluster.Directory is null) _cluster.LookForContacts();
         else Timers.Cancel("contacts");
-    }
-
-    private Attempt? Close(long id)
-    {
-        if (!_attempts.Remove(id, out var attempt)) return null;
-        _outbox.Answered(attempt.Node, id);
-        if (ReferenceEquals(attempt.Call.Open, attempt)) attempt.Call.Open = attempt.Before;
-        return attempt;
     }
 
     private void OnSweep()
@@ -316,7 +259,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private void OnHedge()
     {
         var now = Now;
-        foreach (var call in _hedges.Take(_attempts, now))
+        foreach (var call in _hedges.Take(_attempts.Open, now))
             if (call.Route.Hedge(_router, now) is { } step) Do(call, step);
         SetHedgeTimer();
     }
@@ -332,7 +275,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     {
         foreach (var request in batch.Requests)
         {
-            if (Close(request.Id) is { } attempt) Do(attempt.Call, attempt.Call.Route.NotSent(attempt.Node, _router, Now));
+            if (_attempts.Close(request.Id) is { } attempt) Do(attempt.Call, attempt.Call.Route.NotSent(attempt.Node, _router, Now));
         }
     }
 
@@ -346,7 +289,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     {
         _calls.Remove(call);
         _queue.Ended(call, isRefused: false);
-        for (var attempt = call.Open; attempt is not null; attempt = attempt.Before) _attempts.Remove(attempt.Id);
+        _attempts.Forget(call);
         _completions.End(call);
     }
 

@@ -1,4 +1,5 @@
 using Dynamo.Core.Calls;
+using Dynamo.Core.Errors;
 using Dynamo.Protocol;
 
 namespace Dynamo.Client.Proxy;
@@ -11,14 +12,12 @@ internal static class Failures
 
     /// <summary>A node did not carry a write out. But another node may have carried the same write out before.</summary>
     public static DynamoException Unclear(RequestFailed refusal) =>
-        new DynamoUnavailableException($"{refusal.Reason.Replace(RequestFailed.NothingWritten, "", StringComparison.Ordinal)}, and a node that was sent this write before did not answer: the write may have taken effect") { IsTimeout = true, MayHaveTakenEffect = true };
+        new DynamoUnavailableException($"{refusal.Reason.Replace(LegacyTexts.NothingWritten, "", StringComparison.Ordinal)}, and a node that was sent this write before did not answer: the write may have taken effect") { IsTimeout = true, MayHaveTakenEffect = true };
 
     /// <summary>Rewords the refusal by an older node, which reads the keep-expiry option as an invalid TTL.</summary>
     public static ClientReply Explained(ClientReply reply, Attempt attempt) =>
-        reply is RequestFailed { Kind: FailureKind.BadRequest } failed
-        && attempt.Call.Request is PutRequest { Terms.KeepsExpiry: true }
-        && failed.Reason.StartsWith("ttl = ", StringComparison.Ordinal)
-            ? failed with { Reason = $"node {attempt.Node} cannot keep a value's expiry: upgrade all nodes first" }
+        reply is RequestFailed { Violation: { Code: FailureCodes.Unsupported } bad } && attempt.Call.Request is PutRequest { Terms.KeepsExpiry: true }
+            ? RequestFailed.Of(reply.Id, bad with { Reason = $"node {attempt.Node} cannot keep a value's expiry: upgrade all nodes first" })
             : reply;
 
     /// <summary>The time of a call was over before the client came to send it.</summary>
@@ -40,7 +39,7 @@ internal static class Failures
     /// <summary>A node's answer that the request failed.</summary>
     public static DynamoException Of(RequestFailed failed, bool isWrite) => failed.Kind switch
     {
-        FailureKind.BadRequest => new DynamoBadRequestException(failed.Reason),
+        FailureKind.BadRequest => DynamoBadRequestException.Of(failed.Violation ?? new(failed.Reason)),
         FailureKind.BadContext => new DynamoBadContextException(failed.Reason),
         FailureKind.ConditionFailed => new DynamoConditionException(failed.Reason, new DynamoContext(failed.Context)),
         FailureKind.OperationFailed => new DynamoUpdateException(failed.Reason),

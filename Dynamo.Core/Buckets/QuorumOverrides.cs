@@ -1,3 +1,5 @@
+using Dynamo.Core.Errors;
+
 namespace Dynamo.Core.Buckets;
 
 /// <summary>Quorum numbers that one request, or one change of a bucket, sets in place of the bucket's own; null keeps the bucket's.</summary>
@@ -21,8 +23,10 @@ public record QuorumOverrides(int? N = null, int? R = null, int? W = null, int? 
     public QuorumRules ReplaceIn(QuorumRules rules) => new(N ?? rules.N, R ?? rules.R, W ?? rules.W, PR ?? rules.PR, PW ?? rules.PW, DW ?? rules.DW);
 
     /// <summary>Why no bucket can allow the numbers, or null. A bucket's own N may allow less.</summary>
-    public string? WhyNot() => IsNone ? null
-        : WhyNot(nameof(N), N, 1) ?? WhyNot(nameof(R), R, 1) ?? WhyNot(nameof(W), W, 1) ?? WhyNot(nameof(PR), PR, 0) ?? WhyNot(nameof(PW), PW, 0) ?? WhyNot(nameof(DW), DW, 0);
+    public string? WhyNot() => Validate()?.Reason;
 
-    private static string? WhyNot(string name, int? asked, int min) => asked is { } value ? QuorumRules.WhyNot(name, value, min) : null;
+    /// <inheritdoc cref="WhyNot"/>
+    public Violation? Validate() => IsNone ? null
+        : QuorumRules.Validate("n", N, 1) ?? QuorumRules.Validate("r", R, 1) ?? QuorumRules.Validate("w", W, 1)
+        ?? QuorumRules.Validate("pr", PR, 0) ?? QuorumRules.Validate("pw", PW, 0) ?? QuorumRules.Validate("dw", DW, 0);
 }

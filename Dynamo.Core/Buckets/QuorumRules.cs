@@ -1,7 +1,12 @@
+using Dynamo.Core.Errors;
+
 namespace Dynamo.Core.Buckets;
 
 /// <summary>A request or bucket asks for an impossible quorum.</summary>
-public sealed class BadQuorumException(string message) : Exception(message);
+public sealed class BadQuorumException(string message) : Exception(message)
+{
+    internal Violation Violation { get; init; } = new(message);
+}
 
 /// <summary>
 /// How many replicas a key has (N) and how many must answer a read (R) and a write (W); of those, how many must be primaries (PR, PW)
@@ -29,11 +34,14 @@ public sealed record QuorumRules(int N, int R, int W, int PR = 0, int PW = 0, in
     public QuorumRules Within(int n) => new(n, Math.Min(R, n), Math.Min(W, n), Math.Min(PR, n), Math.Min(PW, n), Math.Min(DW, n));
 
     /// <summary>The reason why a number is invalid; null: it is valid.</summary>
-    public static string? WhyNot(string name, int value, int min, int max = MaxN) =>
-        value < min || value > max ? $"{name.ToLowerInvariant()} must be between {min} and {max} (got {value})" : null;
+    public static string? WhyNot(string name, int value, int min, int max = MaxN) => Validate(name, value, min, max)?.Reason;
+
+    internal static Violation? Validate(string name, int? value, int min, int max = MaxN) => value < min || value > max
+        ? new($"{name.ToLowerInvariant()} must be between {min} and {max} (got {value})", name.ToLowerInvariant(), $"from {min} to {max}")
+        : null;
 
     private static void Check(string name, int value, int min, int max)
     {
-        if (WhyNot(name, value, min, max) is { } reason) throw new BadQuorumException(reason);
+        if (Validate(name, value, min, max) is { } bad) throw new BadQuorumException(bad.Reason) { Violation = bad };
     }
 }

@@ -1,3 +1,4 @@
+using Dynamo.Core.Errors;
 using Microsoft.AspNetCore.WebUtilities;
 
 namespace Dynamo.Http.Documents;
@@ -9,9 +10,23 @@ namespace Dynamo.Http.Documents;
 /// <param name="Needed">Answers that a quorum needed.</param>
 /// <param name="Had">Answers that came in time.</param>
 /// <param name="Context">The context of what the key holds.</param>
+/// <param name="Code">The stable name of the failure.</param>
+/// <param name="MayHaveTakenEffect">For failures in the cluster. False: nothing was written.</param>
 internal sealed record Problem(
-    string Type, string Title, int Status, string Detail, string? Field = null, string? Limit = null, int? Needed = null, int? Had = null, string? Context = null)
+    string Type, string Title, int Status, string Detail, string? Field = null, string? Limit = null, int? Needed = null, int? Had = null, string? Context = null,
+    string? Code = null, bool? MayHaveTakenEffect = null)
 {
     public static Problem Of(int status, string detail, string? field = null, string? limit = null) =>
-        new("about:blank", ReasonPhrases.GetReasonPhrase(status), status, detail, field, limit);
+        new("about:blank", ReasonPhrases.GetReasonPhrase(status), status, detail, field, limit, Code: CodeOf(status));
+
+    // Failures that the HTTP layer finds first get the code that a node would give them.
+    private static string CodeOf(int status) => status switch
+    {
+        412 => FailureCodes.ConditionFailed,
+        413 => FailureCodes.ValueTooLarge,
+        429 => FailureCodes.Overloaded,
+        503 => FailureCodes.Unavailable,
+        504 => FailureCodes.Timeout,
+        _ => ReasonPhrases.GetReasonPhrase(status).ToLowerInvariant().Replace(' ', '-'),
+    };
 }

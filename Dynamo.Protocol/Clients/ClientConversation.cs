@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
 using Dynamo.Core.DataTypes;
+using Dynamo.Core.Errors;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
@@ -19,6 +20,9 @@ public abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides Qu
 
     /// <summary>Null: its client does not trace it.</summary>
     public TraceParent? Trace { get; init; }
+
+    /// <summary>The client reads coded failures. Needs feature level 0.6.0.</summary>
+    public bool WantsCodes { get; init; }
 }
 
 public sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded = false)
@@ -136,18 +140,19 @@ public enum FailureKind : byte
 /// <param name="Had">Answers received.</param>
 public sealed record RequestFailed(long Id, FailureKind Kind, string Reason, int Needed = 0, int Had = 0) : ClientReply(Id)
 {
-    /// <summary>Begins the reason when too few replicas told whether the condition of a put holds. Its kind is that of a write that may exist, since former versions know no better one.</summary>
-    public const string NotChecked = "the condition could not be checked" + NothingWritten;
+    /// <summary>With <see cref="FailureKind.BadRequest"/>.</summary>
+    public Violation? Violation { get; init; }
 
-    /// <summary>Begins the reason when the read before an update of a data type missed its quorum.</summary>
-    public const string NotRead = "the value could not be read" + NothingWritten;
+    /// <summary>The quorum that failed was that of the read before a write.</summary>
+    public bool IsBeforeWrite { get; init; }
 
-    public const string NothingWritten = ", so nothing was written";
+    /// <summary>The two properties above are encoded. Otherwise <see cref="LegacyTexts"/> recovers them.</summary>
+    public bool IsCoded { get; init; }
 
     /// <summary>The request was a write that had begun, and may have taken effect.</summary>
-    public bool MayBeWritten => Kind == FailureKind.QuorumNotMet
-        && !Reason.StartsWith(NotChecked, StringComparison.Ordinal)
-        && !Reason.StartsWith(NotRead, StringComparison.Ordinal);
+    public bool MayBeWritten => Kind == FailureKind.QuorumNotMet && !IsBeforeWrite;
+
+    public static RequestFailed Of(long id, Violation bad) => new(id, FailureKind.BadRequest, bad.Reason) { Violation = bad };
 
     /// <summary>With <see cref="FailureKind.ConditionFailed"/>: the context of what the key holds, sealed.</summary>
     public ReadOnlyMemory<byte> Context { get; init; }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -22,11 +23,14 @@ public sealed record DirectoryUnchanged(ImmutableArray<NodeId> Unreachable) : IW
 public sealed record RequestLimits(int MaxKeyBytes, int MaxValueBytes)
 {
     /// <returns>The reason why the request is refused, or null.</returns>
-    public string? Check(StorageKey key, int valueBytes)
-    {
-        if (key.Key.Length == 0) return "the key is empty: it must have at least 1 byte";
-        if (key.Key.Length > MaxKeyBytes) return $"the key has {key.Key.Length} bytes: {MaxKeyBytes} is the limit (dynamo.limits.key-bytes)";
-        if (valueBytes > MaxValueBytes) return $"the value has {valueBytes} bytes: {MaxValueBytes} is the limit (dynamo.limits.value-bytes)";
-        return null;
-    }
+    public string? Check(StorageKey key, int valueBytes) => Validate(key, valueBytes)?.Reason;
+
+    public Violation? Validate(StorageKey key, int valueBytes) =>
+        key.Key.Length == 0 ? new("the key is empty: it must have at least 1 byte", "key")
+        : key.Key.Length > MaxKeyBytes ? TooLong("key", key.Key.Length, MaxKeyBytes, FailureCodes.BadRequest)
+        : valueBytes > MaxValueBytes ? TooLong("value", valueBytes, MaxValueBytes, FailureCodes.ValueTooLarge)
+        : null;
+
+    private static Violation TooLong(string field, int bytes, int max, string code) =>
+        new($"the {field} has {bytes} bytes: {max} is the limit (dynamo.limits.{field}-bytes)", field, $"{max} bytes", code);
 }

@@ -11,8 +11,8 @@ internal static class CodecRegistry
 {
     private static readonly Form[] All =
     [
-        Form.Of<ClientBatch>("C1.1", ClientCodec.Write, ClientCodec.ReadBatch),
-        Form.Of<ClientReplies>("C2.1", ClientCodec.Write, ClientCodec.ReadReplies),
+        Form.Of<ClientBatch>("C1.1", RequestCodec.Write, RequestCodec.ReadBatch),
+        Form.Of<ClientReplies>("C2.1", ReplyCodec.Write, ReplyCodec.ReadReplies),
         Form.OnlyRead<ReadBatch>("R1.1", (ref from) => ReplicaCodec.ReadReads(ref from, hasTokens: false)),
         Form.Of<ReadBatch>("R1.2", ReplicaCodec.Write, (ref from) => ReplicaCodec.ReadReads(ref from, hasTokens: true)),
         Form.Of<ReadAnswers>("R2.2", ReplicaCodec.Write, ReplicaCodec.ReadReadAnswers),

@@ -15,6 +15,8 @@ internal static class ReferencePage
         Generated from the commands' `--help` ([how](../CONTRIBUTING.md#documentation)). For `dynamo-host`, see
         [operations](operations.md#starting-a-cluster).
 
+        With `--json`, a failed request's line on standard error is an object with its [code](client.md#errors).
+
         | Exit status | Meaning |
         |---|---|
         | 0 | Success |

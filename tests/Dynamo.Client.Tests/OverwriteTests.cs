@@ -39,7 +39,7 @@ public sealed class OverwriteTests(Peers peers) : ClientTest(peers)
     {
         await using var dynamo = await ConnectToTestAsync();
         Task call = isTry ? dynamo.TryPutAsync("k", Value, default, Png) : dynamo.PutAsync("k", Value, default, Png);
-        var refusal = new RequestFailed(0, FailureKind.BadRequest, $"ttl = {1L << 61} ms is not from 1 s to 100 years");
+        var refusal = LegacyTexts.Decode(new RequestFailed(0, FailureKind.BadRequest, $"ttl = {1L << 61} ms is not from 1 s to 100 years"));
         var (first, second) = (Reply<PutRequest>(refusal), Reply<PutRequest>(new PutReply(0, Context, 2, [])));
         Assert.Equal(("image/png", null, first.WriteId), (first.Content?.Type, second.Content, second.WriteId));
         await call;

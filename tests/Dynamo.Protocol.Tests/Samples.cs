@@ -66,6 +66,10 @@ internal static class Samples
         ["got nothing"] = new ClientReplies([new GetReply(1, [], default, 0)], 0),
         ["stored"] = new ClientReplies([new PutReply(2, new byte[] { 1, 2 }, 2, [new ReceiptLine(N1, null, true), new ReceiptLine(N2, new NodeId("n3"), false)])], 5),
         ["failed"] = new ClientReplies([new RequestFailed(300, FailureKind.QuorumNotMet, "1 of the 2 needed answered", 2, 1)], 5),
+        ["get, wants codes"] = new ClientBatch([new GetRequest(1, StorageKey.Of("cart"), QuorumOverrides.None, 3000) { WantsCodes = true }]),
+        ["failed with a code"] = new ClientReplies([RequestFailed.Of(1, new("a", "b", "c", "d")) with { IsCoded = true }], 5),
+        ["failed before the write"] = new ClientReplies(
+            [new RequestFailed(1, FailureKind.QuorumNotMet, "a", 2, 1) { IsCoded = true, IsBeforeWrite = true }], 5),
         ["not stored"] = new ClientReplies([new RequestFailed(1, FailureKind.NotStored, "full")], 5),
         ["put, kept for a minute"] = new ClientBatch([Put with { Terms = new PutTerms(TtlMs: 60_000) }]),
         ["put if absent"] = new ClientBatch([Put with { Terms = new PutTerms(PutCondition.IfAbsent) }]),

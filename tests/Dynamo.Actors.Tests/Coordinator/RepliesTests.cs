@@ -21,7 +21,8 @@ public sealed class RepliesTests : Akka.TestKit.Xunit2.TestKit
     {
         var settings = Given.Settings();
         var replies = new Replies(settings);
-        for (var id = 0; id < Count; id++) replies.Add(TestActor, Reply(kind, id));
+        var get = new GetRequest(1, StorageKey.Of("k"), new(), 0);
+        for (var id = 0; id < Count; id++) replies.Add(new ClientCall(get, TestActor, default, default), Reply(kind, id));
         replies.Flush(1, TestActor);
         for (var came = 0; came < Count;)
         {

@@ -1,0 +1,190 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Core.DataTypes;
+using Dynamo.Core.Listing;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Protocol;
+
+/// <summary>Encodes <see cref="ClientBatch"/>. Optional parts have their own kinds, so plain requests keep their format.</summary>
+internal static class RequestCodec
+{
+    private const byte Get = 1, Put = 2, Delete = 3, PutOnTerms = 4, List = 5, Traced = 6;
+
+    // A flag in the kind.
+    private const byte WantsCodes = 0x80;
+
+    // Keep-expiry travels in the TTL field: this value, plus 1 + TTL if there is one. Older nodes refuse that one
+    // request for its TTL, whereas an unknown flag would make them drop its whole batch.
+    private const long KeepExpiry = 1L << 62;
+
+    // Likewise in the TTL field: content headers precede the context, inside its length.
+    private const long HasContent = 1L << 61;
+    private const long TtlFlags = KeepExpiry | HasContent;
+
+    private static readonly PutTerms NoTerms = new();
+
+    [Flags]
+    private enum Terms : byte
+    {
+        None = 0,
+        IsDelete = 1,
+        HasTtl = 2,
+        HasOperation = 4,
+        IsAgain = 8,
+        All = 15,
+    }
+
+    public static void Write(ByteWriter to, ClientBatch batch)
+    {
+        to.Count(batch.Requests.Length);
+        foreach (var request in batch.Requests) WriteRequest(to, request);
+    }
+
+    public static ClientBatch ReadBatch(ref ByteReader from)
+    {
+        var requests = Arrays.New(from.ListLength(8), out Span<ClientRequest> places);
+        foreach (ref var place in places) place = ReadRequest(ref from);
+        return new ClientBatch(requests);
+    }
+
+    private static void WriteRequest(ByteWriter to, ClientRequest request)
+    {
+        if (request.Trace is { } trace)
+        {
+            to.Byte(Traced);
+            trace.Write(to);
+        }
+        var flags = request.WantsCodes ? WantsCodes : 0;
+        if (request is ListRequest list)
+        {
+            to.Byte((byte)(flags | List));
+            to.Count(list.Id);
+            Write(to, list.Place);
+            to.Text(list.Bucket);
+            to.Bytes(list.Prefix.Span);
+            to.Count(list.Max);
+            Write(to, list.Quorum);
+            to.Count(list.TimeoutMs);
+            return;
+        }
+        var kind = request switch { PutRequest { Terms: not null } or PutRequest { Content: not null } => PutOnTerms, PutRequest { IsDelete: true } => Delete, PutRequest => Put, _ => Get };
+        to.Byte((byte)(flags | kind));
+        to.Count(request.Id);
+        to.Key(request.Key);
+        to.Count(request.TimeoutMs);
+        // Gets are never forwarded, so older nodes ignore this byte in them.
+        to.Bool(request is GetRequest get ? get.WantsMetadata : request.IsForwarded);
+        Write(to, request.Quorum);
+        if (request is not PutRequest put) return;
+        to.Fixed64(put.WriteId);
+        to.Bytes(ContextField(put));
+        if (put is not { Terms: null, Content: null }) Write(to, put, put.Terms ?? NoTerms);
+        if (!put.IsDelete && put.Terms?.Operation is null) to.Bytes(put.Value.Span);
+    }
+
+    private static ReadOnlySpan<byte> ContextField(PutRequest put)
+    {
+        if (put.Content is null) return put.Context.Span;
+        var field = new ByteWriter(put.Content.Bytes + put.Context.Length);
+        ContentHeaders.Write(field, put.Content);
+        field.Append(put.Context.Span);
+        return field.Written;
+    }
+
+    private static PutRequest SplitContextField(PutRequest put)
+    {
+        var field = new ByteReader(put.Context);
+        return put with
+        {
+            Content = ContentHeaders.Read(ref field),
+            Context = put.Context[^field.Left..],
+            Terms = put.Terms == NoTerms ? null : put.Terms,
+        };
+    }
+
+    private static void Write(ByteWriter to, PutRequest put, PutTerms terms)
+    {
+        var flags = (terms.KeepsExpiry ? KeepExpiry : 0) | (put.Content is null ? 0 : HasContent);
+        var ttlField = flags != 0 ? flags + (terms.TtlMs + 1 ?? 0) : terms.TtlMs;
+        to.Byte((byte)(
+            (put.IsDelete ? Terms.IsDelete : Terms.None) | (ttlField is null ? Terms.None : Terms.HasTtl)
+            | (terms.Operation is null ? Terms.None : Terms.HasOperation) | (terms.IsAgain ? Terms.IsAgain : Terms.None)));
+        to.Byte((byte)terms.Condition);
+        if (ttlField is { } ttl) to.Count(ttl);
+        if (terms.Operation is { } operation) DataCodec.Write(to, operation);
+    }
+
+    private static ClientRequest ReadRequest(ref ByteReader from)
+    {
+        var kind = from.Byte();
+        if (kind != Traced) return ReadRequest(ref from, kind);
+        var trace = TraceParent.Read(ref from);
+        return ReadRequest(ref from, from.Byte()) with { Trace = trace };
+    }
+
+    private static ClientRequest ReadRequest(ref ByteReader from, byte flagged)
+    {
+        var (kind, wantsCodes) = (flagged & ~WantsCodes, flagged >= WantsCodes);
+        if (kind is < Get or > List) throw new MalformedBytesException($"unknown request kind {flagged}");
+        var id = from.Count();
+        if (kind == List)
+            return new ListRequest(id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int()) { WantsCodes = wantsCodes };
+        var key = from.Key();
+        var timeout = from.Int();
+        var forwarded = from.Bool();
+        var quorum = ReadQuorum(ref from);
+        if (kind == Get) return new GetRequest(id, key, quorum, timeout) { WantsMetadata = forwarded, WantsCodes = wantsCodes };
+        var writeId = from.Fixed64();
+        var context = from.Bytes();
+        var (isDelete, hasContent) = (kind == Delete, false);
+        var terms = kind == PutOnTerms ? ReadTerms(ref from, out isDelete, out hasContent) : null;
+        var value = isDelete || terms?.Operation is not null ? default : from.KeptBytes();
+        var put = new PutRequest(id, key, context, value, isDelete, writeId, quorum, timeout, forwarded, terms) { WantsCodes = wantsCodes };
+        return hasContent ? SplitContextField(put) : put;
+    }
+
+    private static PutTerms ReadTerms(ref ByteReader from, out bool isDelete, out bool hasContent)
+    {
+        var terms = (Terms)from.Byte();
+        if (terms > Terms.All) throw new MalformedBytesException($"unknown terms {(byte)terms}");
+        isDelete = terms.HasFlag(Terms.IsDelete);
+        var condition = from.Byte() is var asked && asked <= (byte)PutCondition.IfContext
+            ? (PutCondition)asked : throw new MalformedBytesException($"unknown condition {asked}");
+        long? ttl = terms.HasFlag(Terms.HasTtl) ? from.Count() : null;
+        var flags = (ttl ?? 0) & TtlFlags;
+        hasContent = (flags & HasContent) != 0;
+        return new PutTerms(
+            condition,
+            flags == 0 ? ttl : ttl == flags ? null : ttl - flags - 1,
+            terms.HasFlag(Terms.HasOperation) ? DataCodec.ReadOperation(ref from) : null,
+            terms.HasFlag(Terms.IsAgain),
+            KeepsExpiry: (flags & KeepExpiry) != 0);
+    }
+
+    // One byte for the common request that overrides nothing.
+    private static void Write(ByteWriter to, QuorumOverrides asked)
+    {
+        to.Bool(!asked.IsNone);
+        if (asked.IsNone) return;
+        to.MaybeCount(asked.N);
+        to.MaybeCount(asked.R);
+        to.MaybeCount(asked.W);
+        to.MaybeCount(asked.PR);
+        to.MaybeCount(asked.PW);
+        to.MaybeCount(asked.DW);
+    }
+
+    private static QuorumOverrides ReadQuorum(ref ByteReader from) => !from.Bool()
+        ? QuorumOverrides.None
+        : new QuorumOverrides(from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount());
+
+    public static void Write(ByteWriter to, ListPlace place)
+    {
+        to.Fixed64(place.From.Value);
+        to.MaybeKey(place.After);
+    }
+
+    public static ListPlace ReadPlace(ref ByteReader from) => new(new Token(from.Fixed64()), from.MaybeKey());
+}
