@@ -38,21 +38,16 @@ internal static class AdminCodec
         to.Text(m.Http);
     }
 
-    public static NodeStatus ReadStatus(ref ByteReader from) => ReadStatusBefore6(ref from) with { Http = from.Text() };
-
-    public static NodeStatus ReadStatusBefore6(ref ByteReader from) => ReadStatusBefore5(ref from) with { Requests = ReadRequests(ref from) };
-
-    public static NodeStatus ReadStatusBefore5(ref ByteReader from)
+    public static NodeStatus ReadStatus(ref ByteReader from)
     {
-        var status = ReadStatusBefore4(ref from) with { ClockLeadMs = (long)from.Fixed64(), IsClockOff = from.Bool(), StoreFailure = from.Text() };
+        var status = new NodeStatus(
+            from.Node(), from.Text(), (int)from.Fixed32(), from.Count(), from.Text(), from.Count(), from.Int(), from.Fixed64(),
+            from.Nodes(), from.Count(), from.Count(), from.Count(), from.Double(), from.Double(), from.Bool())
+        { ClockLeadMs = (long)from.Fixed64(), IsClockOff = from.Bool(), StoreFailure = from.Text() };
         var warnings = ImmutableArray.CreateBuilder<string>(from.ListLength());
         while (warnings.Count < warnings.Capacity) warnings.Add(from.Text());
-        return status with { Warnings = warnings.MoveToImmutable() };
+        return status with { Warnings = warnings.MoveToImmutable(), Requests = ReadRequests(ref from), Http = from.Text() };
     }
-
-    public static NodeStatus ReadStatusBefore4(ref ByteReader from) => ReadStatus(ref from, hasFixedId: true);
-
-    public static NodeStatus ReadStatusBefore3(ref ByteReader from) => ReadStatus(ref from, hasFixedId: false);
 
     private static RequestFigures ReadRequests(ref ByteReader from)
     {
@@ -61,10 +56,6 @@ internal static class AdminCodec
         while (latencies.Count < latencies.Capacity) latencies.Add(from.Count());
         return new RequestFigures(gets, puts, failed, latencies.MoveToImmutable());
     }
-
-    private static NodeStatus ReadStatus(ref ByteReader from, bool hasFixedId) => new(
-        from.Node(), from.Text(), hasFixedId ? (int)from.Fixed32() : from.Int(), from.Count(), from.Text(), from.Count(), from.Int(), from.Fixed64(),
-        from.Nodes(), from.Count(), from.Count(), from.Count(), from.Double(), from.Double(), from.Bool());
 
     public static void Write(ByteWriter to, ExplainRequest m) => to.Key(m.Key);
 

@@ -21,8 +21,12 @@ internal static class GossipCodec
         to.Fixed64((ulong)m.SentMs);
     }
 
-    public static GossipSyn ReadSyn(ref ByteReader from, bool isSealed) => new(
-        ReadOrigin(ref from, isSealed), from.Fixed64(), ReadSuspicions(ref from), isSealed ? ReadSettings(ref from) : [], isSealed ? (long)from.Fixed64() : 0);
+    public static GossipSyn ReadSyn(ref ByteReader from) => new(
+        ReadOrigin(ref from), from.Fixed64(), ReadSuspicions(ref from), ReadSettings(ref from), (long)from.Fixed64());
+
+    /// <summary>The format of 0.1.0, which is read only to log why its sender is refused.</summary>
+    public static GossipSyn ReadUnsealedSyn(ref ByteReader from) => new(
+        new Origin(from.Text(), from.Node(), from.Count(), NodeProtocol.Unsealed, Seal: 0), from.Fixed64(), ReadSuspicions(ref from), []);
 
     public static void Write(ByteWriter to, GossipAck m)
     {
@@ -31,8 +35,8 @@ internal static class GossipCodec
         Write(to, m.Clock);
     }
 
-    public static GossipAck ReadAck(ref ByteReader from, bool isSealed) =>
-        new(ReadOrigin(ref from, isSealed), ReadSuspicions(ref from), isSealed ? ReadClock(ref from) : default);
+    public static GossipAck ReadAck(ref ByteReader from) =>
+        new(ReadOrigin(ref from), ReadSuspicions(ref from), ReadClock(ref from));
 
     public static void Write(ByteWriter to, GossipMarks m)
     {
@@ -42,8 +46,8 @@ internal static class GossipCodec
         Write(to, m.Clock);
     }
 
-    public static GossipMarks ReadMarks(ref ByteReader from, bool isSealed) =>
-        new(ReadOrigin(ref from, isSealed), ReadStateMarks(ref from), ReadSuspicions(ref from), isSealed ? ReadClock(ref from) : default);
+    public static GossipMarks ReadMarks(ref ByteReader from) =>
+        new(ReadOrigin(ref from), ReadStateMarks(ref from), ReadSuspicions(ref from), ReadClock(ref from));
 
     public static void Write(ByteWriter to, GossipDelta m)
     {
@@ -54,9 +58,9 @@ internal static class GossipCodec
         MoveCodec.Write(to, m.Difference);
     }
 
-    public static GossipDelta ReadDelta(ref ByteReader from, bool isSealed)
+    public static GossipDelta ReadDelta(ref ByteReader from)
     {
-        var (origin, state) = (ReadOrigin(ref from, isSealed), StateCodec.ReadState(ref from));
+        var (origin, state) = (ReadOrigin(ref from), StateCodec.ReadState(ref from));
         var marks = from.Bool() ? ReadStateMarks(ref from) : null;
         return new(origin, MoveCodec.ReadInto(state, ref from), marks);
     }
@@ -67,11 +71,11 @@ internal static class GossipCodec
         Write(to, m.Suspicions);
     }
 
-    public static SpreadSuspicions ReadSpreadSuspicions(ref ByteReader from, bool isSealed) => new(ReadOrigin(ref from, isSealed), ReadSuspicions(ref from));
+    public static SpreadSuspicions ReadSpreadSuspicions(ref ByteReader from) => new(ReadOrigin(ref from), ReadSuspicions(ref from));
 
     public static void Write(ByteWriter to, Heartbeat m) => Write(to, m.From);
 
-    public static Heartbeat ReadHeartbeat(ref ByteReader from, bool isSealed) => new(ReadOrigin(ref from, isSealed));
+    public static Heartbeat ReadHeartbeat(ref ByteReader from) => new(ReadOrigin(ref from));
 
     public static void Write(ByteWriter to, Ping m)
     {
@@ -79,7 +83,7 @@ internal static class GossipCodec
         to.Count(m.Number);
     }
 
-    public static Ping ReadPing(ref ByteReader from, bool isSealed) => new(ReadOrigin(ref from, isSealed), from.Count());
+    public static Ping ReadPing(ref ByteReader from) => new(ReadOrigin(ref from), from.Count());
 
     public static void Write(ByteWriter to, Pong m)
     {
@@ -87,7 +91,7 @@ internal static class GossipCodec
         to.Count(m.Number);
     }
 
-    public static Pong ReadPong(ref ByteReader from, bool isSealed) => new(ReadOrigin(ref from, isSealed), from.Count());
+    public static Pong ReadPong(ref ByteReader from) => new(ReadOrigin(ref from), from.Count());
 
     public static void Write(ByteWriter to, PingRequest m)
     {
@@ -97,7 +101,7 @@ internal static class GossipCodec
         to.Count(m.TimeoutMs);
     }
 
-    public static PingRequest ReadPingRequest(ref ByteReader from, bool isSealed) => new(ReadOrigin(ref from, isSealed), from.Node(), from.Count(), from.Int());
+    public static PingRequest ReadPingRequest(ref ByteReader from) => new(ReadOrigin(ref from), from.Node(), from.Count(), from.Int());
 
     public static void Write(ByteWriter to, PingReport m)
     {
@@ -106,7 +110,7 @@ internal static class GossipCodec
         to.Bool(m.IsAlive);
     }
 
-    public static PingReport ReadPingReport(ref ByteReader from, bool isSealed) => new(ReadOrigin(ref from, isSealed), from.Count(), from.Bool());
+    public static PingReport ReadPingReport(ref ByteReader from) => new(ReadOrigin(ref from), from.Count(), from.Bool());
 
     public static void Write(ByteWriter to, GossipRefused m)
     {
@@ -123,8 +127,6 @@ internal static class GossipCodec
     public static GossipRefused ReadRefused(ref ByteReader from) =>
         new(from.Node(), ReadKind(ref from), from.Text(), from.Bool() ? new NameHolder(ReadAddress(ref from), from.Count(), ReadClaim(ref from)) : null);
 
-    public static GossipRefused ReadRefusedBefore2(ref ByteReader from) => new(from.Node(), ReadKind(ref from), from.Text());
-
     public static void Write(ByteWriter to, NameConflict m)
     {
         Write(to, m.From);
@@ -134,7 +136,7 @@ internal static class GossipCodec
     }
 
     public static NameConflict ReadNameConflict(ref ByteReader from) =>
-        new(ReadOrigin(ref from, isSealed: true), from.Node(), ReadAddress(ref from), ReadAddress(ref from));
+        new(ReadOrigin(ref from), from.Node(), ReadAddress(ref from), ReadAddress(ref from));
 
     public static void Write(ByteWriter to, RefusalQuery m)
     {
@@ -153,11 +155,7 @@ internal static class GossipCodec
         to.Fixed64(origin.Seal);
     }
 
-    private static Origin ReadOrigin(ref ByteReader from, bool isSealed)
-    {
-        var (cluster, node, incarnation) = (from.Text(), from.Node(), from.Count());
-        return isSealed ? new Origin(cluster, node, incarnation, from.Int(), from.Fixed64()) : new Origin(cluster, node, incarnation, NodeProtocol.Unsealed, Seal: 0);
-    }
+    private static Origin ReadOrigin(ref ByteReader from) => new(from.Text(), from.Node(), from.Count(), from.Int(), from.Fixed64());
 
     private static ImmutableArray<AgreedSetting> ReadSettings(ref ByteReader from)
     {

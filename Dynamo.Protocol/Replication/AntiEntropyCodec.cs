@@ -86,9 +86,6 @@ internal static class AntiEntropyCodec
         return new KeyDigests(ReadDigests(ref from), leaves);
     }
 
-    /// <summary>The answer was always about all leaves.</summary>
-    public static KeyDigests ReadKeysBefore2(ref ByteReader from) => new(ReadDigests(ref from), int.MaxValue);
-
     public static ImmutableArray<KeyDigest> ReadDigests(ref ByteReader from)
     {
         var keys = ImmutableArray.CreateBuilder<KeyDigest>(from.ListLength(11));

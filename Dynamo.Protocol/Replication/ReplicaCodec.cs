@@ -27,12 +27,12 @@ internal static class ReplicaCodec
         }
     }
 
-    public static ReadBatch ReadReads(ref ByteReader from, bool hasTokens)
+    public static ReadBatch ReadReads(ref ByteReader from)
     {
-        var items = ImmutableArray.CreateBuilder<ReadItem>(from.ListLength(hasTokens ? 13 : 5));
+        var items = ImmutableArray.CreateBuilder<ReadItem>(from.ListLength(13));
         while (items.Count < items.Capacity)
         {
-            var (key, hintFor) = (hasTokens ? from.PlacedKey() : from.Key(), from.MaybeNode());
+            var (key, hintFor) = (from.PlacedKey(), from.MaybeNode());
             var digestOnly = ReadTraced(ref from, out var trace);
             if (digestOnly > 1) throw new MalformedBytesException($"{digestOnly} is not a boolean");
             items.Add(new ReadItem(key, hintFor, digestOnly == 1) { Trace = trace });
@@ -144,17 +144,17 @@ internal static class ReplicaCodec
         }
     }
 
-    public static WriteBatch ReadWrites(ref ByteReader from, bool hasTokens)
+    public static WriteBatch ReadWrites(ref ByteReader from)
     {
-        var count = from.ListLength(hasTokens ? 17 : 9);
+        var count = from.ListLength(17);
         var items = Arrays.New(count, out Span<WriteItem> places);
         foreach (ref var place in places)
         {
-            var key = hasTokens ? from.PlacedKey() : from.Key();
+            var key = from.PlacedKey();
             var (set, hintFor, mode) = (VersionCodec.ReadVersionSet(ref from), from.MaybeNode(), ReadMode(ref from));
             var cause = AdminCodec.CauseOf(ReadTraced(ref from, out var trace));
             // Repairs, hints and transfers have their tokens from a disk. A damaged one would put the record where nobody finds it.
-            if (hasTokens && cause != WriteCause.Put) key = StorageKey.FromEncoded(key.Encoded);
+            if (cause != WriteCause.Put) key = StorageKey.FromEncoded(key.Encoded);
             place = new WriteItem(key, set, hintFor, mode, cause) { Trace = trace };
         }
         return new WriteBatch(items);
@@ -175,7 +175,7 @@ internal static class ReplicaCodec
 
     public static WriteAnswers ReadWriteAnswers(ref ByteReader from)
     {
-        var answers = ReadWriteAnswersBefore2(ref from);
+        var answers = ReadOutcomes(ref from);
         var kept = ImmutableArray.CreateBuilder<KeptWrite>(from.ListLength(9));
         while (kept.Count < kept.Capacity)
         {
@@ -185,7 +185,7 @@ internal static class ReplicaCodec
         return answers with { Kept = kept.MoveToImmutable() };
     }
 
-    public static WriteAnswers ReadWriteAnswersBefore2(ref ByteReader from)
+    private static WriteAnswers ReadOutcomes(ref ByteReader from)
     {
         var outcomes = ImmutableArray.CreateBuilder<WriteOutcome>(from.ListLength());
         while (outcomes.Count < outcomes.Capacity)

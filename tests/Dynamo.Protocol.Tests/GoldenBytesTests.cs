@@ -191,34 +191,10 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         Assert.Equal(Shown.Of(message), Shown.Of(read));
     }
 
-    [Theory]
-    [InlineData("status", "A2.2", "026e3105302e312e30e724e0d4030673716c6974650105080706050403020101026e320ae80703000000000000e03f000000000080284001")]
-    [InlineData("status", "A2.3", "026e3105302e312e3067120000e0d4030673716c6974650105080706050403020101026e320ae80703000000000000e03f000000000080284001")]
-    [InlineData("status, troubled", "A2.4", "026e31000000000000066d656d6f7279000000000000000000000000000000000000000000000000000000000000008011c9ffffffffff010466756c6c0202c3bc00")]
-    [InlineData("status", "A2.5", "026e3105302e312e3067120000e0d4030673716c6974650105080706050403020101026e320ae80703000000000000e03f0000000000802840010000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000")]
-    [InlineData("write answers", "R4.1", "03000102")]
-    [InlineData("transfers request", "X1.1", "")]
-    [InlineData("reads", "R1.1", "020500636172740000050063617274026e3201")]
-    [InlineData("writes", "R3.2", "02050063617274010807060504030201010100010008070605040302010101056170706c65000000050063617274010807060504030201010101ffffffffffffffffffffffffffffffff7fffffffffffffffff7f00020308070605040302010101090000000000000006ffffffffffffffffffffffffffffffff7fffffffffffffffff7fffffffffffffffff0068e5cf8b0100000200ff026e320103")]
-    public void A_former_form_is_still_read(string name, string manifest, string bytes) =>
-        Assert.Equal(Shown.Of(Samples.All[name]), Shown.Of((IWireMessage)Serialization.Deserialize(Convert.FromHexString(bytes), 4607, manifest)));
-
-    /// <summary>The messages of nodes before version 2 of the protocol: they carry no seal, and are read so that their sender can be told.</summary>
-    [Theory]
-    [InlineData("G1.1", "", nameof(Heartbeat))]
-    [InlineData("G2.1", "080706050403020100", nameof(GossipSyn))]
-    [InlineData("G3.1", "00", nameof(GossipAck))]
-    [InlineData("G4.1", "0000000000", nameof(GossipMarks))]
-    [InlineData("G5.2", "00000000000000000000000000000000000000", nameof(GossipDelta))]
-    [InlineData("G7.1", "00", nameof(SpreadSuspicions))]
-    [InlineData("G8.1", "ac02", nameof(Ping))]
-    [InlineData("G9.1", "ac02", nameof(Pong))]
-    [InlineData("G10.1", "026e32ac02f403", nameof(PingRequest))]
-    [InlineData("G11.1", "ac0201", nameof(PingReport))]
-    public void The_former_forms_of_gossip_are_still_read(string manifest, string rest, string message)
+    [Fact]
+    public void A_syn_of_the_first_release_is_read_so_that_its_refusal_is_logged()
     {
-        var read = (IGossip)Serialization.Deserialize(Convert.FromHexString("0664796e616d6f026e318001" + rest), 4607, manifest);
-        Assert.Equal(message, read.GetType().Name);
+        var read = (GossipSyn)Serialization.Deserialize(Convert.FromHexString("0664796e616d6f026e318001080706050403020100"), 4607, "G2.1");
         Assert.Equal(new Origin("dynamo", new("n1"), 128, Protocol: 1, Seal: 0), read.From);
     }
 
@@ -242,21 +218,6 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         var (key, token) = (StorageKey.Of("cart"), new Token(7));
         var sent = new WriteItem(StorageKey.FromEncoded(key.Encoded, token), VersionSet.Empty, null, ConflictMode.Siblings, cause);
         Assert.Equal(isBelieved ? token : key.Token, ((WriteBatch)Again(new WriteBatch([sent]))).Items[0].Key.Token);
-    }
-
-    [Fact]
-    public void The_former_form_of_key_digests_is_about_every_leaf_asked_for()
-    {
-        var digests = (KeyDigests)Samples.All["key digests"];
-        var former = (KeyDigests)Serialization.Deserialize(Convert.FromHexString("010500636172740807060504030201"), 4607, "T6.1");
-        Assert.Equal(Shown.Of(digests with { Leaves = int.MaxValue }), Shown.Of(former));
-    }
-
-    [Fact]
-    public void The_former_form_of_a_refusal_is_still_read()
-    {
-        var bytes = Convert.FromHexString("026e3101136e6f6465206e33207761732072656d6f766564");
-        Assert.Equal(Samples.All["gone"], Serialization.Deserialize(bytes, 4607, "G6.1"));
     }
 
     [Fact]
