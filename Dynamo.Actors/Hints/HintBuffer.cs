@@ -18,40 +18,22 @@ namespace Dynamo.Actors.Hints;
 /// Hinted handoff (section 4.6 of the paper): keeps writes for nodes that are down in the store's hint space, and hands them over at a bounded
 /// rate when their owner is back. A hint is dropped only after its owner has stored it.
 /// </summary>
-internal sealed class HintBuffer : UntypedActor, IWithTimers
+internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine, HintsUnderWay underWay, BackgroundPace pace)
+    : BackgroundJob("hinted handoff")
 {
-    private readonly DynamoSettings _settings;
-    private readonly IStorageEngine _engine;
-    private readonly BackgroundPace _pace;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly StoreReports _reports = new(Context.Parent);
     private readonly PeerFailures _handOvers = new(Context.GetLogger(), "the hand-over of hints for");
-    private readonly BackgroundFailures _failures = new(Context.GetLogger());
-    private readonly HintsUnderWay _underWay;
     private readonly RemovedPeers _removed = new();
-    private ClusterView _view;
+    private ClusterView _view = new(settings.Node.Id, ClusterState.Empty, []);
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly Dictionary<NodeId, StorageKey> _handedTo = [];
     private NodeId _lastServed;
     private bool _isDraining;
 
-    public HintBuffer(DynamoSettings settings, IStorageEngine engine, HintsUnderWay underWay, BackgroundPace pace)
-    {
-        _underWay = underWay;
-        _settings = settings;
-        _engine = engine;
-        _pace = pace;
-        _view = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
-    }
-
-    public ITimerScheduler Timers { get; set; } = null!;
-
-    private TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+    protected override TimeSpan Interval => pace.Stretch(settings.Hints.Interval);
 
     public static Props Props(DynamoSettings settings, IStorageEngine engine, HintsUnderWay underWay, BackgroundPace pace) =>
         Akka.Actor.Props.Create(() => new HintBuffer(settings, engine, underWay, pace));
-
-    protected override void PreStart() => Wait();
 
     protected override void OnReceive(object message)
     {
@@ -62,56 +44,50 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
             case MintBatch mints: OnMints(mints); break;
             case ReportNextStored: _reports.Ask(); break;
             case StoreDone done: OnStored(done); break;
-            case HandOver: OnHandOver(); break;
-            case HintsRequest: Sender.Tell(new HintsHeld([.. _engine.HintCounts().Select(c => new HintsFor(c.Owner, c.Hints))])); break;
+            case HintsRequest: Sender.Tell(new HintsHeld([.. engine.HintCounts().Select(c => new HintsFor(c.Owner, c.Hints))])); break;
             case HintKeysRequest asked: ListKeys(asked); break;
-            case HandedOver handed: OnHandedOver(handed); break;
-            case Dropped dropped:
-                _failures.Note("the removal of hints that were handed over", dropped.Failure);
-                GoOn(dropped);
-                break;
             case ViewChanged changed: OnView(changed.View); break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
-            default: Unhandled(message); break;
+            default: base.OnReceive(message); break;
         }
     }
 
     // Without a response, the administrator reports this node as not reached.
     private void ListKeys(HintKeysRequest asked)
     {
-        using var tokens = new ContextToken(_settings.Cluster.Secret.AsSpan());
+        using var tokens = new ContextToken(settings.Cluster.Secret.AsSpan());
         try
         {
-            var page = _damaged.ScanHints(_engine, asked.Owner, asked.After, _settings.Hints.Batch);
+            var page = _damaged.ScanHints(engine, asked.Owner, asked.After, settings.Hints.Batch);
             var keys = page.Where(hint => hint.Key.Bucket == asked.Bucket && !hint.Record.Versions.IsDeleted)
                 .Select(hint => new HintKey(hint.Key, tokens.Seal(hint.Record.Versions.Clock, hint.Key)));
             Sender.Tell(new HintKeys([.. keys], page is [.., var last] ? last.Key : null));
         }
         catch (StoreException e)
         {
-            _failures.Note("listing hints", e);
+            Failures.Note("listing hints", e);
         }
     }
 
     // Writes in flight count too: they may all be new hints.
     private string? WhyNot(ImmutableArray<Mutation> mutations)
     {
-        if (_isDraining) return $"node {_settings.Node.Id} is being drained";
-        var (figures, limits) = (_engine.Figures, _settings.Hints);
-        if (figures.Hints + _underWay.Count + mutations.Length > limits.Max)
-            return $"node {_settings.Node.Id} keeps {figures.Hints} hints: {limits.Max} is the limit (dynamo.hints.max)";
-        if (figures.HintBytes + _underWay.Bytes + StoreBatches.BytesOf(mutations) > limits.MaxBytes)
-            return $"node {_settings.Node.Id} keeps {figures.HintBytes} bytes of hints: {limits.MaxBytes} is the limit (dynamo.hints.max-bytes)";
+        if (_isDraining) return $"node {settings.Node.Id} is being drained";
+        var (figures, limits) = (engine.Figures, settings.Hints);
+        if (figures.Hints + underWay.Count + mutations.Length > limits.Max)
+            return $"node {settings.Node.Id} keeps {figures.Hints} hints: {limits.Max} is the limit (dynamo.hints.max)";
+        if (figures.HintBytes + underWay.Bytes + StoreBatches.BytesOf(mutations) > limits.MaxBytes)
+            return $"node {settings.Node.Id} keeps {figures.HintBytes} bytes of hints: {limits.MaxBytes} is the limit (dynamo.hints.max-bytes)";
         return null;
     }
 
     private void OnWrites(WriteBatch writes) =>
         Store(
-            StoreBatches.Merges(writes), applied => StoreBatches.Outcomes(_engine, writes, applied),
-            _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, _settings.Node.Id));
+            StoreBatches.Merges(writes), applied => StoreBatches.Outcomes(engine, writes, applied),
+            _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, settings.Node.Id));
 
     private void OnMints(MintBatch mints) =>
-        Store(StoreBatches.Mints(mints), applied => new Minted(applied, _engine.IsSynced), e => new Status.Failure(e), BatchSpans.Begin(mints, _settings.Node.Id));
+        Store(StoreBatches.Mints(mints), applied => new Minted(applied, engine.IsSynced), e => new Status.Failure(e), BatchSpans.Begin(mints, settings.Node.Id));
 
     private void Store(ImmutableArray<Mutation> mutations, Func<ImmutableArray<Applied>, object> reply, Func<Exception, object> refusal, BatchSpans? spans)
     {
@@ -122,22 +98,22 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
             Sender.Tell(refusal(refused));
             return;
         }
-        _underWay.Add(mutations);
+        underWay.Add(mutations);
         var isOver = true;
         try
         {
-            isOver = StoreBatches.Run(_engine, mutations, reply, refusal, Self, Sender, spans);
+            isOver = StoreBatches.Run(engine, mutations, reply, refusal, Self, Sender, spans);
         }
         finally
         {
             // Also when the engine threw: no StoreDone will come.
-            if (isOver) _underWay.Remove(mutations);
+            if (isOver) underWay.Remove(mutations);
         }
     }
 
     private void OnStored(StoreDone done)
     {
-        _underWay.Remove(done.Mutations);
+        underWay.Remove(done.Mutations);
         _reports.Note(done);
         done.ReplyTo.Tell(done.Reply);
     }
@@ -148,22 +124,13 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
         _removed.Use(view.State);
     }
 
-    private void Wait() => Timers.StartSingleTimer("hand-over", HandOver.Instance, _pace.Stretch(_settings.Hints.Interval));
-
-    private void GoOn(Dropped dropped)
-    {
-        if (dropped.Failure is not null) Wait();
-        else if (dropped.NextAt - Now is { Ticks: > 0 } pause) Timers.StartSingleTimer("hand-over", HandOver.Instance, pause);
-        else OnHandOver();
-    }
-
     // One batch at a time, so that a returning node is not flooded with hints by its peers.
-    private void OnHandOver()
+    protected override void OnStep()
     {
-        if (_engine.Figures.Hints > 0)
+        if (engine.Figures.Hints > 0)
         {
             // Round robin: an owner that refuses its hints must not block the others.
-            var owners = _engine.HintCounts().Select(c => c.Owner).ToArray();
+            var owners = engine.HintCounts().Select(c => c.Owner).ToArray();
             foreach (var owner in owners.Where(o => o.CompareTo(_lastServed) > 0).Concat(owners))
             {
                 if (!TryHandOver(owner)) continue;
@@ -171,7 +138,7 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
                 return;
             }
         }
-        Wait();
+        Rest();
     }
 
     private bool TryHandOver(NodeId owner)
@@ -192,12 +159,14 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
         {
             var replica = NodePaths.Of(Context.System, s.Key, _view.AddressOf(s.Key)!.Value, NodePaths.Replica);
             var items = s.Select(h => new WriteItem(h.hint.Key, h.hint.Record.Versions, null, ModeOf(h.hint.Key), WriteCause.Hint)).ToArray();
-            var outcomes = await LargeSets.WriteAsync(replica, items, _settings.Limits.BatchBytes, _settings.Request.Timeout);
+            var outcomes = await LargeSets.WriteAsync(replica, items, settings.Limits.BatchBytes, settings.Request.Timeout);
             return s.Where((_, i) => outcomes[i] == WriteOutcome.Refused).Select(h => h.place);
         });
-        Task.WhenAll(asks).PipeTo(
-            Self, success: refused => HandedOver.Of(owner, hints, stay, [.. refused.SelectMany(r => r)]),
-            failure: e => new HandedOver(owner, [], [], e.GetBaseException().Message));
+        Await(Task.WhenAll(asks), refused => OnHandedOver(owner, hints, stay, [.. refused.SelectMany(r => r)]), e =>
+        {
+            _handOvers.Failed(owner, e.GetBaseException().Message, Now);
+            Rest();
+        });
         return true;
     }
 
@@ -214,47 +183,35 @@ internal sealed class HintBuffer : UntypedActor, IWithTimers
     }
 
     private IReadOnlyList<StoredRecord> Page(NodeId owner, StorageKey? after) =>
-        RecordSizes.Bounded(_damaged.ScanHints(_engine, owner, after, _settings.Hints.Batch), _settings.Limits.BatchBytes);
+        RecordSizes.Bounded(_damaged.ScanHints(engine, owner, after, settings.Hints.Batch), settings.Limits.BatchBytes);
 
     private NodeId[] Recipients(NodeId owner, bool isGone, StorageKey key)
     {
-        var replicas = Placement.For(_view.State, key, _view.State.ReplicasOf(key, _settings.Bucket));
+        var replicas = Placement.For(_view.State, key, _view.State.ReplicasOf(key, settings.Bucket));
         var isOwner = replicas.Primaries.Contains(owner) || replicas.Incoming.Contains(owner);
         return isGone || !isOwner ? replicas.Primaries.ToArray() : [owner];
     }
 
     // A hint stays if any recipient refused it, or if it was written to meanwhile.
-    private void OnHandedOver(HandedOver handed)
+    private void OnHandedOver(NodeId owner, IReadOnlyList<StoredRecord> hints, HashSet<int> unsent, HashSet<int> refused)
     {
-        if (handed.Failure is { } cause) _handOvers.Failed(handed.Owner, cause, Now);
-        else _handOvers.Succeeded(handed.Owner, Now);
-        ImmutableArray<Mutation> drops = [.. handed.Hints.Where((_, place) => !handed.Staying.Contains(place))
-            .Select(hint => new DropIf(new RecordKey(hint.Key, handed.Owner), hint.Record.Versions))];
+        if (refused.Count > 0) _handOvers.Failed(owner, $"{refused.Count} of {hints.Count - unsent.Count} hints were refused", Now);
+        else _handOvers.Succeeded(owner, Now);
+        ImmutableArray<Mutation> drops = [.. hints.Where((_, place) => !unsent.Contains(place) && !refused.Contains(place))
+            .Select(hint => new DropIf(new RecordKey(hint.Key, owner), hint.Record.Versions))];
         if (drops.Length == 0)
         {
-            Wait();
+            Rest();
             return;
         }
-        _log.Debug("handed over {0} hints for node {1}", drops.Length, handed.Owner);
-        var nextAt = Now + _pace.Charge(drops.Length, handed.Hints.Sum(hint => hint.Record.EncodedBytes), Now);
-        _engine.WriteAsync(drops).PipeTo(Self, success: _ => new Dropped(null, nextAt), failure: e => new Dropped(e.GetBaseException().Message.ReplaceLineEndings(" ")));
+        Log.Debug("handed over {0} hints for node {1}", drops.Length, owner);
+        var nextAt = Now + pace.Charge(drops.Length, hints.Sum(hint => hint.Record.EncodedBytes), Now);
+        Await(engine.WriteAsync(drops), _ =>
+        {
+            Succeeded();
+            Continue(nextAt - Now);
+        });
     }
 
-    private ConflictMode ModeOf(StorageKey key) => _view.State.ModeOf(key, _settings.Bucket);
-
-    private sealed record HandOver
-    {
-        public static readonly HandOver Instance = new();
-    }
-
-    /// <param name="Staying">The places of the hints that not all of their recipients hold.</param>
-    /// <param name="Failure">Why the recipients that were asked did not take all that they were sent; null: they did.</param>
-    private sealed record HandedOver(NodeId Owner, IReadOnlyList<StoredRecord> Hints, HashSet<int> Staying, string? Failure)
-    {
-        /// <param name="unsent">Hints whose recipients cannot be asked now.</param>
-        public static HandedOver Of(NodeId owner, IReadOnlyList<StoredRecord> hints, HashSet<int> unsent, HashSet<int> refused) => new(
-            owner, hints, [.. unsent, .. refused], refused.Count == 0 ? null : $"{refused.Count} of {hints.Count - unsent.Count} hints were refused");
-    }
-
-    private sealed record Dropped(string? Failure, TimeSpan NextAt = default);
+    private ConflictMode ModeOf(StorageKey key) => _view.State.ModeOf(key, settings.Bucket);
 }

@@ -18,21 +18,19 @@ namespace Dynamo.Actors.Transfers;
 /// plan, a late write, a bucket whose N was lowered. A record is dropped only after every owner has confirmed that it holds the same, or has stored it.
 /// Dynamo.Core/Transfers decides each step.
 /// </summary>
-public sealed class HandOffActor : UntypedActor, IWithTimers
+public sealed class HandOffActor : BackgroundJob
 {
     private static readonly TimeSpan PagePause = TimeSpan.FromMilliseconds(20);
     private readonly DynamoSettings _settings;
     private readonly IStorageEngine _engine;
     private readonly BackgroundPace _pace;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly BackgroundFailures _failures = new(Context.GetLogger());
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly HandOff _handOff;
     private readonly OwnerCopies _copies;
-    private readonly List<HandOffEffect> _effects = [];
     private ClusterView _view;
 
     public HandOffActor(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace)
+        : base("the search for records to hand off")
     {
         _settings = settings;
         _engine = engine;
@@ -42,14 +40,10 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
         _handOff = new HandOff(_view, settings.Bucket, settings.Transfers.DropDelay, new Holdings(engine, _damaged, settings.Limits.BatchBytes));
     }
 
-    public ITimerScheduler Timers { get; set; } = null!;
-
-    private TimeSpan Now => Context.System.Scheduler.MonotonicClock;
+    protected override TimeSpan Interval => _settings.Transfers.RetryInterval;
 
     public static Props Props(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace) =>
         Akka.Actor.Props.Create(() => new HandOffActor(settings, engine, pace));
-
-    protected override void PreStart() => StepAfter(_settings.Transfers.RetryInterval);
 
     protected override void OnReceive(object message)
     {
@@ -57,34 +51,25 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
         {
             case TransfersRequest asked:
                 Sender.Tell(Reports.Answer(asked, _handOff.Progress(Now).Select(p => Reports.Of(p, _view.Self, null)), _settings.Limits.BatchBytes));
-                return;
-            case ViewChanged changed: OnView(changed.View); return;
-            case Step: OnStep(); break;
-            case Compared compared: SendDiffering(compared); return;
-            case Proved proved:
-                _failures.Note("the hand-off of records to their owners", proved.Failure);
-                _handOff.Proved(proved.Asked, proved.Missing, _effects);
                 break;
-            case Dropped dropped:
-                _failures.Note("the removal of records that were handed off", dropped.Failure);
-                _handOff.Dropped(_effects);
-                break;
-            default: Unhandled(message); return;
+            case ViewChanged changed: OnView(changed.View); break;
+            default: base.OnReceive(message); break;
         }
-        foreach (var effect in _effects) CarryOut(effect);
-        _effects.Clear();
     }
 
-    private void OnStep()
+    protected override void OnStep() => Decide(effects => _handOff.Stepped(Now, effects));
+
+    private void Decide(Action<List<HandOffEffect>> rule)
     {
+        List<HandOffEffect> effects = [];
         try
         {
-            _handOff.Stepped(Now, _effects);
+            rule(effects);
         }
-        catch (StoreException e)
+        finally
         {
-            _failures.Note("the search for records to hand off", e.Message);
-            _effects.Add(HandOffEffect.Rest.Instance);
+            // Reports decided before a failed read are not decided again.
+            effects.ForEach(CarryOut);
         }
     }
 
@@ -94,36 +79,41 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
         _handOff.ViewChanged(view);
     }
 
-    private void StepAfter(TimeSpan pause) => Timers.StartSingleTimer("step", Step.Instance, pause);
-
     private void CarryOut(HandOffEffect effect)
     {
         switch (effect)
         {
             case HandOffEffect.Prove prove: Prove(prove); break;
-            case HandOffEffect.Drop drop:
-                DropAsync(drop.Records)
-                    .PipeTo(Self, success: () => new Dropped(null), failure: e => new Dropped(e.GetBaseException().Message));
-                break;
+            case HandOffEffect.Drop drop: Await(DropAsync(drop.Records), () => OnDropped(null), OnDropped); break;
             case HandOffEffect.TellHandedOff told:
-                _log.Info("partition {0} is handed off: all owners have its {1} keys, and the copy here is dropped", told.Partition, told.Keys);
+                Log.Info("partition {0} is handed off: all owners have its {1} keys, and the copy here is dropped", told.Partition, told.Keys);
                 break;
             case HandOffEffect.TellAllHandedOff: Context.Parent.Tell(HandedAllOff.Instance); break;
             case HandOffEffect.TellBucketMoved moved: Context.Parent.Tell(new BucketMoved(moved.Bucket, moved.Move)); break;
-            case HandOffEffect.GoOn: StepAfter(_pace.Stretch(PagePause) + _copies.TakePause()); break;
-            case HandOffEffect.Rest: StepAfter(_settings.Transfers.RetryInterval); break;
+            case HandOffEffect.GoOn: Continue(_pace.Stretch(PagePause) + _copies.TakePause()); break;
+            case HandOffEffect.Rest: Rest(); break;
             default: throw new NotSupportedException(effect.ToString());
         }
     }
 
-    private void Prove(HandOffEffect.Prove asked) => _copies.CompareAsync(asked.Parts, _view).PipeTo(
-        Self, success: differing => new Compared(asked, differing), failure: e => NotProved(asked, e));
+    private void Prove(HandOffEffect.Prove asked)
+    {
+        Await(_copies.CompareAsync(asked.Parts, _view), Send, e => End(null, e));
 
-    private void SendDiffering(Compared compared) =>
-        _copies.SendAsync(compared.Differing, _view).PipeTo(
-            Self, success: missing => new Proved(compared.Asked, missing, null), failure: e => NotProved(compared.Asked, e));
+        void Send(OwnersPart[] differing) => Await(_copies.SendAsync(differing, _view), missing => End(missing, null), e => End(null, e));
 
-    private static Proved NotProved(HandOffEffect.Prove asked, Exception e) => new(asked, null, e.GetBaseException().Message);
+        void End(ImmutableArray<StorageKey>[]? missing, Exception? failure)
+        {
+            Failures.Note("the hand-off of records to their owners", failure?.GetBaseException().Message);
+            Decide(effects => _handOff.Proved(asked, missing, effects));
+        }
+    }
+
+    private void OnDropped(Exception? failure)
+    {
+        Failures.Note("the removal of records that were handed off", failure?.GetBaseException().Message);
+        Decide(_handOff.Dropped);
+    }
 
     // Key by key only if the range has other records: those of a bucket with a larger N, or late writes.
     private async Task DropAsync(ImmutableArray<KeySummary> proved)
@@ -131,17 +121,5 @@ public sealed class HandOffActor : UntypedActor, IWithTimers
         var digests = proved.Aggregate(0UL, (all, held) => all ^ held.Digest);
         if (await _engine.DropRangeAsync(proved[0].Key.Token, proved[^1].Key.Token, digests)) return;
         await _engine.WriteAsync([.. proved.Select(held => new DropIfDigest(new RecordKey(held.Key), held.Digest))]);
-    }
-
-    private sealed record Compared(HandOffEffect.Prove Asked, OwnersPart[] Differing);
-
-    /// <param name="Missing">The keys that each owner lacks; null: an owner did not answer.</param>
-    private sealed record Proved(HandOffEffect.Prove Asked, ImmutableArray<StorageKey>[]? Missing, string? Failure);
-
-    private sealed record Dropped(string? Failure);
-
-    private sealed record Step
-    {
-        public static readonly Step Instance = new();
     }
 }
