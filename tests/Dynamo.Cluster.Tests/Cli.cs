@@ -180,7 +180,7 @@ public sealed class Cli : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private Process Start(string[] arguments, string? program = null, bool readsInput = false)
+    public Process Start(string[] arguments, string? program = null, bool readsInput = false)
     {
         var info = new ProcessStartInfo(program ?? Program) { WorkingDirectory = _folder, RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = readsInput, UseShellExecute = false };
         foreach (var argument in arguments) info.ArgumentList.Add(argument);

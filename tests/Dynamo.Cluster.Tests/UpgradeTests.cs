@@ -32,7 +32,12 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
             // Cold nodes on a busy machine are slow. Puts are not resent, so a dropped one still fails.
             Timeout = TimeSpan.FromSeconds(30),
         });
-        var load = new UpgradeLoad(dynamo);
+        using var oldClient = _dynamo.Start(["shell", "--json", "--timeout", "30s"], readsInput: true);
+        // The shell exits when its input is closed.
+        await using var input = oldClient.StandardInput;
+        var load = new UpgradeLoad(dynamo, oldClient);
+        var unheld = await File.ReadAllTextAsync(ConfigOf("n3"));
+        await File.AppendAllTextAsync(ConfigOf("n3"), "\ndynamo.cluster.hold-feature-level = on\n");
         for (var node = 0; node < 5; node++)
         {
             _dynamo.Program = after;
@@ -58,6 +63,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         Assert.Empty(load.Failures);
         Assert.Empty(await load.LostAsync());
         await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit);
+        Assert.Equal("0.5.0", await LevelAsync());
         // Rollback: the release opens the store of a crashed upgraded node.
         _dynamo.Program = before;
         await CrashAndRestartAsync(0);
@@ -67,9 +73,34 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         await VerifyAsync(load);
         Assert.Equal(versions[0].Split(' ')[..2], (await VersionsAsync()).Split(' ')[..2]);
 
+        await File.WriteAllTextAsync(ConfigOf("n3"), unheld);
+        _dynamo.Program = after;
+        for (var node = 0; node < 3; node++) await CrashAndRestartAsync(node);
+        await Waiting.UntilAsync(async () => await LevelAsync() == "0.6.0", Limit);
+        await load.PutByOldClientAsync("after-the-rise");
+        Assert.Empty(load.Failures);
+        var refused = await _dynamo.RunAsync("get", "cart", "--r", "4", "--json", "--timeout", "30s");
+        Assert.Matches("""^{"code":"bad-request",.*"field":"r","limit":"from 1 to 3",""", refused.Errors);
+        _dynamo.Program = before;
+        await VerifyAsync(load);
+        Cli.Kill(_dynamo.Processes()[4]);
+        _dynamo.Program = $"{before}-host";
+        Outcome old = new(0, "", "");
+        // A start fails in another way while the killed node still holds its store.
+        await Waiting.UntilAsync(async () => (old = await _dynamo.RunAsync("--config", ConfigOf("n5"))).Status == 3, Limit);
+        Assert.Contains("feature level 0.6.0, but node n5 supports only 0.5.0", old.Errors, StringComparison.Ordinal);
+
         // What the versions do not understand of each other is in the nodes' logs.
         foreach (var log in Directory.GetFiles(Path.Combine(_dynamo.Folder, ".dynamo"), "*.log"))
             Assert.DoesNotContain(await File.ReadAllLinesAsync(log), line => line.Contains("manifest", StringComparison.Ordinal) || line.StartsWith("[ERROR]", StringComparison.Ordinal));
+    }
+
+    private string ConfigOf(string node) => Path.Combine(_dynamo.Folder, ".dynamo", $"{node}.conf");
+
+    private async Task<string?> LevelAsync()
+    {
+        using var status = JsonDocument.Parse(await DoneAsync("admin", "status", "--json", "--timeout", "30s"));
+        return status.RootElement.GetProperty("featureLevel").GetString();
     }
 
     private async Task CrashAndRestartAsync(int node, bool losesStore = false)
@@ -109,6 +140,8 @@ internal sealed class UpgradeLoad
     // Old nodes must take values with a content type as coordinators, as replicas, and after a rollback.
     private static readonly RequestSettings Text = new() { ContentType = "text/plain" };
     private readonly DynamoClient _dynamo;
+    private readonly Process _oldClient;
+    private readonly Task<string?> _oldError;
     private readonly CancellationTokenSource _over = new();
     private readonly ConcurrentDictionary<string, string> _acknowledged = new();
     private readonly ConcurrentQueue<string> _failures = new();
@@ -116,9 +149,9 @@ internal sealed class UpgradeLoad
     private int _calls;
     private long _slowest;
 
-    public UpgradeLoad(DynamoClient dynamo)
+    public UpgradeLoad(DynamoClient dynamo, Process oldClient)
     {
-        _dynamo = dynamo;
+        (_dynamo, _oldClient, _oldError) = (dynamo, oldClient, oldClient.StandardError.ReadLineAsync());
         _running = Task.WhenAll(Enumerable.Range(0, Writers).Select(WriteAsync));
     }
 
@@ -148,12 +181,23 @@ internal sealed class UpgradeLoad
         return lost;
     }
 
+    public Task PutByOldClientAsync(string value) => CallAsync($"old:{value}", value, async key =>
+    {
+        if (!_oldError.IsCompleted)
+        {
+            await _oldClient.StandardInput.WriteLineAsync($"put {key} {value}");
+            await Task.WhenAny(_oldClient.StandardOutput.ReadLineAsync(), _oldError);
+        }
+        if (_oldError.IsCompleted) Assert.Fail($"the old client failed: {await _oldError}");
+    });
+
     private async Task WriteAsync(int writer)
     {
         var context = DynamoContext.None;
         for (var i = 0; !_over.IsCancellationRequested; i++)
         {
             var value = $"{i}";
+            if (writer == 0) await PutByOldClientAsync(value);
             await CallAsync($"new:{writer}:{i}", value, async key => await _dynamo.PutAsync(key, Encoding.UTF8.GetBytes(value), DynamoContext.None, Text));
             await CallAsync($"again:{writer}", value, async key => context = (await _dynamo.PutAsync(key, Encoding.UTF8.GetBytes(value), context)).Context);
             await CallAsync($"count:{writer}", $"{i + 1}", async key => await _dynamo.ApplyAsync(key, DynamoUpdate.Increment()));
