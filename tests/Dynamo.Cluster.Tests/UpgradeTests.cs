@@ -84,7 +84,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         _dynamo.Program = before;
         await VerifyAsync(load);
         Cli.Kill(_dynamo.Processes()[4]);
-        _dynamo.Program = $"{before}-host";
+        _dynamo.Program = Path.Combine(OldProgramsFactAttribute.Folder!, "host", "dynamo-host");
         Outcome old = new(0, "", "");
         // A start fails in another way while the killed node still holds its store.
         await Waiting.UntilAsync(async () => (old = await _dynamo.RunAsync("--config", ConfigOf("n5"))).Status == 3, Limit);
