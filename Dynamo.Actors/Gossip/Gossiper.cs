@@ -153,9 +153,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private void OnGossip(IGossip gossip)
     {
         if (!_admission.LetIn(gossip, Sender)) return;
-        // A delta proves that the peer has admitted this node, whichever of the two began the round.
-        if (gossip is GossipAck or GossipMarks or GossipDelta)
-            _life.On(new LifeEvent.Admitted(EndsRound: gossip is GossipAck or GossipDelta { Marks: null }));
+        _life.Hear(gossip);
         if (gossip.From.Node != _self.Id) Change(_levels.Heard(gossip.From, _view.State));
         _detection.Hear(gossip, Sender);
         switch (gossip)

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Gossip;
 
@@ -38,6 +39,13 @@ internal sealed class OwnLifecycle
         if (State.Phase == Phase.Ended) return;
         State = State.Next(e, _node.NowMs);
         if (State.Phase == Phase.Ended) _context.Parent.Tell(new Expelled(reason));
+    }
+
+    public void Hear(IGossip gossip)
+    {
+        if (gossip is GossipAck) On(new LifeEvent.Ack());
+        else if (gossip is GossipMarks) On(new LifeEvent.Marks(gossip.From.Node));
+        else if (gossip is GossipDelta delta) On(new LifeEvent.Delta(gossip.From.Node, IsLast: delta.Marks is null));
     }
 
     public void DetectPause(ILoggingAdapter log)

@@ -42,8 +42,14 @@ internal abstract record LifeEvent
     /// <param name="WereReachable">False: all members were down before the pause, and are worth no long wait.</param>
     public sealed record Paused(ImmutableArray<Member> ToAsk, bool WereReachable) : LifeEvent;
 
-    /// <param name="EndsRound">The peer serves, and this node now has its ring and bucket options.</param>
-    public sealed record Admitted(bool EndsRound) : LifeEvent;
+    /// <summary>A serving peer has the same state as this node.</summary>
+    public sealed record Ack : LifeEvent;
+
+    /// <summary>A serving peer has another state. Its last delta will bring the current ring and bucket options.</summary>
+    public sealed record Marks(NodeId Peer) : LifeEvent;
+
+    /// <summary>Also sent outside rounds, by the failure detector of a peer that may not serve.</summary>
+    public sealed record Delta(NodeId Peer, bool IsLast) : LifeEvent;
 
     /// <summary>A member has opened a round, and may be starting too.</summary>
     public sealed record AskedBy(NodeId Member) : LifeEvent;
@@ -78,6 +84,7 @@ internal sealed record Lifecycle(Phase Phase, ImmutableArray<Member> Asked, long
     private int Turns { get; init; }
     private int Rounds { get; init; }
     private ImmutableHashSet<int> RefusedRounds { get; init; } = [];
+    private ImmutableHashSet<NodeId> OpenRounds { get; init; } = [];
     private bool WasAdmitted { get; init; }
     private bool IsAsking => Phase is Phase.Starting or Phase.InDoubt or Phase.Refused;
 
@@ -95,8 +102,10 @@ internal sealed record Lifecycle(Phase Phase, ImmutableArray<Member> Asked, long
         (Phase.Flushing, LifeEvent.Tick) => (this with { Phase = Phase.InDoubt }).Tick(nowMs),
         (Phase.Waking or Phase.Flushing, _) => this,
 
-        (_, LifeEvent.Admitted admitted) =>
-            this with { Phase = admitted.EndsRound ? Phase.Serving : Phase, WasAdmitted = true, RefusedRounds = [] },
+        (_, LifeEvent.Ack) => Admitted(Phase.Serving),
+        (_, LifeEvent.Marks marks) => Admitted(Phase) with { OpenRounds = OpenRounds.Add(marks.Peer) },
+        (_, LifeEvent.Delta { IsLast: true } delta) when OpenRounds.Contains(delta.Peer) => Admitted(Phase.Serving),
+        (Phase.Serving, LifeEvent.Delta) => Admitted(Phase),
         (Phase.Serving, LifeEvent.Refused refused) => Ask(Phase.Refused, refused.ToAsk).Refuse(nowMs),
         (Phase.Serving, _) => this,
 
@@ -106,8 +115,10 @@ internal sealed record Lifecycle(Phase Phase, ImmutableArray<Member> Asked, long
         _ => this,
     };
 
+    private Lifecycle Admitted(Phase phase) => this with { Phase = phase, WasAdmitted = true, RefusedRounds = [] };
+
     private Lifecycle Ask(Phase phase, ImmutableArray<Member> members) =>
-        this with { Phase = members.IsEmpty ? Phase.Serving : phase, Asked = members, Askers = [], DeadlineMs = null, Turns = 0 };
+        this with { Phase = members.IsEmpty ? Phase.Serving : phase, Asked = members, Askers = [], OpenRounds = [], DeadlineMs = null, Turns = 0 };
 
     private Lifecycle Tick(long nowMs) =>
         nowMs >= DeadlineMs || (Phase != Phase.Refused && Asked.All(member => Askers.Contains(member.Id)))
