@@ -33,7 +33,7 @@ internal static class StatusWarnings
     }
 
     public static string? OfFounders(ClusterState? state) =>
-        state?.Ring.To.Nodes.Where(state.IsUnmetOwner).Order().ToArray() is [var first, .. var others]
+        state?.UnmetOwners.Order().ToArray() is [var first, .. var others]
             ? $"founder {first}{(others.Length > 0 ? $" (and {others.Length} more)" : "")} owns partitions but was "
                 + "never seen: start it, check dynamo.cluster.seeds, or force-remove it"
             : null;

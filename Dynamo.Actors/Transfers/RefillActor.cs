@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.AntiEntropy;
+using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Membership;
@@ -16,47 +17,30 @@ internal sealed record PartitionLost(int Partition, int UpToN);
 
 /// <summary>Closes the store's gaps, one partition at a time, as <see cref="Refills"/> decides.</summary>
 internal sealed class RefillActor(DynamoSettings settings, IStorageEngine engine, IActorRef antiEntropy)
-    : UntypedActor, IWithTimers
+    : BackgroundJob("a refill")
 {
-    private readonly ILoggingAdapter _log = Context.GetLogger();
     private ClusterView _view = new(settings.Node.Id, ClusterState.Empty, []);
-    private bool _isRunning;
+    private int _last = -1;
 
-    public ITimerScheduler Timers { get; set; } = null!;
+    protected override TimeSpan Interval => settings.Transfers.RetryInterval;
 
     public static Props Props(DynamoSettings settings, IStorageEngine engine, IActorRef antiEntropy) =>
         Akka.Actor.Props.Create(() => new RefillActor(settings, engine, antiEntropy));
 
     protected override void OnReceive(object message)
     {
-        switch (message)
-        {
-            // A view arrives with each round of gossip, so a gap that opens later is noticed too.
-            case ViewChanged changed:
-                _view = changed.View;
-                if (!_isRunning) OnStep(from: 0);
-                break;
-            case Step step: OnStep(step.From); break;
-            default: Unhandled(message); break;
-        }
+        if (message is ViewChanged changed) _view = changed.View;
+        else base.OnReceive(message);
     }
 
-    private void OnStep(int from)
+    protected override void OnStep()
     {
-        _isRunning = !engine.Gaps.IsEmpty;
-        if (!_isRunning) return;
         var refills = new Refills(_view, settings.Bucket, engine.Gaps);
-        var partition = refills.Incomplete.FirstOrDefault(p => p >= from && refills.PeersOf(p).All(_view.IsHealthy), -1);
-        if (partition >= 0)
-        {
-            // Anti-entropy logs a failure, and the next pass tries again.
-            var next = new Step(partition + 1);
-            RefillAsync(refills, _view, partition, Context.System, Context.Parent)
-                .PipeTo(Self, success: () => next, failure: _ => next);
-            return;
-        }
-        if (refills.MayCloseAll) _ = engine.CloseGapAsync(KeyRange.All.First, KeyRange.All.Last, refills.Gaps.Generation);
-        Timers.StartSingleTimer(nameof(Step), new Step(0), settings.Transfers.RetryInterval);
+        _last = refills.Incomplete.FirstOrDefault(p => p > _last && refills.PeersOf(p).All(_view.IsHealthy), -1);
+        // Anti-entropy and the store log their failures, and the next pass tries again.
+        if (_last >= 0) Await(RefillAsync(refills, _view, _last, Context.System, Context.Parent), OnStep, _ => OnStep());
+        else if (!refills.MayCloseAll) Rest();
+        else Await(engine.CloseGapAsync(KeyRange.All.First, KeyRange.All.Last, refills.Gaps.Generation), Rest, _ => Rest());
     }
 
     private async Task RefillAsync(Refills refills, ClusterView view, int partition, ActorSystem system, IActorRef node)
@@ -73,9 +57,7 @@ internal sealed class RefillActor(DynamoSettings settings, IStorageEngine engine
         }
         if (!await engine.CloseGapAsync(first, last, refills.Gaps.Generation)) return;
         if (refills.LostUpToN(partition, complete) is not (> 0 and var n)) return;
-        _log.Warning("partition {0}: no complete replica was left, so buckets with N <= {1} may lack writes", partition, n);
+        Log.Warning("partition {0}: no complete replica was left, so buckets with N <= {1} may lack writes", partition, n);
         node.Tell(new PartitionLost(partition, n), ActorRefs.NoSender);
     }
-
-    private sealed record Step(int From);
 }

@@ -19,8 +19,8 @@ internal sealed class BucketDrop(
     /// <returns>The members whose hints could not be read.</returns>
     public async Task<IReadOnlyList<NodeId>> RunAsync(NodeAddress contact)
     {
-        var cluster = await nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
-        var unreached = new List<NodeId>();
+        var cluster = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var unreached = cluster.State.UnmetOwners.ToList();
         // Hints come first: a hint that is delivered meanwhile is on its owner before the listing starts.
         foreach (var member in cluster.State.Holders)
             if (cluster.Unreachable.Contains(member.Id) || !await TryDeleteHintsAsync(member).ConfigureAwait(false))

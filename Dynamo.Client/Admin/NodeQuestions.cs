@@ -30,6 +30,18 @@ internal sealed class NodeQuestions(ActorSystem system)
     public Task<ClusterDirectory> DirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
         AskGossiperAsync<ClusterDirectory>(node, new DirectoryRequest(0), timeout, cancellation);
 
+    /// <summary>The directory, once the node has a ring. A node that has just started empty knows only itself.</summary>
+    public async Task<ClusterDirectory> RingDirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
+    {
+        for (var (left, pause) = (timeout, TimeSpan.FromMilliseconds(100)); ; left -= pause)
+        {
+            var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
+            if (!directory.State.Ring.To.IsNone) return directory;
+            if (left <= TimeSpan.Zero) throw new DynamoUnavailableException($"node {directory.Node} has no ring yet");
+            await Pause(pause, cancellation).ConfigureAwait(false);
+        }
+    }
+
     public Task<Wire.NodeStatus> StatusAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
         AskRootAsync<Wire.NodeStatus>(node, StatusRequest.Instance, timeout, cancellation);
 

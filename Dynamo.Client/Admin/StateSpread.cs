@@ -27,13 +27,13 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
     {
         for (var pause = FirstPause; ; limit -= pause, pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
-            var here = await nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
-            _silent.UnionWith(here.Unreachable);
+            var here = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+            _silent.UnionWith(here.Unreachable.Concat(here.State.UnmetOwners));
             Member[] asked = [.. here.State.Present.Where(member => member.Id != here.Node && !_silent.Contains(member.Id))];
             var states = await Task.WhenAll(asked.Select(StateOfAsync)).ConfigureAwait(false);
             _silent.UnionWith(asked.Where((_, i) => states[i] is null).Select(member => member.Id));
             Member[] differing = [.. asked.Where((_, i) => states[i] is { } state && !agree(state, here.State))];
-            Unreached = [.. here.State.Present.Where(m => _silent.Contains(m.Id) || differing.Contains(m)).Select(m => m.Id)];
+            Unreached = [.. _silent.Where(node => !here.State.IsGone(node)).Union(differing.Select(m => m.Id)).Order()];
             if (differing.Length == 0 || limit <= TimeSpan.Zero) return here;
             foreach (var member in differing) nodes.Introduce(contact, member.Address);
             await nodes.Pause(pause, cancellation).ConfigureAwait(false);

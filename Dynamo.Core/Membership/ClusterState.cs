@@ -58,6 +58,9 @@ public sealed record ClusterState(
     /// <summary>The node has a place in the ring and is otherwise unknown: a founder that has not come yet.</summary>
     public bool IsUnmetOwner(NodeId node) => !Members.ContainsKey(node) && Ring.Standings.GetValueOrDefault(node) == MemberStatus.Up;
 
+    /// <inheritdoc cref="IsUnmetOwner"/>
+    public IEnumerable<NodeId> UnmetOwners => Ring.To.Nodes.Where(IsUnmetOwner);
+
     /// <summary>The changes that the next commit carries out.</summary>
     public IEnumerable<KeyValuePair<NodeId, StagedChange>> Staged => Changes.Where(c => c.Value.BaseEpoch == Ring.Epoch && c.Value.Kind != ChangeKind.None);
 

@@ -29,7 +29,7 @@ internal sealed class Refills(ClusterView view, BucketOptions defaults, StoreGap
 
     /// <summary>False for a founder that has made a ring on its own, perhaps unaware of the cluster that it was in.</summary>
     public static bool KnowsMajority(ClusterState state) =>
-        2 * state.Ring.To.Nodes.Count(state.IsUnmetOwner) < state.Ring.To.Nodes.Count();
+        2 * state.UnmetOwners.Count() < state.Ring.To.Nodes.Count();
 
     /// <summary>The other owners. A founder that never started holds nothing.</summary>
     public NodeId[] PeersOf(int partition) =>
