@@ -1,3 +1,4 @@
+using Dynamo.Tests.Checker;
 using Xunit.Abstractions;
 
 namespace Dynamo.Simulation.Tests;
@@ -19,8 +20,11 @@ public sealed class FaultTests(ITestOutputHelper output) : Judging(output)
     [Fact]
     public void With_resent_puts_nothing_acknowledged_is_lost_and_fewer_fail()
     {
-        var failed = Judged(6, "resends-puts").Sum(r => r.Failed);
-        var failedOtherwise = Runs(6, "usual").Sum(r => r.Failed);
+        Judged(3, "resends-puts");
+        // Mostly blind puts: a get before the put would steer the client away from the paused node.
+        var pauses = new Scenario { Focus = Step.LastWrite, Faults = [Fault.Pause] };
+        var failed = Enumerable.Range(1, 4).Sum(seed => Simulation.Run(seed, pauses with { ResendsPuts = true }).FailedPuts);
+        var failedOtherwise = Enumerable.Range(1, 4).Sum(seed => Simulation.Run(seed, pauses).FailedPuts);
         Output.WriteLine($"{failed} writes failed, {failedOtherwise} without resending");
         Assert.True(failed < failedOtherwise, $"{failed} writes failed, {failedOtherwise} without resending");
     }

@@ -12,6 +12,9 @@ public sealed record SimulationRun(int Seed, IReadOnlyList<string> Faults)
 
     public int Failed { get; init; }
 
+    /// <summary>Failed plain puts with a sloppy quorum, which another coordinator could have served.</summary>
+    public int FailedPuts { get; init; }
+
     public int Gets { get; init; }
 
     public int RingChanges { get; init; }
@@ -126,6 +129,7 @@ public static class Simulation
         {
             Acked = history.Operations.Count(o => o.IsWrite && o.IsOk),
             Failed = history.Operations.Count(o => o.IsWrite && o.Ending is Ending.Unknown or Ending.NoEffect),
+            FailedPuts = history.Operations.Count(o => o is { Verb: Verb.Put, Quorum.PW: 0, IsOk: false }),
             Gets = history.Operations.Count(o => o is { Verb: Verb.Get, IsOk: true, IsFinal: false }),
             Covered = Coverage.Of(history),
             RingChanges = operators.Sum(o => o.Commits),
