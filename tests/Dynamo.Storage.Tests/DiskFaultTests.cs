@@ -76,7 +76,9 @@ public abstract class DiskFaultTests(string engineName) : IDisposable
         await on.Store.WriteAsync([Put(0, 1000)]);
         disk.Fill();
         await Assert.ThrowsAsync<StoreException>(() => on.Store.WriteAsync([Put(1, 500_000)]));
-        await File.WriteAllBytesAsync(_folder.At("last-commit"), [.. BitConverter.GetBytes(9L), .. BitConverter.GetBytes(~9L)]);
+        // In place: truncating would free a block of the full disk, which the engine's log may take first.
+        using (var lastCommit = File.Open(_folder.At("last-commit"), FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+            lastCommit.Write([.. BitConverter.GetBytes(9L), .. BitConverter.GetBytes(~9L)]);
         disk.Free();
         on.CheckHealth();
         Assert.Contains("has lost its last 8 transactions", on.Store.Failure);
