@@ -133,7 +133,10 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         _stateHash = changed.StateHash;
         _context.Clock.Use(changed);
         if (!changed.View.Ring.IsNone && _context.Node.WasIncomplete) _context.Admission.ServesSince ??= _context.Now;
+        var isSamePlan = changed.View.State.Ring.IsSamePlan(_context.View.State.Ring);
         Use(changed.View);
+        if (isSamePlan) return;
+        foreach (var put in _context.Quorums.All.OfType<QuorumPut>().ToArray()) put.PlanChanged();
     }
 
     private void OnDrain(DrainRequest drain)

@@ -28,13 +28,14 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
         var placed = Placement.For(view.State, request.Bucket, partition, quorum.N);
         Replica[] replicas =
         [
-            .. from node in placed.Holders.ToArray()
+            .. from node in placed.Holders.ToArray().Concat(placed.Incoming)
                let actor = context.Replicas.ActorOf(node, NodePaths.Replica)
-               where actor is not null && (placed.Move is null || view.IsHealthy(node))
+               where actor is not null && (!placed.IsChanging || view.IsHealthy(node))
                orderby !view.IsHealthy(node), node != view.Self
                select new Replica(node, actor),
         ];
         QuorumGroup[] groups = [new([.. placed.Holders], quorum.R), .. placed.FormerGroups(view, isStrict: false)];
+        if (placed.NextPrimaries is { IsEmpty: false } next) groups = [.. groups, new(next, Math.Min(quorum.R, next.Length))];
         return new Listing(request, bucket.Conflicts, context.Settings.Request.ReplicaTimeout, context.Clock.NowMs)
             .PageAsync(replicas, groups, view.Ring, partition);
     }
@@ -53,7 +54,7 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
         }
         if (QuorumGroup.Shortfall(groups, [.. _listed.Select(listed => listed.Replica.Node)], min: 1) is var (needed, had))
         {
-            var reason = (groups.Length > 1 ? "N is changing, and " : "")
+            var reason = (groups.Length > 1 ? "the ring or N is changing, and " : "")
                 + $"{had} of the {needed} replicas needed listed partition {partition}{_refusal}";
             return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, needed, had);
         }

@@ -84,6 +84,12 @@ internal sealed class QuorumPut : QuorumRequest
         return null;
     }
 
+    public void PlanChanged()
+    {
+        Coordination.PlanChanged(Context.View, Effects);
+        RunEffects();
+    }
+
     private static Write WriteOf(RequestContext context, PutRequest put, BucketOptions bucket)
     {
         var ttlMs = put.IsDelete ? 0 : put.Terms?.TtlMs ?? bucket.TtlMs;
@@ -108,7 +114,6 @@ internal sealed class QuorumPut : QuorumRequest
             case Effect.Mint: Mint(again: null); break;
             case Effect.Store store: Replicate(store.Place); break;
             case Effect.Restamp restamp: Mint(restamp.Again); break;
-            case Effect.ForwardToIncoming forward: CopyToFutureOwner(forward.Node); break;
             case Effect.KeepHint keep: Context.Replicas.TryWrite(Context.View.Self, Item(keep.Node)); break;
             case Effect.PassOn pass:
                 Context.Admission.RecentWrites.PassedOn(_put.WriteId, _put.Id);
@@ -135,7 +140,7 @@ internal sealed class QuorumPut : QuorumRequest
         void OnAssigned(Applied applied)
         {
             if (!Resume(span: null, isFailed: false)) return;
-            Coordination.Named(applied, item.MaySpreadEarly, Bucket, Context.View, Effects);
+            Coordination.Named(applied, item.MaySpreadEarly, Bucket, Effects);
             RunEffects();
         }
 
@@ -143,7 +148,7 @@ internal sealed class QuorumPut : QuorumRequest
         {
             if (!Resume(span, applied is null)) return;
             var mayHaveCommitted = failure?.GetBaseException() is StoreException { MayHaveCommitted: true };
-            if (applied is not null) Coordination.Minted(applied, isSynced, Bucket, Context.View, Effects);
+            if (applied is not null) Coordination.Minted(applied, isSynced, Bucket, Effects);
             else Coordination.NotMinted(failure!.Message, failure is AskTimeoutException, Effects, mayHaveCommitted);
             RunEffects();
         }
@@ -162,17 +167,6 @@ internal sealed class QuorumPut : QuorumRequest
             else Coordination.StoredAt(place, outcome == WriteOutcome.Synced, Effects, kept?.StampMs, kept is { IsCovered: true });
             RunEffects();
         }
-    }
-
-    // The copy counts in no quorum, and its response may arrive after the put is over.
-    private void CopyToFutureOwner(NodeId node)
-    {
-        var isQueued = Context.Replicas.TryWrite(node, Item(hintFor: null), (outcome, _, _) =>
-        {
-            Coordination.IncomingAnswered(node, isTaken: outcome != WriteOutcome.Refused, Effects);
-            RunEffects();
-        });
-        if (!isQueued) Coordination.IncomingAnswered(node, isTaken: false, Effects);
     }
 
     protected override void Decided(Outcome outcome)

@@ -17,6 +17,9 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     internal int[] Sizes => field ??=
         [.. view.State.ReplicaCounts(fallback).Union(view.State.OpenMoves.SelectMany(move => move.Value.FormerNs)).Order()];
 
+    /// <summary>The partitions that a plan gives this node, and that it does not serve yet.</summary>
+    internal IEnumerable<int> IncomingPartitions => Enumerable.Range(0, view.Ring.PartitionCount).Where(IsIncoming);
+
     /// <param name="state">Has a ring.</param>
     /// <param name="n">The N of the key's bucket.</param>
     public static ReplicaSet For(ClusterState state, StorageKey key, int n) =>
@@ -63,6 +66,25 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
            where replicas.WillHold(view.Self) && !replicas.Primaries.Contains(view.Self)
            select replicas.Primaries.ToArray().Where(node => !view.State.IsGone(node)).ToArray(),
     ];
+
+    /// <summary>
+    /// A departing primary that is down while W of a bucket's primaries are. A write may be on those alone, and the new
+    /// primaries would have fewer than W copies without it.
+    /// </summary>
+    internal NodeId? AwaitedSourceOf(int partition) => (
+        from quorum in view.State.Buckets.Values.Select(bucket => bucket.Options.Quorum).Append(fallback.Quorum)
+        let replicas = For(view.State, partition, quorum.N)
+        where replicas.Incoming.Contains(view.Self)
+        let down = replicas.Primaries.ToArray().Where(node => !view.IsHealthy(node) && !view.State.IsGone(node))
+        where down.Count() >= quorum.W
+        from node in down.Except(replicas.NextPrimaries)
+        select (NodeId?)node).FirstOrDefault();
+
+    /// <summary>The nodes that can send the partition. An unknown node counts: the ring may arrive before the members.</summary>
+    internal NodeId[] SendersOf(int partition) => [.. view.Ring.Owners[partition].Where(node => !view.State.IsGone(node))];
+
+    /// <summary>This node's index among the receivers of the partition.</summary>
+    internal int ReceiverIndex(int partition) => view.State.Ring.Incoming(partition).IndexOf(view.Self);
 
     /// <summary>This node owns some bucket's keys in the partition, or is about to.</summary>
     public bool IsMine(int partition) => IsOwner(view.Self, partition) || IsIncoming(partition);

@@ -28,9 +28,16 @@ public readonly struct ReplicaSet
     /// <summary>The primaries, then the nodes that were primaries under a former N.</summary>
     internal ReadOnlySpan<NodeId> Holders => _ring.Serving.Primaries(Partition, MaxN);
 
-    /// <summary>The nodes that receive the keys under a plan. They get writes, and count in no quorum.</summary>
-    internal ImmutableArray<NodeId> Incoming =>
-        _ring.Incoming(Partition) is { IsEmpty: false } all ? [.. all.Where(WillHold)] : [];
+    /// <summary>The nodes that receive the keys under a plan.</summary>
+    internal NodeId[] Incoming => IsMoving ? [.. _ring.To.Primaries(Partition, MaxN).ToArray().Except(Holders.ToArray())] : [];
+
+    /// <summary>The ring or N changes, so requests need a joint quorum.</summary>
+    internal bool IsChanging => Move is not null || IsMoving;
+
+    /// <summary>The primaries after the partition's move, which other nodes may use already. Empty without a move.</summary>
+    internal ImmutableArray<NodeId> NextPrimaries => IsMoving ? [.. _ring.To.Primaries(Partition, N)] : [];
+
+    private bool IsMoving => !_ring.Incoming(Partition).IsEmpty;
 
     private int MaxN => Math.Max(N, Move?.MaxN ?? 0);
 
@@ -45,15 +52,17 @@ public readonly struct ReplicaSet
     internal NodeId? NextFallback(ImmutableArray<Participant> taking, ClusterView view) =>
         PreferenceList.NextFallback(view.Ring, Partition, N, taking, view.IsHealthy);
 
-    /// <summary>The groups that a read needs besides R primaries: a majority under each former N.</summary>
+    /// <summary>The groups that a read needs besides R primaries: a majority under each former N, in each table.</summary>
     /// <param name="isStrict">False: if a majority is down, the nodes that are up suffice.</param>
     internal QuorumGroup[] FormerGroups(ClusterView view, bool isStrict)
     {
-        var (ring, partition) = (_ring.Serving, Partition);
+        var partition = Partition;
+        HashRing[] tables = IsMoving ? [_ring.Serving, _ring.To] : [_ring.Serving];
         return
         [
             .. from n in Move?.FormerNs ?? []
-               let nodes = ring.Primaries(partition, n).ToImmutableArray()
+               from table in tables
+               let nodes = table.Primaries(partition, n).ToImmutableArray()
                let available = nodes.Count(node => isStrict || view.IsHealthy(node))
                select new QuorumGroup(nodes, Math.Min((nodes.Length / 2) + 1, available)),
         ];

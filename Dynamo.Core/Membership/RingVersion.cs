@@ -105,7 +105,7 @@ public sealed class RingVersion : IEquatable<RingVersion>
         return true;
     }
 
-    /// <summary>The nodes that will own the partition but do not serve it yet: writes go to them too, and count in no quorum.</summary>
+    /// <summary>The nodes that will own the partition but do not serve it yet.</summary>
     public ImmutableArray<NodeId> Incoming(int partition) =>
         IsSettled || Serving.Owners[partition] == To.Owners[partition] ? [] : NewOwners(partition);
 

@@ -23,7 +23,12 @@ public struct RequestQuorum
     private ulong _acked;
     private ulong _synced;
     private ulong _observers;
+    private ulong _observed;
     private ulong _awaited;
+    private ulong _excused;
+
+    // The other groups of a joint quorum; null unless the partition moves.
+    private Group[]? _groups;
 
     public RequestQuorum(ImmutableArray<Participant> participants, Needed needed)
     {
@@ -49,8 +54,8 @@ public struct RequestQuorum
 
     public readonly bool IsComplete => _pending == 0;
 
-    public readonly Verdict Verdict => Suffice(_acked, _synced) && (_pending & _awaited) == 0 ? Verdict.Met
-        : IsReachable ? Verdict.Pending : Verdict.Unreachable;
+    public readonly Verdict Verdict => !IsReachable ? Verdict.Unreachable
+        : Suffice(_acked, _synced) && (_pending & _awaited) == 0 ? VerdictOfGroups() : Verdict.Pending;
 
     /// <summary>Those that have acknowledged so far.</summary>
     public readonly Acks Acks => new(Participants, _acked, _synced);
@@ -59,16 +64,17 @@ public struct RequestQuorum
 
     public readonly bool HasAnswered(int place) => (_pending & Bit(place)) == 0;
 
-    public readonly bool HasAcked(int place) => (_acked & Bit(place)) != 0;
+    public readonly bool HasAcked(int place) => ((_acked | _observed) & Bit(place)) != 0;
 
     /// <summary>Whether the verdict may depend on this participant. As long as none fails, the first ones that suffice decide it.</summary>
     public readonly bool DependsOn(int place) =>
-        place < _sufficient || _awaited != 0 || AckCount + PendingCount < Participants.Length;
+        place < _sufficient || _awaited != 0 || _groups is not null || AckCount + PendingCount < Participants.Length;
 
     public void Ack(int place, bool isSynced = false)
     {
         if (HasAnswered(place)) return;
         _pending &= ~Bit(place);
+        _observed |= _observers & Bit(place);
         if (IsObserver(place)) return;
         _acked |= Bit(place);
         if (isSynced) _synced |= Bit(place);
@@ -76,7 +82,8 @@ public struct RequestQuorum
 
     /// <summary>Takes back a participant's acknowledgement, because it is asked again.</summary>
     internal void Reopen(int place) =>
-        (_pending, _acked, _synced) = (_pending | Bit(place), _acked & ~Bit(place), _synced & ~Bit(place));
+        (_pending, _acked, _synced, _observed) =
+            (_pending | Bit(place), _acked & ~Bit(place), _synced & ~Bit(place), _observed & ~Bit(place));
 
     public void Fail(int place) => _pending &= ~Bit(place);
 
@@ -89,7 +96,18 @@ public struct RequestQuorum
         return place;
     }
 
-    /// <summary>Adds a participant that counts in no quorum.</summary>
+    /// <summary>
+    /// Demands the quorum of these nodes too. PR or PW of them are required. The rest of R or W is only waited for, so a
+    /// sloppy request never fails for the group.
+    /// </summary>
+    internal void AddGroup(ImmutableArray<NodeId> nodes)
+    {
+        var places = Participants.Index().Where(p => p.Item.IsPrimary && nodes.Contains(p.Item.Node))
+            .Aggregate(0UL, (bits, p) => bits | Bit(p.Index));
+        _groups = [.. _groups ?? [], new Group(places, Math.Min(Needed.Primaries, nodes.Length))];
+    }
+
+    /// <summary>Adds a participant that counts only in the groups that name it.</summary>
     internal void AddObserver(NodeId node)
     {
         _observers |= Bit(Add(new Participant(node, null)));
@@ -100,7 +118,7 @@ public struct RequestQuorum
 
     /// <summary>Sets whether the verdict waits for a participant even if the others suffice.</summary>
     internal void SetAwaited(int place, bool isAwaited) =>
-        _awaited = isAwaited ? _awaited | Bit(place) : _awaited & ~Bit(place);
+        (_awaited, _excused) = isAwaited ? (_awaited | Bit(place), _excused) : (_awaited & ~Bit(place), _excused | Bit(place));
 
     /// <summary>The answers that are needed and those that came, in words.</summary>
     public readonly string Shortfall()
@@ -108,10 +126,25 @@ public struct RequestQuorum
         var parts = new List<string>(3) { $"{AckCount} of the {Needed.Answers} needed answered" };
         if (Needed.Primaries > 0) parts.Add($"{PrimaryCount} of {Needed.Primaries} primaries");
         if (Needed.Synced > 0) parts.Add($"{BitOperations.PopCount(_synced)} of {Needed.Synced} synced");
+        foreach (var group in _groups ?? [])
+            if (AcksOf(group) < group.Required) parts.Add($"{AcksOf(group)} of {group.Required} primaries of the new ring");
         return string.Join(", ", parts);
     }
 
     private static ulong Bit(int place) => 1UL << place;
+
+    private readonly int AcksOf(Group group) => BitOperations.PopCount((_acked | _observed) & group.Places);
+
+    private readonly Verdict VerdictOfGroups()
+    {
+        foreach (var group in _groups.AsSpan())
+        {
+            var (acks, pending) = (AcksOf(group), _pending & group.Places);
+            if (acks + BitOperations.PopCount(pending) < group.Required) return Verdict.Unreachable;
+            if (acks < group.Required || (acks < Needed.Answers && (pending & ~_excused) != 0)) return Verdict.Pending;
+        }
+        return Verdict.Met;
+    }
 
     private void Await(int place)
     {
@@ -121,4 +154,6 @@ public struct RequestQuorum
 
     private readonly bool Suffice(ulong acked, ulong synced) =>
         BitOperations.PopCount(acked) >= Needed.Answers && BitOperations.PopCount(acked & _primaries) >= Needed.Primaries && BitOperations.PopCount(synced) >= Needed.Synced;
+
+    private readonly record struct Group(ulong Places, int Required);
 }

@@ -100,6 +100,20 @@ public abstract class Coordination
             Quorum.SetAwaited(place, Participants[place].IsPrimary && view.IsHealthy(Participants[place].Node));
     }
 
+    /// <summary>While the partition moves, adds its incoming owners as observers, and the quorum of the new ring.</summary>
+    private protected void JoinNextRing(ReplicaSet replicas, ClusterView view)
+    {
+        if (replicas.NextPrimaries is not { IsEmpty: false } next) return;
+        foreach (var node in replicas.Incoming)
+        {
+            if (Participants.Length < RequestQuorum.MaxParticipants && !Participants.Contains(new Participant(node, null)))
+                Quorum.AddObserver(node);
+        }
+        for (var place = 0; place < Participants.Length; place++)
+            if (!view.IsHealthy(Participants[place].Node)) Quorum.SetAwaited(place, false);
+        Quorum.AddGroup(next);
+    }
+
     private protected bool IsInTime(TimeSpan now) => now < _deadline;
 
     /// <summary>Further answers of the participant no longer count.</summary>

@@ -31,9 +31,6 @@ public abstract record Effect
     /// <summary>Let the node's own store stamp the write again, later than a write that a replica keeps in its place.</summary>
     public sealed record Restamp(StampAgain Again) : Effect;
 
-    /// <summary>Send <see cref="PutCoordination.Stored"/> to a node that will own the partition; it counts in no quorum.</summary>
-    public sealed record ForwardToIncoming(NodeId Node) : Effect;
-
     /// <summary>Keep <see cref="PutCoordination.Stored"/> here, as a hint for the node.</summary>
     public sealed record KeepHint(NodeId Node) : Effect;
 

@@ -37,6 +37,7 @@ public sealed class GetCoordination : Coordination
             Widen(view, awaitsAll: true);
             _former = (Replicas.FormerGroups(view, isStrict: rules.PR > 0), []);
         }
+        JoinNextRing(Replicas, view);
         _known = new List<Known>(Participants.Length);
         _first = Participants.Length;
         // The first participant, and every fallback that is added later.
@@ -84,7 +85,7 @@ public sealed class GetCoordination : Coordination
         var (r, pr) = rules.R + rules.W > rules.N
             ? (rules.R, rules.PR) : (Math.Min(rules.R, rules.W), Math.Min(rules.PR, rules.PW));
         var read = rules with { R = Math.Min(r, nodes.Length), PR = Math.Min(pr, nodes.Length) };
-        if (read is { R: 1, PR: <= 1 } && nodes[0].IsPrimary && isComplete && replicas.Move is null) return null;
+        if (read is { R: 1, PR: <= 1 } && nodes[0].IsPrimary && isComplete && !replicas.IsChanging) return null;
         return new GetCoordination(key, read, ConflictMode.Siblings, deadline, view) { IsBeforeUpdate = true };
     }
 

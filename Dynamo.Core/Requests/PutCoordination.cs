@@ -15,6 +15,9 @@ public sealed class PutCoordination : Coordination
 {
     private readonly CausalContext _context;
     private readonly StorageKey _key;
+
+    // The observers from this place on are incoming owners.
+    private readonly int _firstIncoming;
     private bool _isConditional;
 
     // Null until the own store has taken the write.
@@ -36,6 +39,8 @@ public sealed class PutCoordination : Coordination
     {
         (_context, _key) = (context, key);
         if (Replicas.Move is { } move) Widen(view, awaitsAll: move.Unaware(view.State).Any());
+        _firstIncoming = Participants.Length;
+        JoinNextRing(Replicas, view);
     }
 
     /// <summary>The coordinator's set after its store took the write; null before that.</summary>
@@ -82,18 +87,18 @@ public sealed class PutCoordination : Coordination
     /// <summary>The own store has applied the write and still syncs it: the others can sync it at the same time.</summary>
     /// <param name="maySpread">False: the others have to wait for the own store.</param>
     /// <inheritdoc cref="Minted" path="/param"/>
-    public void Named(Applied applied, bool maySpread, BucketOptions bucket, ClusterView view, List<Effect> effects)
+    public void Named(Applied applied, bool maySpread, BucketOptions bucket, List<Effect> effects)
     {
-        _mayBeElsewhere = Participants.Length > 1 || !Placement.For(view.State, _key, bucket.Quorum.N).Incoming.IsEmpty;
-        if (maySpread && !HasAnswered(0) && applied.Minted is not null) Spread(applied, bucket, view, effects);
+        _mayBeElsewhere = Participants.Length > 1;
+        if (maySpread && !HasAnswered(0) && applied.Minted is not null) Spread(applied, bucket, effects);
     }
 
     /// <summary>The own store answered.</summary>
     /// <param name="applied">Without a dot, nothing was stored: the siblings would have been too large together.</param>
     /// <param name="bucket">The current options of the key's bucket.</param>
-    public void Minted(Applied applied, bool isSynced, BucketOptions bucket, ClusterView view, List<Effect> effects)
+    public void Minted(Applied applied, bool isSynced, BucketOptions bucket, List<Effect> effects)
     {
-        if (_restamping is { IsUnderWay: true }) Restamped(_restamping, applied, bucket, view, effects);
+        if (_restamping is { IsUnderWay: true }) Restamped(_restamping, applied, effects);
         if (HasAnswered(0)) return;
         if (applied.Refusal is { } refusal)
         {
@@ -108,7 +113,7 @@ public sealed class PutCoordination : Coordination
             End(effects);
             return;
         }
-        if (Stored is null) Spread(applied, bucket, view, effects);
+        if (Stored is null) Spread(applied, bucket, effects);
         Quorum.Ack(0, isSynced);
         Settle(effects);
     }
@@ -150,10 +155,24 @@ public sealed class PutCoordination : Coordination
         Settle(effects);
     }
 
-    /// <summary>A node that will own the partition answered. Its transfer may have passed the key already, so a refused write becomes a hint.</summary>
-    public void IncomingAnswered(NodeId node, bool isTaken, List<Effect> effects)
+    /// <summary>The node has acknowledged a plan, so a transfer may pass the key before the replicas store this write.</summary>
+    internal void PlanChanged(ClusterView view, List<Effect> effects)
     {
-        if (!isTaken) effects.Add(new Effect.KeepHint(node));
+        if (IsOver) return;
+        var asked = Participants.Length;
+        JoinNextRing(Placement.For(view.State, _key, Replicas.N), view);
+        for (var place = asked; Stored is not null && place < Participants.Length; place++)
+        {
+            _mayBeElsewhere = true;
+            effects.Add(Question(place));
+        }
+    }
+
+    // The transfer of an incoming owner may have passed the key already.
+    private protected override void Fail(int place, List<Effect> effects)
+    {
+        base.Fail(place, effects);
+        if (place >= _firstIncoming && Quorum.IsObserver(place)) effects.Add(new Effect.KeepHint(Participants[place].Node));
     }
 
     private protected override Effect Question(int place)
@@ -172,11 +191,10 @@ public sealed class PutCoordination : Coordination
     // The own store was asked first, and may still take the write even if it is late.
     private string ReasonOf(string when) => $"{Quorum.Shortfall()}{when}{_ownFailure}; the write may still take effect";
 
-    private void Spread(Applied applied, BucketOptions bucket, ClusterView view, List<Effect> effects)
+    private void Spread(Applied applied, BucketOptions bucket, List<Effect> effects)
     {
         (_applied, Stored) = (applied, applied.Versions);
         for (var place = 1; place < Participants.Length; place++) effects.Add(Question(place));
-        Forward(bucket.Quorum.N, view, effects);
         var siblings = applied.Versions.Siblings.Length;
         if (siblings > bucket.WarnSiblings) effects.Add(new Effect.WarnOfSiblings(siblings, bucket.WarnSiblings));
     }
@@ -191,7 +209,7 @@ public sealed class PutCoordination : Coordination
 
     // Without a dot, a later write has reached the own store, and is spread in this one's place. Acknowledgements of a
     // former stamp no longer count: the next put could be stamped between the two.
-    private void Restamped(Restamping restamping, Applied applied, BucketOptions bucket, ClusterView view, List<Effect> effects)
+    private void Restamped(Restamping restamping, Applied applied, List<Effect> effects)
     {
         (_applied, Stored) = (applied.Minted is null ? _applied : applied, applied.Versions);
         if (restamping.IsOvertaken(applied.Versions) && (applied.Minted is not null || !IsReplied))
@@ -206,7 +224,6 @@ public sealed class PutCoordination : Coordination
             Quorum.Reopen(place);
             effects.Add(Question(place));
         }
-        Forward(bucket.Quorum.N, view, effects);
     }
 
     // The new stamp may still be committed, so the former one must not be acknowledged.
@@ -215,19 +232,5 @@ public sealed class PutCoordination : Coordination
         foreach (var place in restamping.End()) Quorum.Fail(place);
         Reply(NotMet(""), effects);
         Settle(effects);
-    }
-
-    // While a partition moves, its new owners get every write: a write to a key that their transfer has passed would reach them late otherwise.
-    private void Forward(int n, ClusterView view, List<Effect> effects)
-    {
-        foreach (var node in Placement.For(view.State, _key, n).Incoming)
-            if (!IsPrimaryHere(node)) effects.Add(new Effect.ForwardToIncoming(node));
-    }
-
-    private bool IsPrimaryHere(NodeId node)
-    {
-        for (var place = 0; place < Participants.Length; place++)
-            if (Participants[place].Node == node && Participants[place].IsPrimary) return true;
-        return false;
     }
 }

@@ -102,11 +102,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     private string ReasonOf(int partition) => _refills.ContainsKey(partition) ? "its turn to be refilled"
         : _received.Contains(partition) ? "received, but not by all of its new owners" : _waiting.GetValueOrDefault(partition, "its turn");
 
-    private IEnumerable<int> Incoming()
-    {
-        var ring = Ring;
-        return Enumerable.Range(0, ring.To.PartitionCount).Where(p => Handles(p) && ring.IsIncoming(_view.Self, p));
-    }
+    private IEnumerable<int> Incoming() => new Placement(_view, Defaults).IncomingPartitions.Where(Handles);
 
     // In turn, so that a partition which has to wait does not hold up the others.
     private IncomingPartition? Begin(TimeSpan now, List<ReceiveEffect> effects)
@@ -123,18 +119,23 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
 
     private IncomingPartition? TryBegin(int partition, TimeSpan now, List<ReceiveEffect> effects)
     {
-        // An unknown owner counts as silent: the ring may arrive before the members do.
-        var owners = Ring.Serving.Owners[partition].Where(o => !_view.State.IsGone(o)).ToArray();
+        var placement = new Placement(_view, Defaults);
+        var owners = placement.SendersOf(partition);
         if (owners.Length == 0)
         {
             effects.Add(new ReceiveEffect.TellLost(Ring.Epoch, Ring.PlanId, partition));
             return null;
         }
         // An acknowledged write might be on none of a minority of its key's primaries.
-        var gained = new Placement(_view, Defaults).SourcesOf(partition);
+        var gained = placement.SourcesOf(partition);
         if (gained.Prepend(owners).FirstOrDefault(group => group.Count(_view.IsHealthy) * 2 < group.Length) is { } few)
         {
             _waiting[partition] = $"{few.Count(_view.IsHealthy)} of its {few.Length} owners answer ({string.Join(", ", few)})";
+            return null;
+        }
+        if (placement.AwaitedSourceOf(partition) is { } awaited)
+        {
+            _waiting[partition] = $"node {awaited} is down, and may hold writes that no other owner has";
             return null;
         }
         _waiting.Remove(partition);
@@ -148,7 +149,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
         }
         if (healthy.Length == 0) return null;
         // The source differs by partition and by receiver, so that no owner has to send everything.
-        var first = (partition + Ring.Incoming(partition).IndexOf(_view.Self)) % healthy.Length;
+        var first = (partition + placement.ReceiverIndex(partition)) % healthy.Length;
         var saved = savedCursor() is { } cursor && cursor.PlanId == Ring.PlanId && cursor.Partition == partition ? cursor.After : (StorageKey?)null;
         return new IncomingPartition(partition, _view.Ring, [.. healthy.Skip(first), .. healthy.Take(first)], saved, now);
     }

@@ -132,7 +132,7 @@ public sealed class PutBatchTests : CoordinatorTest
     }
 
     [Fact]
-    public void A_coming_owner_gets_all_and_what_it_refuses_after_their_end_becomes_a_hint()
+    public void A_coming_owner_gets_all_and_what_it_refuses_after_the_replies_becomes_a_hint()
     {
         Start(nodes: 4);
         GiveAllTo(Given.N4);
@@ -142,7 +142,6 @@ public sealed class PutBatchTests : CoordinatorTest
         Answer(n2, Synced, Synced, Synced);
         Answer(n3, Synced, Synced, Synced);
         Replies<PutReply>(3);
-        AwaitCondition(() => InFlight() == 0, Given.Long);
 
         Assert.Equal(keys, Answer(n4, Synced, Synced, Refused).Select(item => item.Key));
         var hint = ExpectWrite(Hints);

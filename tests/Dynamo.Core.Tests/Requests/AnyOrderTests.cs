@@ -64,7 +64,7 @@ public sealed class AnyOrderTests
                 var applied = new Applied(new RecordKey(Key), Record.None, after, after.Versions.Siblings[0].Dot);
                 if (put.Stored is null && random.Next(2) == 0)
                 {
-                    put.Named(applied, maySpread: true, BucketOptions.Default, around.View, run.Effects);
+                    put.Named(applied, maySpread: true, BucketOptions.Default, run.Effects);
                     run.Effects.Add(asked);
                 }
                 else if (random.Next(10) == 0)
@@ -74,7 +74,7 @@ public sealed class AnyOrderTests
                 else
                 {
                     took.Add(put.Participants[0]);
-                    put.Minted(applied, Counted(random, ref synced), BucketOptions.Default, around.View, run.Effects);
+                    put.Minted(applied, Counted(random, ref synced), BucketOptions.Default, run.Effects);
                 }
             }
             else if (random.Next(3) == 0)
@@ -110,7 +110,7 @@ public sealed class AnyOrderTests
                     restamps++;
                     stampMs = again.AboveMs + 1;
                     if (random.Next(4) == 0) put.NotMinted("broken", isLate: random.Next(2) == 0, run.Effects);
-                    else if (random.Next(3) == 0) put.Minted(new Applied(new RecordKey(Key), Record.None, Record.None), true, BucketOptions.Default, around.View, run.Effects);
+                    else if (random.Next(3) == 0) put.Minted(new Applied(new RecordKey(Key), Record.None, Record.None), true, BucketOptions.Default, run.Effects);
                     else Mint();
                     break;
                 case var _ when random.Next(4) == 0: put.Failed(run.PlaceOf(asked), isLate: random.Next(2) == 0, Time(random), around.View, run.Effects); break;
@@ -125,7 +125,7 @@ public sealed class AnyOrderTests
         void Mint()
         {
             var after = new Record(0, Notation.Set($"apple@{stampMs}"));
-            put.Minted(new Applied(new RecordKey(Key), Record.None, after, after.Versions.Siblings[0].Dot), true, BucketOptions.Default, around.View, run.Effects);
+            put.Minted(new Applied(new RecordKey(Key), Record.None, after, after.Versions.Siblings[0].Dot), true, BucketOptions.Default, run.Effects);
         }
     });
 

@@ -50,8 +50,8 @@ public sealed class CaseTests
         switch (words)
         {
             case ["begun"]: _put.Begun(_around.IsForwarded, isConditional: false, _around.View, _effects); break;
-            case ["named", var set]: _put.Named(AppliedOf(set), maySpread: true, Bucket, _around.View, _effects); break;
-            case ["named", var set, "alone"]: _put.Named(AppliedOf(set), maySpread: false, Bucket, _around.View, _effects); break;
+            case ["named", var set]: _put.Named(AppliedOf(set), maySpread: true, Bucket, _effects); break;
+            case ["named", var set, "alone"]: _put.Named(AppliedOf(set), maySpread: false, Bucket, _effects); break;
             case ["minted", var set]: Mint(_put, set, isSynced: true); break;
             case ["minted", var set, "unsynced"]: Mint(_put, set, isSynced: false); break;
             case ["too-large", var held]: Minted(_put, new Applied(new RecordKey(Key), RecordOf(held), RecordOf(held)), isSynced: false); break;
@@ -66,8 +66,7 @@ public sealed class CaseTests
             case ["no-room-to-mint"]: _put.NoRoomToMint(_effects); break;
             case [var node, "stored"]: _put.StoredAt(PlaceOf(_put, node), isSynced: false, _effects); break;
             case [var node, "synced"]: _put.StoredAt(PlaceOf(_put, node), isSynced: true, _effects); break;
-            case ["incoming", var node, "took"]: _put.IncomingAnswered(new NodeId(node), isTaken: true, _effects); break;
-            case ["incoming", var node, "refused"]: _put.IncomingAnswered(new NodeId(node), isTaken: false, _effects); break;
+            case ["plan"]: _put.PlanChanged(_around.View, _effects); break;
             default: HappenTo(_put, words); break;
         }
         return Drained(_put);
@@ -100,7 +99,7 @@ public sealed class CaseTests
 
     private void Mint(PutCoordination put, string set, bool isSynced) => Minted(put, AppliedOf(set), isSynced);
 
-    private void Minted(PutCoordination put, Applied applied, bool isSynced) => put.Minted(applied, isSynced, Bucket, _around.View, _effects);
+    private void Minted(PutCoordination put, Applied applied, bool isSynced) => put.Minted(applied, isSynced, Bucket, _effects);
 
     private string Drained(Coordination request)
     {

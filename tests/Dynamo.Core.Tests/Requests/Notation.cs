@@ -36,7 +36,6 @@ internal static class Notation
         Effect.Mint => "mint",
         Effect.Restamp(var again) => $"restamp above {again.AboveMs}",
         Effect.Store(var place) => $"store {at(place)}",
-        Effect.ForwardToIncoming(var node) => $"forward {node}",
         Effect.KeepHint(var node) => $"keep hint for {node}",
         Effect.PassOn(var node) => $"pass on to {node}",
         Effect.WarnOfSiblings(var siblings, var limit) => $"warn of {siblings} siblings over {limit}",

@@ -33,7 +33,7 @@ public sealed class RequestTests
         var effects = new List<Effect>();
         put.Minted(
             new Applied(new RecordKey(Key), Record.None, new Record(0, stored), Notation.Set("plum").Siblings[0].Dot),
-            isSynced: true, BucketOptions.Default, around.View, effects);
+            isSynced: true, BucketOptions.Default, effects);
 
         Assert.Same(stored, put.Stored);
         Assert.IsType<Outcome.Stored>(Assert.IsType<Effect.Reply>(effects[^1]).Outcome);
