@@ -27,6 +27,7 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     private const int ChangesPerCheckpoint = 1_000_000;
     private readonly CommitFeed _commits = new(() => owner.Tell(CommitsCame.Instance, ActorRefs.NoSender));
     private ReplicaForests _forests = new(settings.Partitions, settings.Bucket.Quorum.N, []);
+    private ClusterState _state = ClusterState.Empty;
     private long _lastCommit;
     private long _journaled;
 
@@ -80,10 +81,12 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
         if (Forest.IsBuilt && _journaled >= ChangesPerCheckpoint) Checkpoint();
     }
 
-    /// <summary>Rebuilds the trees if the cluster has another number of partitions, or a bucket another N.</summary>
+    /// <summary>Fits the trees to the cluster's partitions and to each bucket's N.</summary>
     public void Reshape(ClusterState state)
     {
-        if (_forests.For(state, settings.Bucket) is var fitting && fitting != _forests) Rebuild(fitting);
+        _state = state;
+        var fitting = _forests.For(state, settings.Bucket, engine.Figures.Keys);
+        if (fitting != _forests) Rebuild(fitting);
     }
 
     /// <summary>Reads the next records of the scan; the owner receives them as <see cref="ScanCame"/>.</summary>
@@ -92,12 +95,14 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
         if (_isScanning || Forest.IsBuilt) return;
         var (forest, commits, to) = (Forest, _commits, owner);
         _isScanning = true;
-        engine.ScanInOrder(
-                new Token(0), new Token(ulong.MaxValue), forest.ScannedTo, settings.AntiEntropy.ScanBatch,
-                records => to.Tell(new ScanCame(forest, records, commits.Last, null), ActorRefs.NoSender))
-            .ContinueWith(
-                failed => to.Tell(new ScanCame(forest, [], 0, failed.Exception!.GetBaseException()), ActorRefs.NoSender),
-                CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        var page = _forests.Move is { } move
+            ? engine.ListInOrder(move.NextPage, move.Prefix, settings.AntiEntropy.ScanBatch, Deliver)
+            : engine.ScanInOrder(KeyRange.All.First, KeyRange.All.Last, forest.ScannedTo, settings.AntiEntropy.ScanBatch, Deliver);
+        page.ContinueWith(
+            failed => to.Tell(new ScanCame(forest, [], 0, failed.Exception!.GetBaseException()), ActorRefs.NoSender),
+            CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+
+        void Deliver(IReadOnlyList<KeySummary> keys) => to.Tell(new ScanCame(forest, keys, commits.Last, null), ActorRefs.NoSender);
     }
 
     /// <returns>The pause before the scan continues; null: it already continues, or is over.</returns>
@@ -105,15 +110,15 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     {
         if (came.Of != Forest) return null;
         _isScanning = false;
-        if (came.Failure is null) _forests.Scanned(came.Records);
-        foreach (var (commit, change) in _ahead)
-            if (commit > came.LastCommit) _forests.TryApply(change);
+        if (came.Failure is null)
+            _forests.Scanned(came.Records, _ahead.Where(a => a.Commit > came.LastCommit).Select(a => a.Change));
         _ahead.Clear();
         if (came.Failure is not null) return OnFailure(came.Failure);
         _told = null;
         if (!Forest.IsBuilt) return pace.Stretch(settings.AntiEntropy.ScanPause);
         log.Debug("the hash trees are built");
         Checkpoint();
+        Reshape(_state);
         return null;
     }
 
@@ -150,9 +155,9 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
         return new KeyDigests([.. digests.Select(d => new KeyDigest(d.Key, d.Value))], leaves);
     }
 
-    private void Rebuild(ReplicaForests empty)
+    private void Rebuild(ReplicaForests unbuilt)
     {
-        (_forests, _isScanning) = (empty, false);
+        (_forests, _isScanning) = (unbuilt, false);
         _ahead.Clear();
         ScanOn();
     }
@@ -186,6 +191,12 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     // Until the scan succeeds, the node takes no part in anti-entropy for keys beyond this point.
     private TimeSpan? OnFailure(Exception failure)
     {
+        // Only the scan of all keys can skip damage.
+        if (_forests.Move is not null && failure is StoreException { IsOfDisk: false })
+        {
+            Rebuild(_forests.Emptied());
+            return null;
+        }
         if (failure is StoreException { Damaged: { } key } damage)
         {
             damaged.Tell(damage);

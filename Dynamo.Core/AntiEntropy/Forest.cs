@@ -75,6 +75,13 @@ public sealed class Forest
         return mixed;
     }
 
+    /// <summary>Adds the keys of a built forest of the same shape.</summary>
+    internal void CopyFrom(Forest other)
+    {
+        for (var partition = 0; partition < PartitionCount; partition++)
+            foreach (var (leaf, hash) in other.Leaves(partition)) Load(partition, leaf, hash);
+    }
+
     /// <summary>Adds the next records of the scan; an empty list ends it.</summary>
     public void Scanned(IReadOnlyList<(StorageKey Key, ulong Digest)> records)
     {

@@ -7,21 +7,28 @@ public static class ForestCodec
 {
     public static byte[] Save(Forest forest, long commit)
     {
-        // A buffer that doubled up to 10 MB would leave three times as much garbage.
-        var to = new ByteWriter(Enumerable.Range(0, forest.PartitionCount).Sum(p => 16 + (11 * forest.Leaves(p).Count())));
+        var to = new ByteWriter(SizeOf(forest, commit));
+        Write(to, forest, commit);
+        return to.ToArray();
+    }
+
+    internal static int SizeOf(Forest forest, long commit) =>
+        VarintBytes(commit) + VarintBytes(forest.PartitionCount) + Enumerable.Range(0, forest.PartitionCount).Sum(p =>
+            VarintBytes(forest.Leaves(p).Count()) + forest.Leaves(p).Sum(l => VarintBytes(l.Leaf) + sizeof(ulong)));
+
+    internal static void Write(ByteWriter to, Forest forest, long commit)
+    {
         to.Count(commit);
         to.Count(forest.PartitionCount);
         for (var p = 0; p < forest.PartitionCount; p++)
         {
-            var leaves = forest.Leaves(p).ToList();
-            to.Count(leaves.Count);
-            foreach (var (leaf, hash) in leaves)
+            to.Count(forest.Leaves(p).Count());
+            foreach (var (leaf, hash) in forest.Leaves(p))
             {
                 to.Count(leaf);
                 to.Fixed64(hash);
             }
         }
-        return to.ToArray();
     }
 
     /// <returns>Null when the saved trees do not match the store: they must be rebuilt.</returns>
@@ -52,4 +59,6 @@ public static class ForestCodec
         forest.Loaded();
         return forest;
     }
+
+    private static int VarintBytes(long number) => ((int)long.Log2(number) / 7) + 1;
 }

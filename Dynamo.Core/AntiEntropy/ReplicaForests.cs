@@ -13,9 +13,14 @@ namespace Dynamo.Core.AntiEntropy;
 /// </summary>
 internal sealed class ReplicaForests
 {
+    // Finding a bucket's keys takes a seek per slice of the name index, and costs about as much as scanning this many.
+    private const int KeysPerMove = 20_000;
+
+    private readonly SortedDictionary<ulong, LayerMove> _moves = [];
     private readonly int _defaultN;
     private readonly Dictionary<ulong, int> _otherN;
     private readonly (int N, Forest Forest)[] _layers;
+    private Forest? _unbuilt;
 
     /// <param name="otherN">The N of each bucket that differs, by <see cref="RecordChange.BucketOf"/>.</param>
     public ReplicaForests(int partitions, int defaultN, Dictionary<ulong, int> otherN)
@@ -24,14 +29,21 @@ internal sealed class ReplicaForests
         _layers = [.. otherN.Values.Append(defaultN).Distinct().Order().Select(n => (n, new Forest(partitions)))];
     }
 
-    /// <summary>The forest of all keys.</summary>
-    public Forest All => _layers[0].Forest;
+    /// <summary>The forest of all keys. Counts as not built while a bucket moves between layers.</summary>
+    public Forest All => _unbuilt ?? _layers[0].Forest;
+
+    /// <summary>The move whose page <see cref="Scanned"/> expects next; null: a page of all keys.</summary>
+    public LayerMove? Move => _moves.Values.FirstOrDefault();
 
     /// <summary>Empty forests of the same shape.</summary>
     public ReplicaForests Emptied() => new(All.PartitionCount, _defaultN, _otherN);
 
-    /// <returns>These forests if they fit the cluster's partitions and buckets; otherwise empty ones that do.</returns>
-    public ReplicaForests For(ClusterState state, BucketOptions defaults)
+    /// <param name="keys">The number of keys in the store.</param>
+    /// <returns>
+    /// These forests if they fit the cluster's partitions and buckets, or must first finish their moves. Otherwise
+    /// forests that fit once they are scanned.
+    /// </returns>
+    public ReplicaForests For(ClusterState state, BucketOptions defaults, long keys = 0)
     {
         if (state.Ring.Serving.IsNone) return this;
         var (partitions, n, otherN) = (state.Ring.Serving.PartitionCount, defaults.Quorum.N, new Dictionary<ulong, int>());
@@ -40,16 +52,18 @@ internal sealed class ReplicaForests
             var holders = state.OpenMoveOf(name)?.MaxN ?? bucket.Options.Quorum.N;
             if (holders != n) otherN[RecordChange.BucketOf(StorageKey.EncodedStart(name, []))] = holders;
         }
-        var fits = partitions == All.PartitionCount && n == _defaultN
-            && otherN.Count == _otherN.Count && otherN.All(_otherN.Contains);
-        return fits ? this : new ReplicaForests(partitions, n, otherN);
+        if (partitions != All.PartitionCount || n != _defaultN) return new ReplicaForests(partitions, n, otherN);
+        if (_moves.Count > 0 || (otherN.Count == _otherN.Count && otherN.All(_otherN.Contains))) return this;
+        var next = new ReplicaForests(partitions, n, otherN);
+        if (All.IsBuilt) next.StartFrom(this, state.Buckets.Keys, maxMoves: 1 + (keys / KeysPerMove));
+        return next;
     }
 
     /// <summary>The trees to compare with a peer. A ring change compares all keys: the owners are in flux.</summary>
     public Forest SharedWith(NodeId? peer, ClusterView view)
     {
         var isSettled = view.State.Ring.IsSettled && view.Ring.PartitionCount == All.PartitionCount;
-        if (_layers.Length == 1 || !isSettled || peer is not { } other) return All;
+        if (_layers.Length == 1 || _moves.Count > 0 || !isSettled || peer is not { } other) return All;
         return All.Mixed(partition => Array.Find(_layers, layer =>
             Placement.For(view.State, partition, layer.N).Primaries is var primaries
             && primaries.Contains(other) && primaries.Contains(view.Self)).Forest ?? All);
@@ -58,16 +72,30 @@ internal sealed class ReplicaForests
     /// <inheritdoc cref="Forest.TryApply"/>
     public bool TryApply(RecordChange change)
     {
-        for (var i = 1; i < _layers.Length && _layers[i].N <= ReplicasOf(change.Bucket); i++)
-            _layers[i].Forest.TryApply(change);
-        return All.TryApply(change);
+        for (var i = 1; i < _layers.Length; i++)
+            if (Holds(i, change.Bucket)) _layers[i].Forest.TryApply(change);
+        if (!_layers[0].Forest.TryApply(change)) return false;
+        if (!_moves.TryGetValue(change.Bucket, out var move) || move.HasPassed(change.Token)) return true;
+        // The key is still in its former layers.
+        move.Toggle(change);
+        return false;
     }
 
-    /// <inheritdoc cref="Forest.Scanned"/>
-    public void Scanned(IReadOnlyList<KeySummary> keys)
+    /// <summary>Adds the next page of the scan.</summary>
+    /// <param name="later">The changes that <see cref="TryApply"/> left to the scan, and that the page lacks.</param>
+    public void Scanned(IReadOnlyList<KeySummary> keys, params IEnumerable<RecordChange> later)
     {
-        foreach (var (n, forest) in _layers)
-            forest.Scanned([.. keys.Select(k => (k.Key, ReplicasOf(RecordChange.BucketOf(k.Key.Encoded)) < n ? 0 : k.Digest))]);
+        if (_moves.FirstOrDefault() is (var bucket, { } move))
+        {
+            move.Scanned(keys);
+            foreach (var change in later.Where(c => c.Bucket == bucket && move.HasPassed(c.Token))) move.Toggle(change);
+            if (move.IsDone) _moves.Remove(bucket);
+            if (_moves.Count == 0) _unbuilt = null;
+            return;
+        }
+        foreach (var (i, (_, forest)) in _layers.Index())
+            forest.Scanned([.. keys.Select(k => (k.Key, Holds(i, RecordChange.BucketOf(k.Key.Encoded)) ? k.Digest : 0))]);
+        foreach (var change in later) TryApply(change);
     }
 
     /// <inheritdoc cref="Forest.Skip"/>
@@ -75,7 +103,9 @@ internal sealed class ReplicaForests
 
     public TreeCheckpoint Save(long commit)
     {
-        var to = new ByteWriter();
+        // One buffer of the final size: each layer takes up to 10 MB.
+        var sizes = Array.ConvertAll(_layers, layer => ForestCodec.SizeOf(layer.Forest, commit));
+        var to = new ByteWriter(sizes.Sum() + (16 * (2 + sizes.Length + _otherN.Count)));
         to.Count(All.PartitionCount);
         to.Count(_defaultN);
         to.Count(_otherN.Count);
@@ -84,8 +114,12 @@ internal sealed class ReplicaForests
             to.Fixed64(bucket);
             to.Count(n);
         }
-        foreach (var (_, forest) in _layers) to.Bytes(ForestCodec.Save(forest, commit));
-        return new TreeCheckpoint(commit, to.ToArray());
+        foreach (var (size, (_, forest)) in sizes.Zip(_layers))
+        {
+            to.Count(size);
+            ForestCodec.Write(to, forest, commit);
+        }
+        return new TreeCheckpoint(commit, to.WrittenMemory);
     }
 
     /// <exception cref="MalformedBytesException">The checkpoint is damaged.</exception>
@@ -102,6 +136,31 @@ internal sealed class ReplicaForests
         }
         return loaded;
     }
+
+    // Copies each layer from the former layer that differs only in changed buckets, and plans their moves. Leaves the
+    // forests empty if a scan of all keys is cheaper, or if a changed bucket's name is no longer known.
+    private void StartFrom(ReplicaForests former, IEnumerable<string> names, long maxMoves)
+    {
+        var changed = _otherN.Keys.Union(former._otherN.Keys).Where(b => ReplicasOf(b) != former.ReplicasOf(b)).ToList();
+        var prefixes = names.Select(name => StorageKey.EncodedStart(name, [])).ToLookup(p => RecordChange.BucketOf(p));
+        if (changed.Count > maxMoves || changed.Exists(bucket => prefixes[bucket].Count() != 1)) return;
+
+        // -1: no key had as many replicas, so the layer starts empty.
+        var sources = Array.ConvertAll(_layers, layer => Array.FindIndex(former._layers, old => old.N >= layer.N));
+        foreach (var (source, (_, forest)) in sources.Zip(_layers))
+        {
+            if (source >= 0) forest.CopyFrom(former._layers[source].Forest);
+            forest.Loaded();
+        }
+        foreach (var bucket in changed)
+        {
+            var crossed = _layers.Where((_, i) => Holds(i, bucket) != (sources[i] >= 0 && former.Holds(sources[i], bucket)));
+            _moves[bucket] = new LayerMove(prefixes[bucket].Single(), [.. crossed.Select(layer => layer.Forest)]);
+        }
+        _unbuilt = new Forest(All.PartitionCount);
+    }
+
+    private bool Holds(int layer, ulong bucket) => _layers[layer].N <= ReplicasOf(bucket);
 
     private int ReplicasOf(ulong bucket) => _otherN.GetValueOrDefault(bucket, _defaultN);
 }

@@ -135,6 +135,10 @@ public interface IStorageEngine : IDisposable
     /// <returns>Completes when the page is handed over; a scan that fails hands over nothing.</returns>
     Task ScanInOrder(Token first, Token last, StorageKey? after, int max, Action<IReadOnlyList<KeySummary>> handOver);
 
+    /// <summary>As <see cref="ListKeys"/>, between two commits like <see cref="ScanInOrder"/>.</summary>
+    Task ListInOrder(KeyRange range, byte[] prefix, int max, Action<IReadOnlyList<KeySummary>> handOver) =>
+        ScanInOrder(range.First, range.First, null, 1, _ => handOver(ListKeys(range, prefix, max)));
+
     /// <returns>The last checkpoint of the hash trees, or null.</returns>
     TreeCheckpoint? LoadTrees();
 

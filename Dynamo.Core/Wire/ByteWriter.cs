@@ -19,6 +19,9 @@ public sealed class ByteWriter
     /// <summary>All that was written, without what is <see cref="Apart"/>.</summary>
     public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, _length);
 
+    /// <summary>As <see cref="Written"/>; valid until the next write.</summary>
+    internal ReadOnlyMemory<byte> WrittenMemory => _buffer.AsMemory(0, _length);
+
     public int Length => _length;
 
     /// <summary>Long values are not copied, and belong between the written bytes at these places. Empty unless <see cref="LeavesApart"/>.</summary>

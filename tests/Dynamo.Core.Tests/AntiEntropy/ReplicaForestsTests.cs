@@ -44,11 +44,59 @@ public sealed class ReplicaForestsTests
     }
 
     [Fact]
-    public void Only_a_change_of_n_discards_the_trees()
+    public void Only_a_change_of_n_needs_a_scan()
     {
         var forests = Built(Nodes[0]);
         Assert.Same(forests, forests.For(State.With("new", Bucket(3)), BucketOptions.Default));
         Assert.False(forests.For(State.With("one", Bucket(2) with { Version = 2 }), BucketOptions.Default).All.IsBuilt);
+    }
+
+    [Fact]
+    public void A_new_n_reads_only_its_bucket_and_gives_the_trees_of_a_full_scan_despite_writes()
+    {
+        var (random, state) = (new Random(1), State);
+        var digests = Keys.ToDictionary(key => key, key => key.Token.Value);
+        var forests = FullScan();
+        for (var version = 2; version < 22; version++)
+        {
+            var names = random.GetItems<string>(["one", "two", "four"], 2);
+            foreach (var name in names) state = state.With(name, Bucket(random.Next(1, 6)) with { Version = version });
+            forests = forests.For(state, BucketOptions.Default, keys: 1_000_000);
+            var rowsRead = 0;
+            while (forests.Move is { } move)
+            {
+                Assert.False(forests.All.IsBuilt);
+                Write();
+                var page = Page(Keys.Where(k => move.NextPage.Contains(k) && k.Encoded.StartsWith(move.Prefix)).Take(2));
+                forests.Scanned(page, Write());
+                rowsRead += page.Length;
+            }
+
+            Assert.InRange(rowsRead, 0, Keys.Count(key => names.Contains(key.Bucket)));
+            Assert.Equal(FullScan().Save(0).Trees, forests.Save(0).Trees);
+        }
+
+        KeySummary[] Page(IEnumerable<StorageKey> keys) => [.. keys.Select(key => new KeySummary(key, digests[key], 1, 1))];
+
+        List<RecordChange> Write()
+        {
+            var ahead = new List<RecordChange>();
+            foreach (var key in random.GetItems(Keys, 20))
+            {
+                var change = RecordChange.Of(key, (ulong)random.NextInt64());
+                digests[key] ^= change.Digests;
+                if (!forests.TryApply(change)) ahead.Add(change);
+            }
+            return ahead;
+        }
+
+        ReplicaForests FullScan()
+        {
+            var built = new ReplicaForests(16, 3, []).For(state, BucketOptions.Default);
+            built.Scanned(Page(Keys));
+            built.Scanned([]);
+            return built;
+        }
     }
 
     private static BucketEntry Bucket(int n) => new(1, BucketOptions.Default with { Quorum = new QuorumRules(n, 1, 1) });
