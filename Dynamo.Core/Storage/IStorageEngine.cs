@@ -82,6 +82,8 @@ public interface IStorageEngine : IDisposable
 
     StoreFigures Figures { get; }
 
+    IWriteJournal Journal { get; }
+
     /// <summary>Cheap. A gap opens before a read can miss its records, so check this after the read.</summary>
     StoreGaps Gaps => StoreGaps.None;
 

@@ -43,6 +43,9 @@ internal sealed class GroupCommit
 
     public CommitQueue Queue { get; }
 
+    /// <inheritdoc cref="IWriteJournal.IsOn"/>
+    public bool IsJournaling { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>As of the last commit.</summary>
     public StoreState State => _state;
 
@@ -63,7 +66,7 @@ internal sealed class GroupCommit
         {
             if (_failure is not null) FailJobs(_failure);
             // Mutations are pure, so the group is applied again without a job that has thrown.
-            do _transaction.Begin(_state);
+            do _transaction.Begin(_state, IsJournaling);
             while (!_jobs.TrueForAll(TryApply));
             _prepared = _transaction.Seal(_state);
         }

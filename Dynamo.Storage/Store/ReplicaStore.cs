@@ -25,6 +25,7 @@ public class ReplicaStore : IStorageEngine
         _cache = options.CacheBytes > 0 ? new RecordCache(options.CacheBytes) : null;
         _writer = new GroupCommit(backend, _cache, options);
         _compactor = new Compactor(backend, _writer, options.Log);
+        Journal = new WriteJournal(backend, _writer, Exclusively);
         _driver = driver?.Invoke(_writer) ?? new ThreadDriver(_writer, _compactor);
     }
 
@@ -39,6 +40,8 @@ public class ReplicaStore : IStorageEngine
     public string? Failure => _writer.Failure?.Message;
 
     public StoreFigures Figures => _writer.State.Figures;
+
+    public IWriteJournal Journal { get; }
 
     public StoreGaps Gaps => _writer.State.Gaps;
 

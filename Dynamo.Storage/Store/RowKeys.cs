@@ -18,6 +18,7 @@ internal static class RowKeys
 
     public static readonly byte[] State = "s"u8.ToArray();
     public static readonly byte[] Gaps = "g"u8.ToArray();
+    public static readonly byte[] JournalHead = "w"u8.ToArray();
     public static readonly byte[] Unsynced = "u"u8.ToArray();
     public static readonly byte[] TreeCheckpoint = "c"u8.ToArray();
 
@@ -30,7 +31,9 @@ internal static class RowKeys
 
     public static byte[] Journal(long commit) => Join("j"u8, (ulong)commit, []);
 
-    /// <summary>The number in a key of <see cref="Journal"/> or <see cref="Due(DueKind, DueKey)"/>.</summary>
+    public static byte[] Writes(long position) => Join("w"u8, (ulong)position, []);
+
+    /// <summary>The number in a key of <see cref="Journal"/>, <see cref="Writes"/> or <see cref="Due(DueKind, DueKey)"/>.</summary>
     public static long NumberIn(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadInt64BigEndian(row[1..]);
 
     public static Table TableOf(NodeId? hintFor) => hintFor is null ? Table.Records : Table.Hints;

@@ -43,6 +43,9 @@ internal sealed record StoreState(StoreOwner Owner)
     /// <summary>The store last ran without a sync per commit. In a row of its own too.</summary>
     public bool IsUnsynced { get; set; }
 
+    /// <summary>See <see cref="IWriteJournal.Head"/>. In a row that only linked clusters have.</summary>
+    public long JournalHead { get; set; }
+
     /// <summary>For a state that was read at the start: a crash may have cost acknowledged commits.</summary>
     public bool MayLackTail => IsUnsynced && !IsClean;
 
@@ -61,6 +64,7 @@ internal sealed record StoreState(StoreOwner Owner)
             Tombstones = from.Count(),
             FreedBytes = from.Count(),
             CompactedBytes = from.Count(),
+            JournalHead = rows.Get(Table.Meta, RowKeys.JournalHead) is { } head ? new ByteReader(head).Count() : 0,
             IsUnsynced = rows.Get(Table.Meta, RowKeys.Unsynced) is [1],
             Gaps = rows.Get(Table.Meta, RowKeys.Gaps) is { } gaps ? StoreGaps.Read(new ByteReader(gaps)) : StoreGaps.None,
         };
@@ -81,6 +85,11 @@ internal sealed record StoreState(StoreOwner Owner)
         {
             to.Bool(IsUnsynced);
             batch.Put(Table.Meta, RowKeys.Unsynced);
+        }
+        if (JournalHead != (stored?.JournalHead ?? 0))
+        {
+            to.Count(JournalHead);
+            batch.Put(Table.Meta, RowKeys.JournalHead);
         }
         to.Text(Owner.Cluster);
         to.Text(Owner.Node);

@@ -17,15 +17,19 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
     private readonly Dictionary<string, (long Keys, long Bytes)> _buckets = [];
     private readonly List<(StorageKey Key, ulong Digest, Range Row)> _written = [];
     private readonly List<RecordChange> _changes = [];
+    private readonly List<JournalEntry> _minted = [];
     private MintingStore? _minting;
+    private bool _isJournaling;
 
     public RowBatch Batch { get; } = new();
 
     /// <summary>The state of the store once this transaction is committed.</summary>
     public StoreState State { get; private set; } = new(options.Owner);
 
-    public void Begin(StoreState committed)
+    public void Begin(StoreState committed, bool isJournaling = false)
     {
+        _isJournaling = isJournaling;
+        _minted.Clear();
         State = committed with { Commits = committed.Commits + 1 };
         Batch.Clear();
         _records.Clear();
@@ -44,6 +48,8 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         if (record.After.IsBehind(mutation.Seen, State.Id, State.Sequence)) State.Id = options.NewId();
         if (_minting?.Store != State.Id) _minting = new MintingStore(State.Id, () => ++State.Sequence);
         var applied = mutation.Apply(record.After, _minting);
+        // Also for a resent write that changes nothing: its first coordinator may never send it.
+        if (_isJournaling && applied.Minted is { } dot) _minted.Add(new JournalEntry(key, dot));
         if (!applied.IsChange) return applied;
         if (rows.Space is var space && !space.Room.Admits(mutation, record.After.Versions, applied.Versions))
             throw new StoreException(space.Reason!) { IsOfDisk = true, IsFull = true };
@@ -114,6 +120,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
     {
         foreach (var (key, (before, after)) in _records) Stage(key, before, after);
         _records.Clear();
+        if (_minted.Count > 0) State.JournalHead = WriteJournal.Append(Batch, State.JournalHead, _minted);
         if (Batch.Edits.IsEmpty && State with { Commits = committed.Commits } == committed) return null;
         foreach (var (bucket, (keys, bytes)) in _buckets) CountBucket(bucket, keys, bytes);
         var commit = new Committed(State.Commits, [.. _changes]);

@@ -22,6 +22,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
     private int _scans;
     private int _slowReads;
 
+    public IWriteJournal Journal => inner.Journal;
+
     /// <summary>All mutations that were requested.</summary>
     public ImmutableArray<Mutation> Written
     {
