@@ -4,7 +4,7 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Coordinator;
 
-/// <summary>A get: ask the preference list, reply at R responses, then repair stale primaries.</summary>
+/// <summary>A get: ask R replicas (more if need be), reply at R responses, then repair stale primaries.</summary>
 internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoordination coordination)
     : QuorumRequest(context, call)
 {
@@ -17,8 +17,25 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
         var (request, bucket) = (call.Request, context.OptionsOf(call.Request.Key.Bucket));
         read ??= new(request.Key, request.Quorum.Over(bucket.Quorum), bucket.Conflicts, call.Deadline, context.View);
         var get = new QuorumGet(context, call, read);
+        if (!context.Spares.TakeFullRead(context.Now)) read.ChooseSpares(context.Spares, context.View);
+        if (read.HasSpares) context.GetsWithSpares.Enqueue(get);
         read.Begun(get.Effects);
         get.Begin();
+    }
+
+    /// <summary>Asks the spares of the gets that are late.</summary>
+    public static void AskSpares(RequestContext context)
+    {
+        while (context.GetsWithSpares.TryPeek(out var get))
+        {
+            if (get.Coordination.HasSpares)
+            {
+                if (!context.Spares.IsLate(context.Now - get.StartedAt)) return;
+                get.Coordination.Overdue(context.Spares, context.Now, get.Effects);
+                get.RunEffects();
+            }
+            context.GetsWithSpares.Dequeue();
+        }
     }
 
     protected override void Run(Effect effect)
@@ -47,6 +64,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
         void OnRead(ReadAnswer? response, bool isLate)
         {
             var answer = response ?? ReadAnswer.Failed;
+            if (answer.IsFailed) Context.Spares.Avoid(from.Node, Context.Now);
             if (!Resume(span, answer.IsFailed)) return;
             if (Coordination.IsReplied && Context.LastWrites.MayBeSince(Key, StartedAt)) Coordination.Overtaken(Effects);
             else if (response is { IsFailed: true } && from.IsPrimary) Coordination.Abstained(place, Effects);
@@ -59,6 +77,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
 
     protected override void Decided(Outcome outcome)
     {
+        Context.Spares.Answered(Context.Now - StartedAt);
         switch (Call.Request, outcome)
         {
             case (_, Outcome.NotMet) when !Coordination.Abstainers.IsEmpty && Context.Admission.TryDefer(Call): break;

@@ -56,6 +56,10 @@ internal sealed class RequestContext : IDisposable
     public Replicas Replicas { get; }
     public Replies Replies { get; }
     public LastWrites LastWrites { get; } = new();
+    public SpareReads Spares { get; } = new();
+
+    /// <summary>The gets that began with spares, oldest first.</summary>
+    public Queue<QuorumGet> GetsWithSpares { get; } = [];
 
     /// <summary>The largest value that fits a frame.</summary>
     public int MaxSiblingBytes { get; }

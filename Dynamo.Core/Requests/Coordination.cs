@@ -37,7 +37,7 @@ public abstract class Coordination
     public bool IsOver { get; private set; }
 
     /// <summary>Whether the client may have to wait for this participant. The others' questions are in no hurry.</summary>
-    public bool IsAwaited(int place) => !IsReplied && Quorum.DependsOn(place);
+    public virtual bool IsAwaited(int place) => !IsReplied && Quorum.DependsOn(place);
 
     private protected ref RequestQuorum Quorum => ref _quorum;
 

@@ -12,12 +12,14 @@ namespace Dynamo.Core.Requests;
 /// One get: the first participant is asked for its whole set, the others for a digest. A digest that equals that of a set in hand counts as an answer; for
 /// any other digest, the replica's set is fetched too. When all have answered, primaries that held less are repaired.
 /// </summary>
+/// <remarks>A spare is a participant that is asked only if another one is late, fails, abstains or disagrees.</remarks>
 public sealed class GetCoordination : Coordination
 {
     private readonly StorageKey _key;
     private readonly ConflictMode _conflicts;
     private readonly List<Known> _known;
     private readonly int _first;
+    private readonly bool _overlapsWrites;
 
     // The rest of the joint quorum while N changes, and the primaries that have responded; otherwise null.
     private readonly (QuorumGroup[] Groups, List<NodeId> Responded)? _former;
@@ -25,6 +27,8 @@ public sealed class GetCoordination : Coordination
     private ulong _emptyHanded;
     private ulong _askedWhole;
     private ulong _askedAgain;
+    private ulong _spares;
+    private bool _hadSpares;
 
     /// <param name="view">The current view; its ring is not empty.</param>
     public GetCoordination(StorageKey key, QuorumRules rules, ConflictMode conflicts, TimeSpan deadline, ClusterView view)
@@ -32,6 +36,7 @@ public sealed class GetCoordination : Coordination
     {
         _key = key;
         _conflicts = conflicts;
+        _overlapsWrites = rules.R + rules.W > rules.N;
         if (Replicas.Move is not null)
         {
             Widen(view, awaitsAll: true);
@@ -49,6 +54,8 @@ public sealed class GetCoordination : Coordination
 
     /// <summary>The primaries that responded without counting: see <see cref="Abstained"/>.</summary>
     public ImmutableArray<NodeId> Abstainers { get; private set; } = [];
+
+    internal bool HasSpares => _spares != 0 && !IsOver;
 
     private protected override bool WantsFallback => Quorum.Verdict != Verdict.Met;
 
@@ -89,9 +96,47 @@ public sealed class GetCoordination : Coordination
         return new GetCoordination(key, read, ConflictMode.Siblings, deadline, view) { IsBeforeUpdate = true };
     }
 
+    public override bool IsAwaited(int place) => _hadSpares ? !IsReplied : base.IsAwaited(place);
+
+    /// <summary>
+    /// Call before <see cref="Begun"/>. The first participant and the best healthy primaries make the quorum, and the
+    /// rest become spares. A joint quorum has no spares. Nor has a read that may miss writes: it relies on read repair.
+    /// </summary>
+    internal void ChooseSpares(SpareReads peers, ClusterView view)
+    {
+        var all = Participants;
+        if (!_overlapsWrites || _former is not null || !all[0].IsPrimary || Quorum.DependsOn(all.Length - 1)) return;
+        var spares = Bit(all.Length) - 1 - Bit(0);
+        for (var asked = 1; asked < Math.Max(Quorum.Needed.Answers, Quorum.Needed.Primaries); asked++)
+        {
+            var (best, bestRank) = (0, long.MaxValue);
+            for (var place = 1; place < all.Length && bestRank > 0; place++)
+            {
+                var node = all[place].Node;
+                if ((spares & Bit(place)) == 0 || !all[place].IsPrimary || view.Unreachable.Contains(node)) continue;
+                if (peers.RankOf(node) is var rank && rank < bestRank) (best, bestRank) = (place, rank);
+            }
+            if (best == 0) return;
+            spares &= ~Bit(best);
+        }
+        (_spares, _hadSpares) = (spares, true);
+    }
+
+    /// <summary>The get takes unusually long: asks the spares, and lets the next gets avoid the silent replicas.</summary>
+    internal void Overdue(SpareReads peers, TimeSpan now, List<Effect> effects)
+    {
+        if (!HasSpares) return;
+        var silent = ~_spares;
+        foreach (var known in _known) silent &= ~Bit(known.Place);
+        for (var place = 1; place < _first; place++)
+            if ((silent & Bit(place)) != 0) peers.Avoid(Participants[place].Node, now);
+        AskSpares(effects);
+    }
+
     public void Begun(List<Effect> effects)
     {
-        for (var place = 0; place < Participants.Length; place++) effects.Add(Question(place));
+        for (var place = 0; place < Participants.Length; place++)
+            if ((_spares & Bit(place)) == 0) effects.Add(Question(place));
         // With too many primaries down, PR cannot be met from the start.
         Settle(effects);
     }
@@ -169,6 +214,7 @@ public sealed class GetCoordination : Coordination
     private protected override void Fail(int place, List<Effect> effects)
     {
         base.Fail(place, effects);
+        AskSpares(effects);
         Compare(effects);
     }
 
@@ -176,13 +222,20 @@ public sealed class GetCoordination : Coordination
     private protected override void Finish(List<Effect> effects)
     {
         if (Merged.IsEmpty) return;
-        var whole = VersionCodec.Digest(_key, Merged);
+        var whole = DigestOfMerged();
         foreach (var known in _known)
         {
             var lags = known.Digest != whole || (known.Set is { } set && Merged.Revives(set));
             if (lags && Participants[known.Place].IsPrimary && !Quorum.IsObserver(known.Place))
                 effects.Add(new Effect.Repair(known.Place));
         }
+    }
+
+    private ulong DigestOfMerged()
+    {
+        foreach (var known in _known)
+            if (ReferenceEquals(known.Set, Merged)) return known.Digest;
+        return VersionCodec.Digest(_key, Merged);
     }
 
     // Counts the digests that equal that of a set in hand, and fetches the sets of the others.
@@ -199,6 +252,16 @@ public sealed class GetCoordination : Coordination
             }
         }
         JudgeEmptyHanded();
+        if (_spares == 0) return;
+        foreach (var known in _known)
+            if (known.Digest != _known[0].Digest) AskSpares(effects);
+        if (Quorum.Verdict != Verdict.Met) return;
+        for (; _spares != 0; _spares &= _spares - 1) Quorum.Fail(BitOperations.TrailingZeroCount(_spares));
+    }
+
+    private void AskSpares(List<Effect> effects)
+    {
+        for (; _spares != 0; _spares &= _spares - 1) effects.Add(Question(BitOperations.TrailingZeroCount(_spares)));
     }
 
     private bool IsSettled(int place) => Quorum.HasAnswered(place) || (_emptyHanded & Bit(place)) != 0;

@@ -31,6 +31,17 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
     }
 
     [Fact]
+    public void A_spare_is_asked_long_before_a_silent_replica_times_out()
+    {
+        Start(hocon: "dynamo.request.replica-timeout = 50s");
+        var (n2, n3, key) = (ReplicaOf(Given.N2), ReplicaOf(Given.N3), KeyOf(Given.N1));
+        Ask([.. Enumerable.Range(0, 10).Select(_ => Get(key))]);
+        foreach (var peer in new[] { n2, n3 })
+            for (var reads = 0; reads < 10;) reads += peer.ExpectMsg<ReadBatch>(Given.Long).Items.Length;
+        ExpectNoMoreReplies();
+    }
+
+    [Fact]
     public void A_value_that_did_not_fit_the_answer_is_asked_for_again()
     {
         Start();

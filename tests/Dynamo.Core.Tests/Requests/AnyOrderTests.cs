@@ -25,10 +25,13 @@ public sealed class AnyOrderTests
         var run = new Run(get);
         var held = Enumerable.Range(0, 9).Select(_ => Notation.Set(Sets[random.Next(Sets.Length)])).ToArray();
         var merged = VersionSet.Empty;
+        var spares = new SpareReads();
+        if (random.Next(4) > 0) get.ChooseSpares(spares, around.View);
         get.Begun(run.Effects);
         while (run.Next(random) is { } asked)
         {
             var (set, now) = (held[run.PlaceOf(asked)], Time(random));
+            if (random.Next(8) == 0) get.Overdue(spares, now, run.Effects);
             if (random.Next(3) == 0)
             {
                 get.Failed(run.PlaceOf(asked), isLate: random.Next(2) == 0, now, around.View, run.Effects);

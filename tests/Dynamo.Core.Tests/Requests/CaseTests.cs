@@ -14,6 +14,7 @@ public sealed class CaseTests
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
     private readonly Surroundings _around = new();
     private readonly List<Effect> _effects = [];
+    private readonly SpareReads _spares = new();
     private TimeSpan _now;
     private GetCoordination? _get;
     private PutCoordination? _put;
@@ -32,6 +33,12 @@ public sealed class CaseTests
         switch (words)
         {
             case ["begun"]: _get.Begun(_effects); break;
+            case ["begun", "with", "spares"]:
+                _get = new GetCoordination(Key, _around.Rules, _around.Conflicts, Deadline, _around.View);
+                _get.ChooseSpares(_spares, _around.View);
+                _get.Begun(_effects);
+                break;
+            case ["overdue"]: _get.Overdue(_spares, _now, _effects); break;
             case [var node, "whole", var set]: _get.AnsweredWhole(PlaceOf(_get, node), Notation.Set(set), _effects); break;
             case [var node, "abstains"]: _get.Abstained(PlaceOf(_get, node), _effects); break;
             case [var node, "digest", var set]:
