@@ -29,10 +29,11 @@ internal static class Rebalancing
         }
     }
 
-    // Primaries beyond a partition's list come from the walk, which ignores zones.
+    // Primaries beyond a partition's list come from the walk, which ignores zones and weights.
     private static bool IsOutgrown(ClusterState state) =>
         !state.Moves.IsEmpty && !state.OpenMoves.Any() && state.Moves.Values.Max(move => move.N) is var n
-        && n > state.Ring.To.Replicas && Spanning(state, n, fewerThan: n) > 0;
+        && n > state.Ring.To.Replicas && n < state.Ring.To.Nodes.Count
+        && (Owners(state).DistinctBy(owner => owner.Weight).Skip(1).Any() || Spanning(state, n, fewerThan: n) > 0);
 
     private static Claimant[] Owners(ClusterState state) =>
         [.. state.Present.Where(member => member.Status == MemberStatus.Up).Select(member => member.Claimant)];

@@ -4,7 +4,7 @@ namespace Dynamo.Core.Ring;
 
 /// <summary>
 /// A bucket with a smaller N uses a prefix of each list of owners. This reorders the lists so that every prefix spans as
-/// many zones as it can, and the prefixes in use follow the weights.
+/// many zones as it can, and the prefixes in use follow the weights as closely as any order of these lists can.
 /// </summary>
 internal static class ClaimPrefixes
 {
@@ -21,8 +21,11 @@ internal static class ClaimPrefixes
         {
             int[] excess = [.. ClaimShares.Of(lists.Length, claimants, n).Select(quota => -quota.Min)];
             foreach (var node in lists.SelectMany(list => list.Take(n))) excess[node]++;
-            // Each swap lowers the sum of the squared excesses, so this ends.
-            while (lists.Sum(list => TrySwap(list, n, end, excess, zones) ? 1 : 0) > 0) { }
+            var listsOf = lists.SelectMany(list => list.Take(end), (list, node) => (list, node)).ToLookup(e => e.node, e => e.list);
+            // Each shift lowers the sum of the squared excesses, so this ends.
+            while (Enumerable.Range(0, excess.Length).OrderByDescending(node => excess[node])
+                .Any(node => TryShift(node, listsOf, n, end, excess, zones)))
+            { }
             end = n;
         }
         return [.. lists.Select(list => list.Select(node => claimants[node].Id).ToImmutableArray())];
@@ -30,23 +33,39 @@ internal static class ClaimPrefixes
 
     private static int[] ZonesFirst(int[] list, int[] zones) => [.. list.DistinctBy(node => zones[node]).Union(list)];
 
-    // Replaces one of the first n owners by a less loaded one from before the end, unless the prefix would lose a zone.
-    private static bool TrySwap(int[] list, int n, int end, int[] excess, int[] zones)
+    // Moves one place among the first n to a less loaded node, by the shortest chain of swaps (an augmenting path).
+    private static bool TryShift(int from, ILookup<int, int[]> listsOf, int n, int end, int[] excess, int[] zones)
     {
-        for (var i = 0; i < n; i++)
+        if (excess[from] - excess.Min() < 2) return false;
+        var reached = new Dictionary<int, (int From, int[] List)> { [from] = (from, []) };
+        for (var queue = new Queue<int>([from]); queue.TryDequeue(out var node);)
         {
-            for (var j = n; j < end; j++)
+            foreach (var list in listsOf[node].Where(list => Array.IndexOf(list, node) < n))
             {
-                var (over, under) = (list[i], list[j]);
-                if (excess[over] - excess[under] < 2) continue;
-                if (Spanned(list[..n].Except([over]).Append(under)) < Spanned(list[..n])) continue;
-                (list[i], list[j], excess[over], excess[under]) = (under, over, excess[over] - 1, excess[under] + 1);
-                ZonesFirst(list, zones).CopyTo(list, 0);
-                return true;
+                foreach (var to in list.AsSpan(n..end))
+                {
+                    if (reached.ContainsKey(to) || Spanned(list[..n].Except([node]).Append(to)) < Spanned(list[..n])) continue;
+                    reached[to] = (node, list);
+                    queue.Enqueue(to);
+                    if (excess[from] - excess[to] < 2) continue;
+                    (excess[from], excess[to]) = (excess[from] - 1, excess[to] + 1);
+                    SwapBack(to);
+                    return true;
+                }
             }
         }
         return false;
 
         int Spanned(IEnumerable<int> nodes) => nodes.DistinctBy(node => zones[node]).Count();
+
+        void SwapBack(int node)
+        {
+            if (node == from) return;
+            var (previous, list) = reached[node];
+            var (i, j) = (Array.IndexOf(list, previous), Array.IndexOf(list, node));
+            (list[i], list[j]) = (node, previous);
+            SwapBack(previous);
+            ZonesFirst(list, zones).CopyTo(list, 0);
+        }
     }
 }

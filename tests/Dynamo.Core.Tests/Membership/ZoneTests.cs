@@ -41,10 +41,12 @@ public sealed class ZoneTests
         Assert.Equal(0, Rebalancing.InOneZone(CommitAndCheckTransfers(state), Defaults));
     }
 
-    [Fact]
-    public void An_N_above_the_length_of_the_lists_is_spread_once_its_bucket_has_moved()
+    [Theory]
+    [InlineData(4, 1)]
+    [InlineData(8, 3)]
+    public void An_N_above_the_length_of_the_lists_is_spread_once_its_bucket_has_moved(int zones, int maxWeight)
     {
-        var state = Founded([.. Enumerable.Range(1, 8).Select(i => Node(i, $"z{i % 4}", 1))], late: 0)
+        var state = Founded([.. Enumerable.Range(1, 8).Select(i => Node(i, $"z{i % zones}", 1 + (i % maxWeight)))], late: 0)
             .With("wide", new BucketEntry(1, Defaults with { Quorum = new(4, 1, 1) }))
             .With("wide", BucketMove.None with { Generation = 1, N = 4 });
         Check(Settled(Rebalanced(state)));
@@ -75,10 +77,20 @@ public sealed class ZoneTests
             var lists = Primaries(state, n);
             Assert.All(lists, list => Assert.Equal(Math.Min(n, zones), list.DistinctBy(o => ClaimOracle.ZoneOf(nodes[o])).Count()));
             if (!sizes.Contains(n)) continue;
-            // A smaller N can only choose among the owners under the largest.
-            var slack = n == sizes[^1] ? 2 : 0.05 * Partitions;
-            foreach (var (node, share) in ClaimOracle.Shares(Partitions, nodes.Values, n))
-                Assert.InRange(lists.Count(list => list.Contains(node)), share - slack, share + slack);
+            var shares = ClaimOracle.Shares(Partitions, nodes.Values, n);
+            var excess = shares.ToDictionary(s => s.Key, s => lists.Count(list => list.Contains(s.Key)) - s.Value);
+            Assert.All(excess.Values, e => Assert.InRange(Math.Abs(e), 0, n == sizes[^1] ? 2 : 0.05 * Partitions));
+            if (n == sizes[^1]) continue;
+            // A smaller N chooses among the owners under the next larger one. No chain of other choices is fairer.
+            var swaps = (
+                from pair in lists.Zip(Primaries(state, sizes.First(size => size > n)))
+                from over in pair.First
+                from under in pair.Second.Except(pair.First)
+                where pair.First.Except([over]).Append(under).DistinctBy(o => ClaimOracle.ZoneOf(nodes[o])).Count() == Math.Min(n, zones)
+                select (over, under)).ToHashSet();
+            foreach (var via in nodes.Keys)
+                swaps.UnionWith([.. from a in swaps where a.under == via from b in swaps where b.over == via select (a.over, b.under)]);
+            Assert.All(swaps, swap => Assert.True(excess[swap.over] - excess[swap.under] < 2, $"N = {n}: {swap}"));
         }
     }
 
