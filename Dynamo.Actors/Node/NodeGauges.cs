@@ -40,15 +40,14 @@ internal sealed class NodeGauges : IDisposable
         Show("dynamo.members", "{node}", "Current cluster members.", now => now.View.State.Members.Keys.Count(n => !now.View.State.IsGone(n)));
         Show("dynamo.members.unreachable", "{node}", "Members that this node considers down.", now => now.Status.Unreachable.Length);
         Show("dynamo.ring.epoch", "{epoch}", "Epoch of the ring that the node uses; 0: none yet.", now => now.Status.RingEpoch);
-        Show("dynamo.transfers.waiting", "{partition}", "Partitions that the node is still to receive.", now => Incoming(now.View));
+        Show("dynamo.transfers.waiting", "{partition}", "Partitions that the node is still to receive.",
+            now => Placement.IncomingPartitions(now.View).Count());
     }
 
     /// <summary>Takes over the node's state; call it now and then.</summary>
     public void Take(NodeStatus status, ClusterView view) => _now = new Reading(status, view);
 
     public void Dispose() => _meter.Dispose();
-
-    private static int Incoming(ClusterView view) => Enumerable.Range(0, view.Ring.PartitionCount).Count(p => view.State.Ring.IsIncoming(view.Self, p));
 
     private static Measurement<long> Of(string tag, Core.Ring.NodeId node, long value) => new(value, new KeyValuePair<string, object?>(tag, node.Name));
 

@@ -94,7 +94,7 @@ public sealed class ClusterInfo
     internal ClusterInfo(ClusterDirectory directory)
     {
         Directory = directory;
-        Ring = new RingInfo(directory.State.Ring);
+        Ring = new RingInfo(new Placement(new ClusterView(directory.Node, directory.State, []), directory.Defaults));
         Members = [.. directory.State.Members.Values.Select(MemberInfo.Of)];
     }
 

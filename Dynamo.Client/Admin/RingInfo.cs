@@ -7,13 +7,12 @@ namespace Dynamo.Client.Admin;
 public sealed class RingInfo
 {
     private readonly RingVersion _ring;
-    private readonly int _places;
+    private readonly Placement _placement;
 
-    internal RingInfo(RingVersion ring)
-    {
-        _ring = ring;
-        _places = Math.Max(1, ring.Serving.Owners.Sum(o => o.Length));
-    }
+    internal RingInfo(Placement placement) => (_placement, _ring) = (placement, placement.View.State.Ring);
+
+    private Dictionary<NodeId, int> Served =>
+        field ??= Enumerable.Range(0, PartitionCount).SelectMany(Owners).CountBy(node => node).ToDictionary();
 
     /// <summary>The epoch of the latest committed ring; each commit raises it. 0: there is no ring yet.</summary>
     public long Epoch => _ring.Epoch;
@@ -34,23 +33,23 @@ public sealed class RingInfo
     public int Moving => Enumerable.Range(0, PartitionCount).Count(p => !_ring.IsMoved(p));
 
     /// <summary>The nodes that serve the partition now, in the order of the preference list.</summary>
-    public IReadOnlyList<NodeId> Owners(int partition) => _ring.Serving.Owners[partition];
+    public IReadOnlyList<NodeId> Owners(int partition) => _placement.Listed(partition).ToArray();
 
     /// <summary>The future owners of the partition that have not received it yet.</summary>
-    public IReadOnlyList<NodeId> Incoming(int partition) => _ring.Incoming(partition);
+    public IReadOnlyList<NodeId> Incoming(int partition) => _placement.ReceiversOf(partition);
 
     /// <summary>True when all new owners have the partition.</summary>
     public bool IsMoved(int partition) => _ring.IsMoved(partition);
 
     /// <summary>True when the node is a current or future owner of the partition.</summary>
-    public bool IsOwner(NodeId node, int partition) => _ring.Serving.Owners[partition].Contains(node) || _ring.To.Owners[partition].Contains(node);
+    public bool IsOwner(NodeId node, int partition) => Owners(partition).Contains(node) || Incoming(partition).Contains(node);
 
     /// <summary>The lowest token of the partition, in hex.</summary>
     public string FirstToken(int partition) => _ring.To.Tokens(partition).First.ToString();
 
     /// <summary>The number of partitions that the node serves now.</summary>
-    public int PartitionsOf(NodeId node) => _ring.Serving.PartitionsOwnedBy(node);
+    public int PartitionsOf(NodeId node) => Served.GetValueOrDefault(node);
 
     /// <summary>The node's share of all replicas, 0 to 1.</summary>
-    public double ShareOf(NodeId node) => (double)PartitionsOf(node) / _places;
+    public double ShareOf(NodeId node) => (double)PartitionsOf(node) / Math.Max(1, Served.Values.Sum());
 }

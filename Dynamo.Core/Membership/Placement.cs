@@ -17,8 +17,9 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     internal int[] Sizes => field ??=
         [.. view.State.ReplicaCounts(fallback).Union(view.State.OpenMoves.SelectMany(move => move.Value.FormerNs)).Order()];
 
-    /// <summary>The partitions that a plan gives this node, and that it does not serve yet.</summary>
-    internal IEnumerable<int> IncomingPartitions => Enumerable.Range(0, view.Ring.PartitionCount).Where(IsIncoming);
+    /// <summary>The partitions that a plan gives the node, and that it does not serve yet.</summary>
+    internal static IEnumerable<int> IncomingPartitions(ClusterView of) =>
+        Enumerable.Range(0, of.Ring.PartitionCount).Where(partition => of.State.Ring.IsIncoming(of.Self, partition));
 
     /// <param name="state">Has a ring.</param>
     /// <param name="n">The N of the key's bucket.</param>
@@ -83,8 +84,8 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     /// <summary>The nodes that can send the partition. An unknown node counts: the ring may arrive before the members.</summary>
     internal NodeId[] SendersOf(int partition) => [.. view.Ring.Owners[partition].Where(node => !view.State.IsGone(node))];
 
-    /// <summary>This node's index among the receivers of the partition.</summary>
-    internal int ReceiverIndex(int partition) => view.State.Ring.Incoming(partition).IndexOf(view.Self);
+    /// <summary>The nodes that receive the partition under a plan.</summary>
+    public ImmutableArray<NodeId> ReceiversOf(int partition) => view.State.Ring.Incoming(partition);
 
     /// <summary>This node owns some bucket's keys in the partition, or is about to.</summary>
     public bool IsMine(int partition) => IsOwner(view.Self, partition) || IsIncoming(partition);
@@ -100,6 +101,7 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     public bool AreBothOwners(NodeId peer, StorageKey key) => For(key) is var replicas
         && replicas.Holders.Contains(peer) && (replicas.Holders.Contains(view.Self) || IsIncoming(replicas.Partition));
 
-    private ReadOnlySpan<NodeId> Listed(int partition) =>
+    /// <summary>The owners, and any further nodes of a list that was planned for a larger N.</summary>
+    public ReadOnlySpan<NodeId> Listed(int partition) =>
         view.Ring.Primaries(partition, Math.Max(Sizes[^1], view.Ring.Owners[partition].Length));
 }

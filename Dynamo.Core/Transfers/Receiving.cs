@@ -102,7 +102,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     private string ReasonOf(int partition) => _refills.ContainsKey(partition) ? "its turn to be refilled"
         : _received.Contains(partition) ? "received, but not by all of its new owners" : _waiting.GetValueOrDefault(partition, "its turn");
 
-    private IEnumerable<int> Incoming() => new Placement(_view, Defaults).IncomingPartitions.Where(Handles);
+    private IEnumerable<int> Incoming() => Placement.IncomingPartitions(_view).Where(Handles);
 
     // In turn, so that a partition which has to wait does not hold up the others.
     private IncomingPartition? Begin(TimeSpan now, List<ReceiveEffect> effects)
@@ -149,7 +149,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
         }
         if (healthy.Length == 0) return null;
         // The source differs by partition and by receiver, so that no owner has to send everything.
-        var first = (partition + placement.ReceiverIndex(partition)) % healthy.Length;
+        var first = (partition + placement.ReceiversOf(partition).IndexOf(_view.Self)) % healthy.Length;
         var saved = savedCursor() is { } cursor && cursor.PlanId == Ring.PlanId && cursor.Partition == partition ? cursor.After : (StorageKey?)null;
         return new IncomingPartition(partition, _view.Ring, [.. healthy.Skip(first), .. healthy.Take(first)], saved, now);
     }
