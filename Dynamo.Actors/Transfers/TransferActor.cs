@@ -30,6 +30,10 @@ public sealed class TransferActor : UntypedActor, IWithTimers
 
     // A node measures its requests once in this time.
     private static readonly TimeSpan SourceInterval = TimeSpan.FromSeconds(1);
+
+    // Saving a cursor is a commit of its own, which would double the fsyncs if each chunk had one.
+    private static readonly TimeSpan CursorInterval = TimeSpan.FromSeconds(1);
+    private readonly Dictionary<int, TimeSpan> _cursorDueAt = [];
     private readonly DynamoSettings _settings;
     private readonly IStorageEngine _engine;
     private readonly IActorRef _replica;
@@ -121,7 +125,7 @@ public sealed class TransferActor : UntypedActor, IWithTimers
     private void Run(int stream, Action<Receiving> handle, TimeSpan pause = default)
     {
         handle(_streams[stream]);
-        foreach (var effect in _effects) CarryOut(effect, stream, pause);
+        for (var i = 0; i < _effects.Count; i++) CarryOut(_effects[i], stream, pause);
         _effects.Clear();
         if (_streams.Sum(s => s.Refills.Count) != _refills) TellRefills();
     }
@@ -148,18 +152,22 @@ public sealed class TransferActor : UntypedActor, IWithTimers
         if (asked.Partition >= View.Ring.PartitionCount) return new TransferChunk([], IsLast: true);
         var (first, last) = View.Ring.Tokens(asked.Partition);
         var records = ImmutableArray.CreateBuilder<KeySet>();
-        var (after, room) = (asked.After, new ByteBudget(Math.Min(asked.MaxBytes, _settings.Transfers.ChunkBytes)));
+        var maxBytes = Math.Min(asked.MaxBytes, _settings.Transfers.ChunkBytes);
+        var (after, room) = (asked.After, new ByteBudget(maxBytes));
+        var (wanted, bytes) = (RecordsPerRead, 0L);
         while (true)
         {
-            var page = _damaged.Scan(_engine, first, last, after, RecordsPerRead);
+            var page = _damaged.Scan(_engine, first, last, after, wanted);
             foreach (var (key, record) in page)
             {
                 if (!room.TryTake(RecordSizes.Of(key, record.Versions))) return new TransferChunk(records.ToImmutable(), IsLast: false);
                 // A set too large for a message begins here; the comparison with its owners, which completes every partition, brings the rest.
                 records.Add(new KeySet(key, SetSlices.After(record.Versions, null, RecordSizes.SliceBytes).Slice));
-                after = key;
+                (after, bytes) = (key, bytes + RecordSizes.Of(key, record.Versions));
             }
             if (page.Count == 0) return new TransferChunk(records.ToImmutable(), IsLast: true);
+            // Records beyond the chunk would be read again for the next one.
+            wanted = (int)Math.Clamp(((maxBytes - bytes) * records.Count / bytes) + 1, 1, 8 * RecordsPerRead);
         }
     }
 
@@ -170,7 +178,9 @@ public sealed class TransferActor : UntypedActor, IWithTimers
         switch (effect)
         {
             case ReceiveEffect.AskChunk ask: AskChunk(ask); break;
+            case ReceiveEffect.SaveCursor when Now + pause < _cursorDueAt.GetValueOrDefault(stream): break;
             case ReceiveEffect.SaveCursor save:
+                _cursorDueAt[stream] = Now + CursorInterval;
                 _engine.SetMetaAsync(CursorName(stream), save.Cursor.Save())
                     .PipeTo(Self, failure: e => new CursorNotSaved(e.GetBaseException().Message));
                 break;
@@ -183,6 +193,11 @@ public sealed class TransferActor : UntypedActor, IWithTimers
             case ReceiveEffect.TellLost lost:
                 _log.Error("partition {0}: none of its former owners is left, so data that only they held is lost", lost.Partition);
                 Context.Parent.Tell(new PartitionReceived(lost.Epoch, lost.PlanId, lost.Partition));
+                break;
+            // A timer would wait for the scheduler's next tick.
+            case ReceiveEffect.GoOn when pause == TimeSpan.Zero:
+                Timers.Cancel(stream);
+                _streams[stream].Stepped(Now, _effects);
                 break;
             case ReceiveEffect.GoOn: StepAfter(stream, pause); break;
             case ReceiveEffect.Rest: StepAfter(stream, _settings.Transfers.RetryInterval); break;
