@@ -76,7 +76,7 @@ public sealed class ClusterBackup(
         if (isPartial || coverage.Uncovered.ToArray() is not { Length: > 0 } uncovered) return;
         var causes = stores.Lost.OrderBy(l => l.Key).Select(l => $"{l.Key} is missing ({l.Value})")
             .Concat(uncovered.SelectMany(coverage.Incomplete).Distinct().Order().Select(n => $"{n} is damaged or refilling"))
-            .Concat(coverage.NodesWithLosses.Order().Select(n => $"{n} has lost data (restore it, then restart {n})"))
+            .Concat(coverage.NodesWithLosses.Order().Select(n => $"{n} has lost data (restore it, then run 'dynamo admin accept-losses')"))
             .DefaultIfEmpty("their owners changed");
         var single = coverage.MinCopies == 1 ? " With W = 1 or during a change of N, every replica is needed." : "";
         throw new BackupException(

@@ -17,32 +17,27 @@ namespace Dynamo.Actors.Backup;
 /// Lets a backup read the node's store as it was at one moment. There is one snapshot at a time. The work yields to the foreground, and a snapshot that nobody has
 /// asked for in a while is removed.
 /// </summary>
-internal sealed class SnapshotActor : UntypedActor, IWithTimers
+internal sealed class SnapshotActor(
+    NodeId self, BucketOptions defaults, IStorageEngine engine, LossRecord losses, BackgroundPace pace, int pageBytes)
+    : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan MaxIdle = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
-    private readonly BucketOptions _defaults;
-    private readonly IStorageEngine _engine;
-    private readonly BackgroundPace _pace;
-    private readonly int _pageBytes;
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
     // By owner, from the latest scan. A backup scans the hints before it takes its snapshot.
     private readonly Dictionary<NodeId, DamagedRecords> _hintScans = [];
-    private ClusterView _view;
-    private PartitionSet _lost;
+    private ClusterView _view = new(self, ClusterState.Empty, []);
     private Snapshot? _snapshot;
     private int _damagedHints;
     private string _end = "the node was restarted";
 
-    public SnapshotActor(NodeId self, BucketOptions defaults, IStorageEngine engine, BackgroundPace pace, int pageBytes) =>
-        (_defaults, _engine, _pace, _pageBytes, _view) = (defaults, engine, pace, pageBytes, new(self, ClusterState.Empty, []));
-
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <param name="pageBytes">Bound of one answer; a larger item goes alone.</param>
-    public static Props Props(NodeId self, BucketOptions defaults, IStorageEngine engine, BackgroundPace pace, int pageBytes) =>
-        Akka.Actor.Props.Create(() => new SnapshotActor(self, defaults, engine, pace, pageBytes));
+    public static Props Props(
+        NodeId self, BucketOptions defaults, IStorageEngine engine, LossRecord losses, BackgroundPace pace, int pageBytes) =>
+        Akka.Actor.Props.Create(() => new SnapshotActor(self, defaults, engine, losses, pace, pageBytes));
 
     protected override void OnReceive(object message)
     {
@@ -50,14 +45,13 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
         {
             case TakeSnapshot asked: Sender.Tell(Try(() => Take(asked))); break;
             case SnapshotQuery asked: Sender.Tell(Try(() => StateOf(Find(asked.Id)))); break;
-            case CoverageQuery asked: Sender.Tell(Try(() => new SnapshotCoverage(Find(asked.Id).Coverage with { Lost = _lost }))); break;
+            case CoverageQuery asked: Sender.Tell(Try(() => new SnapshotCoverage(Find(asked.Id).Coverage with { Lost = losses.Partitions }))); break;
             case SnapshotRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(Find(asked.Id).Page(asked.Partition, asked.At)))); break;
             case HintRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(HintsOf(asked)))); break;
             case DropSnapshot drop:
                 if (drop.Id == _snapshot?.Id) End("its backup has ended");
                 break;
             case ViewChanged changed: _view = changed.View; break;
-            case PartitionLost lost: _lost = _lost.Add(lost.Partition); break;
             case Step: Advance(); break;
             case Idle: End($"nobody has read it for {MaxIdle.TotalMinutes:0} minutes"); break;
             default: Unhandled(message); break;
@@ -70,10 +64,10 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     {
         if (_snapshot?.Id == asked.Id) return StateOf(_snapshot);
         End("another backup has begun");
-        _damagedHints = _engine.HintCounts().Sum(hints => _hintScans.GetValueOrDefault(hints.Owner)?.Count ?? 0);
-        var coverage = ReplicaCoverage.Of(_view, _defaults) with { HasDamagedHints = _damagedHints > 0 };
+        _damagedHints = engine.HintCounts().Sum(hints => _hintScans.GetValueOrDefault(hints.Owner)?.Count ?? 0);
+        var coverage = ReplicaCoverage.Of(_view, defaults) with { HasDamagedHints = _damagedHints > 0 };
         var parts = HashRing.Founding([_view.Self], asked.Partitions, replicas: 1);
-        _snapshot = new Snapshot(asked.Id, _engine.Store, _engine.TakeSnapshot(), parts, new DamagedRecords(Context.Parent), coverage, _pageBytes);
+        _snapshot = new Snapshot(asked.Id, engine.Store, engine.TakeSnapshot(), parts, new DamagedRecords(Context.Parent), coverage, pageBytes);
         _log.Info("a backup reads the store");
         Timers.StartSingleTimer("idle", Idle.Instance, MaxIdle);
         StepSoon();
@@ -104,7 +98,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
         }
     }
 
-    private void StepSoon() => Timers.StartSingleTimer("step", Step.Instance, _pace.Stretch(Pause));
+    private void StepSoon() => Timers.StartSingleTimer("step", Step.Instance, pace.Stretch(Pause));
 
     private void End(string reason)
     {
@@ -118,7 +112,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     {
         if (asked.At == default || !_hintScans.TryGetValue(asked.Owner, out var scan))
             _hintScans[asked.Owner] = scan = new DamagedRecords(Context.Parent);
-        return BackupPage.From(asked.At, _pageBytes, (after, max) => scan.ScanHints(_engine, asked.Owner, after, max));
+        return BackupPage.From(asked.At, pageBytes, (after, max) => scan.ScanHints(engine, asked.Owner, after, max));
     }
 
     // Whatever fails, the asker is told: it must not fail the actor, and in the end the node.
@@ -139,8 +133,8 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     // The asker waits for a page before it asks for the next.
     private void TellAtPace(IWireMessage page)
     {
-        if (_pace.Now.Share >= 1) Sender.Tell(page);
-        else Context.System.Scheduler.ScheduleTellOnce(_pace.Stretch(Pause), Sender, page, Self);
+        if (pace.Now.Share >= 1) Sender.Tell(page);
+        else Context.System.Scheduler.ScheduleTellOnce(pace.Stretch(Pause), Sender, page, Self);
     }
 
     private sealed record Step

@@ -65,7 +65,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private readonly StoreFailures _storeFailures;
     private readonly StoreDamage _storeDamage;
     private readonly WarningBoard _siblingWarnings = new();
-    private readonly SortedDictionary<int, int> _lost = [];
+    private readonly LossRecord _losses;
     private IActorRef[] _coordinators = [];
     private ViewChanged? _last;
     private ClockMeasured _clock = new(0, IsOff: false);
@@ -85,6 +85,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         _failures = new ActorFailures(self.Id);
         _storeFailures = new StoreFailures(_log);
         _storeDamage = new StoreDamage(self.Id, _log);
+        _losses = new LossRecord(engine, _log);
         _startedAt = Context.System.Scheduler.MonotonicClock;
     }
 
@@ -141,10 +142,6 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 _siblingWarnings.Tick(NowMs);
                 if (_last is { } last) _gauges.Take(Status(), last.View);
                 break;
-            case PartitionLost lost:
-                _lost[lost.Partition] = lost.UpToN;
-                Context.Child(Named(NodePaths.Snapshots)).Tell(lost);
-                break;
             case ServesHttp serves: _http = serves.Address; break;
             case PartitionReceived or HandedAllOff or BucketMoved: Context.Child(NodePaths.Gossiper).Tell(message); break;
             case Refill: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
@@ -184,9 +181,9 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var reaper = Start(NodePaths.Reaper, NearStore(ReaperActor.Props(_settings, _engine, _pace)));
         var transfers = Start(NodePaths.Transfers, NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace)));
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
-        var refill = Start(NodePaths.Refill, RefillActor.Props(_settings, _engine, antiEntropy));
+        var refill = Start(NodePaths.Refill, RefillActor.Props(_settings, _engine, antiEntropy, _losses));
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));
-        var snapshots = Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _pace, _settings.Limits.BatchBytes)));
+        var snapshots = Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _losses, _pace, _settings.Limits.BatchBytes)));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
         ImmutableArray<IActorRef> listeners =
         [
@@ -314,7 +311,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         [
             .. _warnings, .. _siblingWarnings.All, _engine.Warning, _storeDamage.Warning,
             StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfMoves(_last?.View),
-            StatusWarnings.OfRefills(_last?.View, _settings, _engine.Gaps), StatusWarnings.OfLosses(_lost),
+            StatusWarnings.OfRefills(_last?.View, _settings, _engine.Gaps), StatusWarnings.OfLosses(_losses.UpToN),
             StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),
         ];
         return new NodeStatus(

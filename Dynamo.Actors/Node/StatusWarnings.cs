@@ -53,11 +53,11 @@ internal static class StatusWarnings
             + (awaited.Length == 0 ? "" : $"; waiting for {awaited}: start, replace or force-remove these nodes");
     }
 
-    /// <param name="lost"><see cref="PartitionLost.UpToN"/> by partition.</param>
-    public static string? OfLosses(SortedDictionary<int, int> lost) => lost.Count == 0 ? null
+    /// <param name="lost"><see cref="LossRecord.UpToN"/></param>
+    public static string? OfLosses(IReadOnlyDictionary<int, int> lost) => lost.Count == 0 ? null
         : $"{lost.Count} partitions ({string.Join(", ", lost.Keys.Take(MaxNamed))}{(lost.Count > MaxNamed ? ", …" : "")}) "
             + $"had no complete replica left, so buckets with N <= {lost.Values.Max()} may have lost writes there. "
-            + "The remaining data is served: restore a backup for the rest. A restart of the node clears this warning";
+            + "The remaining data is served: restore a backup for the rest, then run 'dynamo admin accept-losses'";
 
     // A 0.5.0 peer keeps its former replicas for as long as a warning starts with "backfilling ".
     public static string? OfMoves(ClusterView? view)

@@ -29,6 +29,7 @@ internal static class ChangeLog
         StageChange { Kind: ChangeKind.ForceRemove } remove => $"force-remove {remove.Node}",
         StageChange stage => $"{(stage.Kind == ChangeKind.Join ? "join" : "leave")} {stage.Node}",
         ClearChanges => "clear",
+        AcceptLosses => "accept-losses",
         CommitPlan commit => $"commit {commit.PlanId:x16}",
         SetBucket set => InWords(set.Bucket, set.Options),
         UpkeepRequest upkeep => upkeep.Compact ? "compact" : $"rate {upkeep.MoveRate} bytes/s",

@@ -4,6 +4,7 @@ using Dynamo.Actors.AntiEntropy;
 using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -12,11 +13,8 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Transfers;
 
-/// <summary>A partition is served again although no owner was complete, in the buckets with an N up to a limit.</summary>
-internal sealed record PartitionLost(int Partition, int UpToN);
-
 /// <summary>Closes the store's gaps, one partition at a time, as <see cref="Refills"/> decides.</summary>
-internal sealed class RefillActor(DynamoSettings settings, IStorageEngine engine, IActorRef antiEntropy)
+internal sealed class RefillActor(DynamoSettings settings, IStorageEngine engine, IActorRef antiEntropy, LossRecord losses)
     : BackgroundJob("a refill")
 {
     private ClusterView _view = new(settings.Node.Id, ClusterState.Empty, []);
@@ -24,12 +22,13 @@ internal sealed class RefillActor(DynamoSettings settings, IStorageEngine engine
 
     protected override TimeSpan Interval => settings.Transfers.RetryInterval;
 
-    public static Props Props(DynamoSettings settings, IStorageEngine engine, IActorRef antiEntropy) =>
-        Akka.Actor.Props.Create(() => new RefillActor(settings, engine, antiEntropy));
+    public static Props Props(DynamoSettings settings, IStorageEngine engine, IActorRef antiEntropy, LossRecord losses) =>
+        Akka.Actor.Props.Create(() => new RefillActor(settings, engine, antiEntropy, losses));
 
     protected override void OnReceive(object message)
     {
         if (message is ViewChanged changed) _view = changed.View;
+        else if (message is AcceptLosses accept) Accept(accept);
         else base.OnReceive(message);
     }
 
@@ -38,12 +37,24 @@ internal sealed class RefillActor(DynamoSettings settings, IStorageEngine engine
         var refills = new Refills(_view, settings.Bucket, engine.Gaps);
         _last = refills.Incomplete.FirstOrDefault(p => p > _last && refills.PeersOf(p).All(_view.IsHealthy), -1);
         // Anti-entropy and the store log their failures, and the next pass tries again.
-        if (_last >= 0) Await(RefillAsync(refills, _view, _last, Context.System, Context.Parent), OnStep, _ => OnStep());
+        if (_last >= 0) Await(RefillAsync(refills, _view, _last, Context.System), OnStep, _ => OnStep());
         else if (!refills.MayCloseAll) Rest();
         else Await(engine.CloseGapAsync(KeyRange.All.First, KeyRange.All.Last, refills.Gaps.Generation), Rest, _ => Rest());
     }
 
-    private async Task RefillAsync(Refills refills, ClusterView view, int partition, ActorSystem system, IActorRef node)
+    private void Accept(AcceptLosses request)
+    {
+        var (system, sender, accepted) = (Context.System, Sender, new LossesAccepted(losses.UpToN.Count));
+        Await(losses.ClearAsync(), () => Reply(accepted), e => Reply(new AdminRefused(e.GetBaseException().Message)));
+
+        void Reply(IWireMessage response)
+        {
+            ChangeLog.Add(system, Log, sender, request, response);
+            sender.Tell(response);
+        }
+    }
+
+    private async Task RefillAsync(Refills refills, ClusterView view, int partition, ActorSystem system)
     {
         var ((first, last), complete) = (view.Ring.Tokens(partition), new List<NodeId>());
         foreach (var peer in refills.PeersOf(partition))
@@ -55,9 +66,12 @@ internal sealed class RefillActor(DynamoSettings settings, IStorageEngine engine
             var compare = new Reconcile(peer, partition) { IsRefill = true };
             if (await antiEntropy.Ask<Reconciled>(compare, settings.Transfers.CompareTimeout) is { Failure: not null }) return;
         }
-        if (!await engine.CloseGapAsync(first, last, refills.Gaps.Generation)) return;
-        if (refills.LostUpToN(partition, complete) is not (> 0 and var n)) return;
-        Log.Warning("partition {0}: no complete replica was left, so buckets with N <= {1} may lack writes", partition, n);
-        node.Tell(new PartitionLost(partition, n), ActorRefs.NoSender);
+        // Before the gap closes, so that no crash leaves the partition looking complete.
+        if (refills.LostUpToN(partition, complete) is > 0 and var n)
+        {
+            await losses.AddAsync(partition, n);
+            Log.Warning("partition {0}: no complete replica was left, so buckets with N <= {1} may lack writes", partition, n);
+        }
+        await engine.CloseGapAsync(first, last, refills.Gaps.Generation);
     }
 }

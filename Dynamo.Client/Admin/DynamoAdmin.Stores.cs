@@ -57,6 +57,13 @@ public sealed partial class DynamoAdmin
         }
     }
 
+    /// <summary>Clears a node's record of partitions that lost every replica, so that backups succeed again.</summary>
+    /// <returns>The number of those partitions.</returns>
+    /// <inheritdoc cref="StatusAsync"/>
+    public async Task<int> AcceptLossesAsync(MemberInfo node, TimeSpan timeout, CancellationToken cancellation = default) =>
+        (await _nodes.AskAsync<LossesAccepted>(node.Id, node.Address, NodePaths.Refill, AcceptLosses.Instance, timeout, cancellation)
+            .ConfigureAwait(false)).Partitions;
+
     private Task<T> AskUpkeepAsync<T>(MemberInfo node, IWireMessage request, TimeSpan timeout, CancellationToken stop) =>
         _nodes.AskAsync<T>(node.Id, node.Address, NodePaths.Upkeep, request, timeout, stop);
 }

@@ -74,6 +74,10 @@ internal static class BackupCodec
 
     public static DropSnapshot ReadDrop(ref ByteReader from) => new(from.Fixed64());
 
+    public static void Write(ByteWriter to, LossesAccepted m) => to.Count(m.Partitions);
+
+    public static LossesAccepted ReadLossesAccepted(ref ByteReader from) => new(from.Int());
+
     public static void Write(ByteWriter to, CoverageQuery m) => to.Fixed64(m.Id);
 
     public static CoverageQuery ReadCoverageQuery(ref ByteReader from) => new(from.Fixed64());

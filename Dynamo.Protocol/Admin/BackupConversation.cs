@@ -26,6 +26,14 @@ public sealed record CoverageQuery(ulong Id) : IWireMessage;
 
 public sealed record SnapshotCoverage(ReplicaCoverage Coverage) : IWireMessage;
 
+/// <summary>Since 0.6.0: clears a node's record of lost partitions; answered by <see cref="LossesAccepted"/>.</summary>
+public sealed record AcceptLosses : IWireMessage
+{
+    public static readonly AcceptLosses Instance = new();
+}
+
+public sealed record LossesAccepted(int Partitions) : IWireMessage;
+
 /// <summary>Reads a partition of a snapshot; answered by <see cref="RecordsPage"/>, or <see cref="AdminRefused"/>.</summary>
 public sealed record SnapshotRecordsRequest(ulong Id, int Partition, BackupPlace At) : IWireMessage;
 

@@ -80,6 +80,8 @@ internal static class CodecRegistry
         Form.Of<BucketSizesPage>("A17.1", StoreCodec.Write, StoreCodec.ReadSizes),
         Form.Of<HintKeysRequest>("A18.1", HintCodec.Write, HintCodec.ReadRequest),
         Form.Of<HintKeys>("A19.1", HintCodec.Write, HintCodec.ReadKeys),
+        Form.Empty("A20.1", AcceptLosses.Instance),
+        Form.Of<LossesAccepted>("A21.1", BackupCodec.Write, BackupCodec.ReadLossesAccepted),
         Form.Of<TakeSnapshot>("B1.1", BackupCodec.Write, BackupCodec.ReadTake),
         Form.Of<SnapshotQuery>("B2.1", BackupCodec.Write, BackupCodec.ReadQuery),
         Form.Of<SnapshotState>("B3.1", BackupCodec.Write, BackupCodec.ReadState),

@@ -40,12 +40,15 @@ public sealed class CompletenessTests
     }
 
     [Fact]
-    public async Task A_partition_that_lost_its_only_replica_fails_backups_until_the_node_restarts()
+    public async Task A_partition_that_lost_its_only_replica_fails_backups_until_the_loss_is_accepted()
     {
         await using var site = await Site.StartAsync();
         await site.Store(N1).OpenGapAsync(Key.Token, Key.Token);
         await site.AwaitWarningAsync("no complete replica");
         Assert.Contains("n1 has lost data", await FailureAsync(site));
+        await site.Cluster.RestartAsync(N1);
+        Assert.Contains("n1 has lost data", await FailureAsync(site));
+        Assert.Equal(1, await site.AcceptLossesAsync());
         await site.Cluster.RestartAsync(N1);
         Assert.False((await site.BackUpAsync()).Backup.MayLackWrites);
     }

@@ -66,6 +66,9 @@ internal sealed class Site : IAsyncDisposable
     public async Task<BucketOptions> OptionsAsync(string bucket) =>
         (await Admin.ClusterAsync(Contact, Given.Long)).Bucket(bucket).Options;
 
+    public async Task<int> AcceptLossesAsync() =>
+        await Admin.AcceptLossesAsync((await Admin.ClusterAsync(Contact, Given.Long)).Members[0], Given.Long);
+
     public async Task AwaitWarningAsync(string text)
     {
         using var limit = new CancellationTokenSource(Given.Long);

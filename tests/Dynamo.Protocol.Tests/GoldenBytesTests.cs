@@ -135,6 +135,8 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         transfers             | X2.1 | 0207026e31026e3264904ed00f000000000000e03f882700ff1f0000000000000000000000000000216e6f6465206e3320686173206e6f74206865617264206f662074686520706c616e
         stage                 | M2.1 | 026e310200
         chunk request         | X3.1 | 0700808010
+        accept losses         | A20.1 |
+        losses accepted       | A21.1 | 03
         upkeep                | A14.1 | 01ac02
         upkeep state          | A15.1 | 05ac020102026e6f
         hint keys request     | A18.1 | 026e32016200

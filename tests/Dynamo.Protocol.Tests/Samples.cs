@@ -191,6 +191,8 @@ internal static class Samples
         ["chunk"] = new TransferChunk([new KeySet(Cart, Apple)], true),
         ["drain"] = new DrainRequest(true),
         ["drain state"] = new DrainState(true, 2, 300),
+        ["accept losses"] = AcceptLosses.Instance,
+        ["losses accepted"] = new LossesAccepted(3),
         ["upkeep"] = new UpkeepRequest(Compact: true, MoveRate: 300),
         ["upkeep state"] = new UpkeepState(5, 300, IsCompacting: true, 2, "no"),
         ["hint keys request"] = new HintKeysRequest(N2, "b", null),

@@ -8,7 +8,7 @@ using Dynamo.Client.Admin;
 
 namespace Dynamo.Cli.Commands.Admin;
 
-/// <summary>`dynamo admin compact`, `rate` and `buckets`: requests to each node's store.</summary>
+/// <summary>`dynamo admin compact`, `rate`, `accept-losses` and `buckets`: requests to each node's store.</summary>
 internal static partial class StoreCommands
 {
     [GeneratedRegex(@"^(?<count>[0-9]{1,6}) ?(?<unit>[KMG])(?<binary>i?)B(/s)?$", RegexOptions.ExplicitCapture, -1)]
@@ -47,6 +47,14 @@ internal static partial class StoreCommands
             });
         });
     }
+
+    public static Command AcceptLosses() => AdminCall.Make(
+        new Command("accept-losses", "Clears the record of lost partitions, which blocks backups. Restore first."),
+        call => EachAsync(call, [], async node =>
+        {
+            var count = await call.Admin.AcceptLossesAsync(node, call.Timeout, call.Cancellation);
+            Print(call, node, $"{count} lost partitions accepted", json => json.WriteNumber("partitions", count));
+        }));
 
     public static Command Buckets() => AdminCall.Make(
         new Command("buckets", "Shows the keys and bytes of each bucket: the sums over all replicas, divided by n."),
