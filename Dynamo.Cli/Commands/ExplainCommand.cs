@@ -74,10 +74,8 @@ internal static class ExplainCommand
         json.WriteNumber("n", explained.N);
         json.WriteNumber("r", explained.R);
         json.WriteBoolean("equal", explained.AreReplicasEqual);
-        json.WriteStartArray("replicas");
-        foreach (var replica in explained.Replicas)
+        foreach (var replica in json.Objects("replicas", explained.Replicas))
         {
-            json.WriteStartObject();
             json.WriteString("node", replica.Node.Name);
             json.WriteString("role", Role(replica));
             json.WriteBoolean("answers", replica.Report is not null);
@@ -87,16 +85,10 @@ internal static class ExplainCommand
                 json.WriteString("clock", report.Clock);
                 json.WriteNumber("siblings", report.Siblings.Count(s => !s.IsTombstone));
                 json.WriteNumber("tombstones", report.Siblings.Count(s => s.IsTombstone));
-                json.WriteStartArray("hintsFor");
-                foreach (var owner in report.HintsFor) json.WriteStringValue(owner.Name);
-                json.WriteEndArray();
+                json.WriteNodes("hintsFor", report.HintsFor);
                 json.WriteString("lastRepair", LastRepair(report));
             }
-            json.WriteEndObject();
         }
-        json.WriteEndArray();
-        json.WriteStartArray("words");
-        foreach (var word in explained.Words) json.WriteStringValue(word);
-        json.WriteEndArray();
+        json.WriteStrings("words", explained.Words);
     });
 }

@@ -21,16 +21,12 @@ internal static class Receipt
             if (put.Counter is { } counter) json.WriteNumber("counter", counter);
             json.WriteStartObject("receipt");
             json.WriteNumber("w", put.W);
-            json.WriteStartArray("took");
-            foreach (var line in put.Took)
+            foreach (var line in json.Objects("took", put.Took))
             {
-                json.WriteStartObject();
                 json.WriteString("node", line.Node.Name);
                 json.WriteString("as", Role(line));
                 json.WriteBoolean("synced", line.IsSynced);
-                json.WriteEndObject();
             }
-            json.WriteEndArray();
             json.WriteEndObject();
             if (put.Condition is not { } condition) return;
             json.WriteStartObject("condition");

@@ -25,10 +25,26 @@ internal static class JsonLine
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
 
-    public static void WriteNodes(this Utf8JsonWriter json, string name, IEnumerable<NodeId> nodes)
+    public static void WriteNodes(this Utf8JsonWriter json, string name, IEnumerable<NodeId> nodes) =>
+        json.WriteStrings(name, nodes.Select(node => node.Name));
+
+    public static void WriteStrings(this Utf8JsonWriter json, string name, IEnumerable<string> values)
     {
         json.WriteStartArray(name);
-        foreach (var node in nodes) json.WriteStringValue(node.Name);
+        foreach (var value in values) json.WriteStringValue(value);
+        json.WriteEndArray();
+    }
+
+    /// <summary>Writes an array with one object per item. The caller's loop writes the fields, and must not break.</summary>
+    public static IEnumerable<T> Objects<T>(this Utf8JsonWriter json, string name, IEnumerable<T> items)
+    {
+        json.WriteStartArray(name);
+        foreach (var item in items)
+        {
+            json.WriteStartObject();
+            yield return item;
+            json.WriteEndObject();
+        }
         json.WriteEndArray();
     }
 }

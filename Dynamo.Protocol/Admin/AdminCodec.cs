@@ -44,9 +44,8 @@ internal static class AdminCodec
             from.Node(), from.Text(), (int)from.Fixed32(), from.Count(), from.Text(), from.Count(), from.Int(), from.Fixed64(),
             from.Nodes(), from.Count(), from.Count(), from.Count(), from.Double(), from.Double(), from.Bool())
         { ClockLeadMs = (long)from.Fixed64(), IsClockOff = from.Bool(), StoreFailure = from.Text() };
-        var warnings = ImmutableArray.CreateBuilder<string>(from.ListLength());
-        while (warnings.Count < warnings.Capacity) warnings.Add(from.Text());
-        return status with { Warnings = warnings.MoveToImmutable(), Requests = ReadRequests(ref from), Http = from.Text() };
+        var warnings = from.List(1, static (ref item) => item.Text());
+        return status with { Warnings = warnings, Requests = ReadRequests(ref from), Http = from.Text() };
     }
 
     private static RequestFigures ReadRequests(ref ByteReader from)
@@ -81,9 +80,8 @@ internal static class AdminCodec
     public static KeyReport ReadReport(ref ByteReader from)
     {
         var (node, clock, digest) = (from.Node(), from.Text(), from.Fixed64());
-        var siblings = ImmutableArray.CreateBuilder<SiblingReport>(from.ListLength(3));
-        while (siblings.Count < siblings.Capacity) siblings.Add(new SiblingReport(from.Text(), from.Bool(), from.Int()));
-        return new KeyReport(node, clock, digest, siblings.MoveToImmutable(), from.Nodes(), from.Count() - 1, CauseOf(from.Byte()));
+        var siblings = from.List(3, static (ref item) => new SiblingReport(item.Text(), item.Bool(), item.Int()));
+        return new KeyReport(node, clock, digest, siblings, from.Nodes(), from.Count() - 1, CauseOf(from.Byte()));
     }
 
     public static void Write(ByteWriter to, ScanRequest m)

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -38,9 +37,8 @@ internal static class BackupCodec
     public static SnapshotState ReadState(ref ByteReader from)
     {
         var (store, progress) = (new StoreId(from.Fixed64()), from.Double());
-        var parts = ImmutableArray.CreateBuilder<PartDigest>(from.ListLength(4));
-        while (parts.Count < parts.Capacity) parts.Add(new PartDigest(from.Int(), from.Text(), from.Count(), from.Count()));
-        return new SnapshotState(store, progress, parts.MoveToImmutable(), from.Int());
+        var parts = from.List(4, static (ref item) => new PartDigest(item.Int(), item.Text(), item.Count(), item.Count()));
+        return new SnapshotState(store, progress, parts, from.Int());
     }
 
     public static void Write(ByteWriter to, SnapshotRecordsRequest m)

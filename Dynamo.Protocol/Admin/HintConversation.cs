@@ -35,10 +35,6 @@ internal static class HintCodec
         to.MaybeKey(m.ScannedTo);
     }
 
-    public static HintKeys ReadKeys(ref ByteReader from)
-    {
-        var keys = ImmutableArray.CreateBuilder<HintKey>(from.ListLength(4));
-        while (keys.Count < keys.Capacity) keys.Add(new HintKey(from.Key(), from.Bytes()));
-        return new HintKeys(keys.MoveToImmutable(), from.MaybeKey());
-    }
+    public static HintKeys ReadKeys(ref ByteReader from) =>
+        new(from.List(4, static (ref item) => new HintKey(item.Key(), item.Bytes())), from.MaybeKey());
 }

@@ -57,10 +57,6 @@ internal static class StoreCodec
         }
     }
 
-    public static BucketSizesPage ReadSizes(ref ByteReader from)
-    {
-        var buckets = ImmutableArray.CreateBuilder<BucketSize>(from.ListLength(3));
-        while (buckets.Count < buckets.Capacity) buckets.Add(new BucketSize(from.Text(), from.Count(), from.Count()));
-        return new BucketSizesPage(buckets.MoveToImmutable());
-    }
+    public static BucketSizesPage ReadSizes(ref ByteReader from) =>
+        new(from.List(3, static (ref item) => new BucketSize(item.Text(), item.Count(), item.Count())));
 }

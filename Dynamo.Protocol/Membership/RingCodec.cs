@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -79,14 +78,9 @@ internal static class RingCodec
         }
     }
 
-    public static TransferReports ReadReports(ref ByteReader from)
-    {
-        var reports = ImmutableArray.CreateBuilder<TransferReport>(from.ListLength(16));
-        while (reports.Count < reports.Capacity)
-            reports.Add(new TransferReport(
-                from.Int(), from.MaybeNode(), from.MaybeNode(), from.Count(), from.Count(), from.Count(), from.Double(), from.Count(), from.Text()));
-        return new TransferReports(reports.MoveToImmutable());
-    }
+    public static TransferReports ReadReports(ref ByteReader from) =>
+        new(from.List(16, static (ref item) => new TransferReport(
+            item.Int(), item.MaybeNode(), item.MaybeNode(), item.Count(), item.Count(), item.Count(), item.Double(), item.Count(), item.Text())));
 
     public static void Write(ByteWriter to, ChunkRequest m)
     {
@@ -128,10 +122,6 @@ internal static class RingCodec
         }
     }
 
-    public static HintsHeld ReadHints(ref ByteReader from)
-    {
-        var hints = ImmutableArray.CreateBuilder<HintsFor>(from.ListLength(2));
-        while (hints.Count < hints.Capacity) hints.Add(new HintsFor(from.Node(), from.Count()));
-        return new HintsHeld(hints.MoveToImmutable());
-    }
+    public static HintsHeld ReadHints(ref ByteReader from) =>
+        new(from.List(2, static (ref item) => new HintsFor(item.Node(), item.Count())));
 }

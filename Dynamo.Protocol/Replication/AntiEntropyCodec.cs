@@ -21,9 +21,8 @@ internal static class AntiEntropyCodec
     {
         var node = from.Node();
         var epoch = from.Count();
-        var roots = ImmutableArray.CreateBuilder<PartitionRoot>(from.ListLength(9));
-        while (roots.Count < roots.Capacity) roots.Add(new PartitionRoot(from.Int(), from.Fixed64()));
-        return new TreeRoots(node, epoch, roots.MoveToImmutable());
+        var roots = from.List(9, static (ref item) => new PartitionRoot(item.Int(), item.Fixed64()));
+        return new TreeRoots(node, epoch, roots);
     }
 
     public static void Write(ByteWriter to, TreeDifferences m)
@@ -49,12 +48,7 @@ internal static class AntiEntropyCodec
         foreach (var hash in m.Hashes) to.Fixed64(hash);
     }
 
-    public static TreeHashes ReadHashes(ref ByteReader from)
-    {
-        var hashes = ImmutableArray.CreateBuilder<ulong>(from.ListLength(8));
-        while (hashes.Count < hashes.Capacity) hashes.Add(from.Fixed64());
-        return new TreeHashes(hashes.MoveToImmutable());
-    }
+    public static TreeHashes ReadHashes(ref ByteReader from) => new(from.List(8, static (ref item) => item.Fixed64()));
 
     public static void Write(ByteWriter to, LeafKeys m)
     {
@@ -86,12 +80,8 @@ internal static class AntiEntropyCodec
         return new KeyDigests(ReadDigests(ref from), leaves);
     }
 
-    public static ImmutableArray<KeyDigest> ReadDigests(ref ByteReader from)
-    {
-        var keys = ImmutableArray.CreateBuilder<KeyDigest>(from.ListLength(11));
-        while (keys.Count < keys.Capacity) keys.Add(new KeyDigest(from.Key(), from.Fixed64()));
-        return keys.MoveToImmutable();
-    }
+    public static ImmutableArray<KeyDigest> ReadDigests(ref ByteReader from) =>
+        from.List(11, static (ref item) => new KeyDigest(item.Key(), item.Fixed64()));
 
     public static void Write(ByteWriter to, ExchangeReport m)
     {

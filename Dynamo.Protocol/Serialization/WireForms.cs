@@ -7,6 +7,14 @@ namespace Dynamo.Protocol;
 /// <summary>The small forms that the conversations share.</summary>
 internal static class WireForms
 {
+    /// <param name="minItemBytes">Bounds the length by the bytes that are left.</param>
+    public static ImmutableArray<T> List<T>(this ref ByteReader from, int minItemBytes, ReadForm<T> read)
+    {
+        var items = ImmutableArray.CreateBuilder<T>(from.ListLength(minItemBytes));
+        while (items.Count < items.Capacity) items.Add(read(ref from));
+        return items.MoveToImmutable();
+    }
+
     public static void Node(this ByteWriter to, NodeId node) => to.Text(node.Name);
 
     public static NodeId Node(this ref ByteReader from) => new(from.Text());
@@ -25,12 +33,8 @@ internal static class WireForms
         foreach (var node in nodes) to.Node(node);
     }
 
-    public static ImmutableArray<NodeId> Nodes(this ref ByteReader from)
-    {
-        var nodes = ImmutableArray.CreateBuilder<NodeId>(from.ListLength());
-        while (nodes.Count < nodes.Capacity) nodes.Add(from.Node());
-        return nodes.MoveToImmutable();
-    }
+    public static ImmutableArray<NodeId> Nodes(this ref ByteReader from) =>
+        from.List(1, static (ref item) => item.Node());
 
     public static void Ints(this ByteWriter to, ImmutableArray<int> numbers)
     {
@@ -38,12 +42,7 @@ internal static class WireForms
         foreach (var number in numbers) to.Count(number);
     }
 
-    public static ImmutableArray<int> Ints(this ref ByteReader from)
-    {
-        var numbers = ImmutableArray.CreateBuilder<int>(from.ListLength());
-        while (numbers.Count < numbers.Capacity) numbers.Add(from.Int());
-        return numbers.MoveToImmutable();
-    }
+    public static ImmutableArray<int> Ints(this ref ByteReader from) => from.List(1, static (ref item) => item.Int());
 
     public static void Key(this ByteWriter to, StorageKey key) => to.Bytes(key.Encoded);
 

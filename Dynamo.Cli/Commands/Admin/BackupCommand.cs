@@ -140,9 +140,7 @@ internal static class BackupCommand
         {
             JsonLine.Print(json =>
             {
-                json.WriteStartArray("removed");
-                foreach (var name in removal?.Backups ?? []) json.WriteStringValue(name);
-                json.WriteEndArray();
+                json.WriteStrings("removed", removal?.Backups ?? []);
                 json.WriteBoolean("targetInUse", removal is null);
             });
         }
@@ -170,9 +168,7 @@ internal static class BackupCommand
         json.WriteNumber("records", backup.Records);
         json.WriteNumber("bytes", backup.Bytes);
         json.WriteNumber("parts", backup.Parts.Count);
-        json.WriteStartArray("missing");
-        foreach (var node in backup.Missing) json.WriteStringValue(node);
-        json.WriteEndArray();
+        json.WriteStrings("missing", backup.Missing);
         json.WriteBoolean("mayLackWrites", backup.MayLackWrites);
     }
 }

@@ -33,16 +33,12 @@ internal static class Changes
 
     public static void WriteStaged(this System.Text.Json.Utf8JsonWriter json, ClusterInfo cluster)
     {
-        json.WriteStartArray("staged");
-        foreach (var (node, change, by) in cluster.Staged)
+        foreach (var (node, change, by) in json.Objects("staged", cluster.Staged))
         {
-            json.WriteStartObject();
             json.WriteString("node", node.Name);
             json.WriteString("change", RingChangeWords.Of(change));
             if (by is { } successor) json.WriteString("by", successor.Name);
-            json.WriteEndObject();
         }
-        json.WriteEndArray();
     }
 
     private static void PrintJson(ClusterInfo cluster) => JsonLine.Print(json =>

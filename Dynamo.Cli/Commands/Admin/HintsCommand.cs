@@ -51,17 +51,13 @@ internal static class HintsCommand
     private static void PrintJson((NodeId Holder, IReadOnlyList<HintCount>? Hints)[] held) => JsonLine.Print(json =>
     {
         json.WriteNumber("hints", Sum(held));
-        json.WriteStartArray("nodes");
-        foreach (var (holder, hints) in held)
+        foreach (var (holder, hints) in json.Objects("nodes", held))
         {
-            json.WriteStartObject();
             json.WriteString("node", holder.Name);
             json.WriteBoolean("answers", hints is not null);
             json.WriteStartObject("for");
             foreach (var hint in hints ?? []) json.WriteNumber(hint.Owner.Name, hint.Hints);
             json.WriteEndObject();
-            json.WriteEndObject();
         }
-        json.WriteEndArray();
     });
 }

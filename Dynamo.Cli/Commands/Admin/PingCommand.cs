@@ -59,16 +59,12 @@ internal static class PingCommand
 
     private static void PrintJson(List<(string Name, NodeAddress Address, TimeSpan? Trip)> trips) => JsonLine.Print(json =>
     {
-        json.WriteStartArray("nodes");
-        foreach (var (name, address, trip) in trips)
+        foreach (var (name, address, trip) in json.Objects("nodes", trips))
         {
-            json.WriteStartObject();
             json.WriteString("node", name);
             json.WriteString("address", address.ToString());
             if (trip is { } t) json.WriteNumber("ms", Math.Round(t.TotalMilliseconds, 3));
             else json.WriteNull("ms");
-            json.WriteEndObject();
         }
-        json.WriteEndArray();
     });
 }

@@ -74,10 +74,8 @@ internal static class PlanCommand
         json.WriteString("plan", plan.Id);
         json.WriteNumber("baseEpoch", plan.BaseEpoch);
         json.WriteStaged(cluster);
-        json.WriteStartArray("nodes");
-        foreach (var share in plan.Shares)
+        foreach (var share in json.Objects("nodes", plan.Shares))
         {
-            json.WriteStartObject();
             json.WriteString("node", share.Node.Name);
             json.WriteString("change", RingChangeWords.Of(share.Change));
             json.WriteNumber("before", share.Before);
@@ -85,24 +83,18 @@ internal static class PlanCommand
             json.WriteNumber("share", Math.Round(share.Share, 4));
             json.WriteNumber("receives", share.Receives);
             json.WriteNumber("bytes", share.Bytes);
-            json.WriteEndObject();
         }
-        json.WriteEndArray();
         json.WriteNumber("moves", plan.Moves);
         json.WriteNumber("bytes", plan.Bytes);
         json.WriteNumber("leastBytes", plan.MinBytes);
         json.WriteNumber("expectedMs", (long)plan.ExpectedTime.TotalMilliseconds);
         WriteDangers(json, plan);
-        json.WriteStartArray("owners");
-        foreach (var (partition, now, afterwards) in plan.Owners)
+        foreach (var (partition, now, afterwards) in json.Objects("owners", plan.Owners))
         {
-            json.WriteStartObject();
             json.WriteNumber("partition", partition);
             json.WriteNodes("owners", now);
             json.WriteNodes("afterwards", afterwards);
-            json.WriteEndObject();
         }
-        json.WriteEndArray();
         json.WriteNodes("removed", plan.Removed);
         json.WriteNodes("silent", plan.Silent);
     });
@@ -110,16 +102,12 @@ internal static class PlanCommand
     private static void WriteDangers(Utf8JsonWriter json, PlanReport plan)
     {
         if (plan.Shortfall is { } harm) json.WriteString("unavailable", harm);
-        json.WriteStartArray("risks");
-        foreach (var risk in plan.Risks)
+        foreach (var risk in json.Objects("risks", plan.Risks))
         {
-            json.WriteStartObject();
             json.WriteNumber("partition", risk.Partition);
             json.WriteNumber("nodes", risk.Nodes);
             json.WriteNumber("zones", risk.Zones);
-            json.WriteEndObject();
         }
-        json.WriteEndArray();
         json.WriteStartArray("lost");
         foreach (var partition in plan.Lost) json.WriteNumberValue(partition);
         json.WriteEndArray();

@@ -93,11 +93,7 @@ internal static class RestoreCommand
         json.WriteBoolean("dryRun", isDryRun);
         json.WriteNumber("restored", report.Outcomes[RestoreOutcome.Restored]);
         foreach (var (outcome, field, _) in OtherOutcomes) json.WriteNumber(field, report.Outcomes[outcome]);
-        foreach (var (field, buckets) in new[] { ("optionsSet", report.OptionsSet), ("optionsKept", report.OptionsKept) })
-        {
-            json.WriteStartArray(field);
-            foreach (var bucket in buckets) json.WriteStringValue(bucket);
-            json.WriteEndArray();
-        }
+        json.WriteStrings("optionsSet", report.OptionsSet);
+        json.WriteStrings("optionsKept", report.OptionsKept);
     });
 }

@@ -44,16 +44,12 @@ internal static class RingCommand
         json.WriteNumber("partitions", ring.PartitionCount);
         json.WriteNumber("replicas", ring.Replicas);
         json.WriteBoolean("settled", ring.IsSettled);
-        json.WriteStartArray("table");
-        foreach (var p in shown)
+        foreach (var p in json.Objects("table", shown))
         {
-            json.WriteStartObject();
             json.WriteNumber("partition", p);
             json.WriteNodes("owners", ring.Owners(p));
             json.WriteNodes("toCome", ring.Incoming(p));
             json.WriteBoolean("atRisk", risks.ContainsKey(p));
-            json.WriteEndObject();
         }
-        json.WriteEndArray();
     });
 }

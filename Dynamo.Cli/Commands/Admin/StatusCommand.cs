@@ -128,9 +128,7 @@ internal static class StatusCommand
             json.WriteBoolean("clockOff", status.IsClockOff);
             json.WriteString("storeFailure", status.StoreFailure);
             json.WriteNumber("processId", status.ProcessId);
-            json.WriteStartArray("warnings");
-            foreach (var warning in status.Warnings) json.WriteStringValue(warning);
-            json.WriteEndArray();
+            json.WriteStrings("warnings", status.Warnings);
             WriteRequests(json, status.Requests);
             json.WriteString("http", status.Http);
         }
@@ -143,15 +141,11 @@ internal static class StatusCommand
         json.WriteNumber("gets", requests.Gets);
         json.WriteNumber("puts", requests.Puts);
         json.WriteNumber("failed", requests.Failed);
-        json.WriteStartArray("latencies");
-        foreach (var latency in requests.Latencies)
+        foreach (var latency in json.Objects("latencies", requests.Latencies))
         {
-            json.WriteStartObject();
             json.WriteNumber("upToMs", latency.UpTo.TotalMilliseconds);
             json.WriteNumber("requests", latency.Requests);
-            json.WriteEndObject();
         }
-        json.WriteEndArray();
         json.WriteEndObject();
     }
 

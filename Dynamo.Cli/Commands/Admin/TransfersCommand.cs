@@ -72,10 +72,8 @@ internal static class TransfersCommand
         json.WriteBoolean("settled", ring.IsSettled);
         json.WriteNumber("left", ring.Moving);
         if (toGo is { } time) json.WriteNumber("remainingMs", (long)time.TotalMilliseconds);
-        json.WriteStartArray("transfers");
-        foreach (var (kind, node, report) in Rows(nodes))
+        foreach (var (kind, node, report) in json.Objects("transfers", Rows(nodes)))
         {
-            json.WriteStartObject();
             json.WriteString("node", node.Name);
             json.WriteString("kind", kind == "receives" ? "receive" : "hand-off");
             json.WriteNumber("partition", report.Partition);
@@ -88,9 +86,7 @@ internal static class TransfersCommand
             json.WriteNumber("elapsedMs", (long)report.Elapsed.TotalMilliseconds);
             if (report.Remaining is { } left) json.WriteNumber("remainingMs", (long)left.TotalMilliseconds);
             json.WriteString("waiting", report.Waiting);
-            json.WriteEndObject();
         }
-        json.WriteEndArray();
         json.WriteNodes("silent", Silent(nodes));
     });
 }

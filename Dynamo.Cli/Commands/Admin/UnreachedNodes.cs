@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Dynamo.Cli.Output;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -13,9 +14,6 @@ internal static class UnreachedNodes
 
     public static void WriteUnreached(this Utf8JsonWriter json, IReadOnlyList<NodeId> nodes)
     {
-        if (nodes.Count == 0) return;
-        json.WriteStartArray("unreached");
-        foreach (var node in nodes) json.WriteStringValue(node.Name);
-        json.WriteEndArray();
+        if (nodes.Count > 0) json.WriteNodes("unreached", nodes);
     }
 }

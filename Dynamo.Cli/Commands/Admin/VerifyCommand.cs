@@ -32,8 +32,6 @@ internal static class VerifyCommand
         json.WriteNumber("differing", result.Differing);
         json.WriteNumber("hints", result.Hints);
         json.WriteNodes("silent", result.Silent);
-        json.WriteStartArray("differences");
-        foreach (var difference in result.Differences) json.WriteStringValue(difference.Key);
-        json.WriteEndArray();
+        json.WriteStrings("differences", result.Differences.Select(difference => difference.Key));
     });
 }
