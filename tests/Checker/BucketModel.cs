@@ -9,6 +9,7 @@ internal sealed class BucketModel(History history, string bucket)
     ];
 
     private readonly Period[] _ringChanges = [.. history.Periods.Where(p => p.Name == History.RingChange)];
+    private readonly Period[] _removals = [.. history.Periods.Where(p => p.Name == History.Removal)];
 
     /// <summary>The TTLs in seconds that a write may have got.</summary>
     public IEnumerable<double> TtlsOf(Operation write)
@@ -35,15 +36,25 @@ internal sealed class BucketModel(History history, string bucket)
     /// <summary>In a last-write-wins bucket: the later write's quorum held the earlier write.</summary>
     public bool MustWin(Operation later, Operation earlier) =>
         later.IsOk && earlier.IsOk && earlier.End <= later.Start && later != earlier
-        && IsMajority(earlier, earlier.Primaries) && Overlap(earlier, later, later.Primaries);
+        && IsMajority(earlier, Copies(earlier)) && Overlap(earlier, later, Copies(later));
 
     public bool MeetsRingChange(double from, double to) => _ringChanges.Any(change => change.Overlaps(from, to));
 
     private bool Overlap(Operation write, Operation later, int primaries) =>
-        !MeetsRingChange(write.Start, later.End) && (Ns(write.Start, later.End) is [var n]
-            ? write.Primaries + primaries > n
-            : IsMajority(write, write.Primaries) && IsMajority(later, primaries)
+        SurvivesMoves(write, later.End) && (Ns(write.Start, later.End) is [var n]
+            ? Copies(write) + primaries > n
+            : IsMajority(write, Copies(write)) && IsMajority(later, primaries)
                 && _changes.All(change => change.Start > later.End || Holds(change)));
+
+    // A receipt names the old owners only. PW also holds for the new ones.
+    private int Copies(Operation write) =>
+        MeetsRingChange(write.Start, write.End) ? Math.Min(write.Primaries, write.Quorum.PW) : write.Primaries;
+
+    // A transfer may skip owners that are down: fewer than a majority, and fewer than the bucket's W.
+    private bool SurvivesMoves(Operation write, double until) =>
+        !_removals.Any(removal => removal.Overlaps(write.Start, until))
+        && (!MeetsRingChange(write.Start, until) || IsMajority(write, Copies(write))
+            || Copies(write) >= InForce(Verb.SetQuorum, write.Start, until, history.Buckets[bucket].Quorum.W, o => o.Quorum.W).Max());
 
     private bool IsMajority(Operation of, int primaries) => 2 * primaries > Ns(of.Start, of.End).Max();
 

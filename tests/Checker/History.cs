@@ -18,6 +18,9 @@ public sealed class Period(string name, double start)
 public sealed class History(IReadOnlyDictionary<string, BucketOptions> buckets, Func<double> now)
 {
     public const string RingChange = "RingChange";
+
+    /// <summary>A ring change that removes a node without handoff, so its copies are lost.</summary>
+    public const string Removal = "Removal";
     private readonly List<Operation> _operations = [];
     private readonly List<Period> _periods = [];
     private readonly Dictionary<Key, int> _writes = [];

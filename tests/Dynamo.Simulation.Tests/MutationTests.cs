@@ -22,6 +22,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.Durable, "refills+PutsNotStored", 1 },
         { Rule.ReadsSeeWrites, "strict+ReadsOfOthersEmpty", 1 },
         { Rule.ReadsSeeWrites, "refills+IgnoresGaps", 13 },
+        { Rule.ReadsSeeWrites, "stale-rings+OldOwnersSuffice", 1 },
         { Rule.DeletedStaysDeleted, "reaps+AllAgreeToReap", 1 },
         { Rule.NoFalseSibling, "locks+ContextsIgnored", 1 },
         { Rule.NothingWritten, "locks+FailuresSayNothingWritten", 3 },

@@ -20,6 +20,7 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
     private const int MinNodes = 4;
 
     private readonly DynamoAdmin _admin = cluster.Admin(name);
+    private readonly List<(long Epoch, Period Period)> _open = [];
 
     public int Commits { get; private set; }
 
@@ -28,6 +29,7 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
         while (!workload.IsOver)
         {
             await cluster.World.Delay(TimeSpan.FromMilliseconds(random.Next(300, 3000)));
+            EndSettledChanges();
             // Tombstones are reaped only while the ring does not change.
             if (chaos.IsCalm) continue;
             try
@@ -39,6 +41,16 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
                 // A node did not answer, a change is in progress, some node is down: the operator tries something else later.
                 cluster.World.Note($"{name}: {e.Message}");
             }
+        }
+    }
+
+    private void EndSettledChanges()
+    {
+        foreach (var change in _open.ToArray())
+        {
+            if (!cluster.Members.All(node => node.State.Ring is { IsSettled: true } ring && ring.Epoch >= change.Epoch)) continue;
+            change.Period.End = workload.History.Now;
+            _open.Remove(change);
         }
     }
 
@@ -79,7 +91,8 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
             await _admin.ClearAsync(contact, RequestTimeout);
             return;
         }
-        workload.History.Begin(History.RingChange);
+        _open.Add((plan.Epoch, workload.History.Begin(History.RingChange)));
+        if (plan.Removed.Count > 0) _open.Add((plan.Epoch, workload.History.Begin(History.Removal)));
         await _admin.SubmitAsync(contact, plan, RequestTimeout);
         Commits++;
         cluster.World.Note($"commit epoch {plan.Epoch} plan {plan.Id}");

@@ -110,6 +110,7 @@ public static class Simulation
                 .Select(i => new RingOperator(cluster, chaos, workload, $"operator{i}", new Random(world.Random.Next()))),
         ];
         var operating = Task.WhenAll(operators.Select(o => o.RunAsync()).Append(buckets.RunAsync()));
+        if (scenario.SplitsViews) operating = Task.WhenAll(operating, new ViewSplitter(cluster, workload).RunAsync());
         chaos.Begin();
         var working = Task.WhenAll(Enumerable.Range(0, Workers)
             .Select(i => new Worker(workload, i, new Random(world.Random.Next())).RunAsync()));

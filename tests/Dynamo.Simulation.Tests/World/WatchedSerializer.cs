@@ -82,6 +82,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
                 scan with { Max = scan.Max & ~ScanRequest.WithLiveness },
             (WireMutation.UpdatesDoNotRead, ClientBatch batch) =>
                 Changed(batch, p => p with { Quorum = p.Quorum with { R = 1 } }),
+            (WireMutation.OldOwnersSuffice, ClientBatch batch) when OwnRing() is { IsSettled: false } =>
+                new ClientBatch([.. batch.Requests.Select(r => r with { Quorum = r.Quorum with { PR = 0, PW = 0 } })]),
             (WireMutation.BothPlansWin, GossipDelta delta) when IsRival(delta.Difference.Ring) => delta with { Difference = delta.Difference with { Ring = RingVersion.None } },
             (WireMutation.TablesDiffer, GossipDelta delta) => delta with { Difference = delta.Difference with { Ring = Turned(delta.Difference.Ring) } },
             _ => message,
@@ -107,9 +109,10 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
     };
 
     // A plan for the epoch that this node has another plan for.
-    private bool IsRival(RingVersion ring) =>
-        _world.Cluster!.Nodes.FirstOrDefault(n => n.Process == _process) is { Engine: not null } node
-        && node.State.Ring is var own && own.Epoch == ring.Epoch && own.PlanId != ring.PlanId;
+    private bool IsRival(RingVersion ring) => OwnRing() is { } own && own.Epoch == ring.Epoch && own.PlanId != ring.PlanId;
+
+    private RingVersion? OwnRing() =>
+        _world.Cluster!.Nodes.FirstOrDefault(n => n.Process == _process && n.Engine is not null)?.State.Ring;
 
     private static RingVersion Received(RingVersion ring)
     {

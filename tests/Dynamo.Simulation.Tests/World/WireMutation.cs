@@ -26,6 +26,9 @@ public enum WireMutation
     /// <summary>New owners are said to have received their partitions as soon as a plan spreads: they count in quorums while they hold nothing.</summary>
     AllReceivedAtOnce,
 
+    /// <summary>A coordinator does not insist on PR and PW while its ring moves, so the old owners suffice.</summary>
+    OldOwnersSuffice,
+
     /// <summary>Of two plans for one epoch, each node keeps the one that it heard first.</summary>
     BothPlansWin,
 
