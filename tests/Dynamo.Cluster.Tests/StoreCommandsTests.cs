@@ -36,6 +36,7 @@ public sealed class StoreCommandsTests : IDisposable
 
         Assert.Equal("kept\n", (await _dynamo.RunAsync("list", "--buckets", "--r", "3", "--timeout", "30s")).Output);
         Assert.Matches("""^\{"node":"n3","bytesBefore":\d{7},"bytesAfter":[1-4]?\d{5}\}$""", await AdminAsync("compact", "n3", "--json"));
+        Assert.Contains("""{"node":"n3","partitions":0}""", await AdminAsync("accept-losses", "--json"), StringComparison.Ordinal);
     }
 
     private async Task<string> AdminAsync(params string[] words)
