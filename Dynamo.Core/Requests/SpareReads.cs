@@ -7,6 +7,7 @@ namespace Dynamo.Core.Requests;
 /// <remarks>All times are from one monotonic clock.</remarks>
 internal sealed class SpareReads
 {
+    private const int MinGetsPerFullRead = 4;
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(4);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(25);
     private static readonly TimeSpan Penalty = TimeSpan.FromSeconds(1);
@@ -16,12 +17,13 @@ internal sealed class SpareReads
     private readonly Hedging _latency = new(budget: 0.02, MaxDelay);
     private readonly Dictionary<NodeId, TimeSpan> _avoidedUntil = [];
     private TimeSpan _nextFullRead;
+    private long _getsUntilFullRead;
 
-    /// <summary>One get per interval asks all replicas, so read repair reaches each of them.</summary>
+    /// <summary>Call once per get. A few gets ask all replicas, so read repair reaches each of them.</summary>
     public bool TakeFullRead(TimeSpan now)
     {
-        if (now < _nextFullRead) return false;
-        _nextFullRead = now + FullReadInterval;
+        if (--_getsUntilFullRead > 0 || now < _nextFullRead) return false;
+        (_nextFullRead, _getsUntilFullRead) = (now + FullReadInterval, MinGetsPerFullRead);
         foreach (var (node, until) in _avoidedUntil)
             if (until <= now) _avoidedUntil.Remove(node);
         return true;

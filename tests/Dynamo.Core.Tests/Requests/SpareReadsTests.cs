@@ -18,9 +18,11 @@ public sealed class SpareReadsTests
         Assert.True(_spares.IsLate(Ms(lateMs)));
     }
 
-    [Fact]
-    public void Ten_gets_a_second_ask_all_replicas() =>
-        Assert.Equal(10, Enumerable.Range(0, 1000).Count(ms => _spares.TakeFullRead(Ms(ms))));
+    [Theory]
+    [InlineData(1, 10)]
+    [InlineData(500, 250)]
+    public void At_most_ten_gets_a_second_and_one_in_four_ask_all_replicas(int apartMs, int full) =>
+        Assert.Equal(full, Enumerable.Range(0, 1000).Count(i => _spares.TakeFullRead(Ms(i * apartMs))));
 
     [Fact]
     public void A_late_node_is_avoided_for_a_second()
@@ -29,7 +31,7 @@ public sealed class SpareReadsTests
         _spares.Avoid(late, Ms(0));
         _spares.TakeFullRead(Ms(900));
         Assert.True(_spares.RankOf(late) > _spares.RankOf(other));
-        _spares.TakeFullRead(Ms(1000));
+        for (var i = 0; i < 4; i++) _spares.TakeFullRead(Ms(1000));
         Assert.Equal(_spares.RankOf(other), _spares.RankOf(late));
     }
 
