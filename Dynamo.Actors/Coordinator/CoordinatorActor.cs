@@ -69,7 +69,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         var open = _context.Quorums.All.Where(quorum => quorum != _context.Current && !quorum.Coordination.IsReplied);
         foreach (var call in open.Select(quorum => quorum.Call).Concat(admission.Delegated))
             replies.AddLost(call.Client, call.Request, isBegun: true);
-        foreach (var call in admission.Waiting.Concat(admission.Deferred))
+        foreach (var call in admission.Waiting.Concat(admission.Deferred).Concat(admission.HeavyKeys.Waiting))
             replies.AddLost(call.Client, call.Request, isBegun: false);
         foreach (var request in (message as ClientBatch)?.Requests.Skip(_taken) ?? [])
             replies.AddLost(Sender, request, isBegun: false);
@@ -145,7 +145,8 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     {
         var admission = _context.Admission;
         admission.IsDraining = drain.IsOn;
-        var open = _context.Quorums.Count + admission.Waiting.Count + admission.Deferred.Count + admission.Delegated.Count;
+        var open = _context.Quorums.Count + admission.Waiting.Count + admission.Deferred.Count + admission.Delegated.Count
+            + admission.HeavyKeys.WaitingCount;
         Sender.Tell(new DrainState(drain.IsOn, open, HintsHeld: 0));
     }
 

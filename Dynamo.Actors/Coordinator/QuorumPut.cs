@@ -50,6 +50,7 @@ internal sealed class QuorumPut : QuorumRequest
                 isComplete: !context.Node.Gaps().Covers(request.Key.Token));
         var checksHere = put.IsConditional && (request.IsForwarded || put.Coordination.First == view.Self);
         if (checksHere || read is not null) QuorumGet.Start(context, call, read);
+        else if (context.Admission.HeavyKeys.IsBusy(request.Key)) context.Admission.WaitForKey(call);
         else put.Begin(mayRelay: !request.IsForwarded);
     }
 
@@ -132,6 +133,7 @@ internal sealed class QuorumPut : QuorumRequest
         { Observed = _observed, KeepsExpiry = asked.KeepsExpiry, MaxMergedBytes = Context.MaxSiblingBytes };
         var key = new RecordKey(Key, Coordination.Participants[0].FallbackFor);
         var item = new MintItem(new Mint(key, _write, _conflicts, limits.RecordBytes, again, terms)) { Trace = trace };
+        Hold(_write.Value.Length);
         Context.LastWrites.Wrote(Key, Context.Now);
         if (Context.Replicas.TryMint(item, OnAssigned, OnCommitted)) Context.Admission.RecentWrites.Begun(_put.WriteId);
         else Coordination.NoRoomToMint(Effects);
@@ -140,6 +142,7 @@ internal sealed class QuorumPut : QuorumRequest
         void OnAssigned(Applied applied)
         {
             if (!Resume(span: null, isFailed: false)) return;
+            Hold(applied.Versions.ValueBytes);
             Coordination.Named(applied, item.MaySpreadEarly, Bucket, Effects);
             RunEffects();
         }
@@ -152,6 +155,12 @@ internal sealed class QuorumPut : QuorumRequest
             else Coordination.NotMinted(failure!.Message, failure is AskTimeoutException, Effects, mayHaveCommitted);
             RunEffects();
         }
+    }
+
+    // Conditional puts and updates never wait for a key, so they must not keep it busy either.
+    private void Hold(long bytes)
+    {
+        if (!IsConditional && _put.Terms?.Operation is null) Context.Admission.HeavyKeys.Hold(Key, Coordination, bytes);
     }
 
     private void Replicate(int place)

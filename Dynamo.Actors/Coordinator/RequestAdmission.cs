@@ -41,6 +41,9 @@ internal sealed class RequestAdmission
     /// <summary>Large puts that wait for their turn.</summary>
     public Queue<ClientCall> Waiting { get; } = [];
 
+    /// <summary>Its waiting puts do not count as in flight, or one key could use up the limit.</summary>
+    public HeavyKeys HeavyKeys { get; } = new();
+
     /// <summary>Listings and relayed puts. Their latency does not adapt the concurrency limit.</summary>
     public HashSet<ClientCall> Delegated { get; } = new(ReferenceEqualityComparer.Instance);
 
@@ -69,17 +72,22 @@ internal sealed class RequestAdmission
         return null;
     }
 
-    /// <returns>The next large put, if it may start now.</returns>
+    /// <returns>The next queued put, if it may start now.</returns>
     public ClientCall? TakeWaiting()
     {
-        while (!_context.View.IsInDoubt && Waiting.TryPeek(out var call) && _largePuts.MayBegin(
-            ((PutRequest)call.Request).Value.Length, LargePuts.LimitOf(call.ArrivedAt, call.Deadline), _context.Now))
+        while (!_context.View.IsInDoubt && (HeavyKeys.TakeNext(_context.Now) ?? TakeLarge()) is { } call)
         {
-            if (IsDuplicate(Waiting.Dequeue().Request)) continue;
+            if (IsDuplicate(call.Request)) continue;
             if (_context.Now < call.Deadline) return call;
             Reject(call, FailureKind.Overloaded, "the put timed out in the queue and was not started");
         }
         return null;
+    }
+
+    public void WaitForKey(ClientCall call)
+    {
+        if (HeavyKeys.WaitingCount < _maxInFlight) HeavyKeys.Enqueue(call);
+        else Reject(call, FailureKind.Overloaded, $"{_maxInFlight} puts wait for large keys (dynamo.limits.in-flight)");
     }
 
     /// <summary>Retries a read that found too few complete replicas, if the cluster may have only just started.</summary>
@@ -119,6 +127,10 @@ internal sealed class RequestAdmission
         else if (outcome is not Outcome.Found { Merged.ValueBytes: >= LargePuts.LeastBytes })
             _largePuts.AnsweredSmall(call.Client, _context.Now);
     }
+
+    private ClientCall? TakeLarge() => Waiting.TryPeek(out var call) && _largePuts.MayBegin(
+        ((PutRequest)call.Request).Value.Length, LargePuts.LimitOf(call.ArrivedAt, call.Deadline), _context.Now)
+        ? Waiting.Dequeue() : null;
 
     private Violation? WhyInvalid(ClientRequest request)
     {
