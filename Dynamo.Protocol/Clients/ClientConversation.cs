@@ -32,6 +32,9 @@ public sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quorum,
 
     /// <summary>The client can read <see cref="GetReply.Metadata"/>.</summary>
     public bool WantsMetadata { get; init; }
+
+    /// <summary>The reply has no values. Needs feature level 0.6.0.</summary>
+    public bool IsContextOnly { get; init; }
 }
 
 /// <summary>A put, or with <paramref name="IsDelete"/> a delete.</summary>
@@ -58,6 +61,9 @@ public sealed record ListRequest(long Id, ListPlace Place, string Bucket, ReadOn
     : ClientRequest(Id, StorageKey.At(Place.After?.Token ?? Place.From), Quorum, TimeoutMs, IsForwarded: false)
 {
     public override string Operation => "list";
+
+    /// <summary>With no bucket: lists the keys of all buckets, some deleted ones too. Needs feature level 0.6.0.</summary>
+    public bool SpansBuckets { get; init; }
 }
 
 /// <summary>What few puts ask for.</summary>

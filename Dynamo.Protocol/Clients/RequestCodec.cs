@@ -10,7 +10,7 @@ namespace Dynamo.Protocol;
 /// <summary>Encodes <see cref="ClientBatch"/>. Optional parts have their own kinds, so plain requests keep their format.</summary>
 internal static class RequestCodec
 {
-    private const byte Get = 1, Put = 2, Delete = 3, PutOnTerms = 4, List = 5, Traced = 6;
+    private const byte Get = 1, Put = 2, Delete = 3, PutOnTerms = 4, List = 5, Traced = 6, GetContext = 7, ListAll = 8;
 
     // A flag in the kind.
     private const byte WantsCodes = 0x80;
@@ -59,7 +59,7 @@ internal static class RequestCodec
         var flags = request.WantsCodes ? WantsCodes : 0;
         if (request is ListRequest list)
         {
-            to.Byte((byte)(flags | List));
+            to.Byte((byte)(flags | (list.SpansBuckets ? ListAll : List)));
             to.Count(list.Id);
             Write(to, list.Place);
             to.Text(list.Bucket);
@@ -69,7 +69,14 @@ internal static class RequestCodec
             to.Count(list.TimeoutMs);
             return;
         }
-        var kind = request switch { PutRequest { Terms: not null } or PutRequest { Content: not null } => PutOnTerms, PutRequest { IsDelete: true } => Delete, PutRequest => Put, _ => Get };
+        var kind = request switch
+        {
+            PutRequest { Terms: not null } or PutRequest { Content: not null } => PutOnTerms,
+            PutRequest { IsDelete: true } => Delete,
+            PutRequest => Put,
+            GetRequest { IsContextOnly: true } => GetContext,
+            _ => Get,
+        };
         to.Byte((byte)(flags | kind));
         to.Count(request.Id);
         to.Key(request.Key);
@@ -127,15 +134,18 @@ internal static class RequestCodec
     private static ClientRequest ReadRequest(ref ByteReader from, byte flagged)
     {
         var (kind, wantsCodes) = (flagged & ~WantsCodes, flagged >= WantsCodes);
-        if (kind is < Get or > List) throw new MalformedBytesException($"unknown request kind {flagged}");
+        if (kind is < Get or Traced or > ListAll) throw new MalformedBytesException($"unknown request kind {flagged}");
         var id = from.Count();
-        if (kind == List)
-            return new ListRequest(id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int()) { WantsCodes = wantsCodes };
+        if (kind is List or ListAll)
+            return new ListRequest(id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int())
+            { WantsCodes = wantsCodes, SpansBuckets = kind == ListAll };
         var key = from.Key();
         var timeout = from.Int();
         var forwarded = from.Bool();
         var quorum = ReadQuorum(ref from);
-        if (kind == Get) return new GetRequest(id, key, quorum, timeout) { WantsMetadata = forwarded, WantsCodes = wantsCodes };
+        if (kind is Get or GetContext)
+            return new GetRequest(id, key, quorum, timeout)
+            { WantsMetadata = forwarded, WantsCodes = wantsCodes, IsContextOnly = kind == GetContext };
         var writeId = from.Fixed64();
         var context = from.Bytes();
         var (isDelete, hasContent) = (kind == Delete, false);

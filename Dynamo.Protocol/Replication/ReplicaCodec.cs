@@ -13,6 +13,12 @@ internal static class ReplicaCodec
     private const byte WholeRead = 1;
     private const byte FailedRead = 2;
 
+    // Flags of a read.
+    private const byte DigestOnly = 1, OmitsValues = 2;
+
+    // A flag in the page size of a listing.
+    private const int SpansBuckets = 1 << 30;
+
     // Added to an item's last byte: its trace follows.
     private const byte Traced = 0x80;
 
@@ -23,7 +29,7 @@ internal static class ReplicaCodec
         {
             to.PlacedKey(item.Key);
             to.MaybeNode(item.HintFor);
-            WriteTraced(to, item.DigestOnly ? (byte)1 : (byte)0, item.Trace);
+            WriteTraced(to, (byte)((item.DigestOnly ? DigestOnly : 0) | (item.OmitsValues ? OmitsValues : 0)), item.Trace);
         }
     }
 
@@ -33,9 +39,9 @@ internal static class ReplicaCodec
         while (items.Count < items.Capacity)
         {
             var (key, hintFor) = (from.PlacedKey(), from.MaybeNode());
-            var digestOnly = ReadTraced(ref from, out var trace);
-            if (digestOnly > 1) throw new MalformedBytesException($"{digestOnly} is not a boolean");
-            items.Add(new ReadItem(key, hintFor, digestOnly == 1) { Trace = trace });
+            var flags = ReadTraced(ref from, out var trace);
+            if (flags > (DigestOnly | OmitsValues)) throw new MalformedBytesException($"unknown read flags {flags}");
+            items.Add(new ReadItem(key, hintFor, (flags & DigestOnly) != 0) { Trace = trace, OmitsValues = flags >= OmitsValues });
         }
         return new ReadBatch(items.MoveToImmutable());
     }
@@ -104,11 +110,15 @@ internal static class ReplicaCodec
         to.MaybeKey(asked.After);
         to.Text(asked.Bucket);
         to.Bytes(asked.Prefix.Span);
-        to.Count(asked.Max);
+        to.Count(asked.Max | (asked.SpansBuckets ? SpansBuckets : 0));
     }
 
-    public static KeysRequest ReadKeysRequest(ref ByteReader from) => new(
-        new Token(from.Fixed64()), new Token(from.Fixed64()), from.MaybeKey(), from.Text(), from.Bytes(), from.Int());
+    public static KeysRequest ReadKeysRequest(ref ByteReader from)
+    {
+        var asked = new KeysRequest(
+            new Token(from.Fixed64()), new Token(from.Fixed64()), from.MaybeKey(), from.Text(), from.Bytes(), from.Int());
+        return asked with { Max = asked.Max & ~SpansBuckets, SpansBuckets = asked.Max >= SpansBuckets };
+    }
 
     public static void Write(ByteWriter to, KeysPage page)
     {

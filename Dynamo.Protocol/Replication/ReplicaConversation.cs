@@ -10,6 +10,9 @@ namespace Dynamo.Protocol;
 /// <param name="DigestOnly">Answer with the set's digest.</param>
 public sealed record ReadItem(StorageKey Key, NodeId? HintFor, bool DigestOnly)
 {
+    /// <summary>The siblings of the set may come with empty values. Needs feature level 0.6.0.</summary>
+    public bool OmitsValues { get; init; }
+
     /// <inheritdoc cref="ClientRequest.Trace"/>
     public TraceParent? Trace { get; init; }
 }
@@ -88,7 +91,11 @@ public sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, Immutab
 /// <param name="After">The last key of the page before; null: the first page is wanted.</param>
 /// <param name="Bucket">Empty: one key of each bucket in the page is wanted.</param>
 /// <param name="Prefix">The first bytes of the keys wanted.</param>
-public sealed record KeysRequest(Token First, Token Last, StorageKey? After, string Bucket, ReadOnlyMemory<byte> Prefix, int Max) : IWireMessage;
+public sealed record KeysRequest(Token First, Token Last, StorageKey? After, string Bucket, ReadOnlyMemory<byte> Prefix, int Max) : IWireMessage
+{
+    /// <inheritdoc cref="ListRequest.SpansBuckets"/>
+    public bool SpansBuckets { get; init; }
+}
 
 public sealed record KeysPage(ReplicaPage Page) : IWireMessage;
 
