@@ -19,14 +19,16 @@ internal static class KeyScan
     {
         var range = new KeyRange(asked.First, asked.Last, asked.After);
         var max = Math.Clamp(asked.Max, 1, PageMerge.MaxKeys);
+        var wantsNames = asked is { Bucket: "", SpansBuckets: false };
+        var start = asked.Bucket.Length == 0 ? [] : StorageKey.EncodedStart(asked.Bucket, asked.Prefix.Span);
         // One more key tells whether this page is the last.
-        var found = asked.Bucket.Length == 0
-            ? engine.ListBuckets(range, nowMs, max + 1)
-            : engine.ListKeys(range, StorageKey.EncodedStart(asked.Bucket, asked.Prefix.Span), max + 1);
+        var found = wantsNames ? engine.ListBuckets(range, nowMs, max + 1) : engine.ListKeys(range, start, max + 1);
         var room = new ByteBudget(MaxBytes, max);
-        var keys = found.TakeWhile(k => room.TryTake(k.Key.Encoded.Length + 10))
+        var scanned = found.TakeWhile(k => room.TryTake(k.Key.Encoded.Length + 10))
             .Select(k => new ListedKey(k.Key, k.Digest, k.IsLive(nowMs))).ToImmutableArray();
-        return new KeysPage(new ReplicaPage(keys, keys.IsEmpty ? asked.After : keys[^1].Key, keys.Length == found.Count));
+        var isEnd = scanned.Length == found.Count && !(wantsNames && scanned is [.., { IsLive: false }]);
+        var keys = scanned.RemoveAll(k => wantsNames ? !k.IsLive : !k.Key.Key.StartsWith(asked.Prefix.Span));
+        return new KeysPage(new ReplicaPage(keys, scanned.IsEmpty ? asked.After : scanned[^1].Key, isEnd));
     }
 
     /// <summary>A record's entry in a <see cref="ScanPage"/>.</summary>

@@ -159,6 +159,7 @@ public interface IStorageEngine : IDisposable
     IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max);
 
     /// <summary>One live key of each bucket in a range, in scan order. A short page is the last.</summary>
+    /// <remarks>The work is bounded: a page that ends with an entry that is not live continues after that entry.</remarks>
     IReadOnlyList<KeySummary> ListBuckets(KeyRange range, long nowMs, int max);
 
     /// <summary>The first entries of a work queue, up to a position that is included. A short page is the last.</summary>

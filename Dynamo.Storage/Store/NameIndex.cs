@@ -7,68 +7,107 @@ namespace Dynamo.Storage.Store;
 
 /// <summary>
 /// Finds the keys of one page of a listing. Listings run in token order, and the index is sorted by name within each
-/// slice of the ring: a page costs one seek per slice, and a sort of the slice's matches.
+/// slice of the ring. Rare keys are found in the index and sorted. Frequent keys are cheaper to find in the summaries,
+/// which are in token order.
 /// </summary>
 internal sealed class NameIndex(IRowReader rows, KeyRange range)
 {
+    // The work that one page of buckets may spend on deleted and expired keys.
+    private const int MaxDeadLookups = 128;
+    private const int MaxScannedSummaries = 8192;
+
+    private int FirstSlice => Math.Max(RowKeys.SliceOf(range.First), RowKeys.SliceOf(range.After?.Token ?? default));
+
     /// <inheritdoc cref="IStorageEngine.ListKeys"/>
-    public List<KeySummary> WithPrefix(byte[] prefix, int max) => Page(max, slice =>
+    public List<KeySummary> WithPrefix(byte[] prefix, int max)
     {
-        var from = RowKeys.Name(slice, prefix);
-        return Keys(from, RowKeys.PrefixEnd(from), int.MaxValue);
-    });
-
-    /// <inheritdoc cref="IStorageEngine.ListBuckets"/>
-    public List<KeySummary> OnePerBucket(long nowMs, int max)
-    {
-        var buckets = new HashSet<string>();
-        return Page(max, slice =>
+        var (page, maxSorted) = (new List<KeySummary>(), (2L * max) + 64);
+        for (var slice = FirstSlice; slice <= RowKeys.SliceOf(range.Last) && page.Count < max; slice++)
         {
-            var found = new List<StorageKey>();
-            var (from, to) = (RowKeys.Name(slice, []), RowKeys.Name(slice + 1, []));
-            while (Keys(from, to, 1) is [var key])
+            var (from, matches) = (RowKeys.Name(slice, prefix), new List<StorageKey>());
+            ScanNames(from, RowKeys.PrefixEnd(from), key =>
             {
-                if (!buckets.Contains(key.Bucket) && rows.GetSummary(key).For(key).IsLive(nowMs))
+                matches.Add(key);
+                return matches.Count <= maxSorted;
+            });
+            if (matches.Count > maxSorted)
+            {
+                ScanSummaries(slice, slice, summary =>
                 {
-                    buckets.Add(key.Bucket);
-                    found.Add(key);
-                }
-                var name = RowKeys.Name(slice, key.Encoded);
-                from = buckets.Contains(key.Bucket)
-                    ? RowKeys.PrefixEnd(name.AsSpan(..^key.Key.Length))
-                    : RowKeys.After(name);
+                    if (summary.Key.Encoded.AsSpan().StartsWith(prefix)) page.Add(summary);
+                    return page.Count < max;
+                });
+                continue;
             }
-            return found;
-        });
-    }
-
-    private List<KeySummary> Page(int max, Func<int, List<StorageKey>> matchesOf)
-    {
-        var page = new List<KeySummary>();
-        var start = Math.Max(RowKeys.SliceOf(range.First), RowKeys.SliceOf(range.After?.Token ?? default));
-        for (var slice = start; slice <= RowKeys.SliceOf(range.Last); slice++)
-        {
-            var matches = matchesOf(slice);
             matches.Sort(StorageKey.Compare);
             foreach (var key in matches)
             {
-                if (rows.GetSummary(key) is { Exists: true } summary) page.Add(summary.For(key));
-                if (page.Count == max) return page;
+                if (page.Count < max && range.Contains(key) && rows.GetSummary(key) is { Exists: true } summary)
+                    page.Add(summary.For(key));
             }
         }
         return page;
     }
 
-    private List<StorageKey> Keys(byte[] from, byte[] to, int max)
+    /// <inheritdoc cref="IStorageEngine.ListBuckets"/>
+    public List<KeySummary> OnePerBucket(long nowMs, int max)
     {
-        var keys = new List<StorageKey>();
-        rows.Scan(Table.Names, from, to, (name, value) =>
+        var (page, buckets, dead) = (new List<KeySummary>(), new HashSet<string>(), 0);
+        for (var slice = FirstSlice; slice <= RowKeys.SliceOf(range.Last) && page.Count < max; slice++)
         {
-            var token = new Token(BinaryPrimitives.ReadUInt64LittleEndian(value));
-            var key = StorageKey.FromEncoded(name[RowKeys.SliceBytes..], token);
-            if (range.Contains(key)) keys.Add(key);
-            return keys.Count < max;
+            var found = new List<KeySummary>();
+            var (from, to) = (RowKeys.Name(slice, []), RowKeys.Name(slice + 1, []));
+            while (FirstKey(from, to) is { } key)
+            {
+                var name = RowKeys.Name(slice, key.Encoded);
+                from = RowKeys.PrefixEnd(name.AsSpan(..^key.Key.Length));
+                if (buckets.Contains(key.Bucket)) continue;
+                if (rows.GetSummary(key).For(key) is var summary && summary.IsLive(nowMs)) found.Add(summary);
+                else if (++dead > MaxDeadLookups) return FinishInTokenOrder(slice);
+                else from = RowKeys.After(name);
+            }
+            found.Sort((a, b) => StorageKey.Compare(a.Key, b.Key));
+            buckets.UnionWith(found.Select(summary => summary.Key.Bucket));
+            page.AddRange(found.Take(max - page.Count));
+        }
+        return page;
+
+        // Only a scan in token order can stop at any key and be resumed.
+        List<KeySummary> FinishInTokenOrder(int slice)
+        {
+            var scanned = 0;
+            ScanSummaries(slice, RowKeys.SliceOf(range.Last), summary =>
+            {
+                if (summary.IsLive(nowMs) && buckets.Add(summary.Key.Bucket)) page.Add(summary);
+                else if (++scanned == MaxScannedSummaries) page.Add(summary with { LiveUntilMs = 0 });
+                return page.Count < max && scanned < MaxScannedSummaries;
+            });
+            return page;
+        }
+    }
+
+    private StorageKey? FirstKey(byte[] from, byte[] to)
+    {
+        StorageKey? first = null;
+        ScanNames(from, to, key =>
+        {
+            if (range.Contains(key)) first = key;
+            return first is null;
         });
-        return keys;
+        return first;
+    }
+
+    private void ScanNames(byte[] from, byte[] to, Func<StorageKey, bool> visit) =>
+        rows.Scan(Table.Names, from, to, (name, value) => visit(
+            StorageKey.FromEncoded(name[RowKeys.SliceBytes..], new Token(BinaryPrimitives.ReadUInt64LittleEndian(value)))));
+
+    // Damage ends the scan with an exception: a listing must not skip keys.
+    private void ScanSummaries(int firstSlice, int lastSlice, Func<KeySummary, bool> visit)
+    {
+        const ulong withinSlice = (1UL << RowKeys.SliceShift) - 1;
+        var first = new Token(Math.Max(range.First.Value, (ulong)firstSlice << RowKeys.SliceShift));
+        var last = new Token(Math.Min(range.Last.Value, ((ulong)lastSlice << RowKeys.SliceShift) | withinSlice));
+        var (from, to) = RowKeys.Range(null, first, last, range.After);
+        rows.Scan(Table.Summaries, from, to, (key, value) => visit(SummaryRow.Read(value).For(RowKeys.KeyIn(key))));
     }
 }

@@ -1,6 +1,10 @@
 using System.Text;
 using Dynamo.Client;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Testing;
+using Dynamo.Tests.Support;
 
 namespace Dynamo.Actors.Tests.MultiNode;
 
@@ -60,6 +64,21 @@ public sealed class ListingTests : MultiNodeTest
             () => dynamo.ListPageAsync("default", default, "", settings: new RequestSettings(Timeout: TimeSpan.FromSeconds(10))));
         Assert.Equal((2, 1), (failed.Needed, failed.Had));
         Assert.Empty((await dynamo.ListPageAsync("default", default, "", settings: new RequestSettings(R: 1))).Keys);
+    }
+
+    [Fact]
+    public async Task Buckets_are_found_behind_pages_of_tombstones()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var dynamo = await cluster.ConnectAsync();
+        var value = Given.Value("v", 1);
+        var tombstone = value.Put(Given.Delete(value.Clock), Given.Dot(1, 1, 2));
+        var keys = Enumerable.Range(0, int.MaxValue).Select(i => StorageKey.Of(i % 2 == 0 ? "done" : "queue", BitConverter.GetBytes(i)))
+            .Where(key => cluster.Ring.PartitionOf(key.Token) == 0).Take(9000).OrderBy(key => key.Token).ToArray();
+        var live = keys.Last(key => key.Bucket == "queue");
+        foreach (var node in cluster.Nodes)
+            await cluster.EngineOf(node).WriteAsync([.. keys.Select(key => new MergeIn(new(key), key == live ? value : tombstone, ConflictMode.Siblings))]);
+        Assert.Equal(["queue"], await dynamo.ListBucketsAsync(new RequestSettings(Timeout: Limit)).ToArrayAsync());
     }
 
     private static async Task DeleteAsync(DynamoClient dynamo, DynamoKey key) => await dynamo.DeleteAsync(key, (await dynamo.GetAsync(key)).Context);

@@ -1,0 +1,80 @@
+using System.Text;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using Dynamo.Storage.Backend;
+using Dynamo.Storage.Memory;
+using Dynamo.Storage.Store;
+using Dynamo.Tests.Support;
+
+namespace Dynamo.Storage.Tests;
+
+/// <summary>Counts the rows that a page reads when 30,000 tombstones and a few values share two slices.</summary>
+public sealed class ListingCostTests
+{
+    private static readonly StorageKey[] Keys =
+    [
+        .. Enumerable.Range(0, 30_000).Select(i => StorageKey.FromEncoded(
+            StorageKey.EncodedStart(i % 7000 == 6999 ? $"shop{i}" : "queue", Encoding.UTF8.GetBytes($"{i * 7919 % 30_011}")),
+            new Token((ulong)i << 38))),
+    ];
+
+    [Theory]
+    [InlineData("queue", "", 300)]
+    [InlineData("queue", "12", 2000)]
+    [InlineData("shop27999", "", 2)]
+    public async Task A_page_of_keys_reads_few_rows(string bucket, string start, int maxRows)
+    {
+        using var rows = await FillAsync();
+        var (prefix, listed) = (StorageKey.EncodedStart(bucket, Encoding.UTF8.GetBytes(start)), new List<StorageKey>());
+        for (var range = KeyRange.All; new NameIndex(rows, range).WithPrefix(prefix, 25) is [.., var last] page;)
+        {
+            Assert.InRange(rows.TakeCount(), 1, maxRows);
+            listed.AddRange(page.Select(summary => summary.Key));
+            range = range with { After = last.Key };
+        }
+        Assert.Equal(Keys.Where(key => key.Encoded.AsSpan().StartsWith(prefix)), listed);
+    }
+
+    [Fact]
+    public async Task A_page_of_buckets_stops_within_the_tombstones()
+    {
+        using var rows = await FillAsync();
+        var page = new NameIndex(rows, KeyRange.All).OnePerBucket(nowMs: 1, 1000);
+        Assert.InRange(rows.TakeCount(), 1, 9000);
+        Assert.Equal([("shop6999", true), ("queue", false)], page.Select(s => (s.Key.Bucket, s.IsLive(1))));
+    }
+
+    private static async Task<CountedRows> FillAsync()
+    {
+        var (backend, value) = (new MemoryBackend(), Given.Value("v", 1));
+        var tombstone = value.Put(Given.Delete(value.Clock), Given.Dot(1, 1, 2));
+        var store = new ReplicaStore(
+            backend, new StoreOptions("memory", new StoreOwner("", ""), () => new StoreId(9)), writer => new InlineDriver(writer));
+        await store.WriteAsync(
+            [.. Keys.Select(key => new MergeIn(new(key), key.Bucket == "queue" ? tombstone : value, ConflictMode.Siblings))]);
+        return new CountedRows(backend, store);
+    }
+
+    private sealed class CountedRows(IRowReader inner, ReplicaStore store) : IRowReader
+    {
+        private int _count;
+
+        public int TakeCount() => Interlocked.Exchange(ref _count, 0);
+
+        public byte[]? Get(Table table, byte[] key)
+        {
+            _count++;
+            return inner.Get(table, key);
+        }
+
+        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) => inner.Scan(table, from, to, (key, value) =>
+        {
+            _count++;
+            return visit(key, value);
+        });
+
+        public void Dispose() => store.Dispose();
+    }
+}
