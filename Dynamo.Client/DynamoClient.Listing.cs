@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Dynamo.Client.Proxy;
 using Dynamo.Core.Listing;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
@@ -83,6 +84,17 @@ public sealed partial class DynamoClient
                 if (met.Add(key.Bucket)) yield return key.Bucket;
             place = reply.Next;
         }
+    }
+
+    internal bool CanListAll => _completions.Level >= FeatureLevel.V060;
+
+    /// <summary>One page of the keys of all buckets. It may include deleted keys. Needs <see cref="CanListAll"/>.</summary>
+    internal async Task<ListPage> ListAllPageAsync(ReadOnlyMemory<byte> prefix, string token, RequestSettings settings)
+    {
+        var request = new ListRequest(0, PlaceOf(token), "", prefix, KeysPerPage, settings, 0) { SpansBuckets = true };
+        var reply = await AskAsync(ResultForm.List, request, settings, default).ConfigureAwait(false);
+        return new ListPage(
+            [.. reply.Keys.Select(k => new DynamoKey(k.Key.ToArray(), k.Bucket))], reply.Next is { } next ? TokenOf(next) : null);
     }
 
     private Task<ListReply> PageAsync(ListPlace place, string bucket, ReadOnlyMemory<byte> prefix, int max, RequestSettings? settings, CancellationToken cancellation)

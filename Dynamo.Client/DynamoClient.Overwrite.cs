@@ -1,9 +1,19 @@
+using Dynamo.Client.Proxy;
+using Dynamo.Core.Membership;
+
 namespace Dynamo.Client;
 
 public sealed partial class DynamoClient
 {
+    // Concurrent overwrites leave a sibling each. From this size on, they could fill the record.
+    private const int MinBytesToTakeTurns = 4 << 10;
+    private readonly KeyTurns _overwrites;
+
     /// <summary>Replaces the values that R replicas hold. A concurrent write stays as a sibling.</summary>
-    /// <remarks>A get, then a put with its context. Each has its own timeout.</remarks>
+    /// <remarks>
+    /// Reads the context, then puts. Each step has its own timeout. A value of 4 KiB or more first waits, for up to one
+    /// timeout, for this client's earlier overwrites of the key.
+    /// </remarks>
     /// <inheritdoc cref="PutAsync" path="/param"/>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public async Task<PutResult> OverwriteAsync(
@@ -16,15 +26,27 @@ public sealed partial class DynamoClient
 
     /// <summary>As <see cref="OverwriteAsync"/>, with the failure in the result.</summary>
     /// <inheritdoc cref="PutAsync" path="/param"/>
-    public async Task<DynamoResult<PutResult>> TryOverwriteAsync(
+    public Task<DynamoResult<PutResult>> TryOverwriteAsync(
         DynamoKey key, ReadOnlyMemory<byte> value, RequestSettings? settings = null,
         CancellationToken cancellation = default)
     {
-        var got = await TryGetAsync(key, settings, cancellation).ConfigureAwait(false);
-        return got.IsDone
-            ? await TryPutAsync(key, value, got.Value.Context, settings, cancellation).ConfigureAwait(false)
-            : new DynamoResult<PutResult>(null, got.Error);
+        var timeout = settings?.Timeout ?? Timeout;
+        var takesTurns = value.Length >= MinBytesToTakeTurns && timeout > TimeSpan.Zero && timeout <= LongestTimeout;
+        return takesTurns ? _overwrites.RunAsync(key, ReadAndPutAsync, timeout, cancellation) : ReadAndPutAsync();
+
+        async Task<DynamoResult<PutResult>> ReadAndPutAsync()
+        {
+            var got = await TryGetContextAsync(key, settings, cancellation).ConfigureAwait(false);
+            return got.IsDone
+                ? await TryPutAsync(key, value, got.Value.Context, settings, cancellation).ConfigureAwait(false)
+                : new DynamoResult<PutResult>(null, got.Error);
+        }
     }
+
+    /// <summary>A get of which only the context is valid.</summary>
+    internal Task<DynamoResult<GetResult>> TryGetContextAsync(
+        DynamoKey key, RequestSettings? settings, CancellationToken cancellation) =>
+        ReadAsync(ResultForm.TryGet, key, settings, cancellation, isContextOnly: _completions.Level >= FeatureLevel.V060);
 
     /// <summary>Deletes the values that R replicas hold. A concurrent write stays.</summary>
     /// <remarks>A get, then a delete with its context. Each has its own timeout.</remarks>

@@ -46,6 +46,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         _system = system;
         _ownsSystem = ownsSystem;
         _random = random;
+        _overwrites = new KeyTurns(PauseAsync);
         _completions = new CompletionQueue(system.Dispatchers.DefaultGlobalDispatcher, options.ContinuesInline ? system.Dispatchers.Lookup(WireConfig.Dispatcher) : null);
         _proxy = system.ActorOf(ClientProxy.Props(options, new Random(random.Next()), _completions));
         _completions.Attach(_proxy);
@@ -205,12 +206,13 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         if (!_options.ContinuesInline) closing.GetAwaiter().GetResult();
     }
 
-    private Task<T> ReadAsync<T>(ResultForm<T> form, DynamoKey key, RequestSettings? settings, CancellationToken cancellation)
+    private Task<T> ReadAsync<T>(
+        ResultForm<T> form, DynamoKey key, RequestSettings? settings, CancellationToken cancellation, bool isContextOnly = false)
     {
         var asked = settings ?? RequestSettings.Default;
         try
         {
-            var get = new GetRequest(0, Stored(key), asked, 0) { WantsMetadata = true };
+            var get = new GetRequest(0, Stored(key), asked, 0) { WantsMetadata = true, IsContextOnly = isContextOnly };
             return AskAsync(form, get, asked, cancellation);
         }
         catch (Exception e)

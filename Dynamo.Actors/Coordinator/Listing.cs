@@ -23,27 +23,41 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
 
     public static Task<ClientReply> StartAsync(RequestContext context, ListRequest request)
     {
-        var (view, bucket) = (context.View, context.OptionsOf(request.Bucket));
-        var (quorum, partition) = (request.Quorum.Over(bucket.Quorum), view.Ring.PartitionOf(request.Place.From));
-        var placed = Placement.For(view.State, request.Bucket, partition, quorum.N);
+        var (view, partition) = (context.View, context.View.Ring.PartitionOf(request.Place.From));
+        QuorumGroup[] groups = [.. BucketsOf(context, request).SelectMany(GroupsOf)];
         Replica[] replicas =
         [
-            .. from node in placed.Holders.ToArray().Concat(placed.Incoming)
+            .. from node in groups.SelectMany(quorum => quorum.Nodes).Distinct()
                let actor = context.Replicas.ActorOf(node, NodePaths.Replica)
-               where actor is not null && (!placed.IsChanging || view.IsHealthy(node))
+               where actor is not null && (groups.Length == 1 || view.IsHealthy(node))
                orderby !view.IsHealthy(node), node != view.Self
                select new Replica(node, actor),
         ];
-        QuorumGroup[] groups = [new([.. placed.Holders], quorum.R), .. placed.FormerGroups(view, isStrict: false)];
-        if (placed.NextPrimaries is { IsEmpty: false } next) groups = [.. groups, new(next, Math.Min(quorum.R, next.Length))];
-        return new Listing(request, bucket.Conflicts, context.Settings.Request.ReplicaTimeout, context.Clock.NowMs)
+        var conflicts = context.OptionsOf(request.Bucket).Conflicts;
+        return new Listing(request, conflicts, context.Settings.Request.ReplicaTimeout, context.Clock.NowMs)
             .PageAsync(replicas, groups, view.Ring, partition);
+
+        IEnumerable<QuorumGroup> GroupsOf(string bucket)
+        {
+            var quorum = request.Quorum.Over(context.OptionsOf(bucket).Quorum);
+            var placed = Placement.For(view.State, bucket, partition, quorum.N);
+            yield return new([.. placed.Holders], quorum.R);
+            foreach (var former in placed.FormerGroups(view, isStrict: false)) yield return former;
+            if (placed.NextPrimaries is { IsEmpty: false } next) yield return new(next, Math.Min(quorum.R, next.Length));
+        }
     }
+
+    // One bucket for each quorum that the listing must meet. The empty name has the default options.
+    private static IEnumerable<string> BucketsOf(RequestContext context, ListRequest request) => !request.SpansBuckets
+        ? [request.Bucket]
+        : context.View.State.Buckets.Keys.Prepend("").DistinctBy(name => context.OptionsOf(name).Quorum)
+            .Union(context.View.State.OpenMoves.Select(move => move.Key));
 
     private async Task<ClientReply> PageAsync(Replica[] replicas, QuorumGroup[] groups, HashRing ring, int partition)
     {
         var ((first, last), max) = (ring.Tokens(partition), Math.Clamp(request.Max, 1, PageMerge.MaxKeys));
-        var keys = new KeysRequest(first, last, request.Place.After, request.Bucket, request.Prefix, max);
+        var keys = new KeysRequest(first, last, request.Place.After, request.Bucket, request.Prefix, max)
+        { SpansBuckets = request.SpansBuckets };
         var wanted = groups is [var only] ? only.Needed : replicas.Length;
         for (var asked = 0; _listed.Count < wanted && asked < replicas.Length;)
         {
@@ -54,14 +68,14 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
         }
         if (QuorumGroup.Shortfall(groups, [.. _listed.Select(listed => listed.Replica.Node)], min: 1) is var (needed, had))
         {
-            var reason = (groups.Length > 1 ? "the ring or N is changing, and " : "")
+            var reason = (groups.Length > 1 && !request.SpansBuckets ? "the ring or N is changing, and " : "")
                 + $"{had} of the {needed} replicas needed listed partition {partition}{_refusal}";
             return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, needed, had);
         }
 
         var merged = PageMerge.Of([.. _listed.Select(listed => listed.Page)], max);
         var dead = new HashSet<StorageKey>();
-        // To list a bucket's name, a key that is live on one replica is enough.
+        // Without a bucket, a key that is live on one replica is enough.
         foreach (var chunk in merged.Keys.Where(key => !key.IsSure && request.Bucket.Length > 0).Chunk(ConcurrentReads))
         {
             foreach (var (key, isLive) in chunk.Zip(await Task.WhenAll(chunk.Select(key => IsLiveAsync(key.Key)))))

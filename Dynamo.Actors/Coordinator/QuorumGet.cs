@@ -10,6 +10,8 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
 {
     public override GetCoordination Coordination { get; } = coordination;
 
+    private bool IsContextOnly => Call.Request is GetRequest { IsContextOnly: true };
+
     /// <param name="call">A get, or a put that has to read first.</param>
     /// <param name="read">Null: read with the request's own quorum.</param>
     public static void Start(RequestContext context, ClientCall call, GetCoordination? read = null)
@@ -45,6 +47,8 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
             case Effect.AskWhole ask: Read(ask.Place); break;
             case Effect.AskDigest ask: Read(ask.Place, digestOnly: true); break;
             case Effect.AskSlices ask: Read(ask.Place, inSlices: true); break;
+            // Sets without their values must never be stored. The write that follows reaches the stale replicas.
+            case Effect.Repair when IsContextOnly: break;
             case Effect.Repair repair:
                 var merged = new WriteItem(Key, Coordination.Merged, null, Bucket.Conflicts, WriteCause.ReadRepair);
                 Context.Replicas.TryWrite(Coordination.Participants[repair.Place].Node, merged);
@@ -56,7 +60,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
     private void Read(int place, bool digestOnly = false, bool inSlices = false)
     {
         var (from, (span, trace)) = (Coordination.Participants[place], TraceAsk("read", place));
-        var item = new ReadItem(Key, from.FallbackFor, digestOnly) { Trace = trace };
+        var item = new ReadItem(Key, from.FallbackFor, digestOnly) { Trace = trace, OmitsValues = IsContextOnly };
         if (inSlices) Context.Replicas.ReadInSlices(from.Node, item, OnRead);
         else if (!Context.Replicas.TryRead(from.Node, item, OnRead, Coordination.IsAwaited(place)))
             Coordination.NoRoom(place, Context.Now, Context.View, Effects);
@@ -93,8 +97,9 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
         }
     }
 
-    private GetReply ReplyOf(Outcome.Found found, long nowMs) =>
-        new(Call.Request.Id, found.Values(nowMs), Seal(found.Merged), found.Answered)
+    private GetReply ReplyOf(Outcome.Found found, long nowMs) => IsContextOnly
+        ? new(Call.Request.Id, [], Seal(found.Merged), found.Answered)
+        : new(Call.Request.Id, found.Values(nowMs), Seal(found.Merged), found.Answered)
         {
             Data = found.Data(nowMs),
             Metadata = Call.Request is GetRequest { WantsMetadata: true } ? ReadMetadata.Of(found.Merged, nowMs) : null,

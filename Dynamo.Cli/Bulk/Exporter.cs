@@ -6,6 +6,9 @@ namespace Dynamo.Cli.Bulk;
 /// <summary>Lists keys, reads them concurrently, and writes them in listing order.</summary>
 internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Retry retry, int inFlight)
 {
+    // A listing costs a request per partition, so more buckets than this share one listing.
+    private const int MaxListings = 8;
+
     // A value's size is unknown until it arrives, so each read is charged a decaying maximum of the recent ones.
     private long _expectedBytes = 1 << 20;
 
@@ -20,10 +23,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
             _expectedBytes = Math.Max(writer.Write(record), _expectedBytes * 15 / 16);
             Exported++;
         });
-        var buckets = bucket is null
-            ? await retry.RunAsync(() => dynamo.ListBucketsAsync(settings).ToListAsync().AsTask())
-            : [bucket];
-        foreach (var name in buckets.Order(StringComparer.Ordinal))
+        foreach (var name in bucket is null ? await retry.RunAsync(ListingsAsync) : [bucket])
         {
             for (var listing = ListAsync(name, prefix, ""); listing is not null;)
             {
@@ -37,8 +37,22 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
         await window.DrainAsync();
     }
 
-    private Task<ListPage> ListAsync(string bucket, ReadOnlyMemory<byte> prefix, string token) =>
-        retry.RunAsync(() => dynamo.ListPageAsync(bucket, prefix, token, settings: settings));
+    /// <returns>The buckets to list; null stands for all of them.</returns>
+    private async Task<string?[]> ListingsAsync()
+    {
+        var buckets = new SortedSet<string>(StringComparer.Ordinal);
+        await foreach (var name in dynamo.ListBucketsAsync(settings))
+        {
+            buckets.Add(name);
+            if (buckets.Count > MaxListings && dynamo.CanListAll) return [null];
+        }
+        return [.. buckets];
+    }
+
+    private Task<ListPage> ListAsync(string? bucket, ReadOnlyMemory<byte> prefix, string token) =>
+        retry.RunAsync(() => bucket is null
+            ? dynamo.ListAllPageAsync(prefix, token, settings)
+            : dynamo.ListPageAsync(bucket, prefix, token, settings: settings));
 
     private async Task<KeyRecord?> ReadAsync(DynamoKey key)
     {

@@ -43,7 +43,8 @@ internal sealed class WriteOptions
         if (given is not null) return DynamoContext.Parse(given);
         try
         {
-            return (await dynamo.GetAsync(key, settings, cancellation)).Context;
+            var got = await dynamo.TryGetContextAsync(key, settings, cancellation);
+            return got.IsDone ? got.Value.Context : throw got.Error;
         }
         catch (DynamoException e) when (e is DynamoQuorumException or DynamoUnavailableException or DynamoOverloadedException)
         {

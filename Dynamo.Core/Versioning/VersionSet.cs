@@ -91,6 +91,10 @@ public sealed class VersionSet : IEquatable<VersionSet>
         return values.DrainToImmutable();
     }
 
+    /// <summary>The same clock and digest with empty values. Only for computing a context: never store it.</summary>
+    internal VersionSet WithoutValues() =>
+        new(Clock, ImmutableArray.CreateRange(Siblings, s => s with { Value = default, Content = null }));
+
     public bool HasExpired(long nowMs) => Siblings.Any(s => s.IsExpired(nowMs));
 
     /// <summary>The set with expired siblings turned into tombstones; the same object when there are none.</summary>

@@ -39,7 +39,7 @@ public abstract class ClientTest : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pe
 
     protected Dictionary<NodeId, TestProbe> Coordinators { get; } = [];
 
-    protected ClusterState State { get; }
+    protected ClusterState State { get; set; }
 
     /// <summary>The nodes in the order of the preference list of the key "cart".</summary>
     protected NodeId[] Walk { get; }

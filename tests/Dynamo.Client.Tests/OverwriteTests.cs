@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 using Dynamo.Tests.Support;
@@ -30,6 +31,20 @@ public sealed class OverwriteTests(Peers peers) : ClientTest(peers)
             Assert.Equal((isDelete, null), (put.IsDelete, put.Terms));
             await call;
         }
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.V050, false)]
+    [InlineData(FeatureLevel.V060, true)]
+    public async Task An_overwrite_reads_only_the_context_if_all_nodes_can_serve_that(FeatureLevel level, bool isContextOnly)
+    {
+        State = State.With(new ClusterHeader(level));
+        foreach (var node in Walk) Play(node, NodePaths.Gossiper, DirectoryOf(node));
+        await using var dynamo = await ConnectToTestAsync();
+        var call = dynamo.OverwriteAsync("cart", Value);
+        Assert.Equal(isContextOnly, Reply<GetRequest>(new GetReply(0, [], Context, 2)).IsContextOnly);
+        Assert.Equal(Context, Reply<PutRequest>(new PutReply(0, Context, 2, [])).Context.ToArray());
+        await call;
     }
 
     [Theory]

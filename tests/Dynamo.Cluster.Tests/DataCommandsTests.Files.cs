@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Cluster.Tests;
 
@@ -37,6 +38,20 @@ public sealed partial class DataCommandsTests
         var cut = await nodes.Cli.RunAsync("import", "cut.gz");
         Assert.Equal(2, cut.Status);
         Assert.Contains("truncated", cut.Errors);
+    }
+
+    [Fact]
+    public async Task Many_buckets_are_exported_in_one_pass_over_the_ring_whatever_their_N()
+    {
+        var keys = Enumerable.Range(0, 200).Select(i => (Bucket: $"tenant{i % 12}", Key: $"{(i < 180 ? "pass" : "skip")}{i}")).ToArray();
+        await File.WriteAllLinesAsync(PathOf("tenants.jsonl"), keys.Select(k => $$"""{"bucket":"{{k.Bucket}}","key":"{{k.Key}}","value":"x"}"""));
+        await DoneAsync("admin", "bucket", "tenant0", "--n", "1", "--r", "1", "--w", "1");
+        await DoneAsync("import", "tenants.jsonl");
+        await DoneAsync("export", "pass.jsonl", "--prefix", "pass");
+        var exported = (await File.ReadAllLinesAsync(PathOf("pass.jsonl"))).Select(line => JsonNode.Parse(line)!);
+        Assert.Equal(
+            keys[..180].OrderBy(k => StorageKey.Of(k.Bucket, Encoding.UTF8.GetBytes(k.Key)).Token),
+            exported.Select(record => ((string)record["bucket"]!, (string)record["key"]!)));
     }
 
     [Fact]

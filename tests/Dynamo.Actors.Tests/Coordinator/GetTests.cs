@@ -129,6 +129,20 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
     }
 
     [Fact]
+    public void A_get_of_the_context_moves_no_values_and_repairs_nothing()
+    {
+        Start();
+        var (n2, n3, key) = (ReplicaOf(Given.N2), ReplicaOf(Given.N3), KeyOf(Given.N1));
+        Ask(Get(key, new QuorumOverrides(R: 3)) with { IsContextOnly = true });
+        Assert.All([ExpectRead(Replica, Apple), ExpectRead(n3, Apple), ExpectRead(n2, Pear), ExpectRead(n2, Pear)], read => Assert.True(read.OmitsValues));
+        var reply = ExpectReply<GetReply>();
+        Assert.Empty(reply.Values);
+        using var contexts = NewContexts();
+        Assert.Equal(Apple.Clock.Join(Pear.Clock), contexts.Open(reply.Context, key));
+        ExpectNoRepair(n2, n3);
+    }
+
+    [Fact]
     public void Replicas_that_agree_are_left_alone()
     {
         Start();

@@ -3,6 +3,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
+using Dynamo.Protocol;
 using Dynamo.Testing;
 using Dynamo.Tests.Support;
 
@@ -49,6 +50,21 @@ public sealed class LargeKeyTests : Akka.TestKit.Xunit2.TestKit
         await AwaitSiblingsAsync(cluster, PutsPerNode * cluster.Nodes.Count);
         await dynamo.DeleteAsync("large", (await dynamo.GetAsync("large")).Context);
         Assert.False((await dynamo.GetAsync("large")).IsFound);
+    }
+
+    [Fact]
+    public async Task Concurrent_overwrites_of_one_client_leave_one_value_and_a_replica_can_omit_it()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        await using var dynamo = await cluster.ConnectAsync();
+        var (all, node) = (new RequestSettings(W: 3, Timeout: Limit), cluster.Nodes[0]);
+        await Task.WhenAll(Enumerable.Range(0, 64).Select(_ => dynamo.OverwriteAsync("large", new byte[100_000], all)));
+        var held = cluster.EngineOf(node).Read(new RecordKey(Key)).Versions;
+        Assert.Equal(100_000, held.ValueBytes);
+
+        var replica = NodePaths.Of(cluster.SystemOf(cluster.Nodes[1]), node, cluster.AddressOf(node), NodePaths.Replica);
+        var read = await replica.Ask<ReadAnswers>(new ReadBatch([new(Key, null, DigestOnly: false) { OmitsValues = true }]), Limit);
+        Assert.Equal((held, 0), (read.Answers[0].Set, read.Answers[0].Set!.ValueBytes));
     }
 
     /// <summary>Read repair alone, with neither hints nor anti-entropy to help.</summary>
