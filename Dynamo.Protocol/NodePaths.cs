@@ -25,6 +25,7 @@ public static class NodePaths
     public const string HandOff = "hand-off";
     public const string Refill = "refill";
     public const string Snapshots = "snapshots";
+    internal const string Links = "links";
     public const string Receptionist = "receptionist";
 
     /// <summary>A node's contact point, where a stock ClusterClient finds it.</summary>
@@ -42,6 +43,9 @@ public static class NodePaths
 
     /// <summary>The gossiper of whichever node is at the address; its messages name the node.</summary>
     public static IActorRef GossiperAt(ActorSystem system, NodeAddress address) => Resolve(system, address, "user", Root, Gossiper);
+
+    /// <summary>The link actor of whichever node is at the address: other data centres know no node names.</summary>
+    internal static IActorRef LinksAt(ActorSystem system, NodeAddress address) => Resolve(system, address, "user", Root, Links);
 
     /// <summary>An actor's name under its node's root.</summary>
     public static string NameOf(string actor, NodeId node) => $"{actor}-{node}";

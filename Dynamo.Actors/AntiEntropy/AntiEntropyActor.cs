@@ -94,6 +94,9 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case Reconcile question: OnReconcile(question); break;
             case TreeRoots roots: Sender.Tell(Compare(roots)); break;
             case TreeNodes nodes: Sender.Tell(HashesOf(nodes)); break;
+            case LinkTree(var peer, var (partition, level, indexes)):
+                Sender.Tell(new TreeHashes(TreeAnswers.Hashes(partition, level, indexes, _trees.SentTo(peer))));
+                break;
             case LeafKeys leaves: Sender.Tell(_trees.Answer(leaves)); break;
             case ExchangeQuery: Sender.Tell(new ExchangeReport(_open?.Exchange.Peer, !_trees.Forest.IsBuilt, _keysDiffering)); break;
             case Answered { Message: Moved, To: ExchangeEffect.Move move } moved when moved.Of == _open: OnMoved(moved, move); break;

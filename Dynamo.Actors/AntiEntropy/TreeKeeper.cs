@@ -44,6 +44,9 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     /// <inheritdoc cref="ReplicaForests.SharedWith"/>
     public Forest SharedWith(NodeId? peer, ClusterView view) => _forests.SharedWith(peer, view);
 
+    /// <inheritdoc cref="ReplicaForests.SentTo"/>
+    public Forest SentTo(string datacenter) => _forests.SentTo(datacenter);
+
     public void Start()
     {
         // Watch first: later commits are reported here, and no saved tree includes them.
@@ -85,7 +88,7 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     public void Reshape(ClusterState state)
     {
         _state = state;
-        var fitting = _forests.For(state, settings.Bucket, engine.Figures.Keys);
+        var fitting = _forests.For(state, settings.Bucket, engine.Figures.Keys, settings.Cluster.Name);
         if (fitting != _forests) Rebuild(fitting);
     }
 

@@ -63,8 +63,8 @@ internal sealed class RequestAdmission
         var timeout = request.TimeoutMs > 0 ? TimeSpan.FromMilliseconds(request.TimeoutMs) : settings.Request.Timeout;
         var deadline = Coordination.DeadlineOf(now, timeout, settings.Tombstones.Grace);
         var call = new ClientCall(request, client, now, deadline);
-        if (WhyInvalid(request) is { } invalid) Reject(call, invalid);
-        else if (WhyUnavailable() is { } why) Reject(call, FailureKind.WrongNode, $"node {settings.Node.Id} {why}");
+        if ((WhyInvalid(request) ?? WhyElsewhere(request)) is { } invalid) Reject(call, invalid);
+        else if (WhyUnavailable(request) is { } why) Reject(call, FailureKind.WrongNode, $"node {settings.Node.Id} {why}");
         else if (InFlight >= Capacity.Limit) Reject(call, FailureKind.Overloaded, DescribeOverload());
         // A relayed put has already waited at the first node.
         else if (request is PutRequest { IsLarge: true, IsForwarded: false }) Waiting.Enqueue(call);
@@ -151,10 +151,22 @@ internal sealed class RequestAdmission
             : new($"the bucket {put.Key.Bucket} keeps only the last write, and data types need siblings: use another bucket", "bucket");
     }
 
-    private string? WhyUnavailable() =>
+    private Violation? WhyElsewhere(ClientRequest request)
+    {
+        var (links, here) = (_context.View.State.Links, _context.Settings.Cluster.Name);
+        if (links.Scopes.IsEmpty) return null;
+        var bucket = (request as ListRequest)?.Bucket ?? request.Key.Bucket;
+        return links.Holds(here, bucket) ? null
+            : new($"bucket {bucket} stays in {string.Join(", ", links.Scopes[bucket].Items)}, and this is {here}", "bucket");
+    }
+
+    private string? WhyUnavailable(ClientRequest request) =>
         IsDraining ? "is being drained"
         : _context.View.Ring.IsNone ? "has no ring yet"
         : _context.View.IsInDoubt ? "may have been removed and is confirming its membership"
+        : _context.View.State.Links.IsSeeding(_context.Settings.Cluster.Name)
+            && request is not PutRequest { Terms: null or { Condition: PutCondition.None, Operation: null } }
+            ? "refuses reads until its data centre is seeded"
         : null;
 
     private string DescribeOverload() =>

@@ -5,6 +5,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.FailureDetection;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -135,11 +136,15 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case RefusalQuery query: Sender.Tell(new RefusalReport(_refusals.Between(query.Node, query.At))); break;
             case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
-            case StageChange or ClearChanges or CommitPlan or SetBucket or DirectoryRequest when !_life.IsServing: break;
+            case StageChange or ClearChanges or CommitPlan or SetBucket or LinksChanged or DirectoryRequest when !_life.IsServing: break;
             case StageChange or ClearChanges or CommitPlan or SetBucket: OnChange((IWireMessage)message); break;
             case PartitionReceived received: Change(_view.State.Received(_self.Id, received.Partition, received.Epoch, received.PlanId)); break;
             case HandedAllOff: Change(_view.State.With(_self = _self with { Status = MemberStatus.Left })); break;
             case BucketMoved moved: Change(_view.State.With(moved.Bucket, moved.Move)); break;
+            case LinksChanged changed:
+                Change(_view.State.With(changed.Links));
+                Sender.Tell(changed);
+                break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
             case DirectoryRequest request: Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _isDraining)); break;
             default: Unhandled(message); break;
@@ -270,6 +275,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
         _newStore.Settle(state);
+        state = Linking.Conform(state, _settings.Bucket);
         state = BucketMove.Track(_view.State, state, _self.Id, _settings.Bucket);
         foreach (var (bucket, _) in _view.State.OpenMoves.Where(open => state.OpenMoveOf(open.Key) is null))
             _log.Info("bucket {0}: the change of N is complete", bucket);

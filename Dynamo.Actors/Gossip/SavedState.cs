@@ -10,6 +10,7 @@ public static class SavedState
 {
     private const string Name = "cluster";
     private const string MovesName = "moves";
+    private const string LinksName = "links";
 
     // The open moves for 0.5.0, before an upgrade or after a rollback.
     private const string ResizesName = "resizes";
@@ -21,6 +22,7 @@ public static class SavedState
     {
         var state = Load(engine, settings, Name, StateCodec.ReadState) ?? ClusterState.Empty;
         state = Load(engine, settings, MovesName, (ref from) => MoveCodec.ReadInto(state, ref from)) ?? state;
+        state = state.With(Load(engine, settings, LinksName, LinkStateCodec.Read) ?? LinkState.Empty);
         return Load(engine, settings, ResizesName, (ref from) => MoveCodec.ReadResizesInto(state, settings.Bucket, ref from)) ?? state;
     }
 
@@ -45,8 +47,9 @@ public static class SavedState
     public static Task SaveAsync(IStorageEngine engine, ClusterState state)
     {
         // Moves first: after a crash they could not be derived from a state that has the new N already.
-        return state.Moves.IsEmpty ? Save(Name, StateCodec.Write)
-            : Task.WhenAll(Save(ResizesName, MoveCodec.WriteResizes), Save(MovesName, MoveCodec.Write), Save(Name, StateCodec.Write));
+        Task[] moves = state.Moves.IsEmpty ? [] : [Save(ResizesName, MoveCodec.WriteResizes), Save(MovesName, MoveCodec.Write)];
+        Task[] links = state.Links.IsEmpty ? [] : [Save(LinksName, (to, _) => LinkStateCodec.Write(to, state.Links))];
+        return Task.WhenAll([.. moves, .. links, Save(Name, StateCodec.Write)]);
 
         Task Save(string name, Action<ByteWriter, ClusterState> write)
         {

@@ -8,6 +8,7 @@ using Dynamo.Actors.Backup;
 using Dynamo.Actors.Coordinator;
 using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Hints;
+using Dynamo.Actors.Links;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Reaper;
 using Dynamo.Actors.Receptionist;
@@ -26,7 +27,7 @@ namespace Dynamo.Actors.Node;
 /// The root actor of a node and the map of its actors.
 /// <code>
 /// /user/dynamo              this actor: starts the others and answers for the node
-/// its children, named with the node's name as a suffix (/coordinator-n1), except the gossiper:
+/// its children, named with the node's name as a suffix (/coordinator-n1), except gossiper and links:
 ///             /gossiper     membership and failure detection; sends each change to the others
 ///             /coordinator  gets and puts of clients: asks replicas, counts quorums; or a router to /coordinator1, …
 ///             /replica      the node's own store
@@ -39,6 +40,7 @@ namespace Dynamo.Actors.Node;
 ///             /transfers    receives partitions that a plan assigns to the node, and serves them to others
 ///             /hand-off     drops data that the node no longer owns, once all owners have it
 ///             /refill       completes partitions in which the store may lack writes
+///             /links        replicates to and from other data centres
 ///             /upkeep       compacts the store and reports bucket sizes, for an operator
 ///             /snapshots    fixes what the store holds, for a backup that reads it
 /// /system/receptionist      the entry point for clients
@@ -142,6 +144,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 _siblingWarnings.Tick(NowMs);
                 if (_last is { } last) _gauges.Take(Status(), last.View);
                 break;
+            case LinksMeasured links: _gauges.Links = links; break;
             case ServesHttp serves: _http = serves.Address; break;
             case PartitionReceived or HandedAllOff or BucketMoved: Context.Child(NodePaths.Gossiper).Tell(message); break;
             case Refill: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
@@ -184,11 +187,13 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var refill = Start(NodePaths.Refill, RefillActor.Props(_settings, _engine, antiEntropy, _losses));
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));
         var snapshots = Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _losses, _pace, _settings.Limits.BatchBytes)));
+        var links = Context.Watch(
+            Context.ActorOf(NearStore(LinkActor.Props(_settings, _engine, hintsUnderWay, _pace)), NodePaths.Links));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
         ImmutableArray<IActorRef> listeners =
         [
             Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff,
-            snapshots, refill, _receptionist,
+            snapshots, refill, links, _receptionist,
         ];
         Context.Watch(Context.ActorOf(
             Gossiper.Props(_settings, _self, _engine, random, _traffic, listeners)
@@ -309,7 +314,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var uptime = Context.System.Scheduler.MonotonicClock - _startedAt;
         string?[] warnings =
         [
-            .. _warnings, .. _siblingWarnings.All, _engine.Warning, _storeDamage.Warning,
+            .. _warnings, .. _siblingWarnings.All, .. _gauges.Links.Warnings, _engine.Warning, _storeDamage.Warning,
             StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfMoves(_last?.View),
             StatusWarnings.OfRefills(_last?.View, _settings, _engine.Gaps), StatusWarnings.OfLosses(_losses.UpToN),
             StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),

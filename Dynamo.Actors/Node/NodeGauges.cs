@@ -1,5 +1,7 @@
 using System.Diagnostics.Metrics;
+using Dynamo.Actors.Links;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
@@ -42,7 +44,14 @@ internal sealed class NodeGauges : IDisposable
         Show("dynamo.ring.epoch", "{epoch}", "Epoch of the ring that the node uses; 0: none yet.", now => now.Status.RingEpoch);
         Show("dynamo.transfers.waiting", "{partition}", "Partitions that the node is still to receive.",
             now => Placement.IncomingPartitions(now.View).Count());
+        ShowLinks("dynamo.link.lag", "s", "Age of the recovery point, by data centre.", (_, lag) => lag.TotalSeconds);
+        ShowLinks("dynamo.link.up", "{link}", "1 while the node can send to the data centre.", (link, _) => link.Failure == "" ? 1 : 0);
+        ShowLinks("dynamo.link.backlog", "By", "Journal that the data centre has not confirmed.", (link, _) => link.BacklogBytes);
+        _meter.CreateObservableCounter(
+            "dynamo.link.io", () => OfLinks((link, _) => link.WireBytes), "By", "Compressed requests and their responses.");
     }
+
+    public LinksMeasured Links { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new([], []);
 
     /// <summary>Takes over the node's state; call it now and then.</summary>
     public void Take(NodeStatus status, ClusterView view) => _now = new Reading(status, view);
@@ -55,6 +64,12 @@ internal sealed class NodeGauges : IDisposable
 
     private void Show(string name, string unit, string description, Func<Reading, double> read) =>
         _meter.CreateObservableGauge(name, () => _now is { } now ? [new Measurement<double>(read(now))] : Array.Empty<Measurement<double>>(), unit, description);
+
+    private void ShowLinks(string name, string unit, string description, Func<LinkProgress, TimeSpan, double> read) =>
+        _meter.CreateObservableGauge(name, () => OfLinks(read), unit, description);
+
+    private IEnumerable<Measurement<double>> OfLinks(Func<LinkProgress, TimeSpan, double> read) => Links.Links.Select(link =>
+        new Measurement<double>(read(link.Of, link.Lag), new KeyValuePair<string, object?>("datacenter", link.Of.Peer)));
 
     private sealed record Reading(NodeStatus Status, ClusterView View);
 }

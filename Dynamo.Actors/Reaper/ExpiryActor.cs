@@ -10,6 +10,12 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Actors.Reaper;
 
 /// <summary>
+/// The time of the linked data centre whose clocks are furthest behind, less the monotonic clock; null: none is known. A
+/// burial does not change the hash trees, so no comparison would repair one that came too early.
+/// </summary>
+internal sealed record RemoteTime(long? OffsetMs);
+
+/// <summary>
 /// Turns expired values into tombstones, in the order of the store's expiry queue. Each node does so by itself: the
 /// tombstone keeps the dot of the value, so replicas stay equal. It is not throttled, since it must keep up with puts.
 /// </summary>
@@ -22,6 +28,7 @@ internal sealed class ExpiryActor(DynamoSettings settings, IStorageEngine engine
     private readonly ExpiryClock _clock = new(Context.System.Scheduler);
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private DueKey? _cursor;
+    private long? _remoteOffsetMs;
 
     protected override TimeSpan Interval => settings.Tombstones.Interval;
 
@@ -31,6 +38,7 @@ internal sealed class ExpiryActor(DynamoSettings settings, IStorageEngine engine
     protected override void OnReceive(object message)
     {
         if (message is ViewChanged changed) _clock.Use(changed);
+        else if (message is RemoteTime remote) _remoteOffsetMs = remote.OffsetMs;
         else base.OnReceive(message);
     }
 
@@ -50,6 +58,7 @@ internal sealed class ExpiryActor(DynamoSettings settings, IStorageEngine engine
     private async Task<DueKey?> BuryAsync(DueKey? after)
     {
         if (_clock.BurialCutoffMs(settings.Clock.MaxSkew) is not { } cutoffMs) return null;
+        cutoffMs = Math.Min(cutoffMs, (_remoteOffsetMs + (long)Now.TotalMilliseconds) ?? cutoffMs);
         var due = engine.ScanDue(DueKind.Expiry, cutoffMs, after, StepKeys);
         var (burials, room) = (ImmutableArray.CreateBuilder<Mutation>(), new ByteBudget(StepBytes));
         foreach (var entry in due)

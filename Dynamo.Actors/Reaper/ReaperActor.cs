@@ -6,7 +6,6 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
 using Dynamo.Core.Wire;
@@ -24,31 +23,32 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private GracePeriod _grace = new(settings.Tombstones.Grace);
     private ClusterView _view = new(settings.Node.Id, ClusterState.Empty, []);
-    private Reaping _reaping = new(new(settings.Node.Id, ClusterState.Empty, []), settings.Bucket);
     private DueKey? _cursor;
     private long _removed;
     private TimeSpan _nextLogAt;
 
     protected override TimeSpan Interval => pace.Stretch(settings.Tombstones.Interval);
 
+    private TombstoneRound Round => new(settings, Context.System, _view);
+
     public static Props Props(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace) =>
         Akka.Actor.Props.Create(() => new ReaperActor(settings, engine, pace));
 
     protected override void OnReceive(object message)
     {
-        if (message is ViewChanged changed) (_view, _reaping) = (changed.View, new Reaping(changed.View, settings.Bucket));
+        if (message is ViewChanged changed) _view = changed.View;
         else base.OnReceive(message);
     }
 
     protected override void OnStep()
     {
-        if (!_reaping.IsPossible)
+        if (!Round.Rules.IsPossible)
         {
             // Messages that waited for an unreachable member get a whole grace period to arrive after its return.
             _grace = new GracePeriod(settings.Tombstones.Grace);
             Rest();
         }
-        else if (NextDue() is [_, ..] due) Ask(due);
+        else if (NextDue() is [_, ..] due) Witness([.. due.Select(stored => new KeySet(stored.Key, stored.Record.Versions))]);
         else NextPage();
     }
 
@@ -62,9 +62,11 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
         var (start, max) = (_cursor, settings.Tombstones.Batch * settings.Bucket.Quorum.N);
         var page = engine.ScanDue(DueKind.Tombstone, aged, start, max);
         var (due, room) = (new List<StoredRecord>(), new ByteBudget(settings.Limits.BatchBytes, settings.Tombstones.Batch));
+        var rules = Round.Rules;
         foreach (var entry in page)
         {
-            if (_reaping.IsFirstPrimary(entry.Key) && _damaged.TryRead(engine, new RecordKey(entry.Key)) is { } record)
+            if (rules.IsFirstPrimary(entry.Key) && _view.State.Links.Reaps(settings.Cluster.Name, entry.Key.Bucket)
+                && _damaged.TryRead(engine, new RecordKey(entry.Key)) is { } record)
             {
                 if (!room.TryTake(RecordSizes.Of(entry.Key, record.Versions))) break;
                 due.Add(new StoredRecord(entry.Key, record));
@@ -79,51 +81,29 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
         return due.FindAll(stored => unchanged.Contains(stored.Key) && stored.Record.Versions.IsDeleted);
     }
 
-    private void Ask(List<StoredRecord> due)
+    private void Witness(ImmutableArray<KeySet> due) => Filter(due, Round.WitnessAsync(due), local =>
     {
-        var members = _reaping.Witnesses.ToArray();
-        var keys = due.Select(d => d.Key).ToImmutableArray();
-        var asks = members.Select(m => NodePaths.Of(Context.System, m.Id, m.Address, NodePaths.Replica).Ask<KeyStates>(new KeyStatesRequest(keys), settings.Request.Timeout));
-        Await(Task.WhenAll(asks), states => OnStates(due, members.Select(m => m.Id).Zip(states).ToDictionary()));
-    }
+        if (_view.State.Links.Datacenters.IsEmpty) Reap(local);
+        else Filter(local, AskLinksAsync(SetsPurpose.Witness, local), agreed => Filter(agreed, AskLinksAsync(SetsPurpose.Reap, agreed), Reap));
+    });
 
-    private void OnStates(List<StoredRecord> due, Dictionary<NodeId, KeyStates> states)
-    {
-        if (states.Values.Any(s => s.States.Length != due.Count) || !_reaping.IsPossible)
+    private void Filter(ImmutableArray<KeySet> tombstones, Task<ImmutableArray<bool>> step, Action<ImmutableArray<KeySet>> next) =>
+        Await(step, passed =>
         {
-            Rest();
-            return;
-        }
-        var agreed = new List<StoredRecord>();
-        for (var i = 0; i < due.Count; i++)
-        {
-            var (place, stored) = (i, due[i]);
-            var digest = stored.Record.Digest(stored.Key);
-            var answers = states.ToDictionary(s => s.Key, s => new HeldKey(s.Value.States[place].Digest, s.Value.States[place].HasHint));
-            if (_reaping.IsAgreed(stored.Key, digest, answers)) agreed.Add(stored);
-        }
-        // Tombstones that the replicas disagree on wait for a repair; asking faster would not help.
-        if (agreed.Count == 0) Rest();
-        else Reap(agreed);
-    }
+            // Tombstones that the replicas disagree on wait for a repair; asking faster would not help.
+            if (!Round.Rules.IsPossible || !passed.Contains(true)) Rest();
+            else next([.. tombstones.Where((_, i) => passed[i])]);
+        });
 
-    private void Reap(List<StoredRecord> agreed)
-    {
-        var byNode = new Dictionary<NodeId, List<KeySet>>();
-        foreach (var (key, record) in agreed)
-            foreach (var primary in _reaping.Primaries(key))
-            {
-                if (!byNode.TryGetValue(primary, out var items)) byNode[primary] = items = [];
-                items.Add(new KeySet(key, record.Versions));
-            }
-        var asks = byNode.Select(n => NodePaths.Of(Context.System, n.Key, _view.AddressOf(n.Key)!.Value, NodePaths.Replica)
-            .Ask<WriteAnswers>(new ReapBatch([.. n.Value]), settings.Request.Timeout));
-        Await(Task.WhenAll(asks), answers => OnReaped(agreed.Count, answers));
-    }
+    private async Task<ImmutableArray<bool>> AskLinksAsync(SetsPurpose purpose, ImmutableArray<KeySet> tombstones) =>
+        await NodePaths.LinksAt(Context.System, _view.AddressOf(_view.Self)!.Value)
+            .Ask<object>(new LinkSets(purpose, tombstones), 2 * settings.Links.Timeout) is LinkResults results ? results.Items : [];
 
-    private void OnReaped(int keys, WriteAnswers[] answers)
+    private void Reap(ImmutableArray<KeySet> agreed) => Await(Round.ReapAsync(agreed), isDone => OnReaped(agreed.Length, isDone));
+
+    private void OnReaped(int keys, bool isDone)
     {
-        if (answers.Any(a => a.Outcomes.Contains(WriteOutcome.Refused))) throw new StoreException("a primary refused it");
+        if (!isDone) throw new StoreException("a primary refused it");
         Succeeded();
         _removed += keys;
         if (Now >= _nextLogAt)

@@ -107,6 +107,8 @@ public sealed partial record DynamoSettings(
     /// <summary>All defaults, for <see cref="Config.WithFallback"/>.</summary>
     public static Config Reference { get; } = ConfigurationFactory.FromResource("reference.conf", typeof(DynamoSettings).Assembly);
 
+    internal LinkSettings Links { get => field ?? LinkSettings.Read(new SettingsReader(Reference, "dynamo.links")); init; }
+
     /// <param name="given">The node's own file, without fallbacks.</param>
     /// <exception cref="SettingsException">A key is not a setting, or a value is not allowed.</exception>
     public static DynamoSettings From(Config given)
@@ -154,7 +156,8 @@ public sealed partial record DynamoSettings(
             WithMemory(ReadStorage(all.Section("storage")), all),
             ReadHttp(all.Section("http")),
             ReadTelemetry(all.Section("telemetry")),
-            all.Number("random-seed", 0, int.MaxValue));
+            all.Number("random-seed", 0, int.MaxValue))
+        { Links = LinkSettings.Read(all.Section("links")) };
         CheckFrame(given, settings);
         var akka = new SettingsReader(given.WithFallback(Reference), "akka");
         if (!LogLevels.Contains(akka.Text("loglevel"), StringComparer.OrdinalIgnoreCase)) throw akka.Refused("loglevel", string.Join(" or ", LogLevels));

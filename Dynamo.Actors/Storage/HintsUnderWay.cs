@@ -12,6 +12,9 @@ namespace Dynamo.Actors.Storage;
 /// </summary>
 internal sealed class HintsUnderWay
 {
+    private readonly Lock _lock = new();
+    private readonly Dictionary<StorageKey, int> _pins = [];
+
     // Immutable; replaced as a whole.
     private volatile Waiting _waiting = new(ImmutableDictionary<StorageKey, int>.Empty, 0, 0);
 
@@ -19,7 +22,25 @@ internal sealed class HintsUnderWay
 
     public long Bytes => _waiting.Bytes;
 
-    public bool Has(StorageKey key) => _waiting.Keys.ContainsKey(key);
+    public bool Has(StorageKey key)
+    {
+        lock (_lock) return _pins.ContainsKey(key) || _waiting.Keys.ContainsKey(key);
+    }
+
+    /// <summary>Counts records on their way to another data centre, which hold back reaping as hints do.</summary>
+    public void Pin(StorageKey[] keys, int change)
+    {
+        lock (_lock)
+        {
+            foreach (var key in keys)
+                if ((_pins[key] = _pins.GetValueOrDefault(key) + change) == 0) _pins.Remove(key);
+        }
+    }
+
+    public void UnpinAll()
+    {
+        lock (_lock) _pins.Clear();
+    }
 
     public void Add(ImmutableArray<Mutation> hints)
     {

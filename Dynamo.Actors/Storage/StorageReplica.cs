@@ -91,7 +91,7 @@ internal sealed class StorageReplica : UntypedActor
         if (places.Length == 0) Sender.Tell(refused);
         else Write(StoreBatches.Merges(taken), applied => Spread(StoreBatches.Outcomes(_engine, taken, applied)), _ => refused);
 
-        bool IsTaken(WriteItem item) => item.Set.IsDeleted || (takesRepairs && item.Cause != WriteCause.Put);
+        bool IsTaken(WriteItem item) => item.Set.IsDeleted || (takesRepairs && item.Cause is not (WriteCause.Put or WriteCause.Link));
 
         WriteAnswers Spread(WriteAnswers stored)
         {
@@ -110,7 +110,7 @@ internal sealed class StorageReplica : UntypedActor
             if (item.Cause == WriteCause.Put) continue;
             puts--;
             NodeMetrics.Writes.Add(item.Cause);
-            _repairs.Note(item.Key, item.Cause, Context.System.Scheduler.MonotonicClock);
+            if (item.Cause != WriteCause.Link) _repairs.Note(item.Key, item.Cause, Context.System.Scheduler.MonotonicClock);
         }
         NodeMetrics.Writes.Add(WriteCause.Put, puts);
     }

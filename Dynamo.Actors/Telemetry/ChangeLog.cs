@@ -34,6 +34,9 @@ internal static class ChangeLog
         SetBucket set => InWords(set.Bucket, set.Options),
         UpkeepRequest upkeep => upkeep.Compact ? "compact" : $"rate {upkeep.MoveRate} bytes/s",
         DrainRequest drain => drain.IsOn ? "drain" : "drain --off",
+        LinkOrder link => $"link {link.Address}",
+        UnlinkOrder unlink => $"unlink {unlink.Name}",
+        ScopeOrder scope => $"bucket {scope.Bucket} (datacenters={string.Join(',', scope.Names.DefaultIfEmpty("all"))})",
         _ => change.GetType().Name,
     };
 

@@ -12,6 +12,8 @@ namespace Dynamo.Client.Admin;
 /// </summary>
 internal sealed class NodeQuestions(ActorSystem system)
 {
+    public TimeSpan Now => system.Scheduler.MonotonicClock;
+
     /// <summary>Asks the node's root actor.</summary>
     public Task<T> AskRootAsync<T>(NodeAddress node, IWireMessage request, TimeSpan timeout, CancellationToken cancellation) =>
         AskAsync<T>(NodePaths.Of(system, node), node, request, timeout, cancellation);
@@ -26,6 +28,9 @@ internal sealed class NodeQuestions(ActorSystem system)
 
     public Task<T> AskGossiperAsync<T>(NodeAddress node, IWireMessage request, TimeSpan timeout, CancellationToken cancellation) =>
         AskAsync<T>(NodePaths.GossiperAt(system, node), node, request, timeout, cancellation);
+
+    public Task<LinkReport> AskLinksAsync(NodeAddress node, IWireMessage request, TimeSpan timeout, CancellationToken stop) =>
+        AskAsync<LinkReport>(NodePaths.LinksAt(system, node), node, request, timeout, stop);
 
     public Task<ClusterDirectory> DirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
         AskGossiperAsync<ClusterDirectory>(node, new DirectoryRequest(0), timeout, cancellation);

@@ -10,6 +10,7 @@ namespace Dynamo.Core.AntiEntropy;
 /// <summary>
 /// A node's hash trees, one forest for each N in use. The forest of an N has the keys with at least N replicas. Two
 /// owners compare the forest of the keys that both must hold, so buckets with different N leave their trees equal.
+/// A linked data centre that does not get all buckets has a further forest.
 /// </summary>
 internal sealed class ReplicaForests
 {
@@ -19,14 +20,21 @@ internal sealed class ReplicaForests
     private readonly SortedDictionary<ulong, LayerMove> _moves = [];
     private readonly int _defaultN;
     private readonly Dictionary<ulong, int> _otherN;
-    private readonly (int N, Forest Forest)[] _layers;
+    private readonly HashSet<(string Peer, ulong Bucket)> _withheld;
+    private readonly (int N, string? Peer, Forest Forest)[] _layers;
     private Forest? _unbuilt;
 
     /// <param name="otherN">The N of each bucket that differs, by <see cref="RecordChange.BucketOf"/>.</param>
-    public ReplicaForests(int partitions, int defaultN, Dictionary<ulong, int> otherN)
+    /// <param name="withheld">The buckets that linked data centres do not get.</param>
+    public ReplicaForests(
+        int partitions, int defaultN, Dictionary<ulong, int> otherN, HashSet<(string Peer, ulong Bucket)>? withheld = null)
     {
-        (_defaultN, _otherN) = (defaultN, otherN);
-        _layers = [.. otherN.Values.Append(defaultN).Distinct().Order().Select(n => (n, new Forest(partitions)))];
+        (_defaultN, _otherN, _withheld) = (defaultN, otherN, withheld ?? []);
+        _layers =
+        [
+            .. otherN.Values.Append(defaultN).Distinct().Order().Select(n => (n, (string?)null, new Forest(partitions))),
+            .. _withheld.Select(w => w.Peer).Distinct().Order(StringComparer.Ordinal).Select(p => (0, p, new Forest(partitions))),
+        ];
     }
 
     /// <summary>The forest of all keys. Counts as not built while a bucket moves between layers.</summary>
@@ -36,14 +44,14 @@ internal sealed class ReplicaForests
     public LayerMove? Move => _moves.Values.FirstOrDefault();
 
     /// <summary>Empty forests of the same shape.</summary>
-    public ReplicaForests Emptied() => new(All.PartitionCount, _defaultN, _otherN);
+    public ReplicaForests Emptied() => new(All.PartitionCount, _defaultN, _otherN, _withheld);
 
     /// <param name="keys">The number of keys in the store.</param>
     /// <returns>
     /// These forests if they fit the cluster's partitions and buckets, or must first finish their moves. Otherwise
     /// forests that fit once they are scanned.
     /// </returns>
-    public ReplicaForests For(ClusterState state, BucketOptions defaults, long keys = 0)
+    public ReplicaForests For(ClusterState state, BucketOptions defaults, long keys = 0, string datacenter = "")
     {
         if (state.Ring.Serving.IsNone) return this;
         var (partitions, n, otherN) = (state.Ring.Serving.PartitionCount, defaults.Quorum.N, new Dictionary<ulong, int>());
@@ -52,10 +60,18 @@ internal sealed class ReplicaForests
             var holders = state.OpenMoveOf(name)?.MaxN ?? bucket.Options.Quorum.N;
             if (holders != n) otherN[RecordChange.BucketOf(StorageKey.EncodedStart(name, []))] = holders;
         }
-        if (partitions != All.PartitionCount || n != _defaultN) return new ReplicaForests(partitions, n, otherN);
-        if (_moves.Count > 0 || (otherN.Count == _otherN.Count && otherN.All(_otherN.Contains))) return this;
-        var next = new ReplicaForests(partitions, n, otherN);
-        if (All.IsBuilt) next.StartFrom(this, state.Buckets.Keys, maxMoves: 1 + (keys / KeysPerMove));
+        HashSet<(string, ulong)> withheld =
+        [
+            .. from bucket in state.Links.Scopes.Keys
+               from peer in state.Links.PeersOf(datacenter)
+               where state.Links.Holds(datacenter, bucket) && !state.Links.Holds(peer, bucket)
+               select (peer, RecordChange.BucketOf(StorageKey.EncodedStart(bucket, []))),
+        ];
+        if (partitions != All.PartitionCount || n != _defaultN) return new ReplicaForests(partitions, n, otherN, withheld);
+        var fits = otherN.Count == _otherN.Count && otherN.All(_otherN.Contains) && withheld.SetEquals(_withheld);
+        if (_moves.Count > 0 || fits) return this;
+        var next = new ReplicaForests(partitions, n, otherN, withheld);
+        if (All.IsBuilt) next.StartFrom(this, state.Buckets.Keys.Union(state.Links.Scopes.Keys), maxMoves: 1 + (keys / KeysPerMove));
         return next;
     }
 
@@ -64,10 +80,13 @@ internal sealed class ReplicaForests
     {
         var isSettled = view.State.Ring.IsSettled && view.Ring.PartitionCount == All.PartitionCount;
         if (_layers.Length == 1 || _moves.Count > 0 || !isSettled || peer is not { } other) return All;
-        return All.Mixed(partition => Array.Find(_layers, layer =>
-            Placement.For(view.State, partition, layer.N).Primaries is var primaries
+        return All.Mixed(partition => Array.Find(_layers, layer => layer.Peer is null
+            && Placement.For(view.State, partition, layer.N).Primaries is var primaries
             && primaries.Contains(other) && primaries.Contains(view.Self)).Forest ?? All);
     }
+
+    /// <summary>The trees to compare with another data centre.</summary>
+    public Forest SentTo(string datacenter) => _unbuilt ?? Array.Find(_layers, layer => layer.Peer == datacenter).Forest ?? All;
 
     /// <inheritdoc cref="Forest.TryApply"/>
     public bool TryApply(RecordChange change)
@@ -93,7 +112,7 @@ internal sealed class ReplicaForests
             if (_moves.Count == 0) _unbuilt = null;
             return;
         }
-        foreach (var (i, (_, forest)) in _layers.Index())
+        foreach (var (i, (_, _, forest)) in _layers.Index())
             forest.Scanned([.. keys.Select(k => (k.Key, Holds(i, RecordChange.BucketOf(k.Key.Encoded)) ? k.Digest : 0))]);
         foreach (var change in later) TryApply(change);
     }
@@ -105,7 +124,17 @@ internal sealed class ReplicaForests
     {
         // One buffer of the final size: each layer takes up to 10 MB.
         var sizes = Array.ConvertAll(_layers, layer => ForestCodec.SizeOf(layer.Forest, commit));
-        var to = new ByteWriter(sizes.Sum() + (16 * (2 + sizes.Length + _otherN.Count)));
+        var to = new ByteWriter(sizes.Sum() + (16 * (2 + sizes.Length + _otherN.Count + (5 * _withheld.Count))));
+        if (_withheld.Count > 0)
+        {
+            // No partition count is 0.
+            to.Byte(0);
+            to.List(_withheld, entry =>
+            {
+                to.Text(entry.Peer);
+                to.Fixed64(entry.Bucket);
+            });
+        }
         to.Count(All.PartitionCount);
         to.Count(_defaultN);
         to.Count(_otherN.Count);
@@ -114,7 +143,7 @@ internal sealed class ReplicaForests
             to.Fixed64(bucket);
             to.Count(n);
         }
-        foreach (var (size, (_, forest)) in sizes.Zip(_layers))
+        foreach (var (size, (_, _, forest)) in sizes.Zip(_layers))
         {
             to.Count(size);
             ForestCodec.Write(to, forest, commit);
@@ -126,9 +155,10 @@ internal sealed class ReplicaForests
     public static ReplicaForests Load(TreeCheckpoint checkpoint)
     {
         var from = new ByteReader(checkpoint.Trees);
+        var withheld = from.TrySkip([0]) ? from.List((ref item) => (item.Text(), item.Fixed64())) : [];
         var (partitions, defaultN, otherN) = (from.Int(), from.Int(), new Dictionary<ulong, int>());
         for (var left = from.ListLength(); left > 0; left--) otherN[from.Fixed64()] = from.Int();
-        var loaded = new ReplicaForests(partitions, defaultN, otherN);
+        var loaded = new ReplicaForests(partitions, defaultN, otherN, [.. withheld]);
         foreach (ref var layer in loaded._layers.AsSpan())
         {
             layer.Forest = ForestCodec.Load(from.BytesInPlace().ToArray(), partitions, checkpoint.Commit)
@@ -141,13 +171,16 @@ internal sealed class ReplicaForests
     // forests empty if a scan of all keys is cheaper, or if a changed bucket's name is no longer known.
     private void StartFrom(ReplicaForests former, IEnumerable<string> names, long maxMoves)
     {
-        var changed = _otherN.Keys.Union(former._otherN.Keys).Where(b => ReplicasOf(b) != former.ReplicasOf(b)).ToList();
+        var changed = _otherN.Keys.Union(former._otherN.Keys).Where(b => ReplicasOf(b) != former.ReplicasOf(b))
+            .Union(_withheld.Except(former._withheld).Concat(former._withheld.Except(_withheld)).Select(w => w.Bucket)).ToList();
         var prefixes = names.Select(name => StorageKey.EncodedStart(name, [])).ToLookup(p => RecordChange.BucketOf(p));
         if (changed.Count > maxMoves || changed.Exists(bucket => prefixes[bucket].Count() != 1)) return;
 
         // -1: no key had as many replicas, so the layer starts empty.
-        var sources = Array.ConvertAll(_layers, layer => Array.FindIndex(former._layers, old => old.N >= layer.N));
-        foreach (var (source, (_, forest)) in sources.Zip(_layers))
+        var sources = Array.ConvertAll(_layers, layer => layer.Peer is null
+            ? Array.FindIndex(former._layers, old => old.N >= layer.N)
+            : Math.Max(0, Array.FindIndex(former._layers, old => old.Peer == layer.Peer)));
+        foreach (var (source, (_, _, forest)) in sources.Zip(_layers))
         {
             if (source >= 0) forest.CopyFrom(former._layers[source].Forest);
             forest.Loaded();
@@ -160,7 +193,8 @@ internal sealed class ReplicaForests
         _unbuilt = new Forest(All.PartitionCount);
     }
 
-    private bool Holds(int layer, ulong bucket) => _layers[layer].N <= ReplicasOf(bucket);
+    private bool Holds(int layer, ulong bucket) =>
+        _layers[layer].Peer is { } peer ? !_withheld.Contains((peer, bucket)) : _layers[layer].N <= ReplicasOf(bucket);
 
     private int ReplicasOf(ulong bucket) => _otherN.GetValueOrDefault(bucket, _defaultN);
 }

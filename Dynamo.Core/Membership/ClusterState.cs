@@ -39,6 +39,9 @@ public sealed record ClusterState(
     /// <summary>The last move of each bucket whose N has changed. Empty in a client.</summary>
     internal ImmutableSortedDictionary<string, BucketMove> Moves { get; init; } = NoMoves;
 
+    /// <summary>Empty in a client.</summary>
+    internal LinkState Links { get; init; } = LinkState.Empty;
+
     internal IEnumerable<KeyValuePair<string, BucketMove>> OpenMoves => Moves.Where(move => move.Value.IsOpen);
 
     /// <summary>The nodes that are up or leaving by the ring, also those whose entry has not arrived.</summary>
@@ -76,6 +79,8 @@ public sealed record ClusterState(
         Members.TryGetValue(node, out var member) && member.IsGone && (member.Status == MemberStatus.Left || !UnawareOfChange.Any());
 
     public ClusterState With(ClusterHeader header) => this with { Header = Header.Merge(header) };
+
+    internal ClusterState With(LinkState links) => links.IsEmpty ? this : this with { Links = Links.Merge(links) };
 
     public ClusterState With(Member member) =>
         this with { Members = Members.SetItem(member.Id, Standing(Ring, Members.TryGetValue(member.Id, out var known) ? Member.Later(known, member) : member)) };
@@ -117,7 +122,7 @@ public sealed record ClusterState(
 
     public ClusterState Merge(ClusterState other)
     {
-        var merged = With(other.Ring).With(other.Header);
+        var merged = With(other.Ring).With(other.Header).With(other.Links);
         foreach (var member in other.Members.Values) merged = merged.With(member);
         foreach (var (name, entry) in other.Buckets) merged = merged.With(name, entry);
         foreach (var (name, move) in other.Moves) merged = merged.With(name, move);
@@ -143,7 +148,8 @@ public sealed record ClusterState(
 
     public bool Equals(ClusterState? other) =>
         other is not null && Ring.Equals(other.Ring) && Members.Values.SequenceEqual(other.Members.Values) && Buckets.SequenceEqual(other.Buckets)
-        && Changes.SequenceEqual(other.Changes) && Header == other.Header && Moves.SequenceEqual(other.Moves);
+        && Changes.SequenceEqual(other.Changes) && Header == other.Header && Moves.SequenceEqual(other.Moves)
+        && Links.Hash == other.Links.Hash;
 
     public override int GetHashCode() => HashCode.Combine(Ring, Members.Count, Buckets.Count);
 }

@@ -28,7 +28,7 @@ public static class GossipDigest
     private static readonly Func<ClusterState, ClusterState, ClusterState>[] Parts =
     [
         (into, from) => into with { Ring = from.Ring },
-        (into, from) => into with { Buckets = from.Buckets, Moves = from.Moves },
+        (into, from) => into with { Buckets = from.Buckets, Moves = from.Moves, Links = from.Links },
         (into, from) => into with { Changes = from.Changes, Header = from.Header },
     ];
 
@@ -40,7 +40,7 @@ public static class GossipDigest
     {
         var writer = new ByteWriter(1024);
         StateCodec.Write(writer, state);
-        MoveCodec.Write(writer, state);
+        LinkStateCodec.WriteTrailer(writer, state);
         return Hash(writer.Written);
     }
 
@@ -89,7 +89,7 @@ public static class GossipDigest
     {
         writer.Clear();
         StateCodec.Write(writer, part);
-        MoveCodec.Write(writer, part);
+        LinkStateCodec.WriteTrailer(writer, part);
         return Mark(writer.Written);
     }
 

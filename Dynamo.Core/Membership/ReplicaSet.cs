@@ -39,7 +39,15 @@ public readonly struct ReplicaSet
 
     private bool IsMoving => !_ring.Incoming(Partition).IsEmpty;
 
+    /// <summary>The nodes that get a write from another data centre.</summary>
+    internal NodeId[] Recipients => [.. Holders, .. Incoming];
+
     private int MaxN => Math.Max(N, Move?.MaxN ?? 0);
+
+    /// <summary>The nodes are a write quorum without fallbacks.</summary>
+    internal bool IsWritten(IReadOnlyCollection<NodeId> nodes, int w) =>
+        Primaries.ToArray().Count(nodes.Contains) >= Math.Min(w, Primaries.Length)
+        && NextPrimaries.Count(nodes.Contains) >= Math.Min(w, NextPrimaries.Length);
 
     /// <summary>The node holds the keys once the ring is settled.</summary>
     internal bool WillHold(NodeId node) => _ring.To.IsPrimary(node, Partition, MaxN);

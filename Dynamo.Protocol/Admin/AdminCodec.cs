@@ -123,5 +123,5 @@ internal static class AdminCodec
     public static AdminRefused ReadRefused(ref ByteReader from) => new(from.Text());
 
     public static WriteCause CauseOf(byte cause) =>
-        cause <= (byte)WriteCause.Transfer ? (WriteCause)cause : throw new MalformedBytesException($"unknown cause {cause}");
+        cause <= (byte)WriteCause.Link ? (WriteCause)cause : throw new MalformedBytesException($"unknown cause {cause}");
 }

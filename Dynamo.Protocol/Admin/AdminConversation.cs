@@ -49,6 +49,9 @@ public enum WriteCause : byte
 
     /// <summary>A change of the ring: to a new owner, or back from a former one.</summary>
     Transfer = 4,
+
+    /// <summary>A write of another data centre.</summary>
+    Link = 5,
 }
 
 /// <summary>Asks one node for all it knows about one key.</summary>

@@ -91,6 +91,25 @@ internal static class CodecRegistry
         Form.Of<DropSnapshot>("B7.1", BackupCodec.Write, BackupCodec.ReadDrop),
         Form.Of<CoverageQuery>("B8.1", BackupCodec.Write, BackupCodec.ReadCoverageQuery),
         Form.Of<SnapshotCoverage>("B9.1", BackupCodec.Write, BackupCodec.ReadCoverage),
+
+        Form.Of<LinkRequest>("L1.1", LinkCodec.Write, LinkCodec.ReadRequest),
+        Form.Of<LinkResponse>("L2.1", (to, m) => to.Bytes(m.Body.Span), (ref from) => new(from.Bytes())),
+        Form.Empty("K1.1", new LinkProbe()),
+        Form.Of<LinkProfile>("K2.1", LinkCodec.Write, LinkCodec.ReadProfile),
+        Form.Of<LinkHello>("K3.1", LinkCodec.Write, LinkCodec.ReadHello),
+        Form.Of<LinkWelcome>("K4.1", LinkCodec.Write, LinkCodec.ReadWelcome),
+        Form.Of<LinkSets>("K5.1", LinkCodec.Write, LinkCodec.ReadSets),
+        Form.Of<LinkResults>("K6.1", LinkCodec.Write, LinkCodec.ReadResults),
+        Form.Of<LinkTree>("K7.1", LinkCodec.Write, LinkCodec.ReadTree),
+        Form.Of<LinkHashes>("K8.1", LinkCodec.Write, LinkCodec.ReadHashes),
+        Form.Of<LinkSettle>("K9.1", LinkCodec.Write, LinkCodec.ReadSettle),
+        Form.Of<LinkOrder>("M10.1", LinkAdminCodec.Write, LinkAdminCodec.ReadLink),
+        Form.Of<UnlinkOrder>("M11.1", (to, m) => to.Text(m.Name), (ref from) => new(from.Text())),
+        Form.Of<ScopeOrder>("M12.1", LinkAdminCodec.Write, LinkAdminCodec.ReadScope),
+        Form.Of<LinkReportRequest>("M13.1", (to, m) => to.Bool(m.WantsState), (ref from) => new(from.Bool())),
+        Form.Of<LinkReport>("M14.1", LinkAdminCodec.Write, LinkAdminCodec.ReadReport),
+        Form.Of<RemoteWait>("C3.1", LinkAdminCodec.Write, LinkAdminCodec.ReadWait),
+        Form.Of<RemoteWaited>("C4.1", LinkAdminCodec.Write, LinkAdminCodec.ReadWaited),
     ];
 
     /// <summary>The form in which a type is written: the last row of several.</summary>

@@ -5,6 +5,7 @@ using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.DataTypes;
 using Dynamo.Core.FailureDetection;
+using Dynamo.Core.Links;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Measurement;
 using Dynamo.Core.Membership;
@@ -38,6 +39,21 @@ internal static class Samples
         .With(new RingVersion(HashRing.Founding([N1], 4, 3), new HashRing(2, HashRing.Founding([N1, N2], 4, 1).Owners), 7,
             ImmutableSortedDictionary<NodeId, MemberStatus>.Empty.Add(N1, MemberStatus.Up).Add(N2, MemberStatus.Removed)).With(N2, 3))
         .With("logs", new BucketEntry(2, new BucketOptions(new QuorumRules(5, 1, 3, 1, 2, 3), ConflictMode.LastWriteWins, 20)));
+
+    private static readonly LinkState Links = LinkState.Empty
+        .With("east", new Datacenter(7, LinkStatus.Active, "east", new(1, [new NodeAddress("a", 1)])))
+        .With("logs", new SharedOptions(2, ConflictMode.LastWriteWins, 1000)).With("logs", new Revised<string>(1, ["east"]));
+
+    private static readonly LinkProgress Progress = new("west", 9)
+    {
+        Failure = "cut",
+        JournalFrom = new(1),
+        ShippedTo = new(2),
+        Proof = new(new(3), PartitionSet.Of([5])),
+        Sent = new(new(-4), 5),
+        BacklogBytes = 6,
+        SkewMs = -7,
+    };
 
     // The example of the W3C's recommendation.
     private static readonly TraceParent Trace = new(ActivityTraceId.CreateFromString("4bf92f3577b34da6a3ce929d0e0e4736"), ActivitySpanId.CreateFromString("00f067aa0ba902b7"));
@@ -216,6 +232,24 @@ internal static class Samples
         ["drop snapshot"] = new DropSnapshot(7),
         ["coverage query"] = new CoverageQuery(7),
         ["snapshot coverage"] = new SnapshotCoverage(new(PartitionSet.Of([5]), PartitionSet.Of([1]), 2, true)),
+        ["link request"] = new LinkRequest("east", "west", 1, 2, Bytes("x")),
+        ["link response"] = new LinkResponse(Bytes("x")),
+        ["link probe"] = new LinkProbe(),
+        ["link profile"] = new LinkProfile(new("east", [new("k", "v")], ClusterState.Empty.With(Links), ["logs"])),
+        ["link hello"] = new LinkHello(Links, IsInvitation: true),
+        ["link welcome"] = new LinkWelcome(LinkState.Empty, new(1), 2, new(new(3), 4)),
+        ["link sets"] = new LinkSets(SetsPurpose.Offer, [new(Cart, Apple)], new(Store)),
+        ["link results"] = new LinkResults([true, false]),
+        ["link tree"] = new LinkTree("east", new(3, 1, [2])),
+        ["link hashes"] = new LinkHashes(new(Store), [5]),
+        ["link settle"] = new LinkSettle(3, new(Store)),
+        ["link order"] = new LinkOrder(new NodeAddress("::1", 7100)),
+        ["unlink order"] = new UnlinkOrder("west"),
+        ["scope order"] = new ScopeOrder("logs", ["east"]),
+        ["link report request"] = new LinkReportRequest(true),
+        ["link report"] = new LinkReport(N1, new(8), true, Links, [Progress]),
+        ["remote wait"] = new RemoteWait(Cart, Bytes("c"), true, 100),
+        ["remote waited"] = new RemoteWaited(["west"], ["north"]),
         ["admin refused"] = new AdminRefused("bucket logs: r = 4 is not from 1 to 3"),
     };
 

@@ -1,0 +1,185 @@
+using Akka.Actor;
+using Akka.Event;
+using Dynamo.Actors.AntiEntropy;
+using Dynamo.Actors.Background;
+using Dynamo.Actors.Membership;
+using Dynamo.Actors.Settings;
+using Dynamo.Actors.Storage;
+using Dynamo.Core.Background;
+using Dynamo.Core.Links;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Links;
+
+/// <summary>
+/// The node as the parts of its link actor see it. Their async methods await only tasks from this class and from each
+/// other, one awaiter per task, so all their code runs in the actor's turns and needs no lock.
+/// </summary>
+/// <param name="resume">Calls an action in a turn of the actor once a task has ended.</param>
+internal sealed class LinkNode(
+    DynamoSettings settings, IStorageEngine engine, HintsUnderWay underWay, BackgroundPace pace, IActorContext actor,
+    Action<Task, Action> resume)
+{
+    private readonly ClusterSeal _seal = new(settings.Cluster.Secret);
+
+    public DynamoSettings Settings => settings;
+
+    public IStorageEngine Engine => engine;
+
+    public HintsUnderWay UnderWay => underWay;
+
+    public BackgroundPace Pace => pace;
+
+    public ActorSystem System { get; } = actor.System;
+
+    public ILoggingAdapter Log { get; } = actor.GetLogger();
+
+    public BackgroundFailures Failures { get; } = new(actor.GetLogger());
+
+    public DamagedRecords Damaged { get; } = new(actor.Parent);
+
+    public ExpiryClock Clock { get; } = new(actor.System.Scheduler);
+
+    public Placement Owners { get; set; } = new(new ClusterView(settings.Node.Id, ClusterState.Empty, []), settings.Bucket);
+
+    public ClusterView View => Owners.View;
+
+    public LinkState Links => View.State.Links;
+
+    /// <summary>Of this data centre.</summary>
+    public string Name => settings.Cluster.Name;
+
+    public TimeSpan Now => System.Scheduler.MonotonicClock;
+
+    public bool IsServing => !View.Ring.IsNone && !View.IsInDoubt;
+
+    /// <summary>The nodes that may have acknowledged writes.</summary>
+    public NodeId[] Members => [.. View.State.RingMembers.Order()];
+
+    private IActorRef Gossiper => NodePaths.GossiperAt(System, AddressOf(View.Self));
+
+    /// <summary>The failures that the next attempt may not meet. Any other exception restarts the actor.</summary>
+    public static bool IsTransient(Exception e) =>
+        e is LinkException or AskTimeoutException or StoreException or MalformedBytesException;
+
+    public static T Expect<T>(object response) => response is T expected ? expected
+        : throw new LinkException((response as AdminRefused)?.Reason ?? $"unexpected response {response.GetType().Name}");
+
+    public ulong SealOf(string datacenter) => _seal.Of(datacenter, new NodeId("(link)"), 0);
+
+    public LinkRequest RequestTo(string peer, IWireMessage message) =>
+        new(Name, peer, SealOf(Name), Links.Hash, PackedMessage.Pack(message));
+
+    /// <summary>The node that compares a partition with other data centres. A first owner holds every bucket.</summary>
+    public NodeId? ComparerOf(int partition) => Owners.Owners(partition).Where(View.IsHealthy).Cast<NodeId?>().FirstOrDefault();
+
+    public IActorRef ActorOf(NodeId member, string name) => NodePaths.Of(System, member, AddressOf(member), name);
+
+    public IActorRef LinksOf(NodeId member) => NodePaths.LinksAt(System, AddressOf(member));
+
+    /// <summary>Starts work that nobody awaits.</summary>
+    public void Run(Task work) => resume(work, () => work.GetAwaiter().GetResult());
+
+    public Task<T> InTurn<T>(Task<T> task)
+    {
+        var resumed = new TaskCompletionSource<T>();
+        resume(task, () => resumed.SetFromTask(task));
+        return resumed.Task;
+    }
+
+    public Task InTurn(Task task)
+    {
+        var resumed = new TaskCompletionSource();
+        resume(task, () => resumed.SetFromTask(task));
+        return resumed.Task;
+    }
+
+    public Task PauseAsync(TimeSpan time) => time > TimeSpan.Zero ? InTurn(System.Pause(time)) : Task.CompletedTask;
+
+    public async Task<T> AskAsync<T>(IActorRef target, object request, TimeSpan? timeout = null) =>
+        Expect<T>(await InTurn(target.Ask<object>(request, timeout ?? settings.Request.Timeout)));
+
+    /// <returns>The default value after a transient failure.</returns>
+    public static async Task<T?> OrDefaultAsync<T>(Task<T> task)
+    {
+        try
+        {
+            return await task;
+        }
+        catch (Exception e) when (IsTransient(e))
+        {
+            return default;
+        }
+    }
+
+    /// <summary>Merges a state into the cluster's. The view has it when the task completes.</summary>
+    public async Task AdoptAsync(LinkState links)
+    {
+        if (Links.Merge(links).Hash == Links.Hash) return;
+        await AskAsync<LinksChanged>(Gossiper, new LinksChanged(links));
+    }
+
+    /// <summary>Hurries the gossip of the link state to the healthy members, for at most one request timeout.</summary>
+    public async Task SpreadAsync()
+    {
+        var (links, deadline) = (Links, Now + settings.Request.Timeout);
+        for (var unaware = Members; unaware.Length > 0 && Now < deadline;)
+        {
+            foreach (var member in unaware.Where(member => member != View.Self && View.IsHealthy(member)))
+                Gossiper.Tell(new Introduce(AddressOf(member)));
+            await PauseAsync(settings.Links.Interval / 10);
+            var reports = (await ReportsAsync(unaware, withState: true)).Select(report => report.Of);
+            unaware = [.. reports.Where(report => report.State.Merge(links).Hash != report.State.Hash).Select(r => r.Node)];
+        }
+    }
+
+    /// <returns>The reports of the members that have responded.</returns>
+    public async Task<List<(LinkReport Of, ClockShift Shift)>> ReportsAsync(IEnumerable<NodeId> members, bool withState = false)
+    {
+        var reports = new List<(LinkReport, ClockShift)>();
+        await Task.WhenAll(members.Where(View.IsHealthy).Select(async member =>
+        {
+            var sentAt = Now;
+            var report = await OrDefaultAsync(AskAsync<LinkReport>(LinksOf(member), new LinkReportRequest(withState)));
+            if (report?.Node == member) reports.Add((report, ClockShift.Of(sentAt, report.Now, Now)));
+        }));
+        return reports;
+    }
+
+    /// <summary>Refuses a comparison that this store cannot serve: peers on the LAN refill it, not the WAN.</summary>
+    public void DemandComplete(int partition, StoreId store)
+    {
+        if (store != engine.Store || !Owners.IsOwner(View.Self, partition))
+            throw new LinkException("the owners of a partition have changed");
+        var (first, last) = View.Ring.Tokens(partition);
+        if (engine.Gaps.Overlaps(first, last)) throw new LinkException($"node {View.Self} of {Name} is refilling");
+    }
+
+    public async Task<LinkHashes> HashesAsync(LinkTree request)
+    {
+        var store = engine.Store;
+        var hashes = await AskAsync<TreeHashes>(ActorOf(View.Self, NodePaths.AntiEntropy), request);
+        DemandComplete(request.Nodes.Partition, store);
+        return new LinkHashes(store, hashes.Hashes);
+    }
+
+    /// <summary>Runs anti-entropy for a partition with each of some owners.</summary>
+    public async Task ReconcileAsync(int partition, IEnumerable<NodeId> owners)
+    {
+        foreach (var owner in owners.Where(owner => owner != View.Self))
+        {
+            var outcome = await AskAsync<Reconciled>(
+                ActorOf(View.Self, NodePaths.AntiEntropy), new Reconcile(owner, partition) { IsRefill = true },
+                settings.Transfers.CompareTimeout);
+            if (outcome.Failure is { } failure) throw new LinkException($"in {Name}, {failure}");
+        }
+    }
+
+    private NodeAddress AddressOf(NodeId member) =>
+        View.AddressOf(member) ?? throw new LinkException($"node {member} of {Name} was never seen");
+}

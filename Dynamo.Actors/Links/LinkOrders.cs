@@ -1,0 +1,72 @@
+using Akka.Actor;
+using Dynamo.Actors.Settings;
+using Dynamo.Core.Links;
+using Dynamo.Core.Membership;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Links;
+
+/// <summary>Carries out an operator's changes of the links, by the rules of <see cref="Linking"/>.</summary>
+internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link> links)
+{
+    public Task RunAsync(IWireMessage order) => order switch
+    {
+        LinkOrder link => LinkAsync(link.Address),
+        UnlinkOrder unlink => node.AdoptAsync(Linking.Unlink(node.Links, node.Name, unlink.Name)),
+        _ => ScopeAsync((ScopeOrder)order),
+    };
+
+    /// <param name="needsAll">False: nodes that are down are left out, since other replicas have their buckets.</param>
+    public async Task<ClusterProfile> ProfileAsync(bool needsAll)
+    {
+        var inUse = new SortedSet<string>(StringComparer.Ordinal);
+        foreach (var member in node.Members.Where(member => needsAll || node.View.IsHealthy(member)))
+        {
+            var upkeep = node.ActorOf(member, NodePaths.Upkeep);
+            for (var after = ""; after is not null;)
+            {
+                var page = await LinkNode.OrDefaultAsync(node.AskAsync<BucketSizesPage>(upkeep, new BucketSizesRequest(after)))
+                    ?? throw new LinkException($"node {member} of {node.Name} does not respond");
+                inUse.UnionWith(page.Buckets.Select(size => size.Bucket));
+                after = page.Buckets is [.., var last] ? last.Bucket : null;
+            }
+        }
+        return new(node.Name, AgreedSettings.Of(node.Settings, node.System.Settings.Config), node.View.State, [.. inUse]);
+    }
+
+    // The host has its own entry first. If the response to the invitation is lost, the newcomer's heartbeats finish the link.
+    private async Task LinkAsync(NodeAddress address)
+    {
+        var newcomer = (await AskAsync<LinkProfile>("", new LinkProbe())).Cluster;
+        var (offered, linked) = Linking.Link(await ProfileAsync(needsAll: false), newcomer, node.Settings.Bucket, node.Clock.NowMs);
+        await node.AdoptAsync(offered);
+        await AskAsync<LinkWelcome>(newcomer.Name, new LinkHello(linked, IsInvitation: true));
+        await node.AdoptAsync(linked);
+
+        async Task<T> AskAsync<T>(string name, IWireMessage message)
+        {
+            try
+            {
+                var response = await node.AskAsync<LinkResponse>(
+                    NodePaths.LinksAt(node.System, address), node.RequestTo(name, message), node.Settings.Links.Timeout);
+                return LinkNode.Expect<T>(PackedMessage.Unpack(response.Body));
+            }
+            catch (AskTimeoutException)
+            {
+                throw new LinkException($"no node of 0.6.0 or later responds to node {node.View.Self} at {address}: "
+                    + "check the address that it advertises, firewalls and TLS");
+            }
+        }
+    }
+
+    private async Task ScopeAsync(ScopeOrder order)
+    {
+        var changed = Linking.Scope(node.View.State, node.Name, order.Bucket, order.Names);
+        foreach (var link in links.Values.ToArray())
+        {
+            if (!node.Links.Holds(link.Peer, order.Bucket) || changed.Holds(link.Peer, order.Bucket)) continue;
+            Linking.DemandHeld((await link.Channel.AskAsync<LinkProfile>(new LinkProbe())).Cluster, changed);
+        }
+        await node.AdoptAsync(changed);
+    }
+}

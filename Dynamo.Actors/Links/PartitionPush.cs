@@ -1,0 +1,119 @@
+using System.Collections.Immutable;
+using Dynamo.Actors.Storage;
+using Dynamo.Core.Links;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Links;
+
+/// <summary>Compares one partition's hash tree with another data centre's, and sends the records that it lacks.</summary>
+internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int partition)
+{
+    private const int PageKeys = 500;
+
+    // A few refused keys do not block the others. Many mean that the peer takes no writes now.
+    private const int MaxRefused = 100;
+
+    private StoreId? _peerStore;
+    private int _refused;
+
+    /// <summary>Also shows that a write quorum of the peer has all that any replica here had at the start.</summary>
+    public async Task ProveAsync()
+    {
+        var (state, owners, store) = (node.View.State, node.Owners.Owners(partition), node.Engine.Store);
+        var (first, last) = node.View.Ring.Tokens(partition);
+        node.DemandComplete(partition, store);
+        foreach (var former in node.Members.Except(owners).Where(member => !state.Ring.IsIncoming(member, partition)))
+        {
+            var held = await node.AskAsync<ScanPage>(node.ActorOf(former, NodePaths.Replica), new ScanRequest(first, last, null, 1));
+            if (!held.Keys.IsEmpty) throw new LinkException($"node {former} has not finished its handoff");
+        }
+        await node.ReconcileAsync(partition, owners.Where(owner => !state.IsGone(owner)));
+        await RunAsync();
+        await channel.AskAsync<LinkResults>(new LinkSettle(partition, _peerStore!.Value));
+        node.DemandComplete(partition, store);
+        if (!node.Owners.Owners(partition).SequenceEqual(owners) || owners.First(owner => !state.IsGone(owner)) != node.View.Self)
+            throw new LinkException("the owners of a partition have changed");
+    }
+
+    public async Task RunAsync()
+    {
+        var descent = new TreeDescent(partition, node.View.Ring.PartitionCount);
+        while (descent.Next is var (level, indexes))
+        {
+            var nodes = new TreeNodes(partition, level, indexes);
+            var ours = await node.HashesAsync(new LinkTree(channel.Peer, nodes));
+            var theirs = await channel.AskAsync<LinkHashes>(new LinkTree(node.Name, nodes));
+            if ((_peerStore ??= theirs.Store) != theirs.Store) throw new LinkException("the owners of a partition have changed");
+            descent.Compare(ours.Hashes, theirs.Hashes);
+        }
+        // Under load, a few keys differ only because they are in flight. An offer finds them there.
+        var ranges = descent.Ranges();
+        foreach (var keys in KeysIn(ranges.Where(range => range.IsEmptyThere)).Chunk(PageKeys))
+            await PushAsync(node.Links.IsSeeding(channel.Peer) ? keys : await OfferAsync(keys));
+        foreach (var keys in KeysIn(ranges.Where(range => !range.IsEmptyThere)).Chunk(PageKeys))
+            await PushAsync(await OfferAsync(keys));
+        if (_refused > 0) throw Refusal();
+    }
+
+    private IEnumerable<StorageKey> KeysIn(IEnumerable<DifferingRange> ranges)
+    {
+        foreach (var (first, last, _) in ranges)
+        {
+            var range = new KeyRange(first, last);
+            while (node.Damaged.ScanSummaries(node.Engine, range, PageKeys) is [.., var end] page)
+            {
+                foreach (var summary in page.Where(summary => channel.Carries(summary.Key))) yield return summary.Key;
+                range = range with { After = end.Key };
+            }
+        }
+    }
+
+    /// <returns>The keys whose records the peer lacks.</returns>
+    private async Task<StorageKey[]> OfferAsync(StorageKey[] keys)
+    {
+        var lacking = new List<StorageKey>();
+        for (var next = 0; next < keys.Length;)
+        {
+            var offers = Read(keys, ref next, TreeDescent.OfferOf);
+            if (offers.IsEmpty) continue;
+            var has = await channel.SendAsync(new LinkSets(SetsPurpose.Offer, offers, _peerStore!.Value));
+            lacking.AddRange(offers.Where((_, i) => !has[i]).Select(offer => offer.Key));
+        }
+        return [.. lacking];
+    }
+
+    private async Task PushAsync(StorageKey[] keys)
+    {
+        for (var next = 0; next < keys.Length;)
+        {
+            var records = Read(keys, ref next, set => set);
+            var resumeAt = node.Now + node.Pace.Charge(records.Length, records.Sum(record => record.Set.Bytes), node.Now);
+            _refused += await channel.PushAsync(records);
+            if (_refused > MaxRefused) throw Refusal();
+            await node.PauseAsync(resumeAt - node.Now);
+        }
+    }
+
+    // Reads one batch just before it is sent: a record that was kept across an await might outlive its tombstone.
+    private ImmutableArray<KeySet> Read(StorageKey[] keys, ref int next, Func<VersionSet, VersionSet> select)
+    {
+        var (batch, room) = (ImmutableArray.CreateBuilder<KeySet>(), new ByteBudget(channel.BatchBytes));
+        for (; next < keys.Length && !room.IsFull; next++)
+        {
+            var record = node.Damaged.TryRead(node.Engine, new RecordKey(keys[next]));
+            if (record is null) _refused++;
+            if (record is not { Versions.IsEmpty: false }) continue;
+            var set = select(record.Versions);
+            if (!room.TryTake(RecordSizes.Of(keys[next], set))) break;
+            batch.Add(new KeySet(keys[next], set));
+        }
+        return batch.DrainToImmutable();
+    }
+
+    private LinkException Refusal() => new($"some keys are unreadable here or reach no write quorum in {channel.Peer}");
+}

@@ -1,0 +1,86 @@
+using Dynamo.Core.Links;
+using Dynamo.Core.Membership;
+using Dynamo.Protocol;
+
+namespace Dynamo.Client.Admin;
+
+/// <summary>A data centre and its links, by the reports of its nodes.</summary>
+public sealed class DatacenterInfo
+{
+    internal DatacenterInfo(string name, IReadOnlyList<(LinkReport Of, ClockShift Shift)> reports, TimeSpan now)
+    {
+        var state = reports.Aggregate(LinkState.Empty, (all, report) => all.Merge(report.Of.State));
+        (Name, IsSeeding) = (name, reports.Any(report => report.Of.State.IsSeeding(name)));
+        Links = [.. state.PeersOf(name).Select(peer => new LinkInfo(peer, state.IsSeeding(peer), now,
+        [
+            .. from report in reports
+               from link in report.Of.Links
+               where link.Peer == peer && link.Generation == state.GenerationOf(name, peer)
+               select (link, report.Shift),
+        ]))];
+        Buckets = state.Scopes.Where(scope => !scope.Value.Items.IsEmpty)
+            .ToDictionary(scope => scope.Key, IReadOnlyList<string> (scope) => scope.Value.Items);
+    }
+
+    /// <summary>The cluster's name.</summary>
+    public string Name { get; }
+
+    /// <summary>It was linked while empty, and refuses reads until it is complete.</summary>
+    public bool IsSeeding { get; }
+
+    /// <summary>The other data centres, by name.</summary>
+    public IReadOnlyList<LinkInfo> Links { get; }
+
+    /// <summary>The buckets that stay in chosen data centres, with the names of these.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> Buckets { get; }
+}
+
+/// <summary>The link to another data centre.</summary>
+public sealed class LinkInfo
+{
+    internal LinkInfo(string name, bool isSeeding, TimeSpan now, (LinkProgress Of, ClockShift Shift)[] nodes)
+    {
+        var (sent, received) = (Latest(link => link.Sent), Latest(link => link.Received));
+        (Name, IsSeeding, Lag, ReceivedLag) = (name, isSeeding, now - sent?.At, now - received?.At);
+        RecoveryPoint = TimeOf(sent?.WallMs);
+        ReceivedUpTo = TimeOf(received?.WallMs ?? nodes.Max(node => (long?)node.Of.SavedReceivedMs));
+        Failure = nodes.Select(node => node.Of.Failure).FirstOrDefault(failure => failure != "");
+        IsComparing = nodes.Any(node => node.Of.NeedsProofAfter is not null);
+        (BacklogBytes, WireBytes) = (nodes.Sum(node => node.Of.BacklogBytes), nodes.Sum(node => node.Of.WireBytes));
+
+        RecoveryPoint? Latest(Func<LinkProgress, RecoveryPoint?> of) => nodes.Aggregate(
+            default(RecoveryPoint?), (known, node) => Core.Links.RecoveryPoint.Later(known, of(node.Of), node.Shift));
+
+        static DateTimeOffset? TimeOf(long? ms) => ms > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(ms.Value) : null;
+    }
+
+    /// <summary>The other cluster's name.</summary>
+    public string Name { get; }
+
+    /// <inheritdoc cref="DatacenterInfo.IsSeeding"/>
+    public bool IsSeeding { get; }
+
+    /// <summary>Why a node cannot send; null: all that responded can.</summary>
+    public string? Failure { get; }
+
+    /// <summary>The recovery point waits for a comparison of hash trees.</summary>
+    public bool IsComparing { get; }
+
+    /// <summary>Every write that was acknowledged here before this time is there; null: not known yet.</summary>
+    public DateTimeOffset? RecoveryPoint { get; }
+
+    /// <summary>The age of <see cref="RecoveryPoint"/>. No wall clock affects it.</summary>
+    public TimeSpan? Lag { get; }
+
+    /// <summary>Every write that was acknowledged there before this time is here. Known also after that site is lost.</summary>
+    public DateTimeOffset? ReceivedUpTo { get; }
+
+    /// <summary>The age of <see cref="ReceivedUpTo"/>; null if all nodes have restarted since.</summary>
+    public TimeSpan? ReceivedLag { get; }
+
+    /// <summary>Bytes of the nodes' journals that wait to be sent. Journals hold keys, not values.</summary>
+    public long BacklogBytes { get; }
+
+    /// <summary>Compressed bytes of the running nodes' requests, and of their responses.</summary>
+    public long WireBytes { get; }
+}

@@ -1,0 +1,93 @@
+using Dynamo.Core.Links;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Protocol;
+
+internal static class LinkAdminCodec
+{
+    public static void Write(ByteWriter to, LinkOrder m) => to.Text($"{m.Address}");
+
+    public static LinkOrder ReadLink(ref ByteReader from) => new(LinkStateCodec.ReadAddress(ref from));
+
+    public static void Write(ByteWriter to, ScopeOrder m)
+    {
+        to.Text(m.Bucket);
+        to.List(m.Names, to.Text);
+    }
+
+    public static ScopeOrder ReadScope(ref ByteReader from) => new(from.Text(), from.Texts());
+
+    public static void Write(ByteWriter to, LinkReport m)
+    {
+        to.Node(m.Node);
+        LinkCodec.WriteTime(to, m.Now);
+        to.Bool(m.HasHints);
+        LinkStateCodec.Write(to, m.State);
+        to.List(m.Links, link => Write(to, link));
+    }
+
+    public static LinkReport ReadReport(ref ByteReader from) =>
+        new(from.Node(), LinkCodec.ReadTime(ref from), from.Bool(), LinkStateCodec.Read(ref from), from.List(ReadProgress));
+
+    public static void Write(ByteWriter to, RemoteWait m)
+    {
+        to.Key(m.Key);
+        to.Bytes(m.Context.Span);
+        to.Bool(m.NeedsAll);
+        to.Count(m.TimeoutMs);
+    }
+
+    public static RemoteWait ReadWait(ref ByteReader from) => new(from.Key(), from.Bytes(), from.Bool(), from.Int());
+
+    public static void Write(ByteWriter to, RemoteWaited m)
+    {
+        to.List(m.Reached, to.Text);
+        to.List(m.Missing, to.Text);
+    }
+
+    public static RemoteWaited ReadWaited(ref ByteReader from) => new(from.Texts(), from.Texts());
+
+    private static void Write(ByteWriter to, LinkProgress link)
+    {
+        to.Text(link.Peer);
+        to.Fixed64(link.Generation);
+        to.Text(link.Failure);
+        to.Optional(link.JournalFrom, LinkCodec.WriteTime);
+        to.Optional(link.ShippedTo, LinkCodec.WriteTime);
+        to.Optional(link.Proof, WriteProof);
+        to.Optional(link.NeedsProofAfter, LinkCodec.WriteTime);
+        to.Optional(link.Sent, LinkCodec.WritePoint);
+        to.Optional(link.Received, LinkCodec.WritePoint);
+        to.Signed(link.SavedReceivedMs);
+        to.Count(link.BacklogBytes);
+        to.Count(link.WireBytes);
+        to.Signed(link.SkewMs);
+    }
+
+    private static LinkProgress ReadProgress(ref ByteReader from) => new(from.Text(), from.Fixed64())
+    {
+        Failure = from.Text(),
+        JournalFrom = from.Optional(LinkCodec.ReadTime),
+        ShippedTo = from.Optional(LinkCodec.ReadTime),
+        Proof = from.Optional(ReadProof),
+        NeedsProofAfter = from.Optional(LinkCodec.ReadTime),
+        Sent = from.Optional(LinkCodec.ReadPoint),
+        Received = from.Optional(LinkCodec.ReadPoint),
+        SavedReceivedMs = from.Signed(),
+        BacklogBytes = from.Count(),
+        WireBytes = from.Count(),
+        SkewMs = from.Signed(),
+    };
+
+    private static void WriteProof(ByteWriter to, Proof proof)
+    {
+        LinkCodec.WriteTime(to, proof.Start);
+        to.List(proof.Partitions.Words, to.Fixed64);
+    }
+
+    private static Proof ReadProof(ref ByteReader from) =>
+        new(LinkCodec.ReadTime(ref from), PartitionSet.Of(from.List((ref word) => word.Fixed64())));
+}
