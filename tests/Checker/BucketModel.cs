@@ -1,3 +1,5 @@
+using Dynamo.Core.Buckets;
+
 namespace Dynamo.Tests.Checker;
 
 /// <summary>The options that a bucket may have had at each time, and so which quorums must overlap.</summary>
@@ -16,7 +18,9 @@ internal sealed class BucketModel(History history, string bucket)
     {
         var initial = history.Buckets[bucket].TtlMs is var ms and > 0 ? ms / 1000d : double.PositiveInfinity;
         var end = write.IsOk && !write.MayRepeat ? write.End : double.PositiveInfinity;
-        return write.Ttl is { } own ? [own] : InForce(Verb.SetTtl, write.Start, end, initial, o => o.Ttl!.Value);
+        // Other data centres learn a change at any later time.
+        var start = _changes.All(change => change.Site == write.Site) ? write.Start : 0;
+        return write.Ttl is { } own ? [own] : InForce(Verb.SetTtl, start, end, initial, o => o.Ttl!.Value);
     }
 
     public bool UsesChangedTtl(Operation write) =>
@@ -26,25 +30,35 @@ internal sealed class BucketModel(History history, string bucket)
     public bool MustSee(Operation read, Operation write)
     {
         if (!write.IsOk || write.End > read.Start || read == write) return false;
+        var isRemote = write.Site != read.Site;
+        if (isRemote && read.Site!.PromiseOf(write, read.Start) is null) return read.IsFinal && !write.Site!.IsLost;
         if (read.IsFinal || (read.Session is not null && read.Session == write.Session)) return true;
         var (r, w, pr, pw) = (read.Quorum.R, read.Quorum.W, read.Quorum.PR, read.Quorum.PW);
-        var ns = Ns(read.Start, read.End);
+        var ns = Ns(read.Site, read.Start, read.End);
         if (read.Verb is Verb.Update or Verb.Retract && r + w <= ns.Max()) (r, pr) = (Math.Min(r, w), Math.Min(pr, pw));
-        return Overlap(write, read, read.Verb == Verb.List || history.Nodes <= ns.Min() ? r : pr);
+        return Overlap(write, read, read.Verb == Verb.List || (read.Site?.Nodes ?? history.Nodes) <= ns.Min() ? r : pr);
     }
 
     /// <summary>In a last-write-wins bucket: the later write's quorum held the earlier write.</summary>
     public bool MustWin(Operation later, Operation earlier) =>
-        later.IsOk && earlier.IsOk && earlier.End <= later.Start && later != earlier
+        later.IsOk && earlier.IsOk && earlier.End <= later.Start && later != earlier && later.Site == earlier.Site
         && IsMajority(earlier, Copies(earlier)) && Overlap(earlier, later, Copies(later));
 
     public bool MeetsRingChange(double from, double to) => _ringChanges.Any(change => change.Overlaps(from, to));
 
     private bool Overlap(Operation write, Operation later, int primaries) =>
-        SurvivesMoves(write, later.End) && (Ns(write.Start, later.End) is [var n]
+        write.Site != later.Site ? OverlapsLink(write, later, primaries)
+        : SurvivesMoves(write, later.End) && (Ns(later.Site, write.Start, later.End) is [var n]
             ? Copies(write) + primaries > n
             : IsMajority(write, Copies(write)) && IsMajority(later, primaries)
                 && _changes.All(change => change.Start > later.End || Holds(change)));
+
+    // A link stores a write on W primaries.
+    private bool OverlapsLink(Operation write, Operation later, int primaries) =>
+        !_removals.Any(removal => removal.Overlaps(write.Start, later.End))
+        && QuorumIn(later.Site).W + primaries > QuorumIn(later.Site).N;
+
+    private QuorumRules QuorumIn(Site? site) => (site?.Buckets ?? history.Buckets)[bucket].Quorum;
 
     // A receipt names the old owners only. PW also holds for the new ones.
     private int Copies(Operation write) =>
@@ -54,12 +68,12 @@ internal sealed class BucketModel(History history, string bucket)
     private bool SurvivesMoves(Operation write, double until) =>
         !_removals.Any(removal => removal.Overlaps(write.Start, until))
         && (!MeetsRingChange(write.Start, until) || IsMajority(write, Copies(write))
-            || Copies(write) >= InForce(Verb.SetQuorum, write.Start, until, history.Buckets[bucket].Quorum.W, o => o.Quorum.W).Max());
+            || Copies(write) >= InForce(Verb.SetQuorum, write.Start, until, QuorumIn(write.Site).W, o => o.Quorum.W).Max());
 
-    private bool IsMajority(Operation of, int primaries) => 2 * primaries > Ns(of.Start, of.End).Max();
+    private bool IsMajority(Operation of, int primaries) => 2 * primaries > Ns(of.Site, of.Start, of.End).Max();
 
-    private int[] Ns(double from, double to) =>
-        [.. InForce(Verb.SetQuorum, from, to, history.Buckets[bucket].Quorum.N, o => o.Quorum.N).Distinct()];
+    private int[] Ns(Site? site, double from, double to) =>
+        [.. InForce(Verb.SetQuorum, from, to, QuorumIn(site).N, o => o.Quorum.N).Distinct()];
 
     // The value of the last change that held everywhere, and of every change begun since.
     private IEnumerable<T> InForce<T>(Verb verb, double from, double to, T initial, Func<Operation, T> value)

@@ -60,7 +60,7 @@ public sealed class BucketOperator(
     private async Task RunAsync(Operation command, Func<NodeAddress, Task<IEnumerable<string>>> run)
     {
         if (contacts() is not { Length: > 0 } nodes) return;
-        workload.History.Begin(command);
+        workload.History.Begin(command).Site = workload.Site;
         try
         {
             command.Names = [.. await run(nodes[random.Next(nodes.Length)])];

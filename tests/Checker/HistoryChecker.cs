@@ -112,7 +112,10 @@ public sealed class HistoryChecker
     private void RequireOnly(Rule rule, Operation read, IReadOnlyList<int> shown)
     {
         foreach (var value in _model.Missing(read, shown).Take(1))
-            Report(read.IsFinal && _bucket.UsesChangedTtl(value) ? Rule.OptionsHold : rule, read, $"misses {value}");
+        {
+            var remote = value.Site != read.Site ? read.Site!.PromiseOf(value, read.Start) : null;
+            Report(remote ?? (read.IsFinal && _bucket.UsesChangedTtl(value) ? Rule.OptionsHold : rule), read, $"misses {value}");
+        }
     }
 
     private void RequirePresent(Rule rule, Operation read)

@@ -72,7 +72,7 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
     private bool MustReplace(Operation write, Operation value, Operation read) => (key.Kind, write.Verb) switch
     {
         (KeyKind.LastWrite, _) => bucket.MustWin(write, value),
-        (_, Verb.Drop) => write.Names.Count == 0 && value.IsOk && value.End <= write.Start
+        (_, Verb.Drop) => write.Names.Count == 0 && value.Site == write.Site && value.IsOk && value.End <= write.Start
             && !bucket.MeetsRingChange(write.Start, write.End),
         (KeyKind.Siblings, _) => HasSeen(write, value),
         (not KeyKind.Register, Verb.Update) => false,

@@ -85,6 +85,9 @@ public sealed class Operation(Verb verb, Key key)
     /// <summary>The client resends writes, so this write may take effect twice.</summary>
     public bool MayRepeat { get; set; }
 
+    /// <summary>The data centre that got the request; null: there is only one.</summary>
+    public Site? Site { get; set; }
+
     public int? Session { get; set; }
 
     public bool IsInBatch { get; init; }
@@ -129,7 +132,8 @@ public sealed class Operation(Verb verb, Key key)
     public bool IsWrite => AddsValue || IsDelete || verb == Verb.Retract;
 
     public override string ToString() =>
-        $"{(IsFinal ? "final " : "")}{verb} {key}{(Number > 0 ? $" #{Number}" : "")} {Start:0.000}-{End:0.000} s {Ending}"
+        $"{Site} ".TrimStart()
+        + $"{(IsFinal ? "final " : "")}{verb} {key}{(Number > 0 ? $" #{Number}" : "")} {Start:0.000}-{End:0.000} s {Ending}"
         + $" (r {Quorum.R}/{Quorum.PR}, on {Primaries} of {Quorum.N})" + (Ttl is null ? "" : $" ttl {Ttl}")
         + (Saw.Count > 0 ? $" saw {string.Join(',', Saw)}" : "") + (MayRepeat ? " resends" : "")
         + (verb == Verb.Get && IsOk ? $" shows [{string.Join(',', Shown)}]" : "")

@@ -20,6 +20,9 @@ public enum Rule
     DropHolds,
     Sessions,
     Convergence,
+    RecoveryPoint,
+    SeededReads,
+    BucketStays,
 }
 
 public sealed record Violation(Rule Rule, string Text)

@@ -5,7 +5,7 @@ namespace Dynamo.Tests.Checker;
 
 /// <summary>The buckets, keys and endpoints that the workers of one run share.</summary>
 /// <param name="pause">Waits in the run's own time, virtual or real.</param>
-public sealed class Workload(History history, IReadOnlyList<IEndpoint> endpoints, Func<TimeSpan, Task> pause)
+public sealed class Workload(History history, IReadOnlyList<IEndpoint> endpoints, Func<TimeSpan, Task> pause, Site? site = null)
 {
     public const string Plain = "default";
     public const string LastWrite = "clock";
@@ -21,11 +21,13 @@ public sealed class Workload(History history, IReadOnlyList<IEndpoint> endpoints
 
     public History History => history;
 
+    public Site? Site => site;
+
     public IReadOnlyList<IEndpoint> Endpoints => endpoints;
 
     /// <summary>The latest quorum of each bucket.</summary>
     public ConcurrentDictionary<string, QuorumRules> Quorums { get; } =
-        new(history.Buckets.ToDictionary(bucket => bucket.Key, bucket => bucket.Value.Quorum));
+        new((site?.Buckets ?? history.Buckets).ToDictionary(bucket => bucket.Key, bucket => bucket.Value.Quorum));
 
     /// <summary>Starts every key's name.</summary>
     public string Prefix { get; init; } = "";
@@ -57,7 +59,7 @@ public sealed class Workload(History history, IReadOnlyList<IEndpoint> endpoints
     public Task PauseAsync(TimeSpan time) => pause(time);
 
     public Key FreshKey(string bucket, KeyKind kind = KeyKind.Siblings) =>
-        new(bucket, $"{Prefix}{(kind == KeyKind.Siblings ? "new" : kind)}-{Interlocked.Increment(ref _fresh)}", kind);
+        new(bucket, $"{Prefix}{site}{(kind == KeyKind.Siblings ? "new" : kind)}-{Interlocked.Increment(ref _fresh)}", kind);
 
     /// <returns>The first operation.</returns>
     public async Task<Operation> SendAsync(IEndpoint endpoint, bool isStrict, params Operation[] operations)
@@ -65,6 +67,7 @@ public sealed class Workload(History history, IReadOnlyList<IEndpoint> endpoints
         var quorum = Quorums[operations[0].Key.Bucket];
         foreach (var operation in operations)
             history.Begin(operation).Quorum = isStrict ? quorum with { PR = quorum.R, PW = quorum.W } : quorum;
+        foreach (var operation in operations) operation.Site = site;
         await endpoint.SendAsync(operations);
         foreach (var operation in operations) history.End(operation);
         return operations[0];

@@ -52,6 +52,10 @@ public sealed class Chaos
 {
     /// <summary>dynamo.limits.in-flight</summary>
     public const int MaxInFlight = 32;
+    public const string WanCut = "WanCut";
+    public const string SlowWan = "SlowWan";
+    public const string SiteLoss = "SiteLoss";
+
     private const string Refill = "Refill";
     private static readonly LinkFaults Bad = new(TimeSpan.FromMicroseconds(50), TimeSpan.FromMilliseconds(40), Stalls: 0.02, Breaks: 0.002);
     private static readonly TimeSpan AimLimit = TimeSpan.FromSeconds(3);
@@ -76,13 +80,13 @@ public sealed class Chaos
         _scenario = scenario;
         _maxLosses = cluster.Shape.MaxLosses;
         Meetings = new Meetings(cluster);
-        cluster.World.Arrived = Meetings.Saw;
+        cluster.World.Arrived += Meetings.Saw;
         cluster.World.Arrived += Flood;
     }
 
     /// <summary>The columns of the coverage table.</summary>
     public static IReadOnlyList<string> FaultNames =>
-        [.. Enum.GetNames<Fault>(), Refill, BucketOperator.ChangeOfN, History.RingChange];
+        [.. Enum.GetNames<Fault>(), Refill, BucketOperator.ChangeOfN, History.RingChange, WanCut, SlowWan, SiteLoss];
 
     /// <summary>No new faults for some seconds, so that work which needs every node gets done.</summary>
     public bool IsCalm { get; private set; }
@@ -112,6 +116,17 @@ public sealed class Chaos
         foreach (var node in _cluster.Nodes) node.Process.ClockSkew = TimeSpan.FromMilliseconds(_random.Next(-100, 100));
         Mend();
         _cluster.World.Note("healed");
+    }
+
+    /// <summary>Ends all nodes for good.</summary>
+    public void Destroy()
+    {
+        _isOver = true;
+        foreach (var node in _cluster.Members.ToArray())
+        {
+            if (node.Process.IsAlive) _cluster.Kill(node, losesTail: true);
+            node.IsGone = true;
+        }
     }
 
     private void Mend()

@@ -17,6 +17,11 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
     // Final reads look ahead, so that a run need not wait for values to expire.
     private const int SecondsAhead = 600;
 
+    public Site? Site { get; init; }
+
+    /// <summary>The copy of the first primary.</summary>
+    public VersionSet SetOf(Key key) => SetAt(Primaries(cluster.State, Stored(key))[0], Stored(key));
+
     /// <summary>The reasons why the cluster has not converged. Lazy, with the cheap checks first.</summary>
     public IEnumerable<string> Obstacles()
     {
@@ -43,15 +48,15 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
     }
 
     /// <summary>Adds to the history a final read of each distinct copy of each key.</summary>
-    public void ReadAll()
+    public void ReadAll(Func<Key, bool>? isHeld = null)
     {
         var (state, nowMs) = (cluster.State, cluster.World.TrueTimeMs + (1000 * SecondsAhead));
-        foreach (var key in history.Keys.ToArray())
+        foreach (var key in history.Keys.Where(isHeld ?? (_ => true)).ToArray())
         {
             var copies = Primaries(state, Stored(key)).Select(node => new Outcome.Found(SetAt(node, Stored(key)), 1));
             foreach (var copy in copies.DistinctBy(copy => (copy.Merged, copy.Values(nowMs).Length)))
             {
-                var get = history.Begin(new Operation(Verb.Get, key) { IsFinal = true, Ending = Ending.Ok });
+                var get = history.Begin(new Operation(Verb.Get, key) { IsFinal = true, Ending = Ending.Ok, Site = Site });
                 get.End = get.Start += SecondsAhead;
                 Values.Show(get, copy.Values(nowMs), copy.Data(nowMs).Select(DynamoData.Of));
             }

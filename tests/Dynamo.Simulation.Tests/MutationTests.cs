@@ -42,6 +42,11 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.Convergence, "changes-ring+BothPlansWin", 13 },
         { Rule.Convergence, "changes-ring+TablesDiffer", 1 },
         { Rule.Convergence, "refills+TreesAgree", 1 },
+        { Rule.Convergence, "linked+SitesCompareNothing", 1 },
+        { Rule.DeletedStaysDeleted, "linked+DeletesStayLocal", 1 },
+        { Rule.RecoveryPoint, "linked+JournalsVouchForAll", 1 },
+        { Rule.SeededReads, "linked+SeedingSkipped", 1 },
+        { Rule.BucketStays, "linked+ScopesIgnored", 1 },
     };
 
     [Theory]

@@ -26,13 +26,15 @@ public sealed record Scenario
         ["sheds-load"] = new() { Focus = Step.Race, Faults = [Fault.Overload] },
         ["reaps-and-changes-ring"] = new() { Reaps = true, Focus = Step.Delete, ChangesRing = true, ChangesN = true },
         ["bursts"] = new() { Focus = Step.Batch, ChangesRing = true },
+        ["linked"] = new() { IsLinked = true },
         ["everything"] = new() { IsEverything = true },
     };
 
     public static IEnumerable<string> Names => ByName.Keys;
 
-    /// <summary>The scenario of a seed when all are searched: every second seed runs everything, the others the special cases in turn.</summary>
-    public static string NameFor(int seed) => seed % 2 == 0 ? "everything" : ByName.Keys.ElementAt(seed / 2 % (ByName.Count - 1));
+    /// <summary>The scenario of a seed when all are searched: odd seeds run the special cases in turn.</summary>
+    public static string NameFor(int seed) =>
+        seed % 8 == 0 ? "linked" : seed % 2 == 0 ? "everything" : ByName.Keys.ElementAt(seed / 2 % (ByName.Count - 1));
 
     public static Scenario Named(string name) => Find(name) ?? throw new ArgumentException($"no scenario is called {name}", nameof(name));
 
@@ -56,6 +58,9 @@ public sealed record Scenario
 
     /// <inheritdoc cref="ViewSplitter"/>
     public bool SplitsViews { get; init; }
+
+    /// <inheritdoc cref="Links.LinkedRun"/>
+    public bool IsLinked { get; init; }
 
     public bool ResendsPuts { get; init; }
 

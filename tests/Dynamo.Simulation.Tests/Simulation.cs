@@ -60,7 +60,7 @@ public static class Simulation
     {
         try
         {
-            return RunHere(seed, scenario ?? Scenario.Usual);
+            return scenario is { IsLinked: true } ? Links.LinkedRun.Run(seed, scenario) : RunHere(seed, scenario ?? Scenario.Usual);
         }
         catch (Exception e)
         {
@@ -126,26 +126,30 @@ public static class Simulation
             cluster.Finish(buckets.DropAsync());
         }
 
-        return new SimulationRun(seed, Check(cluster, workload, scenario))
+        return Summary(world, history, Check(cluster, workload, scenario)) with
         {
-            Acked = history.Operations.Count(o => o.IsWrite && o.IsOk),
-            Failed = history.Operations.Count(o => o.IsWrite && o.Ending is Ending.Unknown or Ending.NoEffect),
-            FailedPuts = history.Operations.Count(o => o is { Verb: Verb.Put, Quorum.PW: 0, IsOk: false }),
-            Gets = history.Operations.Count(o => o is { Verb: Verb.Get, IsOk: true, IsFinal: false }),
-            Covered = Coverage.Of(history),
             RingChanges = operators.Sum(o => o.Commits),
             EarlyReaps = early,
             LateReaps = cluster.Reaps - early,
             Meetings = chaos.Meetings.Counts,
             LoadedTrees = cluster.Nodes.Count(n => n.HadTrees),
-            Events = world.Events,
-            VirtualTime = world.Now,
-            LogHash = world.LogHash,
-            Log = world.Log,
         };
     }
 
-    private static ClientEndpoint Endpoint(int number, SimCluster cluster, Scenario scenario)
+    internal static SimulationRun Summary(SimWorld world, History history, string[] faults) => new(world.Seed, faults)
+    {
+        Acked = history.Operations.Count(o => o.IsWrite && o.IsOk),
+        Failed = history.Operations.Count(o => o.IsWrite && o.Ending is Ending.Unknown or Ending.NoEffect),
+        FailedPuts = history.Operations.Count(o => o is { Verb: Verb.Put, Quorum.PW: 0, IsOk: false }),
+        Gets = history.Operations.Count(o => o is { Verb: Verb.Get, IsOk: true, IsFinal: false }),
+        Covered = Coverage.Of(history),
+        Events = world.Events,
+        VirtualTime = world.Now,
+        LogHash = world.LogHash,
+        Log = world.Log,
+    };
+
+    internal static ClientEndpoint Endpoint(int number, SimCluster cluster, Scenario scenario)
     {
         var random = cluster.World.Random;
         var resends = scenario.IsEverything ? random.Next(5) == 0 : scenario.ResendsPuts;
@@ -153,10 +157,10 @@ public static class Simulation
         return new ClientEndpoint(client, scenario.Grace / 2, resends);
     }
 
-    private static BucketOperator BucketOperatorOf(SimCluster cluster, Workload workload, Scenario scenario)
+    internal static BucketOperator BucketOperatorOf(SimCluster cluster, Workload workload, Scenario scenario)
     {
         var (random, client) = (new Random(cluster.World.Random.Next()), cluster.Client("admin", resendsPuts: false));
-        var admin = DynamoAdmin.In(cluster.World.Network.Process("admin").System!);
+        var admin = DynamoAdmin.In(cluster.World.Network.Process(cluster.NameOf("admin")).System!);
         return new BucketOperator(workload, admin, client, Contacts, random)
         {
             NextQuorum = scenario.ChangesN ? () => cluster.Shape.AnotherQuorum(random) : null,
@@ -190,7 +194,7 @@ public static class Simulation
         return [.. violations.Select(violation => $"{violation}"), .. obstacles.Length > 0 ? Views(cluster) : []];
     }
 
-    private static string[] Await(SimCluster cluster, Scenario scenario, Func<IEnumerable<string>> obstacles)
+    internal static string[] Await(SimCluster cluster, Scenario scenario, Func<IEnumerable<string>> obstacles)
     {
         var end = cluster.World.Now + (scenario.IsMutant ? TimeSpan.FromMinutes(2) : SettleLimit);
         for (; obstacles().Any(); cluster.World.RunFor(TimeSpan.FromSeconds(1)))
@@ -208,7 +212,7 @@ public static class Simulation
         }
     }
 
-    private static string SettingsOf(Scenario scenario, Random random) =>
+    internal static string SettingsOf(Scenario scenario, Random random) =>
         $"dynamo {{ hints.interval = {(scenario.Focus == Step.Scratch ? 8000 : random.Next(1, 40) * 100)}ms, "
         + $"transfers.drop-delay = {random.Next(4, 8)}s, "
         + $"limits.in-flight = {Chaos.MaxInFlight}{(scenario.Reaps ? ", request.timeout = 2s" : "")} }}\n";

@@ -25,6 +25,12 @@ public sealed record SimOptions(int Nodes = 5, int Spares = 0, int Partitions = 
     /// <summary>What every node measures.</summary>
     public IdleProcessors Processors { get; init; } = new(Idle: 2, All: 2);
 
+    /// <summary>Settings that win over the simulation's own.</summary>
+    public string LastOverrides { get; init; } = "";
+
+    /// <summary>The data centre, which names the cluster and prefixes its processes; empty: the only cluster.</summary>
+    public string Site { get; init; } = "";
+
     public Shape Shape { get; init; } = new(Nodes, Spares, Partitions, BucketOptions.Default);
 }
 
@@ -68,7 +74,7 @@ public sealed class SimCluster : IDisposable
 
     public void Start(SimNode node)
     {
-        var given = ConfigurationFactory.ParseString(_options.Overrides + Links + ConfigOf(node));
+        var given = ConfigurationFactory.ParseString(_options.Overrides + Links + ConfigOf(node) + "\n" + _options.LastOverrides);
         var settings = DynamoSettings.From(given);
         var system = node.Process.Start(given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback));
         node.Engine = new SimEngine(node.Process, node.Disk, _options.SyncsCommits);
@@ -140,12 +146,12 @@ public sealed class SimCluster : IDisposable
 
     /// <summary>An administrator on a machine of its own.</summary>
     public DynamoAdmin Admin(string name) =>
-        DynamoAdmin.In(World.Network.Add(name).Start(ConfigurationFactory.ParseString(Links + "akka.log-dead-letters = off").WithFallback(WireConfig.Fallback), $"dynamo-client-{name}"));
+        DynamoAdmin.In(Add(name).Start(ConfigurationFactory.ParseString(Links + "akka.log-dead-letters = off").WithFallback(WireConfig.Fallback), $"dynamo-client-{name}"));
 
     /// <summary>A client on a machine of its own.</summary>
     public DynamoClient Client(string name, bool resendsPuts, double? hedgeBudget = null)
     {
-        var process = World.Network.Add(name);
+        var process = Add(name);
         var options = new DynamoClientOptions { Contacts = [.. _nodes.Select(n => new NodeAddress(n.Id.Name, n.Process.Port))], ResendsPuts = resendsPuts };
         if (hedgeBudget is { } budget) options = options with { HedgeBudget = budget };
         // The gate as in a client's own system.
@@ -170,8 +176,12 @@ public sealed class SimCluster : IDisposable
 
     public void Dispose() => World.Close();
 
+    public string NameOf(string process) => _options.Site == "" ? process : $"{_options.Site}-{process}";
+
+    private SimProcess Add(string name) => World.Network.Add(NameOf(name), _options.Site);
+
     // Commits older than half of the grace are on every disk and in every copy: a store that forgets more brings back deleted data (docs/operations.md).
-    private SimNode Made(string name) => new(World.Network.Add(name), new SimDisk(new Random(World.Random.Next()), _options.Grace / 2) { Mutation = _options.Mutation });
+    private SimNode Made(string name) => new(Add(name), new SimDisk(new Random(World.Random.Next()), _options.Grace / 2) { Mutation = _options.Mutation });
 
     private string ZoneOf(SimNode node) => Shape.Zones == 0 ? "" : $"z{_nodes.IndexOf(node) % Shape.Zones}";
 
@@ -180,7 +190,8 @@ public sealed class SimCluster : IDisposable
         dynamo {
           node { name = {{node.Id}}, zone = "{{ZoneOf(node)}}", weight = {{1 + (_nodes.IndexOf(node) % Shape.MaxWeight)}} }
           cluster {
-            name = sim
+            name = {{(_options.Site == "" ? "sim" : _options.Site)}}
+            secret = "no secret: sim"
             founders = [{{string.Join(", ", _nodes.Take(Shape.Nodes).Select(n => $"\"{n.Id}\""))}}]
             seeds = [{{string.Join(", ", _nodes.Select(n => $"\"{n.Id}:{n.Process.Port}\""))}}]
           }
@@ -188,6 +199,7 @@ public sealed class SimCluster : IDisposable
           bucket { n = {{Shape.Default.Quorum.N}}, r = {{Shape.Default.Quorum.R}}, w = {{Shape.Default.Quorum.W}} }
           request.coordinators = {{(_nodes.IndexOf(node) % 4 == 1 ? 4 : 1)}}
           gossip.watchers = {{_watchers}}
+          links { interval = 400ms, timeout = 3s, compare-interval = 8s }
           background.rate = {{_options.MoveRate}}
           tombstones { grace = {{_options.Grace.TotalMilliseconds}}ms, interval = 300ms }
           random-seed = {{World.Random.Next(1, int.MaxValue)}}

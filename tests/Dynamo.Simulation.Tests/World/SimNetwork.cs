@@ -23,9 +23,11 @@ public sealed class SimNetwork(SimWorld world)
 
     public IEnumerable<SimProcess> Processes => _processes.Values;
 
-    public SimProcess Add(string name)
+    public SimWan Wan { get; } = new(world);
+
+    public SimProcess Add(string name, string site = "")
     {
-        var process = new SimProcess(world, name, 7100 + _processes.Count);
+        var process = new SimProcess(world, name, 7100 + _processes.Count) { Site = site };
         _processes[name] = process;
         return process;
     }
@@ -40,7 +42,7 @@ public sealed class SimNetwork(SimWorld world)
 
     public void Heal() => _cuts.Clear();
 
-    internal bool IsCut(SimProcess a, SimProcess b) => _cuts.Count > 0 && _cuts.Contains((a.Name, b.Name));
+    internal bool IsCut(SimProcess a, SimProcess b) => (_cuts.Count > 0 && _cuts.Contains((a.Name, b.Name))) || Wan.IsCut(a, b);
 
     internal void Listen(SimTransport transport) => _listeners[transport.Address] = transport;
 

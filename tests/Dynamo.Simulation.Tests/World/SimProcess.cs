@@ -9,6 +9,8 @@ public sealed class SimProcess(SimWorld world, string name, int port)
 {
     public SimWorld World { get; } = world;
 
+    public string Site { get; init; } = "";
+
     public string Name { get; } = name;
 
     public int Port { get; } = port;

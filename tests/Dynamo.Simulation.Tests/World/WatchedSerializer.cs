@@ -86,7 +86,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
                 new ClientBatch([.. batch.Requests.Select(r => r with { Quorum = r.Quorum with { PR = 0, PW = 0 } })]),
             (WireMutation.BothPlansWin, GossipDelta delta) when IsRival(delta.Difference.Ring) => delta with { Difference = delta.Difference with { Ring = RingVersion.None } },
             (WireMutation.TablesDiffer, GossipDelta delta) => delta with { Difference = delta.Difference with { Ring = Turned(delta.Difference.Ring) } },
-            _ => message,
+            _ => LinkMutations.Apply(_world.Mutation, message),
         };
     }
 

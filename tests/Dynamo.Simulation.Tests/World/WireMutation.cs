@@ -88,4 +88,19 @@ public enum WireMutation
 
     /// <summary>An update of a data type sees only its coordinator's record.</summary>
     UpdatesDoNotRead,
+
+    /// <summary>Members report that the other data centre has all their writes.</summary>
+    JournalsVouchForAll,
+
+    /// <summary>Data centres exchange only journalled writes.</summary>
+    SitesCompareNothing,
+
+    /// <summary>An empty data centre serves reads as soon as it is linked.</summary>
+    SeedingSkipped,
+
+    /// <summary>Every bucket goes to all data centres.</summary>
+    ScopesIgnored,
+
+    /// <summary>Other data centres confirm and witness tombstones that they do not hold.</summary>
+    DeletesStayLocal,
 }

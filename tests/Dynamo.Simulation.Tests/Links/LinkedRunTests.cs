@@ -1,0 +1,8 @@
+namespace Dynamo.Simulation.Tests.Links;
+
+public sealed class LinkedRunTests(Xunit.Abstractions.ITestOutputHelper output) : Judging(output)
+{
+    [Fact]
+    public void With_two_and_three_data_centres_every_promise_holds() =>
+        Assert.All(Judged(4, "linked"), run => Assert.NotEqual(0, run.Acked));
+}

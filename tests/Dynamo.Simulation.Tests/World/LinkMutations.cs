@@ -1,0 +1,33 @@
+using Dynamo.Core.Membership;
+using Dynamo.Core.Versioning;
+using Dynamo.Protocol;
+
+namespace Dynamo.Simulation.Tests.World;
+
+/// <summary>Breaks the rules of links in the messages that a node receives.</summary>
+internal static class LinkMutations
+{
+    public static object Apply(WireMutation mutation, object message) => (mutation, message) switch
+    {
+        (WireMutation.None, _) => message,
+        (_, LinkRequest request) => request with { Body = Within(mutation, request.Body) },
+        (_, LinkResponse response) => new LinkResponse(Within(mutation, response.Body)),
+        (WireMutation.JournalsVouchForAll, LinkReport report) => report with
+        {
+            Links = [.. report.Links.Select(link => link with { Sent = new(report.Now, report.Now.Ticks / 100) })],
+        },
+        (WireMutation.SitesCompareNothing, LinkHashes hashes) => hashes with { Hashes = [] },
+        (WireMutation.SeedingSkipped, LinkHello { IsInvitation: true } hello) => hello with
+        {
+            Links = hello.Links.Datacenters.Keys.Aggregate(hello.Links, (links, name) => links.With(name, LinkStatus.Active)),
+        },
+        (WireMutation.ScopesIgnored, ScopeOrder order) => order with { Names = [] },
+        // An empty set is confirmed, and changes nothing.
+        (WireMutation.DeletesStayLocal, LinkSets { Purpose: not SetsPurpose.Offer } sets) => new LinkSets(
+            SetsPurpose.Store, [.. sets.Items.Select(item => item.Set.IsDeleted ? item with { Set = VersionSet.Empty } : item)]),
+        _ => message,
+    };
+
+    private static byte[] Within(WireMutation mutation, ReadOnlyMemory<byte> body) =>
+        PackedMessage.Pack((IWireMessage)Apply(mutation, PackedMessage.Unpack(body)));
+}
