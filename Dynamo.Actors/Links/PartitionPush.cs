@@ -27,7 +27,7 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
         var (state, owners, store) = (node.View.State, node.Owners.Owners(partition), node.Engine.Store);
         var (first, last) = node.View.Ring.Tokens(partition);
         node.DemandComplete(partition, store);
-        foreach (var former in node.Members.Except(owners).Where(member => !state.Ring.IsIncoming(member, partition)))
+        foreach (var former in node.Members.Except(owners).Except(node.Owners.ReceiversOf(partition)).ToArray())
         {
             var held = await node.AskAsync<ScanPage>(node.ActorOf(former, NodePaths.Replica), new ScanRequest(first, last, null, 1));
             if (!held.Keys.IsEmpty) throw new LinkException($"node {former} has not finished its handoff");

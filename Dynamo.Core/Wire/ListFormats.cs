@@ -4,7 +4,7 @@ namespace Dynamo.Core.Wire;
 
 internal delegate T ItemReader<out T>(ref ByteReader from);
 
-/// <summary>Lists, options and enums, for codecs off the request path.</summary>
+/// <summary>Lists, options and enums.</summary>
 internal static class ListFormats
 {
     public static void List<T>(this ByteWriter to, IReadOnlyCollection<T> items, Action<T> write)
@@ -13,11 +13,14 @@ internal static class ListFormats
         foreach (var item in items) write(item);
     }
 
-    public static ImmutableArray<T> List<T>(this ref ByteReader from, ItemReader<T> read)
+    public static ImmutableArray<T> List<T>(this ref ByteReader from, ItemReader<T> read) => from.List(1, read);
+
+    /// <param name="minItemBytes">Bounds the length by the bytes that are left.</param>
+    public static ImmutableArray<T> List<T>(this ref ByteReader from, int minItemBytes, ItemReader<T> read)
     {
-        var items = ImmutableArray.CreateBuilder<T>();
-        for (var left = from.ListLength(); left > 0; left--) items.Add(read(ref from));
-        return items.DrainToImmutable();
+        var items = ImmutableArray.CreateBuilder<T>(from.ListLength(minItemBytes));
+        while (items.Count < items.Capacity) items.Add(read(ref from));
+        return items.MoveToImmutable();
     }
 
     public static ImmutableArray<string> Texts(this ref ByteReader from) => from.List((ref item) => item.Text());

@@ -7,14 +7,6 @@ namespace Dynamo.Protocol;
 /// <summary>The small forms that the conversations share.</summary>
 internal static class WireForms
 {
-    /// <param name="minItemBytes">Bounds the length by the bytes that are left.</param>
-    public static ImmutableArray<T> List<T>(this ref ByteReader from, int minItemBytes, ReadForm<T> read)
-    {
-        var items = ImmutableArray.CreateBuilder<T>(from.ListLength(minItemBytes));
-        while (items.Count < items.Capacity) items.Add(read(ref from));
-        return items.MoveToImmutable();
-    }
-
     public static void Node(this ByteWriter to, NodeId node) => to.Text(node.Name);
 
     public static NodeId Node(this ref ByteReader from) => new(from.Text());
