@@ -20,10 +20,11 @@ internal static class ChildCommands
         var valueBytes = CompareCommand.Number("--value-bytes", "", 100, 1, 1 << 20);
         var build = new Option<string>("--build") { DefaultValueFactory = _ => "" };
         var engine = new Option<string>("--engine") { DefaultValueFactory = _ => "memory" };
+        var memory = new Option<int>("--memory");
 
-        var node = new Command("node") { system, valueBytes, build, engine };
+        var node = new Command("node") { system, valueBytes, build, engine, memory };
         node.Hidden = true;
-        node.SetAction((parsed, _) => NodeAsync(parsed.GetValue(system)!, parsed.GetValue(valueBytes), parsed.GetValue(build)!, parsed.GetValue(engine)!));
+        node.SetAction((parsed, _) => NodeAsync(parsed.GetValue(system)!, parsed.GetValue(valueBytes), parsed.GetValue(build)!, parsed.GetValue(engine)!, parsed.GetValue(memory)));
         yield return node;
 
         var clients = CompareCommand.Number("--clients", "", 1, 1, 1000);
@@ -33,13 +34,17 @@ internal static class ChildCommands
         yield return client;
     }
 
-    private static Task NodeAsync(string system, int valueBytes, string build, string engine)
+    private static Task NodeAsync(string system, int valueBytes, string build, string engine, int memoryMiB)
     {
         switch (system)
         {
             case "ddata": return DDataNode.RunAsync(Console.In, Console.Out);
-            case "dynamo": return ProductNodes.RunAsync(build, engine, Console.In, Console.Out);
+            case "dynamo": return ProductNodes.RunAsync(build, engine, memoryMiB, Console.In, Console.Out);
             case var name when Rival.Named(name) is { } rival: return RivalNodes.RunAsync(rival, Console.In, Console.Out);
+            case BareRocksDb.SystemName:
+                using (var rocksDb = new BareRocksDb(valueBytes, (long)memoryMiB << 20))
+                    FloorNode.Run(valueBytes, syncs: true, Console.In, Console.Out, rocksDb);
+                return Task.CompletedTask;
             default:
                 FloorNode.Run(valueBytes, syncs: system == "floor-fsync", Console.In, Console.Out);
                 return Task.CompletedTask;

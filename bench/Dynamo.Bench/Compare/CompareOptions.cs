@@ -8,6 +8,9 @@ internal sealed record Build(string? Label, string Path)
     /// <summary>The name in `--dynamo` of the build that comes with this program.</summary>
     public const string Here = "here";
 
+    /// <summary>The memory budget of each node; 0: the build's default.</summary>
+    public int MemoryMiB { get; init; }
+
     private static string Beside => System.IO.Path.Combine(AppContext.BaseDirectory, "product");
 
     public static IReadOnlyList<Build> Default => [new Build(null, Beside)];

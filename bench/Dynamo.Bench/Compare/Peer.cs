@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Dynamo.Bench.Floor;
 using Dynamo.Bench.Load;
 using Dynamo.Bench.Processes;
 using Dynamo.Bench.Product;
@@ -24,7 +25,7 @@ internal sealed class Peer : IAsyncDisposable
 
     public IReadOnlyList<int> NodeIds { get; private set; } = [];
 
-    /// <summary>The nodes' addresses, in the order of their process ids; none of the floor and Distributed Data.</summary>
+    /// <summary>The nodes' addresses, in the order of their process ids; none of Distributed Data.</summary>
     public IReadOnlyList<string> Addresses { get; private set; } = [];
 
     public int ClientId => _client.Id;
@@ -41,7 +42,7 @@ internal sealed class Peer : IAsyncDisposable
         {
             var words = system switch
             {
-                "floor" or "floor-fsync" => await peer.StartFloorAsync(system, valueBytes, cancellation),
+                "floor" or "floor-fsync" => await peer.StartFloorAsync(system, valueBytes, build.MemoryMiB, cancellation),
                 "ddata" => await peer.StartDDataAsync(cancellation),
                 "http" or "http-batch" => [system, .. (await peer.StartProductAsync(build, "durable", cancellation))[1..]],
                 _ when Rival.Named(system) is not null => [system, .. await peer.StartServersAsync(["node", system], cancellation)],
@@ -60,12 +61,13 @@ internal sealed class Peer : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts the product or a rival, empty and without a client.</summary>
+    /// <summary>Starts the product, a rival or the RocksDB floor, empty and without a client.</summary>
     public static async Task<Peer> StartServersAsync(
-        string system, Build build, FrameFolder frames, CancellationToken cancellation)
+        string system, Build build, int valueBytes, FrameFolder frames, CancellationToken cancellation)
     {
         var peer = new Peer(NameOf(system, build), frames);
         if (IsProduct(system)) await peer.StartProductAsync(build, EngineOf(system), cancellation);
+        else if (system == BareRocksDb.SystemName) await peer.StartFloorAsync(system, valueBytes, build.MemoryMiB, cancellation);
         else await peer.StartServersAsync(["node", system], cancellation);
         return peer;
     }
@@ -144,12 +146,13 @@ internal sealed class Peer : IAsyncDisposable
 
     private static string EngineOf(string system) => system.Split('-') is [_, var engine] ? engine : "memory";
 
-    private async Task<string[]> StartFloorAsync(string system, int valueBytes, CancellationToken cancellation)
+    private async Task<string[]> StartFloorAsync(string system, int valueBytes, int memoryMiB, CancellationToken cancellation)
     {
         var ports = new List<string>();
-        for (var i = 0; i < Nodes; i++) ports.Add(await Start(["node", system, "--value-bytes", $"{valueBytes}"]).HearAsync(StartLimit, cancellation));
+        for (var i = 0; i < Nodes; i++) ports.Add(await Start(["node", system, "--value-bytes", $"{valueBytes}", "--memory", $"{memoryMiB}"]).HearAsync(StartLimit, cancellation));
         for (var i = 0; i < Nodes; i++) await _children[i].TellAsync(string.Join(' ', [$"{Nodes - 1 - i}", .. ports.Take(i)]));
         await UntilReadyAsync(cancellation);
+        Addresses = ports;
         return ["floor", .. ports];
     }
 
@@ -163,7 +166,7 @@ internal sealed class Peer : IAsyncDisposable
     }
 
     private async Task<string[]> StartProductAsync(Build build, string engine, CancellationToken cancellation) =>
-        ["dynamo", .. await StartServersAsync(["node", "dynamo", "--build", build.Path, "--engine", engine], cancellation), "--build", build.Path];
+        ["dynamo", .. await StartServersAsync(["node", "dynamo", "--build", build.Path, "--engine", engine, "--memory", $"{build.MemoryMiB}"], cancellation), "--build", build.Path];
 
     // One process of this program holds all three.
     private async Task<IReadOnlyList<string>> StartServersAsync(IReadOnlyList<string> words, CancellationToken cancellation)

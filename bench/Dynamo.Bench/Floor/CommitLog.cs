@@ -6,6 +6,7 @@ namespace Dynamo.Bench.Floor;
 internal sealed class CommitLog : IDisposable
 {
     private readonly SafeFileHandle _file;
+    private readonly BareRocksDb? _rocksDb;
     private readonly Lock _gate = new();
     private readonly AutoResetEvent _arrived = new(initialState: false);
     private readonly Action<IReadOnlyList<Action>> _committed;
@@ -13,9 +14,10 @@ internal sealed class CommitLog : IDisposable
     private List<Action> _waiting = [];
 
     /// <param name="committed">Called on the log's thread with the callbacks of the batch that was just synced.</param>
-    public CommitLog(Action<IReadOnlyList<Action>> committed)
+    /// <param name="rocksDb">Takes the batches in place of the file.</param>
+    public CommitLog(Action<IReadOnlyList<Action>> committed, BareRocksDb? rocksDb)
     {
-        _committed = committed;
+        (_committed, _rocksDb) = (committed, rocksDb);
         // Deleted at once, so that the file is gone when the process ends, however it ends.
         var path = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
         _file = File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Delete);
@@ -47,8 +49,16 @@ internal sealed class CommitLog : IDisposable
             _arrived.WaitOne();
             lock (_gate) (records, _records, waiting, _waiting) = (_records, records, _waiting, waiting);
             if (waiting.Count == 0) continue;
-            RandomAccess.Write(_file, records.GetBuffer().AsSpan(0, (int)records.Length), end);
-            RandomAccess.FlushToDisk(_file);
+            var batch = records.GetBuffer().AsSpan(0, (int)records.Length);
+            if (_rocksDb is not null)
+            {
+                _rocksDb.Commit(batch);
+            }
+            else
+            {
+                RandomAccess.Write(_file, batch, end);
+                RandomAccess.FlushToDisk(_file);
+            }
             end += records.Length;
             _committed(waiting);
             records.SetLength(0);

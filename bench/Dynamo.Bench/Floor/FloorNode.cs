@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using System.Net;
@@ -18,17 +19,19 @@ internal sealed class FloorNode
     private readonly SocketLoop _loop;
     private readonly int _valueBytes;
     private readonly CommitLog? _log;
+    private readonly BareRocksDb? _rocksDb;
+    private readonly ArrayBufferWriter<byte> _rows = new();
 
-    private FloorNode(Connection[] others, Socket listener, int valueBytes, bool syncs)
+    private FloorNode(Connection[] others, Socket listener, int valueBytes, bool syncs, BareRocksDb? rocksDb)
     {
-        _others = others;
+        (_others, _rocksDb) = (others, rocksDb);
         _valueBytes = valueBytes;
         _loop = new SocketLoop(others, listener, valueBytes, Handle, syncs ? 20_000 : -1);
-        if (syncs) _log = new CommitLog(OnCommitted);
+        if (syncs) _log = new CommitLog(OnCommitted, rocksDb);
     }
 
     /// <summary>Prints its port, reads the number of later nodes and the ports of earlier ones, and serves.</summary>
-    public static void Run(int valueBytes, bool syncs, TextReader input, TextWriter output)
+    public static void Run(int valueBytes, bool syncs, TextReader input, TextWriter output, BareRocksDb? rocksDb = null)
     {
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -40,7 +43,7 @@ internal sealed class FloorNode
         for (var more = int.Parse(words[0]); more > 0; more--) others.Add(new Connection(listener.Accept(), valueBytes));
         output.WriteLine("ready");
         EndOfInput.Watch(input);
-        new FloorNode([.. others], listener, valueBytes, syncs)._loop.Run();
+        new FloorNode([.. others], listener, valueBytes, syncs, rocksDb)._loop.Run();
     }
 
     public static Socket Connect(int port)
@@ -97,11 +100,9 @@ internal sealed class FloorNode
         {
             var key = frame[i].Slice(4, FrameSizes.KeyBytes);
             var request = new PendingRequest(client, BinaryPrimitives.ReadInt32LittleEndian(frame[i]), ValueOf(key)) { Acks = 1 };
-            foreach (var other in _others)
-            {
-                key.CopyTo(other[FrameKind.Reads].Add());
-                other.Reads.Add(request);
-            }
+            var other = _others[request.Id % _others.Length];
+            key.CopyTo(other[FrameKind.Reads].Add());
+            other.Reads.Add(request);
         }
     }
 
@@ -122,9 +123,10 @@ internal sealed class FloorNode
         to.Append(answer);
     }
 
-    private static void AckPut(PendingRequest request)
+    // Nothing else keeps a replica on RocksDB from falling behind, so a put waits for all three.
+    private void AckPut(PendingRequest request)
     {
-        if (++request.Acks != Quorum) return;
+        if (++request.Acks != (_rocksDb is null ? Quorum : _others.Length + 1)) return;
         BinaryPrimitives.WriteInt32LittleEndian(request.Client[FrameKind.PutReplies].Add(), request.Id);
     }
 
@@ -136,15 +138,26 @@ internal sealed class FloorNode
         request.Value!.CopyTo(reply[^request.Value!.Length..]);
     }
 
-    private void Keep(ReadOnlySpan<byte> key, ReadOnlySpan<byte> item) => _values[XxHash3.HashToUInt64(key)] = item[^_valueBytes..].ToArray();
+    private void Keep(ReadOnlySpan<byte> key, ReadOnlySpan<byte> item)
+    {
+        if (_rocksDb is null)
+        {
+            _values[XxHash3.HashToUInt64(key)] = item[^_valueBytes..].ToArray();
+            return;
+        }
+        _rows.Write(key);
+        _rows.Write(item[^_valueBytes..]);
+    }
 
     private byte[] ValueOf(ReadOnlySpan<byte> key) =>
-        _values.GetValueOrDefault(XxHash3.HashToUInt64(key)) ?? throw new BenchException("get of a key that was never put");
+        _rocksDb?.Get(key) ?? _values.GetValueOrDefault(XxHash3.HashToUInt64(key))
+        ?? throw new BenchException("get of a key that was never put");
 
     private void Commit(ReadOnlySpan<byte> records, Action then)
     {
         if (_log is null) then();
-        else _log.Append(records, then);
+        else _log.Append(_rocksDb is null ? records : _rows.WrittenSpan, then);
+        _rows.ResetWrittenCount();
     }
 
     private void OnCommitted(IReadOnlyList<Action> waiting)

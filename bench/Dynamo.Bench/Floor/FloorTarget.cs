@@ -17,26 +17,30 @@ internal sealed class FloorTarget : ITarget
     public FloorTarget(IEnumerable<int> ports, int valueBytes)
     {
         _nodes = [.. ports.Select(port => new Connection(FloorNode.Connect(port), valueBytes))];
-        _keys = [.. Enumerable.Range(0, Keys.Count).Select(Encoded)];
+        _keys = [.. Enumerable.Range(0, Keys.Count).Select(Keys.NameOf).Select(Encoded)];
         _loop = new SocketLoop(_nodes, listener: null, valueBytes, Handle, timeoutUs: -1);
         _thread = new Thread(_loop.Run) { IsBackground = true, Name = "client" };
         _thread.Start();
     }
 
-    public Task PutAsync(int key, byte[] value) => Request(FrameKind.PutRequests, key, value);
+    public Task PutAsync(int key, byte[] value) => Request(FrameKind.PutRequests, key, _keys[key], value);
 
-    public Task GetAsync(int key) => Request(FrameKind.GetRequests, key, []);
+    public Task GetAsync(int key) => Request(FrameKind.GetRequests, key, _keys[key], []);
+
+    public Task PutAsync(string key, byte[] value) => Request(FrameKind.PutRequests, Random.Shared.Next(), Encoded(key), value);
+
+    public Task GetAsync(string key) => Request(FrameKind.GetRequests, Random.Shared.Next(), Encoded(key), []);
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    private Task Request(FrameKind kind, int key, byte[] value)
+    private Task Request(FrameKind kind, int node, byte[] key, byte[] value)
     {
         lock (_loop.Gate)
         {
             var answer = _pending[++_last] = new TaskCompletionSource();
-            var item = _nodes[key % _nodes.Length][kind].Add();
+            var item = _nodes[node % _nodes.Length][kind].Add();
             BinaryPrimitives.WriteInt32LittleEndian(item, _last);
-            _keys[key].CopyTo(item[4..]);
+            key.CopyTo(item[4..]);
             value.CopyTo(item[^value.Length..]);
             // On its own thread the loop flushes after handling everything received.
             if (Thread.CurrentThread != _thread) _loop.Flush();
@@ -50,10 +54,10 @@ internal sealed class FloorTarget : ITarget
             if (_pending.Remove(BinaryPrimitives.ReadInt32LittleEndian(frame[i]), out var answer)) answer.SetResult();
     }
 
-    private static byte[] Encoded(int key)
+    private static byte[] Encoded(string key)
     {
         var encoded = new byte[FrameSizes.KeyBytes];
-        Encoding.ASCII.GetBytes(Keys.NameOf(key)).CopyTo(encoded.AsSpan(1));
+        Encoding.ASCII.GetBytes(key).CopyTo(encoded.AsSpan(1));
         return encoded;
     }
 }

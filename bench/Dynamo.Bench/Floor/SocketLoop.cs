@@ -19,7 +19,7 @@ internal sealed class SocketLoop(IEnumerable<Connection> connections, Socket? li
 
     public void Run()
     {
-        while (true)
+        while (listener is not null || _connections.Count > 0)
         {
             Wait();
             lock (Gate)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using dotnet_etcd;
 using Dynamo.Bench.Compare;
+using Dynamo.Bench.Floor;
 using Dynamo.Bench.Processes;
 using Dynamo.Bench.Rivals;
 using Dynamo.Cli.Bench;
@@ -18,23 +19,37 @@ internal sealed record DataSet(int Keys, int ValueBytes)
     public static string KeyOf(int number) => $"key-{(uint)number * 2654435761:x8}";
 }
 
-internal readonly record struct Throughput(long Operations, TimeSpan Time)
+internal readonly record struct Throughput(long Operations, TimeSpan Time, TimeSpan NodeCpu, TimeSpan ClientCpu)
 {
     public double PerSecond => Operations / Time.TotalSeconds;
 
-    public static Throughput operator +(Throughput a, Throughput b) => new(a.Operations + b.Operations, a.Time + b.Time);
+    public static Throughput operator +(Throughput a, Throughput b) =>
+        new(a.Operations + b.Operations, a.Time + b.Time, a.NodeCpu + b.NodeCpu, a.ClientCpu + b.ClientCpu);
+
+    public override string ToString() => Operations == 0 ? "" :
+        $"{PerSecond:N0} ({NodeCpu.TotalMicroseconds / Operations:0} + {ClientCpu.TotalMicroseconds / Operations:0})";
 }
 
-/// <summary>A cluster of the product or of etcd, with a closed-loop client in this process.</summary>
-internal sealed class LoadedSystem(Peer nodes, DataSet data, CancellationToken cancellation) : IAsyncDisposable
+/// <summary>A cluster of the product, the floor or etcd, with a closed-loop client in this process.</summary>
+internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, CancellationToken cancellation) : IAsyncDisposable
 {
     private const int MaxTries = 100;
 
     private DynamoClient? _dynamo;
     private EtcdClient? _etcd;
+    private FloorTarget? _floor;
     private int _retries;
 
     public Peer Nodes => nodes;
+
+    public Build Build => build;
+
+    public DataSet Data => data;
+
+    /// <summary>The number of keys loaded so far.</summary>
+    public int Keys { get; private set; }
+
+    public bool IsProduct => _dynamo is not null;
 
     public DynamoClient Dynamo => _dynamo!;
 
@@ -45,6 +60,8 @@ internal sealed class LoadedSystem(Peer nodes, DataSet data, CancellationToken c
 
     public long AnonymousBytes => Average("status", "RssAnon:") << 10;
 
+    public long PeakBytes => Average("status", "VmHWM:") << 10;
+
     /// <summary>The size of the first node's data folder.</summary>
     public long FolderBytes
     {
@@ -52,7 +69,8 @@ internal sealed class LoadedSystem(Peer nodes, DataSet data, CancellationToken c
         {
             var words = File.ReadAllText($"/proc/{nodes.NodeIds[0]}/cmdline").Split('\0');
             var path = words[Array.FindIndex(words, word => word is "--data-dir" or "--config") + 1];
-            var folder = new DirectoryInfo(_etcd is null ? Path.Combine(Path.GetDirectoryName(path)!, "data", "n1") : path);
+            var folder = new DirectoryInfo(_floor is not null ? BareRocksDb.FolderOf(nodes.NodeIds[0])
+                : IsProduct ? Path.Combine(Path.GetDirectoryName(path)!, "data", "n1") : path);
             return folder.GetFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);
         }
     }
@@ -60,22 +78,31 @@ internal sealed class LoadedSystem(Peer nodes, DataSet data, CancellationToken c
     public static async Task<LoadedSystem> StartAsync(
         string name, Build build, DataSet data, FrameFolder frames, CancellationToken cancellation)
     {
-        var system = new LoadedSystem(await Peer.StartServersAsync(name, build, frames, cancellation), data, cancellation);
+        var servers = await Peer.StartServersAsync(name, build, data.ValueBytes, frames, cancellation);
+        var system = new LoadedSystem(servers, build, data, cancellation);
         var addresses = system.Nodes.Addresses;
         if (Peer.IsProduct(name))
             system._dynamo = await DynamoClient.ConnectAsync(
                 new DynamoClientOptions { Contacts = [.. addresses.Select(NodeAddress.Parse)] }, cancellation);
+        else if (name == BareRocksDb.SystemName)
+            system._floor = new FloorTarget(addresses.Select(int.Parse), data.ValueBytes);
         else
             system._etcd = Etcd.ClientOf(addresses.Select(int.Parse));
         return system;
     }
 
-    public Task InsertAsync(string key) => PutAsync(key, DynamoContext.None);
+    /// <summary>Inserts keys until the system holds this many.</summary>
+    public Task<Throughput> LoadAsync(int keys) => ForEachAsync(Keys, Keys = keys, key => PutAsync(key, DynamoContext.None));
 
     public async Task UpdateAsync(string key) => await PutAsync(key, await GetAsync(key));
 
     public async Task<DynamoContext> GetAsync(string key)
     {
+        if (_floor is not null)
+        {
+            await _floor.GetAsync(key);
+            return DynamoContext.None;
+        }
         if (_etcd is not null)
         {
             var range = await _etcd.GetAsync(new RangeRequest { Key = ByteString.CopyFromUtf8(key) });
@@ -93,11 +120,11 @@ internal sealed class LoadedSystem(Peer nodes, DataSet data, CancellationToken c
         RunAsync(256, () => Interlocked.Increment(ref from) - 1 is var key && key < to ? key : null, operation);
 
     /// <summary>Runs an operation on uniformly chosen keys, 64 at a time.</summary>
-    public Task<Throughput> RunUntilAsync(Task end, Func<string, Task> operation) =>
-        RunAsync(64, () => end.IsCompleted ? null : Random.Shared.Next(data.Keys), operation);
+    public Task<Throughput> RunUntilAsync(Task end, Func<string, Task> operation, int maxKeys = int.MaxValue) =>
+        RunAsync(64, () => end.IsCompleted ? null : Random.Shared.Next(Math.Min(Keys, maxKeys)), operation);
 
-    public Task<Throughput> RunForAsync(TimeSpan time, Func<string, Task> operation) =>
-        RunUntilAsync(Task.Delay(time, cancellation), operation);
+    public Task<Throughput> RunForAsync(TimeSpan time, Func<string, Task> operation, int maxKeys = int.MaxValue) =>
+        RunUntilAsync(Task.Delay(time, cancellation), operation, maxKeys);
 
     public async ValueTask DisposeAsync()
     {
@@ -105,11 +132,14 @@ internal sealed class LoadedSystem(Peer nodes, DataSet data, CancellationToken c
         _etcd?.Dispose();
         if (_dynamo is not null) await _dynamo.DisposeAsync();
         await nodes.DisposeAsync();
+        if (_floor is null) return;
+        foreach (var id in nodes.NodeIds) Directory.Delete(BareRocksDb.FolderOf(id), recursive: true);
     }
 
     private Task PutAsync(string key, DynamoContext context)
     {
         var value = BenchValue.Next(data.ValueBytes);
+        if (_floor is not null) return _floor.PutAsync(key, value);
         return _etcd is null
             ? Dynamo.PutAsync(key, value, context)
             : _etcd.PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFrom(value) });
@@ -117,12 +147,15 @@ internal sealed class LoadedSystem(Peer nodes, DataSet data, CancellationToken c
 
     private async Task<Throughput> RunAsync(int inFlight, Func<int?> nextKey, Func<string, Task> operation)
     {
+        var (nodeCpu, clientCpu) = (nodes.CpuOfNodes(), Environment.CpuUsage.TotalTime);
         var (clock, done) = (Stopwatch.StartNew(), 0L);
         await Task.WhenAll(Enumerable.Range(0, inFlight).Select(async _ =>
         {
             for (; nextKey() is { } key; Interlocked.Increment(ref done)) await RetryAsync(operation, DataSet.KeyOf(key));
-        }));
-        return new Throughput(done, clock.Elapsed);
+        })).WaitAsync(cancellation);
+        // Leaves the socket thread of the floor's client.
+        await Task.Yield();
+        return new Throughput(done, clock.Elapsed, nodes.CpuOfNodes() - nodeCpu, Environment.CpuUsage.TotalTime - clientCpu);
     }
 
     private async Task RetryAsync(Func<string, Task> operation, string key)

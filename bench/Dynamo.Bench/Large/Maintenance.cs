@@ -20,6 +20,8 @@ internal sealed class Maintenance(LoadedSystem system, DataSet data, Cancellatio
     [
         ("list", m => m.ListAsync()),
         ("restart", m => m.RestartAsync()),
+        ("new-n", m => m.ChangeNAsync()),
+        ("backup", m => m.BackUpAsync()),
         ("refill", m => m.MoveAsync(m.WipeAsync, isBusy: false)),
         ("busy-refill", m => m.MoveAsync(m.WipeAsync, isBusy: true)),
         ("join", m => m.MoveAsync(m.JoinAsync, isBusy: false)),
@@ -47,27 +49,77 @@ internal sealed class Maintenance(LoadedSystem system, DataSet data, Cancellatio
         system.Nodes.Resume();
         await using var admin = _admin = DynamoAdmin.Open();
         foreach (var (name, run) in Steps.Where(step => names.Contains(step.Name)))
-            Console.WriteLine($"{name}: {await run(this)}");
+            Console.WriteLine($"{system.Nodes.Name}, {name}: {await run(this)}");
     }
 
     private async Task<string> ListAsync()
     {
-        await system.Dynamo.PutAsync(new DynamoKey("only", "small"), BenchValue.Next(1), DynamoContext.None);
+        await PutSmallBucketAsync();
+        return $"{await TimePageAsync("small", 1):0.000} s for a bucket with one key; "
+            + $"{await TimePageAsync("default", 1000):0.000} s for a page of 1,000 keys";
+    }
+
+    private Task<PutResult> PutSmallBucketAsync() =>
+        system.Dynamo.PutAsync(new DynamoKey("only", "small"), BenchValue.Next(1), DynamoContext.None);
+
+    private async Task<double> TimePageAsync(string bucket, int expected)
+    {
         var seconds = new List<double>();
         while (seconds.Count < 9)
         {
             var clock = Stopwatch.StartNew();
-            if (await system.Dynamo.ListAsync("small").CountAsync(cancellation) != 1) throw new BenchException("wrong list");
+            if (await system.Dynamo.ListAsync(bucket).Take(1000).CountAsync(cancellation) != expected)
+                throw new BenchException($"the listing of {bucket} is wrong");
             seconds.Add(clock.Elapsed.TotalSeconds);
         }
-        return $"{Markdown.Median(seconds, s => s):0.00} s for a bucket with one key";
+        return Markdown.Median(seconds, s => s);
+    }
+
+    private async Task<string> ChangeNAsync()
+    {
+        await PutSmallBucketAsync();
+        var (clock, cpu) = (Stopwatch.StartNew(), system.Nodes.CpuOfNodes());
+        await AdminAsync("bucket", "small", "--n", "2");
+        await UntilAsync(async () => await CopiesAsync() <= (3L * data.Keys) + 2 && await AreTreesBuiltAsync());
+        return $"{clock.Elapsed.TotalSeconds:0.0} s and {(system.Nodes.CpuOfNodes() - cpu).TotalSeconds:0.0} s of the nodes' "
+            + "CPU from 3 to 2 for a bucket with one key, until its third copy is gone and all hash trees are ready";
+    }
+
+    private async Task<string> BackUpAsync()
+    {
+        var target = Directory.CreateTempSubdirectory("dynamo-bench-backup-");
+        try
+        {
+            return $"first {await TimeAsync()}; without changes {await TimeAsync()}";
+        }
+        finally
+        {
+            target.Delete(recursive: true);
+        }
+
+        async Task<string> TimeAsync()
+        {
+            var (clock, cpu) = (Stopwatch.StartNew(), system.Nodes.CpuOfNodes());
+            await AdminAsync("backup", target.FullName);
+            return $"{clock.Elapsed.TotalSeconds:0.0} s ({(system.Nodes.CpuOfNodes() - cpu).TotalSeconds:0.0} s of the nodes' CPU)";
+        }
+    }
+
+    private Task AdminAsync(params string[] words) =>
+        ProductNodes.CommandAsync(system.Build.Path, ["admin", .. words, "--contact", $"{Contact}", "--timeout", "30s"]);
+
+    private async Task<bool> AreTreesBuiltAsync()
+    {
+        var members = (await _admin.ClusterAsync(Contact, Timeout)).Members;
+        return !(await Task.WhenAll(members.Select(node => _admin.ExchangeAsync(node, Timeout)))).Any(e => e.IsBuilding);
     }
 
     private async Task<string> RestartAsync()
     {
         var clock = Stopwatch.StartNew();
         await system.Nodes.RestartLastNodeAsync(ProductNodes.Restart);
-        return $"ready {clock.Elapsed.TotalSeconds:0.0} s after kill -9";
+        await UntilAsync(AreTreesBuiltAsync);
+        return $"ready, with its hash trees, {clock.Elapsed.TotalSeconds:0.0} s after kill -9";
     }
 
     /// <param name="begin">Begins a move to the last node, and returns the test for its end.</param>

@@ -20,10 +20,10 @@ internal static class ProductNodes
     private const int Nodes = 3;
     private const int Tries = 3;
 
-    public static Task RunAsync(string build, string engine, TextReader input, TextWriter output) => Servers.HoldAsync(
+    public static Task RunAsync(string build, string engine, int memoryMiB, TextReader input, TextWriter output) => Servers.HoldAsync(
         async (folder, nodes) =>
         {
-            await StartAsync(build, engine, folder);
+            await StartAsync(build, engine, memoryMiB, folder);
             var cluster = await ReadAsync(folder);
             nodes.AddRange(cluster.Select(node => Process.GetProcessById(node.ProcessId)));
             return cluster.Select(node => node.Address);
@@ -62,10 +62,11 @@ internal static class ProductNodes
     }
 
     // Retries, since a free port may be taken before a node binds it.
-    private static async Task StartAsync(string build, string engine, string folder)
+    private static async Task StartAsync(string build, string engine, int memoryMiB, string folder)
     {
         // The default engine differs between builds.
         string[] choice = engine == "durable" ? [] : ["--engine", engine];
+        if (memoryMiB > 0) choice = [.. choice, "--set", $"dynamo.memory={memoryMiB}MiB"];
         for (var attempt = 1; ; attempt++)
         {
             try
@@ -100,7 +101,7 @@ internal static class ProductNodes
     private static Task UpAsync(string build, string[] options) => CommandAsync(build, ["up", "--detach", .. options]);
 
     /// <exception cref="BenchException">It failed.</exception>
-    private static async Task CommandAsync(string build, string[] words)
+    public static async Task CommandAsync(string build, string[] words)
     {
         var start = new ProcessStartInfo(Path.Combine(build, "dynamo"), words)
         {
