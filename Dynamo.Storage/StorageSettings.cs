@@ -10,7 +10,7 @@ public sealed record StorageSettings(string Engine, SqliteSettings Sqlite)
     /// <summary>The smallest <see cref="MemoryBytes"/> that a node can run with.</summary>
     public const long MinMemoryBytes = MemoryBudget.Min;
 
-    /// <summary>The node's memory budget. By default the container's limit, or 1 GiB without one.</summary>
+    /// <summary>The node's memory budget. By default as for dynamo.memory = auto.</summary>
     public long MemoryBytes { get; init; } = MemoryBudget.Auto.Bytes;
 
     /// <summary>With less free disk space, new values are refused. Null: follows the size of the store.</summary>

@@ -5,17 +5,13 @@ internal readonly record struct MemoryBudget(long Bytes)
 {
     public const long Min = 128 << 20;
 
-    // For a machine that the node may share with other programs.
-    private const long WithoutLimit = 1 << 30;
-
     // The runtime, the actor system and the hash trees.
     private const long Baseline = 96 << 20;
 
-    /// <summary>The container's memory limit, of which .NET makes 75 % the heap limit; 1 GiB without a limit.</summary>
-    public static MemoryBudget Auto => new(
-        GC.GetConfigurationVariables().GetValueOrDefault("GCHeapHardLimit") is long heap and > 0
-            ? heap / 3 * 4
-            : Math.Min(WithoutLimit, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
+    /// <summary>The runtime configuration of dynamo-host sets the switch.</summary>
+    public static MemoryBudget Auto => new(AppContext.TryGetSwitch("Dynamo.IsServer", out var isServer) && isServer
+        ? MachineMemory.Current.ForServer
+        : MachineMemory.Current.ForEmbedded);
 
     /// <summary>The size of the store's file system. A small one gets small files, and so a small reserve.</summary>
     public long DiskBytes { get; init; } = long.MaxValue;
