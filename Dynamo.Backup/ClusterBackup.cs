@@ -26,11 +26,14 @@ public sealed record BackupReport(string Name, Manifest Backup, int NewParts, lo
 public sealed class ClusterBackup(
     DynamoAdmin admin, NodeAddress contact, IBackupTarget target, TimeSpan timeout, bool isPartial, IProgress<BackupProgress>? progress, CancellationToken cancellation)
 {
+    /// <summary>Reuses parts of the target without reading them back, so a damaged part stays damaged.</summary>
+    public bool TrustsParts { get; init; }
+
     /// <exception cref="BackupException">The target cannot be used, or too many replicas are missing or incomplete.</exception>
     public async Task<BackupReport> RunAsync()
     {
         await using var use = await TargetUse.BeginAsync(target, cancellation);
-        var parts = await PartStore.OfAsync(target, cancellation);
+        var parts = await PartStore.OfAsync(target, TrustsParts, cancellation);
         var cluster = await admin.DirectoryAsync(contact, timeout, cancellation);
         if (cluster.State.Ring.Serving.IsNone)
             throw new BackupException($"no backup was made: node {cluster.Node} has no ring yet");

@@ -10,26 +10,26 @@ internal sealed class PartStore
 {
     private readonly IBackupTarget _target;
 
-    // By hash; true once this run has written or verified the file.
+    // By hash; true if the file is trusted, or once this run has written or verified it.
     private readonly ConcurrentDictionary<string, bool> _files;
     private readonly Dictionary<string, ManifestPart> _merged;
     private int _written;
 
-    private PartStore(IBackupTarget target, IEnumerable<string> files, IEnumerable<ManifestPart> last)
+    private PartStore(IBackupTarget target, IEnumerable<string> files, IEnumerable<ManifestPart> last, bool trustsFiles)
     {
         _target = target;
-        _files = new ConcurrentDictionary<string, bool>(files.Select(name => KeyValuePair.Create(name, false)));
+        _files = new ConcurrentDictionary<string, bool>(files.Select(name => KeyValuePair.Create(name, trustsFiles)));
         _merged = last.Where(p => p.Sources.Count > 1 && _files.ContainsKey(p.Hash)).ToDictionary(p => NameOf(p.Sources));
     }
 
     /// <summary>How many parts were written.</summary>
     public int Written => _written;
 
-    public static async Task<PartStore> OfAsync(IBackupTarget target, CancellationToken cancellation)
+    public static async Task<PartStore> OfAsync(IBackupTarget target, bool trustsFiles, CancellationToken cancellation)
     {
         var catalog = new BackupCatalog(target);
         var files = await target.ListAsync(BackupCatalog.Parts, cancellation);
-        return new PartStore(target, files.Keys, await LastAsync(catalog, cancellation));
+        return new PartStore(target, files.Keys, await LastAsync(catalog, cancellation), trustsFiles);
     }
 
     /// <summary>The part that the target has of these copies of a partition; null: it has none.</summary>

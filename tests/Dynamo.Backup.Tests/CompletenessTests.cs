@@ -11,6 +11,20 @@ public sealed class CompletenessTests
     private static readonly StorageKey Key = StorageKey.Of("cart");
 
     [Fact]
+    public async Task Trusted_parts_are_not_read_back_but_missing_ones_are_written()
+    {
+        await using var site = await Site.StartAsync();
+        await site.PlantAsync(new(Key), Value("apple", 9), N1);
+        var part = Path.Combine(site.Folder, BackupCatalog.Parts, (await site.BackUpAsync()).Backup.Parts.Single().Hash);
+
+        await File.WriteAllTextAsync(part, "damaged");
+        Assert.Equal(0, (await site.BackUpAsync(trustsParts: true)).NewParts);
+        Assert.Equal(1, (await site.BackUpAsync()).NewParts);
+        File.Delete(part);
+        Assert.Equal(1, (await site.BackUpAsync(trustsParts: true)).NewParts);
+    }
+
+    [Fact]
     public async Task Damage_on_W_replicas_fails_a_backup_and_a_partial_one_displaces_none()
     {
         await using var site = await Site.StartAsync(3);

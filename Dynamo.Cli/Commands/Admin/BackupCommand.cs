@@ -21,6 +21,7 @@ internal static class BackupCommand
     {
         var target = Target();
         var partial = CommandLine.Flag("--partial", "Accept an incomplete backup if too many replicas are unreachable, damaged or refilling.");
+        var trust = CommandLine.Flag("--trust-parts", "Reuse parts without verifying them.");
         var list = CommandLine.Flag("--list", "List the backups in the target.");
         var verify = CommandLine.Flag("--verify", "Check a backup's integrity; exits 1 if it is corrupt.");
         var name = Name("With --verify: the backup's name. Default: the newest.");
@@ -29,7 +30,7 @@ internal static class BackupCommand
         {
             if (result.Tokens is [var word] && !(int.TryParse(word.Value, out var count) && count > 0)) result.AddError($"--keep {word.Value}: expected a positive integer.");
         });
-        var command = new Command("backup", "Backs up the cluster while it serves. Parts already in the target are verified and reused.") { target, partial, keep, list, verify, name };
+        var command = new Command("backup", "Backs up the cluster while it serves. Parts already in the target are verified and reused.") { target, partial, trust, keep, list, verify, name };
         command.Validators.Add(result =>
         {
             if (result.GetValue(list) && result.GetValue(verify)) result.AddError("--list and --verify cannot be combined.");
@@ -45,7 +46,12 @@ internal static class BackupCommand
             var (contact, _) = await call.FindAsync();
             BackupReport report;
             using (var progress = new ProgressLines())
-                report = await new ClusterBackup(call.Admin, contact, files, call.Timeout, call.Get(partial), progress, call.Cancellation).RunAsync();
+            {
+                report = await new ClusterBackup(call.Admin, contact, files, call.Timeout, call.Get(partial), progress, call.Cancellation)
+                {
+                    TrustsParts = call.Get(trust),
+                }.RunAsync();
+            }
             if (call.IsJson) PrintJson(report);
             else Print(report);
             if (call.Get(keep) is { } count)
