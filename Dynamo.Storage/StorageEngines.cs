@@ -34,7 +34,7 @@ public static class StorageEngines
         StorageSettings settings, StoreOptions options, Func<GroupCommit, ICommitDriver>? driver = null)
     {
         var (disk, memory) = (settings.Sqlite, new MemoryBudget(settings.MemoryBytes));
-        var folder = new DataFolder(disk.DataDir, memory);
+        var folder = new DataFolder(disk.DataDir, memory with { CompactionRate = settings.CompactionRate });
         options = options with
         {
             IsDurable = true,

@@ -13,6 +13,9 @@ public sealed record StorageSettings(string Engine, SqliteSettings Sqlite)
     /// <summary>The node's memory budget. By default as for dynamo.memory = auto.</summary>
     public long MemoryBytes { get; init; } = MemoryBudget.Auto.Bytes;
 
+    /// <summary>Bytes per second that flushes and compactions may write; 0: no limit.</summary>
+    public long CompactionRate { get; init; }
+
     /// <summary>With less free disk space, new values are refused. Null: follows the size of the store.</summary>
     public long? ReserveBytes { get; init; }
 }

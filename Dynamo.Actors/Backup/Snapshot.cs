@@ -9,12 +9,12 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Backup;
 
-/// <summary>A snapshot on its way: each partition is hashed, in steps of a few milliseconds.</summary>
+/// <summary>A snapshot on its way: each changed partition is hashed, in steps of a few milliseconds.</summary>
 /// <param name="partitions">Any ring with the partitions that are asked for.</param>
 /// <param name="pageBytes">Bound of a page's content.</param>
 internal sealed class Snapshot(
     ulong id, StoreId store, IStoreSnapshot records, HashRing partitions, DamagedRecords damaged,
-    ReplicaCoverage coverage, int pageBytes) : IDisposable
+    ReplicaCoverage coverage, int pageBytes, KnownParts known) : IDisposable
 {
     private const int StepBytes = 2 << 20;
 
@@ -61,6 +61,7 @@ internal sealed class Snapshot(
         }
         catch (StoreException)
         {
+            known.Forget((first, last));
             MarkIncomplete(partition);
             throw;
         }
@@ -71,6 +72,12 @@ internal sealed class Snapshot(
     /// <returns>The length of the page.</returns>
     private int HashPage()
     {
+        var range = partitions.Tokens(_partition);
+        if (_bytes == 0 && known.Find(range, records) is { } unchanged)
+        {
+            Complete(unchanged);
+            return 0;
+        }
         var page = Page(_partition, _place);
         _hash.AppendData(page.Content.Span);
         (_records, _bytes) = (_records + page.Records, _bytes + page.Content.Length);
@@ -79,9 +86,15 @@ internal sealed class Snapshot(
             _place = next;
             return page.Content.Length;
         }
-        var hash = _hash.GetHashAndReset();
-        if (_bytes > 0) _parts.Add(new PartDigest(_partition, Convert.ToHexStringLower(hash), _records, _bytes));
-        (_partition, _place, _records, _bytes) = (_partition + 1, default, 0, 0);
+        var digest = new PartDigest(_partition, Convert.ToHexStringLower(_hash.GetHashAndReset()), _records, _bytes);
+        if (!Coverage.Incomplete.Contains(_partition)) known.Add(range, records, digest);
+        Complete(digest);
         return page.Content.Length;
+    }
+
+    private void Complete(PartDigest digest)
+    {
+        if (digest.Bytes > 0) _parts.Add(digest);
+        (_partition, _place, _records, _bytes) = (_partition + 1, default, 0, 0);
     }
 }

@@ -27,6 +27,7 @@ internal sealed class SnapshotActor(
 
     // By owner, from the latest scan. A backup scans the hints before it takes its snapshot.
     private readonly Dictionary<NodeId, DamagedRecords> _hintScans = [];
+    private readonly KnownParts _known = new();
     private ClusterView _view = new(self, ClusterState.Empty, []);
     private Snapshot? _snapshot;
     private int _damagedHints;
@@ -67,7 +68,7 @@ internal sealed class SnapshotActor(
         _damagedHints = engine.HintCounts().Sum(hints => _hintScans.GetValueOrDefault(hints.Owner)?.Count ?? 0);
         var coverage = ReplicaCoverage.Of(_view, defaults) with { HasDamagedHints = _damagedHints > 0 };
         var parts = HashRing.Founding([_view.Self], asked.Partitions, replicas: 1);
-        _snapshot = new Snapshot(asked.Id, engine.Store, engine.TakeSnapshot(), parts, new DamagedRecords(Context.Parent), coverage, pageBytes);
+        _snapshot = new Snapshot(asked.Id, engine.Store, engine.TakeSnapshot(), parts, new DamagedRecords(Context.Parent), coverage, pageBytes, _known);
         _log.Info("a backup reads the store");
         Timers.StartSingleTimer("idle", Idle.Instance, MaxIdle);
         StepSoon();

@@ -70,6 +70,10 @@ internal interface IBackend : IRowReader
     /// <summary>A range whose rows the store must write again, before it calls <see cref="EndRewrite"/>.</summary>
     DamagedRange? RangeToRewrite => null;
 
+    /// <summary>Reads several rows for less than a <see cref="IRowReader.Get"/> each.</summary>
+    /// <returns>Null: the back end has no batched read, or a row has failed. Read the rows one by one then.</returns>
+    byte[]?[]? TryGetMany(Table table, IReadOnlyList<byte[]> keys) => null;
+
     /// <summary>Applies a batch atomically. A batch that fails may still have been applied.</summary>
     void Write(RowBatch batch, bool sync);
 

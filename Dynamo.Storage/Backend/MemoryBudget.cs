@@ -16,12 +16,15 @@ internal readonly record struct MemoryBudget(long Bytes)
     /// <summary>The size of the store's file system. A small one gets small files, and so a small reserve.</summary>
     public long DiskBytes { get; init; } = long.MaxValue;
 
+    /// <summary>Bytes per second that flushes and compactions may write; 0: no limit.</summary>
+    public long CompactionRate { get; init; }
+
     public long TableFileBytes => Math.Min(Math.Max(WriteBufferBytes / 3, 8 << 20), MaxFileBytes);
 
     /// <summary>Disk space for the logs, a flush and the largest usual compaction.</summary>
     public long ReserveBytes => 20 * TableFileBytes;
 
-    public long BlockCacheBytes => Spare / 5;
+    public long BlockCacheBytes => Spare / 8;
 
     /// <summary>Capped, because the write-ahead log grows with it and is replayed after a crash.</summary>
     public long WriteBufferBytes => Math.Min(Spare / 5, 3 * MaxFileBytes);

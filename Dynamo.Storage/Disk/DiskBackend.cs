@@ -81,6 +81,12 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
 
     public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) => Scan(null, table, from, to, visit);
 
+    public byte[]?[]? TryGetMany(Table table, IReadOnlyList<byte[]> keys)
+    {
+        using var use = Use();
+        return use.Backend.TryGetMany(table, keys);
+    }
+
     public void Write(RowBatch batch, bool sync)
     {
         using var use = Use();

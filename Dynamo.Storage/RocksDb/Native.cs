@@ -63,6 +63,10 @@ internal static unsafe partial class Native
     [LibraryImport(Library)]
     public static partial nint rocksdb_get_pinned_cf(
         nint db, nint options, nint family, ReadOnlySpan<byte> key, nint length, ref nint error);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_batched_multi_get_cf(
+        nint db, nint options, nint family, nint count, ReadOnlySpan<nint> keys, ReadOnlySpan<nint> lengths,
+        Span<nint> slices, Span<nint> errors, byte isSorted);
     [LibraryImport(Library)] public static partial byte* rocksdb_pinnableslice_value(nint slice, out nint length);
     [LibraryImport(Library)] public static partial void rocksdb_pinnableslice_destroy(nint slice);
     [LibraryImport(Library)] public static partial nint rocksdb_create_iterator_cf(nint db, nint options, nint family);

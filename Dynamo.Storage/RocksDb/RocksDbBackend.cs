@@ -57,6 +57,26 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
 
     public byte[]? Get(Table table, byte[] key) => Get(_readOptions, table, key);
 
+    public byte[]?[]? TryGetMany(Table table, IReadOnlyList<byte[]> keys)
+    {
+        var count = keys.Count;
+        var (starts, lengths, slices, errors) = (new nint[count], new nint[count], new nint[count], new nint[count]);
+        var joined = new byte[keys.Sum(key => key.Length)];
+        fixed (byte* first = joined)
+        {
+            for (int i = 0, at = 0; i < count; at += keys[i++].Length)
+            {
+                keys[i].CopyTo(joined, at);
+                (starts[i], lengths[i]) = ((nint)(first + at), keys[i].Length);
+            }
+            rocksdb_batched_multi_get_cf(_db, _readOptions, _families[(int)table], count, starts, lengths, slices, errors, 0);
+        }
+        var values = Array.ConvertAll(slices, Take);
+        if (!errors.ContainsAnyExcept(0)) return values;
+        Array.ForEach(errors, rocksdb_free);
+        return null;
+    }
+
     public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) => Scan(0, table, from, to, visit);
 
     public void Write(RowBatch batch, bool sync)
@@ -165,6 +185,11 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         nint error = 0;
         var slice = rocksdb_get_pinned_cf(_db, options, _families[(int)table], key, key.Length, ref error);
         Check(error);
+        return Take(slice);
+    }
+
+    private static byte[]? Take(nint slice)
+    {
         if (slice == 0) return null;
         try
         {

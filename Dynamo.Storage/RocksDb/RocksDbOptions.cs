@@ -17,6 +17,7 @@ internal static class RocksDbOptions
         $"db_write_buffer_size={memory.WriteBufferBytes}",
         // Bounds the replay after a crash.
         $"max_total_wal_size={memory.WriteBufferBytes * 2 / 3}",
+        $"rate_limiter_bytes_per_sec={(memory.CompactionRate > 0 ? memory.CompactionRate : 1L << 40)}",
         // The store has one writer.
         "allow_concurrent_memtable_write=false",
         // Preallocation would make an empty store take tens of megabytes.

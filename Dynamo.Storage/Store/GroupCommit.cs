@@ -43,6 +43,8 @@ internal sealed class GroupCommit
 
     public CommitQueue Queue { get; }
 
+    public ChangeMarks Changes { get; } = new();
+
     /// <inheritdoc cref="IWriteJournal.IsOn"/>
     public bool IsJournaling { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
@@ -65,6 +67,7 @@ internal sealed class GroupCommit
         try
         {
             if (_failure is not null) FailJobs(_failure);
+            else _transaction.Prefetch.Load(_jobs);
             // Mutations are pure, so the group is applied again without a job that has thrown.
             do _transaction.Begin(_state, IsJournaling);
             while (!_jobs.TrueForAll(TryApply));
@@ -99,6 +102,8 @@ internal sealed class GroupCommit
         if (_failure is null && _backend.CheckHealth() is { } fault) Fail(fault);
         if (_failure is null) return;
         Drain();
+        // A recovery may lose or revive any record.
+        Changes.Mark(KeyRange.All.First, KeyRange.All.Last, _state.Commits + 1);
         Resume(keepsId: false);
     }
 
@@ -148,6 +153,7 @@ internal sealed class GroupCommit
 
     private void Write(Committed commit)
     {
+        Changes.Mark(_transaction.Batch);
         // A gap shows before the records in it go.
         if (_transaction.State.Gaps.Generation > _state.Gaps.Generation)
             _state = _state with { Gaps = _transaction.State.Gaps };

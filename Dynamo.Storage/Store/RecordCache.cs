@@ -11,16 +11,18 @@ namespace Dynamo.Storage.Store;
 /// Recently read or written records and digests, so that a hot key is served without a thread that may block. Entries
 /// lie encoded in a ring buffer, which costs the garbage collector nothing; new entries overwrite the oldest.
 /// </summary>
+/// <param name="capacity">The bytes for records. The <see cref="DigestCache"/> takes up to as many again.</param>
 internal sealed class RecordCache(int capacity)
 {
-    private const int Ways = 4;
+    private const int Ways = 8;
     private const int BytesPerSlot = 256;
     private const int Stripes = 4096;
-    private const int DigestOnly = -1;
+    private const int MaxDigestBytes = 256 << 20;
     private const int Slack = 32;
     private static readonly int HeaderBytes = Unsafe.SizeOf<Header>();
 
     private readonly Lock _lock = new();
+    private readonly DigestCache _digests = new(Math.Min(capacity, MaxDigestBytes));
     private readonly byte[] _ring = GC.AllocateUninitializedArray<byte>(capacity);
     private readonly Slot[] _slots = new Slot[Math.Max(Ways, 1 << BitOperations.Log2((uint)capacity / BytesPerSlot))];
     private readonly int[] _versions = new int[Stripes];
@@ -35,15 +37,20 @@ internal sealed class RecordCache(int capacity)
         lock (_lock)
         {
             var entry = EntryOf(key, SlotOf(key.Token), out var header);
-            if (entry.IsEmpty || header.RecordBytes == DigestOnly) return null;
+            if (entry.IsEmpty) return null;
             var row = entry.Slice(HeaderBytes + header.KeyBytes, header.RecordBytes);
             return RecordRows.Decode(key, ByteReader.OfLent(row), header.Digest);
         }
     }
 
+    public bool Has(StorageKey key)
+    {
+        lock (_lock) return !EntryOf(key, SlotOf(key.Token), out _).IsEmpty;
+    }
+
     public ulong? FindDigest(StorageKey key)
     {
-        lock (_lock) return EntryOf(key, SlotOf(key.Token), out var header).IsEmpty ? null : header.Digest;
+        lock (_lock) return _digests.Find(key);
     }
 
     /// <summary>Call before a read from the back end, and pass the result to <see cref="Fill"/>.</summary>
@@ -55,7 +62,9 @@ internal sealed class RecordCache(int capacity)
     {
         lock (_lock)
         {
-            if (VersionOf(key) == version) Put(key, digest, record);
+            if (VersionOf(key) != version) return;
+            if (record.IsEmpty && digest != 0) _digests.Put(key, digest);
+            else Put(key, digest, record);
         }
     }
 
@@ -75,16 +84,21 @@ internal sealed class RecordCache(int capacity)
         {
             foreach (ref var version in _versions.AsSpan()) version++;
             _head += capacity;
+            _digests.Clear();
         }
     }
 
     private void Put(StorageKey key, ulong digest, ReadOnlySpan<byte> record)
     {
+        _digests.Put(key, digest);
         var keyEnd = HeaderBytes + key.Encoded.Length;
-        if (keyEnd > _maxEntryBytes) return;
-        if (keyEnd + record.Length > _maxEntryBytes) record = [];
         ref var slot = ref SlotOf(key.Token);
         var entry = EntryOf(key, slot, out _);
+        if (keyEnd + record.Length > _maxEntryBytes)
+        {
+            if (!entry.IsEmpty) slot = slot with { Position = 0 };
+            return;
+        }
         if (entry.Length < keyEnd + record.Length)
         {
             // The slack lets most updates overwrite their entry in place.
@@ -94,8 +108,7 @@ internal sealed class RecordCache(int capacity)
             entry = _ring.AsSpan((int)(_head % capacity), size);
             _head += size;
         }
-        var recordBytes = record.IsEmpty && digest != 0 ? DigestOnly : record.Length;
-        MemoryMarshal.Write(entry, new Header(digest, entry.Length, key.Encoded.Length, recordBytes));
+        MemoryMarshal.Write(entry, new Header(digest, entry.Length, key.Encoded.Length, record.Length));
         key.Encoded.CopyTo(entry[HeaderBytes..]);
         record.CopyTo(entry[keyEnd..]);
     }

@@ -132,8 +132,8 @@ public class ReplicaStore : IStorageEngine
     {
         while (true)
         {
-            var (gaps, rows) = (Gaps, _backend.Snapshot());
-            if (gaps.Generation == Gaps.Generation) return new Snapshot(rows, gaps);
+            var (state, rows) = (_writer.State, _backend.Snapshot());
+            if (state.Gaps.Generation == Gaps.Generation) return new Snapshot(rows, state, _writer.Changes);
             rows.Dispose();
         }
     }
@@ -175,9 +175,8 @@ public class ReplicaStore : IStorageEngine
 
     public TreeCheckpoint? LoadTrees() => TreeJournal.Load(_backend);
 
-    public Task SaveTreesAsync(Func<TreeCheckpoint> take) => _options.IsDurable && take() is var checkpoint
-        ? Exclusively(open => TreeJournal.Save(open.Batch, checkpoint))
-        : Task.CompletedTask;
+    public Task SaveTreesAsync(Func<TreeCheckpoint> take) =>
+        _options.IsDurable ? TreeJournal.SaveAsync(take(), Exclusively) : Task.CompletedTask;
 
     public void ReplayCommits(long after, long upTo, Action<Committed> apply) =>
         TreeJournal.Replay(_backend, after, upTo, apply);
@@ -202,9 +201,13 @@ public class ReplicaStore : IStorageEngine
         return job.Task;
     }
 
-    private sealed class Snapshot(IRowReader rows, StoreGaps gaps) : IStoreSnapshot
+    private sealed class Snapshot(IRowReader rows, StoreState state, ChangeMarks changes) : IStoreSnapshot
     {
-        public StoreGaps Gaps => gaps;
+        public StoreGaps Gaps => state.Gaps;
+
+        public long Commit => state.Commits;
+
+        public bool MayDifferFrom(long commit, Token first, Token last) => changes.HasChangedSince(commit, first, last);
 
         public IReadOnlyList<StoredRecord> Scan(Token first, Token last, StorageKey? after, int max) =>
             rows.ScanRecords(null, first, last, after, max);

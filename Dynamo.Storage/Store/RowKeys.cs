@@ -31,6 +31,8 @@ internal static class RowKeys
 
     public static byte[] Journal(long commit) => Join("j"u8, (ulong)commit, []);
 
+    public static byte[] CheckpointPart(long commit) => Join("p"u8, (ulong)commit, []);
+
     public static byte[] Writes(long position) => Join("w"u8, (ulong)position, []);
 
     /// <summary>The number in a key of <see cref="Journal"/>, <see cref="Writes"/> or <see cref="Due(DueKind, DueKey)"/>.</summary>

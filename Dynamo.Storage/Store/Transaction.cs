@@ -21,6 +21,8 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
     private MintingStore? _minting;
     private bool _isJournaling;
 
+    public RecordPrefetch Prefetch { get; } = new(rows, cache);
+
     public RowBatch Batch { get; } = new();
 
     /// <summary>The state of the store once this transaction is committed.</summary>
@@ -42,7 +44,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
     {
         var key = mutation.Key;
         if (!_records.TryGetValue(key, out var record))
-            record.Before = record.After = (key.HintFor is null ? cache?.Find(key.Key) : null) ?? rows.GetRecord(key);
+            record.Before = record.After = Prefetch.Get(key);
 
         // Another node has seen a dot of this store that the store lacks: under the same id it would be minted again.
         if (record.After.IsBehind(mutation.Seen, State.Id, State.Sequence)) State.Id = options.NewId();

@@ -1,0 +1,53 @@
+using System.Diagnostics;
+using Dynamo.Client;
+using Dynamo.Tests.Support;
+using Xunit.Abstractions;
+
+namespace Dynamo.Cluster.Tests;
+
+[Collection(Crowd.Nodes)]
+public sealed class MemoryBoundTests(ITestOutputHelper output)
+{
+    private const int BudgetMiB = 512;
+
+    // The hash trees are checkpointed after 1,000,000 changes.
+    private const int Keys = 1_150_000;
+
+    [MemoryFact]
+    public async Task A_node_stays_within_its_budget_across_a_checkpoint_of_two_tree_layers()
+    {
+        using var dynamo = new Cli();
+        var up = await dynamo.RunAsync(
+            "up", "--nodes", "1", "--detach", "--port", $"{Cli.FreePorts(1)}",
+            "--set", $"dynamo.memory={BudgetMiB}MiB", "--set", "dynamo.bucket.n=2");
+        Assert.True(up.Status == 0, up.Errors);
+        Assert.Equal(0, (await dynamo.RunAsync("admin", "bucket", "single", "--n", "1", "--timeout", "30s")).Status);
+        await using var client = await Cli.ConnectAsync(await dynamo.AddressesAsync());
+        var (value, next) = (new byte[300], 0);
+
+        await Task.WhenAll(Enumerable.Range(0, 256).Select(_ => Task.Run(async () =>
+        {
+            while (Interlocked.Increment(ref next) is var key && key <= Keys)
+            {
+                await client.PutAsync($"{key}", value, DynamoContext.None);
+                // Reads fill the block cache.
+                if (key % 16 == 0) await client.GetAsync($"{key / 2}");
+                if (key % 100_000 == 0) output.WriteLine($"{key} keys: peak RSS {PeakMiB()} MiB");
+            }
+        })));
+
+        Assert.InRange(PeakMiB(), BudgetMiB / 2, BudgetMiB);
+
+        long PeakMiB()
+        {
+            using var node = Process.GetProcessById(dynamo.Processes()[0]);
+            return node.PeakWorkingSet64 >> 20;
+        }
+    }
+}
+
+public sealed class MemoryFactAttribute : LinuxFactAttribute
+{
+    public MemoryFactAttribute() =>
+        Skip ??= Environment.GetEnvironmentVariable("DYNAMO_MEMORY_TEST") == "1" ? null : "takes minutes: set DYNAMO_MEMORY_TEST=1";
+}

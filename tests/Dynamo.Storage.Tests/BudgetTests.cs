@@ -1,0 +1,40 @@
+using System.Diagnostics;
+using Dynamo.Core.Ring;
+using Dynamo.Storage.Backend;
+using Dynamo.Tests.Support;
+
+namespace Dynamo.Storage.Tests;
+
+public sealed class BudgetTests
+{
+    [Theory]
+    [InlineData(24576, false, 12288, 4096, 1024)]
+    [InlineData(1536, false, 768, 256, 768)]
+    [InlineData(6144, true, 6144, 2048, 1024)]
+    [InlineData(200, true, 200, 128, 128)]
+    [InlineData(100, true, 100, 100, 100)]
+    public void Memory_follows_the_machine(long mebibytes, bool isLimit, long server, long oneOfThree, long embedded)
+    {
+        var memory = new MachineMemory(mebibytes << 20, isLimit);
+
+        Assert.Equal((server, oneOfThree, embedded), (memory.ForServer >> 20, memory.ForOneOf(3) >> 20, memory.ForEmbedded >> 20));
+    }
+
+    [Fact]
+    public void A_node_outside_the_server_program_counts_as_embedded() =>
+        Assert.Equal(MachineMemory.Current.ForEmbedded, MemoryBudget.Auto.Bytes);
+
+    [Fact]
+    public async Task A_compaction_writes_no_faster_than_its_rate()
+    {
+        using var folder = new StoreFolder();
+        var settings = new StorageSettings("rocksdb", StoreFolder.Settings with { DataDir = folder.Data });
+        using var store = StorageEngines.Open(settings with { CompactionRate = 1 << 20 }, "c", new NodeId("n1"));
+        await store.NameAsync("uncompressed", new byte[700 << 10]);
+
+        var clock = Stopwatch.StartNew();
+        await store.CompactAsync();
+
+        Assert.True(clock.ElapsedMilliseconds >= 400, $"{clock.ElapsedMilliseconds} ms");
+    }
+}
