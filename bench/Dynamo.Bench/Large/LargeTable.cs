@@ -20,7 +20,7 @@ internal sealed class LargeTable(List<LoadedSystem> systems, int keys, int round
     /// <param name="marks">Smaller sizes at which requests are measured too.</param>
     public async Task RunAsync(IEnumerable<int> marks, int overwrites)
     {
-        systems.ForEach(system => system.Nodes.Pause());
+        systems.ForEach(system => system.Pause());
         Row("Per second (µs of CPU each: nodes + client)", system => system.Nodes.Name);
         Row("---", _ => "---");
         foreach (var mark in marks.Where(mark => mark < keys).Append(keys).Distinct().Order())
@@ -78,7 +78,14 @@ internal sealed class LargeTable(List<LoadedSystem> systems, int keys, int round
     {
         var totals = systems.ToDictionary(system => system, _ => default(Throughput));
         foreach (var turn in turns)
-            foreach (var system in systems) totals[system] += await system.Nodes.TurnAsync(() => run(system, turn));
+        {
+            foreach (var system in systems)
+            {
+                system.Nodes.Resume();
+                totals[system] += await run(system, turn);
+                system.Pause();
+            }
+        }
         return totals;
     }
 

@@ -91,6 +91,12 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
         return system;
     }
 
+    /// <summary>etcd keeps running: it does no background work, and a pause would cost it an election.</summary>
+    public void Pause()
+    {
+        if (_etcd is null) nodes.Pause();
+    }
+
     /// <summary>Inserts keys until the system holds this many.</summary>
     public Task<Throughput> LoadAsync(int keys) => ForEachAsync(Keys, Keys = keys, key => PutAsync(key, DynamoContext.None));
 

@@ -90,17 +90,18 @@ internal sealed class Maintenance(LoadedSystem system, DataSet data, Cancellatio
         var target = Directory.CreateTempSubdirectory("dynamo-bench-backup-");
         try
         {
-            return $"first {await TimeAsync()}; without changes {await TimeAsync()}";
+            return $"first {await TimeAsync()}; without changes {await TimeAsync()}; "
+                + $"with --trust-parts {await TimeAsync("--trust-parts")}";
         }
         finally
         {
             target.Delete(recursive: true);
         }
 
-        async Task<string> TimeAsync()
+        async Task<string> TimeAsync(params string[] options)
         {
             var (clock, cpu) = (Stopwatch.StartNew(), system.Nodes.CpuOfNodes());
-            await AdminAsync("backup", target.FullName);
+            await AdminAsync(["backup", target.FullName, .. options]);
             return $"{clock.Elapsed.TotalSeconds:0.0} s ({(system.Nodes.CpuOfNodes() - cpu).TotalSeconds:0.0} s of the nodes' CPU)";
         }
     }
