@@ -24,7 +24,7 @@ public sealed class FolderTargetTests : IDisposable
     public async Task A_folder_keeps_backups()
     {
         await TargetContract.CheckAsync(_folder.At("new", "folder"));
-        using (var files = BackupTargets.Open(_folder.At("new", "folder"))) await TargetContract.SaveAsync(await PartStore.OfAsync(files, default), 0, isRandom: false);
+        using (var files = BackupTargets.Open(_folder.At("new", "folder"))) await TargetContract.SaveAsync(await PartStore.OfAsync(files, trustsFiles: false, default), 0, isRandom: false);
         var parts = new DirectoryInfo(_folder.At("new", "folder", "parts")).GetFiles().Select(f => f.Length).Order().ToArray();
         Assert.InRange(parts[0], 1, 200_000);
         Assert.InRange(parts[1], 1_000_000, 1_100_000);
@@ -40,7 +40,7 @@ public sealed class FolderTargetTests : IDisposable
     public async Task A_damaged_part_is_named_and_written_again(string damage, string reason)
     {
         using var files = BackupTargets.Open(_folder.Path);
-        var part = await TargetContract.SaveAsync(await PartStore.OfAsync(files, default), 7, isRandom: damage == "cut");
+        var part = await TargetContract.SaveAsync(await PartStore.OfAsync(files, trustsFiles: false, default), 7, isRandom: damage == "cut");
         var path = _folder.At("parts", part.Hash);
         var bytes = await File.ReadAllBytesAsync(path);
         if (damage == "changed") bytes[bytes.Length / 2] ^= 1;
@@ -53,7 +53,7 @@ public sealed class FolderTargetTests : IDisposable
         Assert.Equal(part, bad);
         Assert.Contains(reason, why);
 
-        var next = await PartStore.OfAsync(files, default);
+        var next = await PartStore.OfAsync(files, trustsFiles: false, default);
         Assert.Null(await next.FindAsync([new(7, part.Hash, part.Records, part.Bytes)], default));
         await TargetContract.SaveAsync(next, 7, isRandom: damage == "cut");
         Assert.Empty(await new BackupCatalog(files).CheckAsync(backup, null, default));

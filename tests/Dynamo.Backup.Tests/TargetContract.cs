@@ -15,7 +15,7 @@ internal static class TargetContract
         var catalog = new BackupCatalog(files);
         Assert.Empty(await catalog.NamesAsync(default));
 
-        var parts = await PartStore.OfAsync(files, default);
+        var parts = await PartStore.OfAsync(files, trustsFiles: false, default);
         // The first is compressed, and the second is not; both take several reads.
         ManifestPart[] saved = [await SaveAsync(parts, 0, isRandom: false), await SaveAsync(parts, 1, isRandom: true)];
         await SaveAsync(parts, 1, isRandom: true);
@@ -37,7 +37,7 @@ internal static class TargetContract
             await using var file = await files.OpenAsync(BackupCatalog.Parts, part.Hash, default);
             Assert.Equal(part.Records, await PartReader.ItemsAsync(file).CountAsync());
         }
-        var again = await PartStore.OfAsync(files, default);
+        var again = await PartStore.OfAsync(files, trustsFiles: false, default);
         Assert.Equal(saved[0].Hash, (await again.FindAsync([new(0, saved[0].Hash, 1, 1)], default))?.Hash);
 
         // A newer backup that needs only the second part, and a part of none.
