@@ -67,11 +67,11 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
 
         void OnRead(ReadAnswer? response, bool isLate)
         {
-            var answer = response ?? ReadAnswer.Failed;
-            if (answer.IsFailed) Context.Spares.Avoid(from.Node, Context.Now);
+            var (answer, asked) = (response ?? ReadAnswer.Failed, Coordination.Participants[place]);
+            if (answer.IsFailed) Context.Spares.Avoid(asked.Node, Context.Now);
             if (!Resume(span, answer.IsFailed)) return;
             if (Coordination.IsReplied && Context.LastWrites.MayBeSince(Key, StartedAt)) Coordination.Overtaken(Effects);
-            else if (response is { IsFailed: true } && from.IsPrimary) Coordination.Abstained(place, Effects);
+            else if (response is { IsFailed: true } && asked.IsPrimary) Coordination.Abstained(place, Effects);
             else if (answer.IsFailed) Coordination.Failed(place, isLate, Context.Now, Context.View, Effects);
             else if (answer.Set is { } set) Coordination.AnsweredWhole(place, set, Effects);
             else Coordination.AnsweredDigest(place, answer.Digest, Context.Now, Context.View, Effects);

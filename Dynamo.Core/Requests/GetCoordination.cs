@@ -15,6 +15,10 @@ namespace Dynamo.Core.Requests;
 /// <remarks>A spare is a participant that is asked only if another one is late, fails, abstains or disagrees.</remarks>
 public sealed class GetCoordination : Coordination
 {
+    // By place, shared by all gets.
+    private static readonly (Effect Whole, Effect Digest)[] Asks =
+        [.. Enumerable.Range(0, RequestQuorum.MaxParticipants).Select(p => (new Effect.AskWhole(p), new Effect.AskDigest(p)))];
+
     private readonly StorageKey _key;
     private readonly ConflictMode _conflicts;
     private readonly List<Known> _known;
@@ -192,7 +196,7 @@ public sealed class GetCoordination : Coordination
         if (!IsOver) End(effects);
     }
 
-    private protected override Effect Question(int place) => IsAskedWhole(place) ? new Effect.AskWhole(place) : new Effect.AskDigest(place);
+    private protected override Effect Question(int place) => IsAskedWhole(place) ? Asks[place].Whole : Asks[place].Digest;
 
     private protected override Outcome Success() => new Outcome.Found(Merged, Quorum.AckCount);
 

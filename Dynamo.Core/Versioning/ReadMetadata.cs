@@ -15,9 +15,11 @@ public sealed record ReadMetadata(ImmutableArray<SiblingMetadata> Values, long D
     /// <summary>Upper bound of the encoded size of <see cref="Values"/>.</summary>
     public int Bytes => Values.IsEmpty ? 0 : Values.Sum(value => 12 + (value.Content?.Bytes ?? 0));
 
-    public static ReadMetadata Of(VersionSet set, long nowMs)
+    public static ReadMetadata Of(VersionSet set, long nowMs) =>
+        set.Siblings.All(s => s is { Content: null, ExpiresMs: 0 }) ? None : Collect(set, nowMs);
+
+    private static ReadMetadata Collect(VersionSet set, long nowMs)
     {
-        if (set.Siblings.All(s => s is { Content: null, ExpiresMs: 0 })) return None;
         var dataExpiry = new VersionSet(set.Clock, set.Siblings.RemoveAll(s => !s.IsTyped)).LatestExpiry(nowMs);
         return new ReadMetadata(
             [.. set.PlainValues(nowMs).Select(s => new SiblingMetadata(s.Content, TtlOf(s.ExpiresMs)))],
