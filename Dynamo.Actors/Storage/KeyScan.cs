@@ -23,6 +23,9 @@ internal static class KeyScan
         var start = asked.Bucket.Length == 0 ? [] : StorageKey.EncodedStart(asked.Bucket, asked.Prefix.Span);
         // One more key tells whether this page is the last.
         var found = wantsNames ? engine.ListBuckets(range, nowMs, max + 1) : engine.ListKeys(range, start, max + 1);
+        // Small pages would cross a run of tombstones a few keys per request. The coordinator trims the result.
+        if (!wantsNames && found.Count > max && max < PageMerge.MaxKeys && found.Count(k => k.IsLive(nowMs)) <= max / 2)
+            return Answer(asked with { Max = PageMerge.MaxKeys }, engine, nowMs);
         var room = new ByteBudget(MaxBytes, max);
         var scanned = found.TakeWhile(k => room.TryTake(k.Key.Encoded.Length + 10))
             .Select(k => new ListedKey(k.Key, k.Digest, k.IsLive(nowMs))).ToImmutableArray();

@@ -12,6 +12,9 @@ namespace Dynamo.Storage.Store;
 /// </summary>
 internal sealed class NameIndex(IRowReader rows, KeyRange range)
 {
+    private const int MinMatchesToScan = 16;
+    private const long RowsPerLookup = 4;
+
     // The work that one page of buckets may spend on deleted and expired keys.
     private const int MaxDeadLookups = 128;
     private const int MaxScannedSummaries = 8192;
@@ -30,19 +33,23 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range)
                 matches.Add(key);
                 return matches.Count <= maxSorted;
             });
-            if (matches.Count > maxSorted)
+            var left = range;
+            if (matches.Count >= MinMatchesToScan)
             {
+                // If all matches are known, lookups take over once the scan has cost as much as they would.
+                var budget = matches.Count > maxSorted ? long.MaxValue : matches.Count * RowsPerLookup;
                 ScanSummaries(slice, slice, summary =>
                 {
                     if (summary.Key.Encoded.AsSpan().StartsWith(prefix)) page.Add(summary);
-                    return page.Count < max;
+                    left = range with { After = summary.Key };
+                    return page.Count < max && --budget > 0;
                 });
-                continue;
+                if (budget > 0) continue;
             }
             matches.Sort(StorageKey.Compare);
             foreach (var key in matches)
             {
-                if (page.Count < max && range.Contains(key) && rows.GetSummary(key) is { Exists: true } summary)
+                if (page.Count < max && left.Contains(key) && rows.GetSummary(key) is { Exists: true } summary)
                     page.Add(summary.For(key));
             }
         }

@@ -23,6 +23,7 @@ public sealed class ListingCostTests
     [Theory]
     [InlineData("queue", "", 300)]
     [InlineData("queue", "12", 2000)]
+    [InlineData("queue", "123", 700)]
     [InlineData("shop27999", "", 2)]
     public async Task A_page_of_keys_reads_few_rows(string bucket, string start, int maxRows)
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using Dynamo.Actors.Storage;
 using Dynamo.Client;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
@@ -67,7 +68,7 @@ public sealed class ListingTests : MultiNodeTest
     }
 
     [Fact]
-    public async Task Buckets_are_found_behind_pages_of_tombstones()
+    public async Task Buckets_and_keys_are_found_behind_pages_of_tombstones()
     {
         await using var cluster = await TestCluster.StartAsync(3);
         await using var dynamo = await cluster.ConnectAsync();
@@ -79,6 +80,10 @@ public sealed class ListingTests : MultiNodeTest
         foreach (var node in cluster.Nodes)
             await cluster.EngineOf(node).WriteAsync([.. keys.Select(key => new MergeIn(new(key), key == live ? value : tombstone, ConflictMode.Siblings))]);
         Assert.Equal(["queue"], await dynamo.ListBucketsAsync(new RequestSettings(Timeout: Limit)).ToArrayAsync());
+
+        var (first, last) = cluster.Ring.Tokens(0);
+        var small = KeyScan.Answer(new(first, last, null, "queue", default, Max: 10), cluster.EngineOf(cluster.Nodes[0]), nowMs: 1);
+        Assert.Equal(1000, small.Page.Keys.Length);
     }
 
     private static async Task DeleteAsync(DynamoClient dynamo, DynamoKey key) => await dynamo.DeleteAsync(key, (await dynamo.GetAsync(key)).Context);
