@@ -19,6 +19,14 @@ internal sealed class CertificateGuard(TlsSettings tls, X509Certificate2 certifi
     /// <summary>The other end has said who it is, and is no node.</summary>
     public void Knows(Address guest) => _guest = $"{guest.HostPort()}/";
 
+    /// <summary>The other end calls itself a node. One of another data centre must not take a member's address.</summary>
+    public void MeetsNode(Address origin)
+    {
+        if (_role is not { Name: Role.Link }) DemandNode(origin.System);
+        else if (!tls.ValidateHostname || certificate.MatchesHostname(origin.Host.Trim('[', ']'))) Knows(origin);
+        else throw new FrameRefusedException($"its certificate ({certificate.Subject}) does not name its host {origin.Host}");
+    }
+
     /// <param name="system">The name that the other end gives itself; null: its handshake cannot be read here, but Akka.Remote may read it.</param>
     /// <exception cref="FrameRefusedException">The role is none that may do everything, as a node's is: nobody else may take the address of one.</exception>
     public void DemandNode(string? system)

@@ -8,6 +8,9 @@ internal sealed record Role(string Name, IReadOnlyList<string> Sends)
 {
     public const string All = "*";
 
+    /// <summary>The role of another data centre's nodes. They are dialled, and call themselves nodes.</summary>
+    public const string Link = "link";
+
     public bool IsFree { get; } = Sends.Contains(All);
 
     public bool May(Envelope message) => IsFree

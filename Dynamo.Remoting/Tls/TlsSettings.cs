@@ -25,6 +25,7 @@ internal sealed record TlsSettings(
     CertificateValidationCallback? Custom)
 {
     private const string OrganizationalUnit = "2.5.4.11";
+    private const string NodeOfSite = "node@";
 
     public Func<X509Certificate2> Own => () => Chain().TargetCertificate;
 
@@ -72,7 +73,15 @@ internal sealed record TlsSettings(
     };
 
     /// <returns>Null: everything may be sent with this certificate.</returns>
-    public Role? RoleOf(X509Certificate2? certificate) => Roles is null || certificate is null ? null : Roles.GetValueOrDefault(UnitOf(certificate));
+    public Role? RoleOf(X509Certificate2? certificate)
+    {
+        if (Roles is null || certificate is null) return null;
+        var unit = UnitOf(certificate);
+        if (!unit.StartsWith(NodeOfSite, StringComparison.Ordinal)) return Roles.GetValueOrDefault(unit);
+        // A node whose own certificate names no site restricts no other, so certificates can be replaced one by one.
+        var own = UnitOf(Own());
+        return Roles.GetValueOrDefault(own != unit && own.StartsWith(NodeOfSite, StringComparison.Ordinal) ? Role.Link : "node");
+    }
 
     /// <summary>The roles that may send a message, in words.</summary>
     public string RolesFor(Envelope message) => string.Join(" or ", Roles!.Values.Where(role => role.May(message)).Select(role => role.Name).Order(StringComparer.Ordinal));
@@ -81,7 +90,7 @@ internal sealed record TlsSettings(
     public string? WhyNoRole(X509Certificate2 certificate, bool ofServer)
     {
         if (RoleOf(certificate) is not { } role) return $"its organizational unit (OU) is '{UnitOf(certificate)}', must be one of ssl.roles: {string.Join(", ", Roles!.Keys)}";
-        return ofServer && !role.IsFree ? $"the role {role.Name} is not that of a node" : null;
+        return ofServer && role is { IsFree: false, Name: not Role.Link } ? $"the role {role.Name} is not that of a node" : null;
     }
 
     private static string UnitOf(X509Certificate2 certificate) =>

@@ -179,7 +179,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     {
         if (_settings.DialOnly.Contains(origin.System))
         {
-            _guard?.DemandNode(origin.System);
+            _guard?.MeetsNode(origin);
             return;
         }
         _guest = origin;
