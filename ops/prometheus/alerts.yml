@@ -98,7 +98,7 @@ groups:
         annotations: { summary: "the certificate of {{ $labels.node }} is good for another {{ $value | humanizeDuration }}" }
 
       - alert: DynamoViewsDiffer
-        expr: max(dynamo_ring_epoch) != min(dynamo_ring_epoch) or max(dynamo_members_unreachable) > 0
+        expr: max by (job) (dynamo_ring_epoch) != min by (job) (dynamo_ring_epoch) or max(dynamo_members_unreachable) > 0
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "the nodes do not agree on the ring, or believe a member down" }
@@ -108,3 +108,9 @@ groups:
         for: 30m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.node }} waits for {{ $value }} partitions and receives none: see 'dynamo admin transfers'" }
+
+      - alert: DynamoRecoveryPointLags
+        expr: dynamo_link_lag_seconds > 60
+        for: 2m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.datacenter }} may lack the last {{ $value | humanizeDuration }} of writes: see 'dynamo admin status' at {{ $labels.node }}" }

@@ -11,6 +11,6 @@ internal static class AdminCommand
         BucketCommand.Create(), JoinCommand.Create(), LeaveCommand.Create(), ReplaceCommand.Create(), ForceRemoveCommand.Create(), PlanCommand.Create(),
         CommitCommand.Create(), ClearCommand.Create(), DrainCommand.Create(), BackupCommand.Create(), RestoreCommand.Create(),
         StoreCommands.Buckets(), DropBucketCommand.Create(), StoreCommands.Compact(), StoreCommands.Rate(),
-        StoreCommands.AcceptLosses(),
+        StoreCommands.AcceptLosses(), LinkCommands.Link(), LinkCommands.Sync(), LinkCommands.Unlink(), LinkCommands.ForceUnlink(),
     };
 }

@@ -3,6 +3,7 @@ using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -18,9 +19,10 @@ internal static class BucketCommand
         conflicts.AcceptOnlyFromAmong([.. ConflictWords.All.Select(known => known.Word)]);
         var warn = CommandLine.Number("--warn-siblings", "Log a key with more siblings than this.");
         var ttl = CommandLine.Ttl("Default TTL: a number with ms, s, m, h or d, or never.");
+        var sites = new Option<string?>("--datacenters") { Description = "Keep the bucket in these data centres (east,west), or in all." };
         var confirm = new Confirmation();
         var command = new Command("bucket", "Sets the given options of a bucket, or shows them if none are given.") { name };
-        foreach (var option in (Option[])[.. quorum.All, conflicts, warn, ttl, confirm.Yes]) command.Options.Add(option);
+        foreach (var option in (Option[])[.. quorum.All, conflicts, warn, ttl, sites, confirm.Yes]) command.Options.Add(option);
         return AdminCall.Make(command, async call =>
         {
             var bucket = call.Get(name)!;
@@ -42,13 +44,25 @@ internal static class BucketCommand
                     asked.ReplaceIn(from.Quorum), ConflictWords.ModeOf(call.Get(conflicts)) ?? from.Conflicts,
                     call.Get(warn) ?? from.WarnSiblings, (long?)call.Get(ttl)?.TotalMilliseconds ?? from.TtlMs);
             });
+            var scope = await call.AnyAsync(contact => ScopeAsync(call, contact, bucket, call.Get(sites)));
             UnreachedNodes.Warn(unreached);
-            if (call.IsJson) PrintJson(bucket, version, options, unreached);
+            if (call.IsJson) PrintJson(bucket, version, options, unreached, scope);
             else Print(bucket, version, options);
+            if (scope.Count > 0 && !call.IsJson) Console.Out.WriteLine(TerminalText.Line($"it stays in {string.Join(", ", scope)}"));
             if (options.Quorum.N != former.Quorum.N && !call.IsJson)
                 Console.Out.WriteLine("keys stay readable while their replicas are adjusted: see 'dynamo admin status'");
             return ExitCodes.Done;
         });
+    }
+
+    private static async Task<IReadOnlyList<string>> ScopeAsync(AdminCall call, NodeAddress contact, string bucket, string? given)
+    {
+        if (given is not null)
+        {
+            var names = given == "all" ? [] : given.Split(',', StringSplitOptions.TrimEntries);
+            await call.Admin.SetBucketDatacentersAsync(contact, bucket, names, call.GossipTimeout, call.Cancellation);
+        }
+        return (await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation)).Buckets.GetValueOrDefault(bucket) ?? [];
     }
 
     private static void Print(string bucket, long version, BucketOptions options) => Console.Out.WriteLine(
@@ -60,7 +74,8 @@ internal static class BucketCommand
     private static string Strict(string name, int needed) => needed == 0 ? "" : $"{name} {needed}, ";
 
     private static void PrintJson(
-        string bucket, long version, BucketOptions options, IReadOnlyList<NodeId> unreached) => JsonLine.Print(json =>
+        string bucket, long version, BucketOptions options, IReadOnlyList<NodeId> unreached,
+        IReadOnlyList<string> scope) => JsonLine.Print(json =>
     {
         json.WriteString("bucket", bucket);
         json.WriteNumber("version", version);
@@ -74,5 +89,6 @@ internal static class BucketCommand
         json.WriteNumber("warnSiblings", options.WarnSiblings);
         json.WriteNumber("ttlMs", options.TtlMs);
         json.WriteUnreached(unreached);
+        if (scope.Count > 0) json.WriteStrings("datacenters", scope);
     });
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Dynamo.Cli.Output;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -24,10 +25,15 @@ internal static class StatusCommand
 
     private static async Task<Picture> LookAsync(AdminCall call)
     {
-        var cluster = await call.ClusterAsync();
+        var (contact, cluster) = await call.FindAsync();
+        var links = LinksAsync(call, contact);
         var members = AdminCall.Members(cluster, []);
-        return new Picture(cluster, members.Select(m => m.Id).Zip(await call.StatusesAsync(members)).ToDictionary(s => s.First, s => s.Second));
+        return new Picture(cluster, members.Select(m => m.Id).Zip(await call.StatusesAsync(members)).ToDictionary(), await links);
     }
+
+    // The link actor shares threads with the store, and a stalled disk must not fail the whole status.
+    private static Task<DatacenterInfo?> LinksAsync(AdminCall call, NodeAddress contact) =>
+        NodeQuestions.MaybeAsync(() => call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation));
 
     private static void PrintTable(Picture picture, MemberInfo[] shown)
     {
@@ -41,6 +47,7 @@ internal static class StatusCommand
             ("hints", true), ("engine", false), ("background", true), ("p99", true), ("version", false), ("uptime", true));
         foreach (var member in shown) table.Add(Row(picture, member));
         Tables.Print(table);
+        if (picture.Links is { } links) LinkText.Print(links);
         if (ring.PartitionCount == 0) Console.Out.WriteLine("no ring yet: waiting for the founders or a seed");
         if (Changes.All(picture.Cluster) is { Length: > 0 } staged) Console.Out.WriteLine($"staged: {staged}; {Changes.Next}");
         foreach (var member in shown)
@@ -98,6 +105,7 @@ internal static class StatusCommand
         json.WriteStaged(picture.Cluster);
         json.WriteNodes("gone", picture.Gone.Select(m => m.Id));
         json.WriteString("featureLevel", picture.Cluster.FeatureLevel);
+        if (picture.Links is { } links) json.WriteLinks(links);
     });
 
     private static void WriteNode(Utf8JsonWriter json, Picture picture, MemberInfo member)
@@ -152,7 +160,7 @@ internal static class StatusCommand
     private static string Word(MemberState status) => status.ToString().ToLowerInvariant();
 
     /// <summary>One node's view of the cluster, and every node's own status.</summary>
-    private sealed record Picture(ClusterInfo Cluster, IReadOnlyDictionary<NodeId, NodeStatus?> Statuses)
+    private sealed record Picture(ClusterInfo Cluster, IReadOnlyDictionary<NodeId, NodeStatus?> Statuses, DatacenterInfo? Links)
     {
         private const int MaxNamed = 3;
 
