@@ -14,7 +14,7 @@ public sealed record StorageSettings(string Engine, SqliteSettings Sqlite)
     public long MemoryBytes { get; init; } = MemoryBudget.Auto.Bytes;
 
     /// <summary>Bytes per second that flushes and compactions may write; 0: no limit.</summary>
-    public long CompactionRate { get; init; }
+    public long CompactionRate { get; init; } = 128 << 20;
 
     /// <summary>With less free disk space, new values are refused. Null: follows the size of the store.</summary>
     public long? ReserveBytes { get; init; }

@@ -77,6 +77,7 @@ public class ReferenceConfTests
         ["memory"] = "200MiB",
         ["storage.queue-bytes"] = "1KiB",
         ["storage.reserve"] = "1KiB",
+        ["storage.compaction-rate"] = "2MiB",
         ["http.enabled"] = "off",
         ["http.hostname"] = "0.0.0.0",
         ["http.port"] = "8100",
