@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using Dynamo.Actors.Node;
@@ -25,7 +26,7 @@ public sealed partial class TestCluster
     private static int s_lastPort = Random.Shared.Next(Ports);
 
     private readonly TestClusterOptions _options;
-    private readonly TestNetwork _network = new();
+    private readonly TestNetwork _network;
     private readonly NodeId[] _founders;
     private readonly OrderedDictionary<NodeId, NodeAddress> _addresses = [];
     private readonly Dictionary<NodeId, IStorageEngine> _engines = [];
@@ -33,11 +34,11 @@ public sealed partial class TestCluster
     private readonly List<ActorSystem> _allSystems = [];
     private readonly ConcurrentQueue<DynamoClient> _clients = new();
     private int _lastNode;
-    private ulong _lastStore;
+    private string _secret = "";
 
-    private TestCluster(int nodes, TestClusterOptions options)
+    private TestCluster(int nodes, TestClusterOptions options, TestNetwork? network = null)
     {
-        _options = options;
+        (_options, _network) = (options, network ?? new TestNetwork());
         _founders = [.. Enumerable.Range(0, nodes).Select(_ => AddNode())];
     }
 
@@ -53,7 +54,7 @@ public sealed partial class TestCluster
     {
         var address = AddressOf(node);
         if (!withData || !_engines.ContainsKey(node))
-            _engines[node] = _options.Disk(node, new MemoryEngine(new StoreId(++_lastStore)));
+            _engines[node] = _options.Disk(node, new MemoryEngine(new StoreId(_network.NextStoreId())));
         _systems[node] = StartSystem(node, _engines[node], address, "");
     }
 
@@ -105,6 +106,7 @@ public sealed partial class TestCluster
             {{hocon}}
             """);
         var settings = DynamoSettings.From(given);
+        (Name, _secret) = (settings.Cluster.Name, Encoding.UTF8.GetString(settings.Cluster.Secret.AsSpan()));
         var config = PartitionableTransport.Around(given)
             .WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback);
         _network.Start(address.Port);

@@ -133,6 +133,7 @@ public sealed partial class TestCluster : IAsyncDisposable
     /// <summary>Stops all nodes, and the clients that the cluster has created.</summary>
     public async ValueTask DisposeAsync()
     {
+        foreach (var other in _linked) await other.DisposeAsync();
         while (_clients.TryDequeue(out var client)) await client.DisposeAsync();
         await Task.WhenAll(_allSystems.Select(system => system.Terminate())).WaitAsync(_options.Timeout);
         _systems.Clear();

@@ -11,6 +11,10 @@ internal sealed class TestNetwork : Setup
     private readonly List<(int From, int To, AssociationHandle Handle)> _connections = [];
     private readonly List<HashSet<int>> _partitions = [];
     private readonly HashSet<int> _crashed = [];
+    private ulong _lastStore;
+
+    /// <summary>Unique among all data centres of the test.</summary>
+    public ulong NextStoreId() => Interlocked.Increment(ref _lastStore);
 
     public bool IsCut(int from, int to)
     {

@@ -15,18 +15,19 @@ internal static class DownCommand
         command.SetAction(async (parsed, _) =>
         {
             var folder = new ClusterFolder(parsed.GetValue(dir)!);
-            if (folder.Load() is null) throw new UsageException($"there is no cluster in {folder.Path}");
-            using var mine = folder.Lock();
-            var cluster = folder.Load()!;
-            if (!cluster.Nodes.Any(NodeProcesses.IsRunning))
-            {
-                Console.Out.WriteLine($"The cluster in {folder.Path} is not running.");
-                return ExitCodes.Done;
-            }
-            await StopAsync(folder, cluster);
+            foreach (var site in LocalSites.In(folder).DefaultIfEmpty(folder)) await StopAsync(site);
             return ExitCodes.Done;
         });
         return command;
+    }
+
+    public static async Task StopAsync(ClusterFolder folder)
+    {
+        if (folder.Load() is null) throw new UsageException($"there is no cluster in {folder.Path}");
+        using var mine = folder.Lock();
+        var cluster = folder.Load()!;
+        if (cluster.Nodes.Any(NodeProcesses.IsRunning)) await StopAsync(folder, cluster);
+        else Console.Out.WriteLine($"The cluster in {folder.Path} is not running.");
     }
 
     public static async Task StopAsync(ClusterFolder folder, LocalCluster cluster)

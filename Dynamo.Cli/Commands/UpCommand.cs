@@ -18,6 +18,7 @@ internal static class UpCommand
     {
         var nodes = CommandLine.Number("--nodes", "Number of nodes in a new cluster, 1 to 50. Default 5.");
         var zones = CommandLine.Number("--zones", "Spread the nodes of a new cluster over this many zones: n1 in z1, n2 in z2, and so on.");
+        var sites = CommandLine.Number("--datacenters", "Start 2 or 3 linked clusters, by default of 3 nodes, in DIR/east, west and north.");
         var port = CommandLine.Number("--port", "The first node's port on 127.0.0.1; the others follow. Default 7100.");
         var httpPort = CommandLine.Number("--http-port", "The first node's HTTP port on 127.0.0.1; the others follow. Default: the first free ports from --port + 1000.");
         var engine = new Option<string?>("--engine") { Description = "rocksdb (default), sqlite or memory. A change between the first two converts the data." };
@@ -31,7 +32,7 @@ internal static class UpCommand
         var unset = new Option<string[]>("--unset") { Description = "KEY: remove a setting made with --set; repeatable." };
         var detach = CommandLine.Flag("--detach", "Run the cluster in the background; stop it with 'dynamo down'.", "-d");
         var dir = CommandLine.Dir();
-        var command = new Command("up", "Starts a local cluster, or restarts the stopped nodes of the one in --dir.") { nodes, zones, port, httpPort, engine, add, set, unset, detach, dir };
+        var command = new Command("up", "Starts a local cluster, or restarts the stopped nodes of the one in --dir.") { nodes, zones, sites, port, httpPort, engine, add, set, unset, detach, dir };
         command.SetAction(async (parsed, cancellation) =>
         {
             var folder = new ClusterFolder(parsed.GetValue(dir)!);
@@ -42,6 +43,8 @@ internal static class UpCommand
             {
                 Zones = parsed.GetValue(zones),
             };
+            if (parsed.GetValue(sites) is not null || LocalSites.In(folder).Length > 0)
+                return await SitesAsync(folder, parsed.GetValue(sites), asked, parsed.GetValue(detach), cancellation);
             var known = folder.Load()?.Nodes.Count ?? 0;
             var starting = LocalStart.Admin();
             var cluster = await LocalStart.RunAsync(folder, asked, starting, cancellation);
@@ -71,6 +74,23 @@ internal static class UpCommand
             return ExitCodes.Done;
         });
         return command;
+    }
+
+    private static async Task<int> SitesAsync(
+        ClusterFolder folder, int? count, UpRequest asked, bool detaches, CancellationToken cancellation)
+    {
+        var admin = LocalStart.Admin();
+        await LocalSites.StartAsync(folder, count, asked, admin, cancellation);
+        foreach (var site in LocalSites.In(folder))
+        {
+            Console.Out.WriteLine($"{site.Load()!.Name}: --dir {ShellQuoting.Quote(site.Path)}");
+            Tables.Print(await TableAsync(admin.Value, site.Load()!));
+        }
+        Console.Out.WriteLine($"{(detaches ? $"'dynamo down --dir {ShellQuoting.Quote(folder.Path)}'" : "Ctrl-C")} stops them all.");
+        if (detaches) return ExitCodes.Done;
+        await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        foreach (var site in LocalSites.In(folder)) await DownCommand.StopAsync(site);
+        return ExitCodes.Done;
     }
 
     private static async Task<Table> TableAsync(DynamoAdmin admin, LocalCluster cluster)

@@ -24,6 +24,9 @@ internal sealed record LocalCluster(
     /// <summary>The nodes are dealt to this many zones in turn; null: they name none.</summary>
     public int? Zones { get; init; }
 
+    /// <summary>So many clusters share the machine's memory; null: one.</summary>
+    public int? Datacenters { get; init; }
+
     [JsonIgnore]
     public IReadOnlyList<LocalNode> Present => [.. Nodes.Where(n => !n.IsGone)];
 

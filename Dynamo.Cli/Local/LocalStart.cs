@@ -15,6 +15,9 @@ internal sealed record UpRequest(
 {
     public int? Zones { get; init; }
 
+    /// <summary>The name of a new cluster that is one of several data centres, and their number.</summary>
+    public (string Name, int Of)? Site { get; init; }
+
     public bool ChangesSettings => Set.Count + Unset.Count > 0;
 }
 
@@ -22,6 +25,7 @@ internal sealed record UpRequest(
 internal static class LocalStart
 {
     public const int MaxNodes = 50;
+    public const int FirstPort = 7100;
     private static readonly TimeSpan ReadyLimit = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(1);
 
@@ -132,15 +136,16 @@ internal static class LocalStart
 
     private static LocalCluster New(UpRequest asked)
     {
-        var (nodes, port) = (asked.Nodes ?? 5, asked.Port ?? 7100);
+        var (nodes, port) = (asked.Nodes ?? 5, asked.Port ?? FirstPort);
         if (nodes is < 1 or > MaxNodes) throw new UsageException($"--nodes must be between 1 and {MaxNodes} (got {nodes})");
         if (port < 1 || port + nodes - 1 > 65535) throw new UsageException($"--port must be between 1 and {65536 - nodes} for {nodes} nodes (got {port})");
         if (asked.Zones < 1 || asked.Zones > nodes)
             throw new UsageException($"--zones must be between 1 and {nodes}, the number of nodes (got {asked.Zones})");
         // A unique name: nodes of two local clusters that meet at a port must not accept each other as members.
-        return new LocalCluster($"local-{Random.Shared.Next(1 << 24):x6}", asked.Engine ?? "rocksdb", [.. Enumerable.Range(0, nodes).Select(i => new LocalNode($"n{i + 1}", $"127.0.0.1:{port + i}", 0, 0))])
+        return new LocalCluster(asked.Site?.Name ?? $"local-{Random.Shared.Next(1 << 24):x6}", asked.Engine ?? "rocksdb", [.. Enumerable.Range(0, nodes).Select(i => new LocalNode($"n{i + 1}", $"127.0.0.1:{port + i}", 0, 0))])
         {
             Zones = asked.Zones,
+            Datacenters = asked.Site?.Of,
         };
     }
 

@@ -68,7 +68,8 @@ internal static partial class NodeConfigFile
         // One node can never meet a quorum of two, so a cluster that starts with one keeps one copy until 'dynamo admin bucket' changes that.
         if (cluster.FounderNames.Count == 1)
             foreach (var quorum in (string[])["n", "r", "w"]) yield return ($"dynamo.bucket.{quorum}", "1");
-        yield return ("dynamo.memory", $"{MachineMemory.Current.ForOneOf(cluster.Present.Count) >> 20}MiB");
+        var nodes = cluster.Present.Count * Math.Clamp(cluster.Datacenters ?? 1, 1, LocalStart.MaxNodes);
+        yield return ("dynamo.memory", $"{MachineMemory.Current.ForOneOf(nodes) >> 20}MiB");
         yield return ("dynamo.storage.engine", cluster.Engine);
         yield return ("dynamo.storage.data-dir", Quoted(dataDir.Replace("\\", "/")));
         if (node.HttpPort is { } http) yield return ("dynamo.http.port", http.ToString());

@@ -79,6 +79,7 @@ internal static partial class CommandLine
         if (Contacts.Parse(parsed.GetValue(contact) ?? [], variable) is [_, ..] given)
             return await Contacts.OwnAddressesAsync(given, cancellation);
         var folder = new ClusterFolder(parsed.GetValue(dir)!);
+        folder = LocalSites.In(folder).FirstOrDefault(folder);
         if (folder.Load() is not { } cluster)
             throw new UsageException($"there is no cluster in {folder.Path}: start one with 'dynamo up', or name a node with --contact host:port");
         // Another cluster may have the ports of nodes that do not run.

@@ -92,9 +92,9 @@ public sealed class Cli : IDisposable
     }
 
     /// <summary>The processes of the folder's cluster, by its own list.</summary>
-    public IReadOnlyList<int> Processes()
+    public IReadOnlyList<int> Processes(string site = "")
     {
-        var file = Path.Combine(_folder, ".dynamo", "cluster.json");
+        var file = Path.Combine(_folder, ".dynamo", site, "cluster.json");
         if (!File.Exists(file)) return [];
         using var json = JsonDocument.Parse(File.ReadAllText(file));
         return [.. json.RootElement.GetProperty("nodes").EnumerateArray().Select(n => n.GetProperty("processId").GetInt32()).Where(p => p > 0)];
@@ -176,7 +176,7 @@ public sealed class Cli : IDisposable
 
     public void Dispose()
     {
-        foreach (var process in Processes()) Kill(process);
+        foreach (var process in Processes().Concat(Processes("east")).Concat(Processes("west"))) Kill(process);
         Directory.Delete(_folder, recursive: true);
     }
 
