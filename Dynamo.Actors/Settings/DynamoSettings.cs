@@ -107,7 +107,7 @@ public sealed partial record DynamoSettings(
     /// <summary>All defaults, for <see cref="Config.WithFallback"/>.</summary>
     public static Config Reference { get; } = ConfigurationFactory.FromResource("reference.conf", typeof(DynamoSettings).Assembly);
 
-    internal LinkSettings Links { get => field ?? LinkSettings.Read(new SettingsReader(Reference, "dynamo.links")); init; }
+    public LinkSettings Links { get => field ?? LinkSettings.Read(new SettingsReader(Reference, "dynamo.links")); init; }
 
     /// <param name="given">The node's own file, without fallbacks.</param>
     /// <exception cref="SettingsException">A key is not a setting, or a value is not allowed.</exception>

@@ -3,10 +3,10 @@ using Dynamo.Core.Links;
 namespace Dynamo.Actors.Settings;
 
 /// <summary>The section dynamo.links.</summary>
-internal sealed record LinkSettings(
+public sealed record LinkSettings(
     TimeSpan Interval, TimeSpan Timeout, TimeSpan CompareInterval, long JournalBytes, long WindowBytes, long Rate)
 {
-    public static LinkSettings Read(SettingsReader links) => new(
+    internal static LinkSettings Read(SettingsReader links) => new(
         links.Duration("interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(1)),
         links.Duration("timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(10)),
         links.Duration("compare-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),

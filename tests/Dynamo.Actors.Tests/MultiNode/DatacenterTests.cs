@@ -34,9 +34,11 @@ public sealed class DatacenterTests : MultiNodeTest
         var west = await east.AddDatacenterAsync("west", nodes: 1, TlsOf("west"));
         Assert.True((await west.ClientAt(west.Nodes[0]).GetAsync("cart")).IsFound);
 
-        var refusal = await Assert.ThrowsAsync<DynamoBadRequestException>(() =>
-            DynamoAdmin.In(west.SystemOf(west.Nodes[0])).DrainAsync(east.AddressOf(east.Nodes[0]), true, Given.Long));
-        Assert.Contains("the role link", refusal.Message, StringComparison.Ordinal);
+        var target = east.AddressOf(east.Nodes[0]);
+        var (foreign, own) = (DynamoAdmin.In(west.SystemOf(west.Nodes[0])), DynamoAdmin.In(east.SystemOf(east.Nodes[1])));
+        await Assert.ThrowsAnyAsync<DynamoException>(() => foreign.DrainAsync(target, true, TimeSpan.FromSeconds(1)));
+        await west.SyncAsync(east);
+        Assert.False((await own.StatusAsync(target, Given.Long)).IsDraining);
 
         TestClusterOptions TlsOf(string site) =>
             new() { Hocon = $"akka.remote.dot-netty.tcp {{ {authority.Hocon($"node@{site}", name: site)} }}" };
