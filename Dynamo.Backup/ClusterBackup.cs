@@ -37,6 +37,8 @@ public sealed class ClusterBackup(
         var cluster = await admin.DirectoryAsync(contact, timeout, cancellation);
         if (cluster.State.Ring.Serving.IsNone)
             throw new BackupException($"no backup was made: node {cluster.Node} has no ring yet");
+        if (await admin.Nodes.IsSeedingAsync(contact, timeout, cancellation))
+            throw new BackupException($"no backup was made: {cluster.ClusterName} is still being seeded. Wait, or back up another data centre");
         var began = TimeProvider.System.GetUtcNow();
         using var stores = new ClusterStores(admin.Nodes, cluster, timeout, cancellation);
 

@@ -54,6 +54,7 @@ public sealed class ClusterRestore(
         var survey = await SurveyAsync(name, backup, options, cluster.Limits);
 
         // The cluster is inspected after the survey, which may take long.
+        await CheckDatacenterAsync(survey.Buckets.Select(bucket => options.Into ?? bucket));
         var contents = await ClusterContents.ReadAsync(admin, contact, cluster.Defaults.Quorum.W, timeout, cancellation);
         var plan = BucketPlan.Of(backup, survey.Buckets, await DirectoryAsync(), contents.Buckets, options);
         options.Approve?.Invoke(plan.Adopted);
@@ -97,6 +98,19 @@ public sealed class ClusterRestore(
         return keys == 0 ? cluster : throw new BackupException(
             $"the cluster {cluster.ClusterName} has data ({keys} keys on one node): use --bucket to undo deletes, or "
             + "--merge to resume a restore or merge into it; keys deleted since the backup may reappear");
+    }
+
+    private async Task CheckDatacenterAsync(IEnumerable<string> buckets)
+    {
+        var here = await admin.DatacenterAsync(contact, timeout, cancellation);
+        foreach (var bucket in buckets.Order(StringComparer.Ordinal))
+        {
+            if (here.Buckets.GetValueOrDefault(bucket) is not { } sites || sites.Contains(here.Name)) continue;
+            throw new BackupException($"nothing was restored: bucket {bucket} stays in {string.Join(", ", sites)}, and this is "
+                + $"{here.Name}. Restore there, or choose another bucket with --bucket");
+        }
+        // Keys that have not arrived yet would look deleted.
+        if (here.IsSeeding) throw new BackupException($"nothing was restored: {here.Name} is still being seeded");
     }
 
     private async Task<BackupSurvey> SurveyAsync(string name, Manifest backup, RestoreOptions options, RequestLimits limits)

@@ -86,7 +86,7 @@ public sealed partial class DynamoClient
         }
     }
 
-    internal bool CanListAll => _completions.Level >= FeatureLevel.V060;
+    internal bool CanListAll => Level >= FeatureLevel.V060;
 
     /// <summary>One page of the keys of all buckets. It may include deleted keys. Needs <see cref="CanListAll"/>.</summary>
     internal async Task<ListPage> ListAllPageAsync(ReadOnlyMemory<byte> prefix, string token, RequestSettings settings)

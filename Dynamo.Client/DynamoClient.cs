@@ -35,9 +35,11 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     private readonly DynamoClientOptions _options;
     private readonly ActorSystem _system;
     private readonly bool _ownsSystem;
-    private readonly IActorRef _proxy;
+    private readonly List<IActorRef> _actors = [];
+    private readonly CancellationTokenSource _closing = new();
     private readonly Random _random;
     private readonly CompletionQueue _completions;
+    private readonly SiteChoice? _choice;
     private volatile bool _isDisposed;
 
     private DynamoClient(DynamoClientOptions options, ActorSystem system, bool ownsSystem, Random random)
@@ -47,9 +49,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         _ownsSystem = ownsSystem;
         _random = random;
         _overwrites = new KeyTurns(PauseAsync);
-        _completions = new CompletionQueue(system.Dispatchers.DefaultGlobalDispatcher, options.ContinuesInline ? system.Dispatchers.Lookup(WireConfig.Dispatcher) : null);
-        _proxy = system.ActorOf(ClientProxy.Props(options, new Random(random.Next()), _completions));
-        _completions.Attach(_proxy);
+        _completions = StartProxy(options);
+        if (options.Failover.Count > 0) _choice = StartFailover();
     }
 
     /// <summary>Connects to the cluster that one or more nodes belong to.</summary>
@@ -66,13 +67,14 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         var client = Create(options);
         try
         {
-            await client._completions.WhenConnected.WaitAsync(options.Timeout, cancellation).ConfigureAwait(false);
+            var connected = client._choice?.WhenConnected ?? client._completions.WhenConnected;
+            await connected.WaitAsync(options.Timeout, cancellation).ConfigureAwait(false);
             return client;
         }
         catch (TimeoutException)
         {
             await client.DisposeAsync().ConfigureAwait(false);
-            throw await DynamoUnavailableException.NoAnswerAsync(options.Contacts, options.Timeout, options.Tls).ConfigureAwait(false);
+            throw await DynamoUnavailableException.NoAnswerAsync(options.AllContacts(), options.Timeout, options.Tls).ConfigureAwait(false);
         }
         catch
         {
@@ -181,15 +183,16 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     {
         if (_isDisposed) return;
         _isDisposed = true;
+        await _closing.CancelAsync().ConfigureAwait(false);
         // Queued behind all earlier calls, so that the proxy knows of every call that it must fail.
         if (!_ownsSystem)
         {
-            _proxy.Tell(PoisonPill.Instance, ActorRefs.NoSender);
+            foreach (var actor in _actors) actor.Tell(PoisonPill.Instance, ActorRefs.NoSender);
             return;
         }
         try
         {
-            await _proxy.GracefulStop(StopTimeout).ConfigureAwait(false);
+            await Task.WhenAll(_actors.Select(actor => actor.GracefulStop(StopTimeout))).ConfigureAwait(false);
         }
         catch (TaskCanceledException)
         {
@@ -204,6 +207,15 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         var closing = DisposeAsync().AsTask();
         // With inline continuations the caller may be on the I/O thread, which the shutdown needs.
         if (!_options.ContinuesInline) closing.GetAwaiter().GetResult();
+    }
+
+    private CompletionQueue StartProxy(DynamoClientOptions options)
+    {
+        var inline = options.ContinuesInline ? _system.Dispatchers.Lookup(WireConfig.Dispatcher) : null;
+        var completions = new CompletionQueue(_system.Dispatchers.DefaultGlobalDispatcher, inline);
+        _actors.Add(_system.ActorOf(ClientProxy.Props(options, new Random(_random.Next()), completions)));
+        completions.Attach(_actors[^1]);
+        return completions;
     }
 
     private Task<T> ReadAsync<T>(
@@ -280,9 +292,18 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
             throw new DynamoBadRequestException($"the timeout is {timeout.TotalSeconds:0.###}s: must be over 0s and at most {LongestTimeout.TotalSeconds}s");
         // The nodes know the bucket's narrower rules; but a negative number cannot even be sent.
         if (asked.Validate() is { } bad) throw DynamoBadRequestException.Of(bad);
+        var wait = request is PutRequest ? asked.WaitFor : DatacenterWait.None;
+        if (_choice is null && wait == DatacenterWait.None) return SubmitAsync(_completions, form, request, timeout, cancellation);
+        return Enum.IsDefined(wait) ? AskAcrossSitesAsync(form, request, wait, timeout, cancellation)
+            : throw DynamoBadRequestException.Of(new($"WaitFor is {wait}: must be None, One or All", "wait-for"));
+    }
+
+    private Task<T> SubmitAsync<T>(
+        CompletionQueue site, ResultForm<T> form, ClientRequest request, TimeSpan timeout, CancellationToken cancellation)
+    {
         var measured = MeasuredRequest.Begin(request);
-        var call = new Call<T>(measured?.Marked(request) ?? request, form, _options, timeout, _system.Scheduler.MonotonicClock, cancellation);
-        _completions.Submit(call);
+        var call = new Call<T>(measured?.Marked(request) ?? request, form, _options, timeout, Now, cancellation);
+        site.Submit(call);
         // The call may have been made after the proxy ended.
         if (_isDisposed) call.EndAtOnce(new ObjectDisposedException(nameof(DynamoClient)));
         var result = cancellation.CanBeCanceled ? call.Result.WaitAsync(cancellation) : call.Result;

@@ -24,6 +24,13 @@ public sealed record DynamoClientOptions
         init => Contacts = [.. value.Select(NodeAddress.Parse)];
     }
 
+    /// <summary>
+    /// Linked data centres that get the requests while the own one cannot serve, in order of preference. Each entry has
+    /// contacts of one, separated by spaces: <c>"west1:7100 west2:7100"</c>. A request that failed without effect during
+    /// a switch is repeated once, with a new timeout. See docs/datacenters.md for the guarantees.
+    /// </summary>
+    public IReadOnlyList<string> Failover { get; init; } = [];
+
     /// <summary>Time limit for a request, including attempts at other nodes. More than 0, at most 1 h.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(3);
 
@@ -86,6 +93,11 @@ public sealed record DynamoClientOptions
     /// <inheritdoc cref="Parse" path="/exception"/>
     public static DynamoClientOptions From(IConfiguration section) => OptionsParser.Read(section);
 
+    internal IEnumerable<ImmutableArray<NodeAddress>> FailoverContacts() => Failover.Select(
+        site => site.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries).Select(NodeAddress.Parse).ToImmutableArray());
+
+    internal NodeAddress[] AllContacts() => [.. Contacts, .. FailoverContacts().SelectMany(site => site)];
+
     internal static DynamoClientOptions Of(string[] contacts) =>
         contacts.Length == 0 ? new DynamoClientOptions() : Parse(string.Join(',', contacts));
 
@@ -98,6 +110,8 @@ public sealed record DynamoClientOptions
         Require(HedgeBudget is >= 0 and <= 1, nameof(HedgeBudget), "must be from 0 to 1", HedgeBudget);
         Require(MaxInFlight >= 1, nameof(MaxInFlight), "must be at least 1", MaxInFlight);
         Require(RefreshInterval > TimeSpan.Zero, nameof(RefreshInterval), "must be more than 0", RefreshInterval);
+        Require(FailoverContacts().All(site => !site.IsEmpty && !site.Any(Contacts.Contains)), nameof(Failover),
+            "needs contacts of another data centre in each entry", string.Join(", ", Failover));
         return this;
 
         static void Require(bool isInRange, string option, string range, object value)
@@ -128,4 +142,10 @@ public sealed record RequestSettings(
 
     /// <summary>As <see cref="ContentType"/>, for a coding such as gzip that the caller has applied.</summary>
     public string? ContentEncoding { get; init; }
+
+    /// <summary>
+    /// Makes a write wait for other data centres within its timeout, or fail with <see cref="DynamoReplicationException"/>.
+    /// Gets ignore it.
+    /// </summary>
+    public DatacenterWait WaitFor { get; init; }
 }

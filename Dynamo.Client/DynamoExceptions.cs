@@ -34,6 +34,7 @@ public abstract class DynamoException : Exception
         DynamoUpdateException => FailureCodes.UpdateFailed,
         DynamoStaleException => FailureCodes.Stale,
         DynamoQuorumException => FailureCodes.QuorumNotMet,
+        DynamoReplicationException => FailureCodes.NotReplicated,
         DynamoUnavailableException { IsTimeout: true } => FailureCodes.Timeout,
         _ => FailureCodes.Unavailable,
     };
@@ -98,6 +99,20 @@ public sealed class DynamoQuorumException(string message, int needed, int had) :
 
     /// <summary>The number of answers received in time.</summary>
     public int Had { get; } = had;
+}
+
+/// <summary>The write is stored in this data centre, but <see cref="RequestSettings.WaitFor"/> was not met. Do not repeat it.</summary>
+public sealed class DynamoReplicationException : DynamoException
+{
+    /// <summary>Creates the exception.</summary>
+    public DynamoReplicationException(string message, PutResult receipt, IReadOnlyList<string> missing)
+        : base(message) => (Receipt, Missing, MayHaveTakenEffect) = (receipt, missing, true);
+
+    /// <summary>The local receipt, with the new context and the data centres that did confirm.</summary>
+    public PutResult Receipt { get; }
+
+    /// <summary>The data centres that have not confirmed. Empty if the bucket has no other, or no node could tell.</summary>
+    public IReadOnlyList<string> Missing { get; }
 }
 
 /// <summary>No node answered in time, or none that did could serve.</summary>

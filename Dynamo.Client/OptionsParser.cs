@@ -9,11 +9,13 @@ namespace Dynamo.Client;
 internal static class OptionsParser
 {
     private static readonly DynamoTls NoTls = new("");
+    private static readonly string[] Lists = ["Contacts", "Failover"];
 
     private static readonly Dictionary<string, Func<DynamoClientOptions, string, DynamoClientOptions>> Setters =
         new(StringComparer.OrdinalIgnoreCase)
         {
             ["Contacts"] = (o, text) => o with { Contacts = [.. o.Contacts, .. Split(text).Select(NodeAddress.Parse)] },
+            ["Failover"] = (o, text) => text == "" ? o : o with { Failover = [.. o.Failover, text] },
             ["Timeout"] = (o, text) => o with { Timeout = Duration(text) },
             ["AttemptTimeout"] = (o, text) => o with { AttemptTimeout = Duration(text) },
             ["RefreshInterval"] = (o, text) => o with { RefreshInterval = Duration(text) },
@@ -48,17 +50,18 @@ internal static class OptionsParser
         var section = configuration as IConfigurationSection;
         var options = string.IsNullOrEmpty(section?.Value) ? new DynamoClientOptions() : Parse(section.Value);
         foreach (var (name, value) in configuration.AsEnumerable(makePathsRelative: true))
-            if (value is not null && name.Length > 0 && !IsContacts(name)) options = With(options, name, value);
+            if (value is not null && name.Length > 0 && !IsList(name)) options = With(options, name, value);
 
-        // One string, as from an environment variable, replaces the array of a file.
-        var contacts = configuration.GetSection("Contacts");
-        var list = contacts.Value is { Length: > 0 } text
-            ? text : string.Join(',', contacts.GetChildren().Select(child => child.Value));
-        return Complete(With(options, "Contacts", list), $"the configuration section '{section?.Path}'");
+        foreach (var name in Lists)
+            options = ItemsOf(configuration.GetSection(name)).Aggregate(options, (known, item) => With(known, name, item));
+        return Complete(options, $"the configuration section '{section?.Path}'");
     }
 
-    private static bool IsContacts(string name) =>
-        name.Split(':')[0].Equals("Contacts", StringComparison.OrdinalIgnoreCase);
+    // One string, as from an environment variable, replaces the array of a file.
+    private static IEnumerable<string> ItemsOf(IConfigurationSection list) =>
+        list.Value is { Length: > 0 } text ? [text] : list.GetChildren().Select(child => string.Join(',', ItemsOf(child)));
+
+    private static bool IsList(string name) => Lists.Contains(name.Split(':')[0], StringComparer.OrdinalIgnoreCase);
 
     private static DynamoClientOptions With(DynamoClientOptions options, string name, string value)
     {

@@ -10,7 +10,7 @@ internal static class DeleteCommand
 {
     public static Command Create()
     {
-        var key = new KeyOptions();
+        var key = new KeyOptions(isWrite: true);
         var write = new WriteOptions();
         var command = write.AddTo(key.AddTo(new Command("delete", "Deletes a key. A concurrent write survives.")));
         command.SetAction(async (parsed, cancellation) =>

@@ -7,7 +7,7 @@ using Dynamo.Client;
 namespace Dynamo.Cli.Commands;
 
 /// <summary>What put, get and delete have in common: the key, the quorum, the contacts.</summary>
-internal sealed class KeyOptions
+internal sealed class KeyOptions(bool isWrite = false)
 {
     private readonly Argument<string> _key = new("key") { Description = "The key, as text (or as hex with --hex)." };
     private readonly Option<bool> _hex = CommandLine.Hex();
@@ -18,12 +18,18 @@ internal sealed class KeyOptions
     private readonly Option<TimeSpan?> _timeout = CommandLine.Timeout();
     private readonly QuorumFlags _quorum = new();
 
+    private readonly Option<string?> _waitFor = new Option<string?>("--wait-for")
+    {
+        Description = "Other data centres that must confirm the write.",
+    }.AcceptOnlyFromAmong("none", "one", "all");
+
     public Option<bool> Json { get; } = CommandLine.Json();
 
     public Command AddTo(Command command)
     {
         command.Arguments.Insert(0, _key);
         foreach (var option in (Option[])[_hex, _bucket, .. _quorum.All, _timeout, _contact, _dir, _hostname, Json]) command.Options.Add(option);
+        if (isWrite) command.Options.Add(_waitFor);
         return command;
     }
 
@@ -39,7 +45,8 @@ internal sealed class KeyOptions
 
     public string KeyText(ParseResult parsed) => parsed.GetValue(_key)!;
 
-    public RequestSettings Settings(ParseResult parsed) => _quorum.Of(parsed);
+    public RequestSettings Settings(ParseResult parsed) => isWrite && parsed.GetValue(_waitFor) is { } wait
+        ? _quorum.Of(parsed) with { WaitFor = Enum.Parse<DatacenterWait>(wait, ignoreCase: true) } : _quorum.Of(parsed);
 
     /// <inheritdoc cref="CommandLine.ContactsAsync"/>
     public async Task<DynamoClientOptions> ClientAsync(ParseResult parsed, CancellationToken cancellation)

@@ -16,7 +16,7 @@ internal static class PutCommand
 
     public static Command Create()
     {
-        var key = new KeyOptions();
+        var key = new KeyOptions(isWrite: true);
         var value = new Argument<string?>("value") { Description = "The value, as text.", Arity = ArgumentArity.ZeroOrOne };
         var file = new Option<string?>("--value-file") { Description = "Read the value from a file; '-' is standard input." };
         var type = new Option<string?>("--content-type") { Description = "The media type to store with the value." };

@@ -12,6 +12,7 @@ internal static class Receipt
         {
             Console.Out.WriteLine($"{done}: {string.Join(", ", put.Took.Select(InWords))} took it, {put.W} needed");
             if (put.Condition is { } condition) Console.Out.WriteLine($"condition: {InWords(condition)}");
+            if (put.Datacenters.Count > 0) Console.Out.WriteLine(TerminalText.Line($"also in: {string.Join(", ", put.Datacenters)}"));
             return;
         }
         JsonLine.Print(json =>
@@ -21,6 +22,7 @@ internal static class Receipt
             if (put.Counter is { } counter) json.WriteNumber("counter", counter);
             json.WriteStartObject("receipt");
             json.WriteNumber("w", put.W);
+            if (put.Datacenters.Count > 0) json.WriteStrings("datacenters", put.Datacenters);
             foreach (var line in json.Objects("took", put.Took))
             {
                 json.WriteString("node", line.Node.Name);

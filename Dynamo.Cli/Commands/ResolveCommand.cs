@@ -13,7 +13,7 @@ internal static class ResolveCommand
 {
     public static Command Create()
     {
-        var key = new KeyOptions();
+        var key = new KeyOptions(isWrite: true);
         var number = new Argument<int?>("number") { Description = "The number of the sibling to keep. If omitted, lists them and prompts.", Arity = ArgumentArity.ZeroOrOne };
         var ttl = CommandLine.Ttl("New time to live: a number with ms, s, m, h or d, or never. Default: the bucket's TTL, not the sibling's.");
         var command = key.AddTo(new Command("resolve", "Keeps one of a key's siblings and discards the others.") { number, ttl });

@@ -46,6 +46,10 @@ internal static class Invocation
         if (failed.Field is { } field) json.WriteString("field", field);
         if (failed.Limit is { } limit) json.WriteString("limit", limit);
         json.WriteBoolean("mayHaveTakenEffect", failed.MayHaveTakenEffect);
+        if (failed is not DynamoReplicationException stored) return;
+        json.WriteString("context", stored.Receipt.Context.ToString());
+        json.WriteStrings("datacenters", stored.Receipt.Datacenters);
+        json.WriteStrings("missing", stored.Missing);
     });
 
     // The last kind is, for example, a closed output pipe or a full disk: a stack trace helps nobody.

@@ -35,6 +35,15 @@ internal sealed class NodeQuestions(ActorSystem system)
     public Task<ClusterDirectory> DirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
         AskGossiperAsync<ClusterDirectory>(node, new DirectoryRequest(0), timeout, cancellation);
 
+    /// <summary>Whether the node refuses reads because its data centre is being seeded. No other node is asked.</summary>
+    public async Task<bool> IsSeedingAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
+        if (directory.State.Level < FeatureLevel.V060) return false;
+        var report = await AskLinksAsync(node, new LinkReportRequest(true), timeout, cancellation).ConfigureAwait(false);
+        return report.State.IsSeeding(directory.ClusterName);
+    }
+
     /// <summary>The directory, once the node has a ring. A node that has just started empty knows only itself.</summary>
     public async Task<ClusterDirectory> RingDirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
     {

@@ -297,7 +297,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     {
         var isFirst = _cluster.Directory is null;
         if (!_cluster.TryUse(directory)) return;
-        _completions.Level = directory.State.Level;
+        _completions.Directory = directory;
         if (isFirst) _completions.Connected();
         _queue.Open(Now);
         _log.Debug("node {0} sent the directory: {1} members, ring epoch {2}", directory.Node, directory.State.Members.Count, directory.State.Ring.Epoch);

@@ -76,6 +76,8 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     /// <returns>False when the client knows better.</returns>
     public bool TryUse(ClusterDirectory directory)
     {
+        // Contacts may mix data centres. The client stays with the cluster that responded first.
+        if (Directory is { } known && known.ClusterName != directory.ClusterName) return false;
         _questions.Answered();
         var isUsed = Router.TryUse(directory.Node, directory.State, directory.Unreachable);
         Router.Reach.Heard(directory.Node);

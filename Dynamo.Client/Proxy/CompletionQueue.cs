@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Dispatch;
-using Dynamo.Core.Membership;
+using Dynamo.Protocol;
 
 namespace Dynamo.Client.Proxy;
 
@@ -31,8 +31,8 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
     /// <summary>Completes when the proxy has its first cluster directory.</summary>
     public Task WhenConnected => _connected.Task;
 
-    /// <summary>The feature level in the proxy's latest cluster directory. Any thread may read it.</summary>
-    public FeatureLevel Level { get; set; } = FeatureLevel.V050;
+    /// <summary>The proxy's latest cluster directory. Any thread may read it.</summary>
+    public ClusterDirectory? Directory { get; set; }
 
     public bool HasBacklog => !_ended.IsEmpty;
 

@@ -16,6 +16,8 @@ internal sealed record ResultForm<T>(Func<ClientReply, T> Of, Func<DynamoExcepti
         else caller.TrySetException(failure);
     }
 
+    public T OrThrow(DynamoException failure) => OfFailure is null ? throw failure : OfFailure(failure);
+
     /// <summary>The task of a request that failed before it was made.</summary>
     public Task<T> Failed(Exception failure)
     {
@@ -31,6 +33,7 @@ internal static class ResultForm
     public static readonly ResultForm<DynamoResult<GetResult>> TryGet = Tried(GetOf);
     public static readonly ResultForm<PutResult> Put = new(PutOf);
     public static readonly ResultForm<DynamoResult<PutResult>> TryPut = Tried(PutOf);
+    public static readonly ResultForm<DynamoResult<ClientReply>> TryReply = Tried(reply => reply);
     public static readonly ResultForm<ListReply> List = new(reply => (ListReply)reply);
 
     private static ResultForm<DynamoResult<T>> Tried<T>(Func<ClientReply, T> of)

@@ -45,6 +45,9 @@ internal sealed class ClusterReadings(NodeAccess node)
         return [.. members.Zip(states).Where(m => m.Second is not null).Select(m => ExchangeDocument.Of(m.First, m.Second!))];
     }
 
+    public Task<DatacenterInfo?> DatacenterAsync(TimeSpan timeout, CancellationToken cancellation) =>
+        MaybeAsync(node.Admin.DatacenterAsync(node.Self, timeout, cancellation));
+
     public Task<ClusterInfo> ClusterAsync(TimeSpan timeout, CancellationToken cancellation) => node.Admin.ClusterAsync(node.Self, timeout, cancellation);
 
     private static async Task<T?> MaybeAsync<T>(Task<T> answer)

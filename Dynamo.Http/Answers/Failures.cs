@@ -13,6 +13,9 @@ internal static class Failures
     public static readonly RouteAnswer TooLarge = Problem(413, "The body is longer than the limit.");
     public static readonly RouteAnswer OtherType = Problem(409, "The request conflicts with the key's current value.");
 
+    public static readonly RouteAnswer NotReplicated =
+        Problem(424, "The write is stored here (receipt), but wait-for was not met (missing). Do not repeat it.");
+
     public static readonly RouteAnswer NotFound =
         Problem(404, "Never written, deleted or expired.") with { Headers = [ResponseHeaders.Context] };
 

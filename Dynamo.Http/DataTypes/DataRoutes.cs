@@ -53,7 +53,7 @@ internal sealed class DataRoutes(NodeAccess node)
                 [
                     new(200, "The receipt.", typeof(ReceiptDocument), MediaTypes.Json) { Headers = ResponseHeaders.Version },
                     Failures.OtherType, Failures.TooLarge, Failures.Problem(415, "The body is not application/json."),
-                    .. Failures.Request,
+                    Failures.NotReplicated, .. Failures.Request,
                 ],
             },
         ];

@@ -8,15 +8,17 @@ namespace Dynamo.Http.Documents;
 
 internal sealed record StatusDocument(
     string Cluster, long Epoch, int Partitions, int Replicas, int Moving, IReadOnlyList<NodeDocument> Nodes, IReadOnlyList<ChangeDocument> Staged, IReadOnlyList<string> Gone,
-    string FeatureLevel)
+    string FeatureLevel, bool? Seeding, IReadOnlyList<LinkDocument>? Links)
 {
     /// <param name="statuses">Of each present member; null: it does not answer.</param>
-    public static StatusDocument Of(ClusterInfo cluster, NodeStatus?[] statuses)
+    /// <param name="here">Null: the node did not report its links in time.</param>
+    public static StatusDocument Of(ClusterInfo cluster, NodeStatus?[] statuses, DatacenterInfo? here)
     {
         var ring = cluster.Ring;
         return new StatusDocument(
             cluster.Name, ring.Epoch, ring.PartitionCount, ring.Replicas, ring.Moving, [.. cluster.Present.Zip(statuses).Select(m => NodeDocument.Of(m.First, m.Second, ring, statuses))],
-            [.. cluster.Staged.Select(ChangeDocument.Of)], [.. cluster.Members.Where(m => m.IsGone).Select(m => m.Id.Name)], cluster.FeatureLevel);
+            [.. cluster.Staged.Select(ChangeDocument.Of)], [.. cluster.Members.Where(m => m.IsGone).Select(m => m.Id.Name)], cluster.FeatureLevel,
+            here?.IsSeeding, here?.Links.Select(LinkDocument.Of).ToArray());
     }
 }
 

@@ -19,7 +19,8 @@ internal sealed record BatchDocument(IReadOnlyList<KeyResult> Results);
 /// <param name="Problem">Absent with 200, 300 and 404.</param>
 internal sealed record KeyResult(
     ByteText Key, int Status, IReadOnlyList<ByteText>? Values = null, IReadOnlyList<MetadataDocument>? Metadata = null,
-    IReadOnlyList<TypedValue>? Data = null, long? DataTtlMs = null, string? Context = null, Problem? Problem = null)
+    IReadOnlyList<TypedValue>? Data = null, long? DataTtlMs = null, string? Context = null, Problem? Problem = null,
+    IReadOnlyList<string>? Datacenters = null)
 {
     public static KeyResult Of(DynamoKey key, GetResult got)
     {

@@ -12,9 +12,11 @@ namespace Dynamo.Http.Documents;
 /// <param name="Context">The context of what the key holds.</param>
 /// <param name="Code">The stable name of the failure.</param>
 /// <param name="MayHaveTakenEffect">For failures in the cluster. False: nothing was written.</param>
+/// <param name="Receipt">Of a write that is stored here, although wait-for was not met.</param>
+/// <param name="Missing">The data centres that have not confirmed that write.</param>
 internal sealed record Problem(
     string Type, string Title, int Status, string Detail, string? Field = null, string? Limit = null, int? Needed = null, int? Had = null, string? Context = null,
-    string? Code = null, bool? MayHaveTakenEffect = null)
+    string? Code = null, bool? MayHaveTakenEffect = null, ReceiptDocument? Receipt = null, IReadOnlyList<string>? Missing = null)
 {
     public static Problem Of(int status, string detail, string? field = null, string? limit = null) =>
         new("about:blank", ReasonPhrases.GetReasonPhrase(status), status, detail, field, limit, Code: CodeOf(status));

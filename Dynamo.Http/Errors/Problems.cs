@@ -19,6 +19,8 @@ internal static class Problems
             Context = (e as DynamoConditionException)?.Context.ToString(),
             Needed = (e as DynamoQuorumException)?.Needed,
             Had = (e as DynamoQuorumException)?.Had,
+            Receipt = e is DynamoReplicationException stored ? ReceiptDocument.Of(stored.Receipt) : null,
+            Missing = (e as DynamoReplicationException)?.Missing,
         },
         ObjectDisposedException => Problem.Of(503, "the node is stopping"),
         // Kestrel's own: a body that ends early, a malformed chunk.
@@ -32,6 +34,8 @@ internal static class Problems
         FailureCodes.UpdateFailed or FailureCodes.RecordTooLarge => 409,
         FailureCodes.ConditionFailed => 412,
         FailureCodes.ValueTooLarge => 413,
+        // Not 5xx, which proxies and retry policies would send again.
+        FailureCodes.NotReplicated => 424,
         FailureCodes.Overloaded => 429,
         FailureCodes.QuorumNotMet or FailureCodes.Unavailable => 503,
         FailureCodes.Timeout => 504,

@@ -1,3 +1,4 @@
+using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
@@ -22,7 +23,7 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
         },
         new("GET", "/health/ready", "getReady", "health", "Readiness check", ReadyAsync)
         {
-            Description = "The node responds within a second, has a ring, is not drained, and its store accepts writes.",
+            Description = "The node responds within a second, has a ring, is not drained or being seeded, and its store accepts writes.",
             HasHead = true,
             Answers = [new(200, "The process serves HTTP.", typeof(HealthDocument), MediaTypes.Json), Failures.Problem(503, "Not ready; the problem gives the reason.")],
         },
@@ -39,11 +40,25 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
         _ => null,
     };
 
+    private async Task<string?> WhyNoReadsAsync(CancellationToken aborted)
+    {
+        try
+        {
+            return await node.Admin.Nodes.IsSeedingAsync(node.Self, Limit, aborted)
+                ? $"node {name} refuses reads until its data centre is seeded" : null;
+        }
+        catch (DynamoUnavailableException)
+        {
+            return WhyNot(name, null);
+        }
+    }
+
     private Task LiveAsync(HttpContext http) => Answer.JsonAsync(http, new HealthDocument("live", name), HttpJson.Plain.HealthDocument);
 
     private async Task ReadyAsync(HttpContext http)
     {
-        if (WhyNot(name, await node.Admin.TryStatusAsync(node.Self, Limit, http.RequestAborted)) is { } reason) throw new ProblemException(503, reason);
+        var status = await node.Admin.TryStatusAsync(node.Self, Limit, http.RequestAborted);
+        if ((WhyNot(name, status) ?? await WhyNoReadsAsync(http.RequestAborted)) is { } reason) throw new ProblemException(503, reason);
         await Answer.JsonAsync(http, new HealthDocument("ready", name), HttpJson.Plain.HealthDocument);
     }
 }

@@ -28,6 +28,7 @@ internal sealed class KeyRoutes(NodeAccess node)
     [
         new(200, "The receipt.", typeof(ReceiptDocument), MediaTypes.Json) { Headers = ResponseHeaders.Version },
         new(204, "As 200, without the receipt.") { Headers = ResponseHeaders.Version },
+        Failures.NotReplicated,
     ];
 
     private static readonly string[] Reads = RequestOptions.NamesOf(RequestOptions.Read);

@@ -16,9 +16,11 @@ internal sealed class Looks(ClusterReadings readings, TimeSpan limit)
         var (members, transfers, hints, exchanges) = (
             readings.StatusesAsync(limit, CancellationToken.None), readings.TransfersAsync(limit, CancellationToken.None),
             readings.HintsAsync(limit, CancellationToken.None), readings.ExchangesAsync(limit, CancellationToken.None));
-        await Task.WhenAll(members, transfers, hints, exchanges);
+        var here = readings.DatacenterAsync(limit, CancellationToken.None);
+        await Task.WhenAll(here, members, transfers, hints, exchanges);
         var (cluster, statuses) = await members;
         return new LiveDocument(
-            cluster.Node.Name, StatusDocument.Of(cluster, statuses), _traffic.Next(statuses.OfType<NodeStatus>()), await transfers, await hints, await exchanges);
+            cluster.Node.Name, StatusDocument.Of(cluster, statuses, await here), _traffic.Next(statuses.OfType<NodeStatus>()),
+            await transfers, await hints, await exchanges);
     }
 }

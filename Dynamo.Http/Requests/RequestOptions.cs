@@ -27,6 +27,7 @@ internal static class RequestOptions
         Query("w", typeof(int), "Nodes that must store the write, 1 to N. Default: the bucket's."),
         Query("pw", typeof(int), "Primaries that must store the write, 0 to N. Default: the bucket's."),
         Query("dw", typeof(int), "Nodes that must have the write on disk, 0 to N. Default: the bucket's."),
+        Query("wait-for", typeof(string), "Other data centres that must have the write: none, one or all. Default: none."),
         .. Read,
     ];
 
@@ -58,7 +59,16 @@ internal static class RequestOptions
     public static RequestSettings Of(QueryText query) => new(
         query.Number("n", 1, QuorumRules.MaxN), query.Number("r", 1, QuorumRules.MaxN), query.Number("w", 1, QuorumRules.MaxN),
         query.Number("pr", 0, QuorumRules.MaxN), query.Number("pw", 0, QuorumRules.MaxN), query.Number("dw", 0, QuorumRules.MaxN),
-        TimeoutOf(query), TtlOf(query.Text("ttl")));
+        TimeoutOf(query), TtlOf(query.Text("ttl")))
+    {
+        WaitFor = query.Text("wait-for") switch
+        {
+            null or "none" => DatacenterWait.None,
+            "one" => DatacenterWait.One,
+            "all" => DatacenterWait.All,
+            var text => throw ProblemException.Wrong("wait-for", text, "none, one or all"),
+        },
+    };
 
     public static TimeSpan? TimeoutOf(QueryText query) => query.Text("timeout") is not { } text ? null
         : DurationText.Milliseconds(text) is { } ms && ms >= 1 && ms <= LongestMs ? TimeSpan.FromMilliseconds(ms) : throw ProblemException.Wrong("timeout", text, "a duration from 1ms to 60m");

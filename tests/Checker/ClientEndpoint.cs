@@ -17,7 +17,10 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
     {
         var (key, quorum) = (new DynamoKey(o.Key.Name, o.Key.Bucket), o.Quorum);
         var ttl = o.Ttl is { } seconds ? TimeSpan.FromSeconds(double.IsInfinity(seconds) ? 0 : seconds) : (TimeSpan?)null;
-        var asked = new RequestSettings(R: quorum.R, W: quorum.W, PR: quorum.PR, PW: quorum.PW, Timeout: timeout, Ttl: ttl);
+        var asked = new RequestSettings(R: quorum.R, W: quorum.W, PR: quorum.PR, PW: quorum.PW, Timeout: timeout, Ttl: ttl)
+        {
+            WaitFor = o.WaitFor,
+        };
         o.MayRepeat = resendsPuts && o is { IsWrite: true, Verb: not (Verb.Update or Verb.Retract) };
         try
         {
@@ -37,9 +40,13 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
                     (o.Ending, o.Primaries) = (await client.RemoveAsync(key, asked) ? Ending.Ok : Ending.Denied, quorum.PW);
                     break;
                 default:
-                    o.Primaries = (await WriteAsync(o, key, asked)).Took.Count(took => took.FallbackFor is null);
+                    Note(o, await WriteAsync(o, key, asked));
                     break;
             }
+        }
+        catch (DynamoReplicationException e)
+        {
+            Note(o, e.Receipt);
         }
         catch (DynamoException e)
         {
@@ -48,6 +55,9 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
                 : e.MayHaveTakenEffect ? Ending.Unknown : Ending.NoEffect;
         }
     }
+
+    private static void Note(Operation o, PutResult receipt) =>
+        (o.Primaries, o.Reached) = (receipt.Took.Count(took => took.FallbackFor is null), receipt.Datacenters);
 
     private Task<PutResult> WriteAsync(Operation o, DynamoKey key, RequestSettings asked)
     {

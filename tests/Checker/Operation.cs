@@ -1,3 +1,4 @@
+using Dynamo.Client;
 using Dynamo.Core.Buckets;
 
 namespace Dynamo.Tests.Checker;
@@ -88,6 +89,11 @@ public sealed class Operation(Verb verb, Key key)
     /// <summary>The data centre that got the request; null: there is only one.</summary>
     public Site? Site { get; set; }
 
+    public DatacenterWait WaitFor { get; set; }
+
+    /// <summary>The other data centres on a write's receipt.</summary>
+    public IReadOnlyList<string> Reached { get; set; } = [];
+
     public int? Session { get; set; }
 
     public bool IsInBatch { get; init; }
@@ -136,6 +142,7 @@ public sealed class Operation(Verb verb, Key key)
         + $"{(IsFinal ? "final " : "")}{verb} {key}{(Number > 0 ? $" #{Number}" : "")} {Start:0.000}-{End:0.000} s {Ending}"
         + $" (r {Quorum.R}/{Quorum.PR}, on {Primaries} of {Quorum.N})" + (Ttl is null ? "" : $" ttl {Ttl}")
         + (Saw.Count > 0 ? $" saw {string.Join(',', Saw)}" : "") + (MayRepeat ? " resends" : "")
+        + (Reached.Count > 0 ? $" reached {string.Join(',', Reached)}" : "")
         + (verb == Verb.Get && IsOk ? $" shows [{string.Join(',', Shown)}]" : "")
         + $" {string.Join(',', Names)}{Error}".TrimEnd();
 }

@@ -21,6 +21,7 @@ public enum Rule
     Sessions,
     Convergence,
     RecoveryPoint,
+    AwaitedWrites,
     SeededReads,
     BucketStays,
 }

@@ -1,3 +1,5 @@
+using Dynamo.Client;
+
 namespace Dynamo.Tests.Checker;
 
 /// <summary>A short sequence of requests, as an application would make it.</summary>
@@ -137,7 +139,11 @@ public sealed class Worker(Workload workload, int number, Random random)
 
     private Task<Operation> GetAsync(Key key) => SendAsync(new Operation(Verb.Get, key));
 
-    private Task<Operation> SendAsync(params Operation[] operations) => workload.SendAsync(_endpoint, _isStrict, operations);
+    private Task<Operation> SendAsync(params Operation[] operations)
+    {
+        if (workload.Site is not null && OneIn(8)) operations[0].WaitFor = Any(DatacenterWait.One, DatacenterWait.All);
+        return workload.SendAsync(_endpoint, _isStrict, operations);
+    }
 
     private bool OneIn(int chances) => random.Next(chances) == 0;
 

@@ -29,9 +29,9 @@ internal sealed class Site : IAsyncDisposable
 
     public string Folder => _folder.Path;
 
-    private DynamoAdmin Admin => DynamoAdmin.In(Cluster.SystemOf(Given.N1));
+    public DynamoAdmin Admin => DynamoAdmin.In(Cluster.SystemOf(Given.N1));
 
-    private NodeAddress Contact => Cluster.AddressOf(Given.N1);
+    public NodeAddress Contact => Cluster.AddressOf(Given.N1);
 
     public static async Task<Site> StartAsync(int nodes = 1, string hocon = "")
     {

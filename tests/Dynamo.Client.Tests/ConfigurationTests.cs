@@ -26,7 +26,21 @@ public sealed class ConfigurationTests
     public void Contacts_in_one_string_replace_the_array() => Assert.Equal(
         ["b:2", "c:3"], DynamoClientOptions.From(Section(":Contacts:0=a:1", ":Contacts=b:2,c:3")).ContactAddresses);
 
+    [Fact]
+    public void Failover_sites_keep_their_order()
+    {
+        var section = Section(":Contacts:0=a:1", ":Failover:0=b:1 b:2", ":Failover:1=c:1");
+        DynamoClientOptions[] all =
+        [
+            DynamoClientOptions.Parse("a:1,Failover=b:1 b:2,Failover=c:1"), DynamoClientOptions.From(section),
+            section.Get<DynamoClientOptions>()!,
+        ];
+        Assert.All(all, options => Assert.Equal(["b:1 b:2", "c:1"], options.Failover));
+        Assert.Throws<ArgumentOutOfRangeException>(() => DynamoClientOptions.Parse("a:1,Failover=a:1"));
+    }
+
     [Theory]
+    [InlineData("a:1,Failover=true", "'true' is not an address")]
     [InlineData("", "section 'Dynamo' is missing or has no contact")]
     [InlineData("a", "'a' is not an address")]
     [InlineData("a:1,Timeout=3", "Timeout: expected a duration")]

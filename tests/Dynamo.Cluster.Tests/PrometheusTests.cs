@@ -44,6 +44,8 @@ public sealed partial class PrometheusTests : IDisposable
         await using var client = await Cli.ConnectAsync(await _dynamo.AddressesAsync());
         foreach (var expression in (string[])[.. DashboardExpressions(), .. AlertMetrics()])
         {
+            // This cluster has no links.
+            if (expression.Contains("dynamo_link_", StringComparison.Ordinal)) continue;
             await Waiting.UntilAsync(
                 async () =>
                 {

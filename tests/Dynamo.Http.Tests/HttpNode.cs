@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using Akka.Actor;
 using Dynamo.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -49,6 +50,8 @@ public sealed class HttpNode : IAsyncLifetime
     }
 
     public string Address => _host.Services.GetRequiredService<RunningHttp>().Address!;
+
+    internal ActorSystem Actors => _host.Services.GetRequiredService<ActorSystem>();
 
     internal Task StartAsync() => _host.StartAsync();
 

@@ -45,6 +45,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.Convergence, "linked+SitesCompareNothing", 1 },
         { Rule.DeletedStaysDeleted, "linked+DeletesStayLocal", 1 },
         { Rule.RecoveryPoint, "linked+JournalsVouchForAll", 1 },
+        { Rule.AwaitedWrites, "linked+WaitsAlwaysSucceed", 3 },
         { Rule.SeededReads, "linked+SeedingSkipped", 1 },
         { Rule.BucketStays, "linked+ScopesIgnored", 1 },
     };

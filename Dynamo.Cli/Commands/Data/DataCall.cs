@@ -15,7 +15,7 @@ internal static class DataCall
     /// <param name="updateOf">Makes the update of the command line.</param>
     public static Command Update(Command command, Func<ParseResult, DynamoUpdate> updateOf)
     {
-        var key = new KeyOptions();
+        var key = new KeyOptions(isWrite: true);
         var ttl = CommandLine.Ttl(
             "How long the value lives: a number with ms, s, m, h or d, or never. Default: as the bucket says.");
         var keepTtl = CommandLine.Flag("--keep-ttl", "An existing value keeps its expiry; --ttl applies to a new one.");

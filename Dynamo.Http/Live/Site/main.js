@@ -4,7 +4,7 @@ import { chosen, mark, onChosen } from './chosen.js';
 import { chooseMoments, remember, showHistory } from './history.js';
 import { drawRing } from './ring.js';
 import { explainOn } from './explain.js';
-import { antiEntropy, hints, transfers } from './work.js';
+import { antiEntropy, datacenters, hints, transfers } from './work.js';
 import { hue, stateOf } from './nodes.js';
 import { hub } from './hub.js';
 import { judge } from './verdict.js';
@@ -27,6 +27,7 @@ function show() {
   update(byId('transfers'), transfers(live));
   update(byId('hints'), hints(live));
   update(byId('anti-entropy'), antiEntropy(live));
+  update(byId('datacenters'), datacenters(live));
   showRing();
   showHistory(byId('plots'), byId('history'));
   mark();

@@ -93,6 +93,7 @@ internal sealed class LinkedRun
             MoveRate = "1MiB",
         });
         var site = new Site(name, shape.Buckets, cluster.Nodes.Count);
+        site.Arrived(Rule.AwaitedWrites, reportedAt: 0, write => write.Reached.Contains(name));
         IEndpoint[] endpoints = [Simulation.Endpoint(1, cluster, _scenario)];
         var workload = new Workload(_history, endpoints, _world.Delay, site) { MaxPause = _scenario.MaxPause, Focus = _scenario.Focus };
         return new(site, cluster, workload, new Chaos(cluster, _random, _scenario, _history), cluster.Admin("watcher"));

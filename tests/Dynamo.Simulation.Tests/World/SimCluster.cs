@@ -149,7 +149,7 @@ public sealed class SimCluster : IDisposable
         DynamoAdmin.In(Add(name).Start(ConfigurationFactory.ParseString(Links + "akka.log-dead-letters = off").WithFallback(WireConfig.Fallback), $"dynamo-client-{name}"));
 
     /// <summary>A client on a machine of its own.</summary>
-    public DynamoClient Client(string name, bool resendsPuts, double? hedgeBudget = null)
+    public DynamoClient Client(string name, bool resendsPuts, double? hedgeBudget = null, Func<DynamoClientOptions, DynamoClientOptions>? change = null)
     {
         var process = Add(name);
         var options = new DynamoClientOptions { Contacts = [.. _nodes.Select(n => new NodeAddress(n.Id.Name, n.Process.Port))], ResendsPuts = resendsPuts };
@@ -157,7 +157,7 @@ public sealed class SimCluster : IDisposable
         // The gate as in a client's own system.
         var config = ConfigurationFactory.ParseString(Links + "akka { log-dead-letters = off, remote.retry-gate-closed-for = 100ms }");
         var system = process.Start(config.WithFallback(WireConfig.Fallback), $"dynamo-client-{name}");
-        return DynamoClient.In(system, options, new Random(World.Random.Next()));
+        return DynamoClient.In(system, change?.Invoke(options) ?? options, new Random(World.Random.Next()));
     }
 
     /// <summary>Runs the world until an asynchronous operation is over, and returns its result.</summary>

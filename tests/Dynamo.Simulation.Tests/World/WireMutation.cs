@@ -98,6 +98,9 @@ public enum WireMutation
     /// <summary>An empty data centre serves reads as soon as it is linked.</summary>
     SeedingSkipped,
 
+    /// <summary>A wait for other data centres counts the missing ones as reached.</summary>
+    WaitsAlwaysSucceed,
+
     /// <summary>Every bucket goes to all data centres.</summary>
     ScopesIgnored,
 

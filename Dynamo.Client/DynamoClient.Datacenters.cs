@@ -1,0 +1,82 @@
+using Dynamo.Client.Proxy;
+using Dynamo.Core.Errors;
+using Dynamo.Core.Links;
+using Dynamo.Core.Membership;
+using Dynamo.Protocol;
+
+namespace Dynamo.Client;
+
+// The path of requests that may fail over, or that wait for other data centres.
+public sealed partial class DynamoClient
+{
+    private static readonly TimeSpan ConnectionPoll = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>The name of the cluster that gets this client's requests; null: not connected yet.</summary>
+    public string? Datacenter => Site?.Directory?.ClusterName;
+
+    private CompletionQueue? Site => _choice is null ? _completions : _choice.Current;
+
+    private FeatureLevel Level => Site?.Directory?.State.Level ?? FeatureLevel.V050;
+
+    private SiteChoice StartFailover()
+    {
+        CompletionQueue[] sites = [_completions, .. _options.FailoverContacts().Select(c => StartProxy(_options with { Contacts = c }))];
+        var choice = new SiteChoice(sites, _system.Dispatchers.DefaultGlobalDispatcher, _options.Loggers.CreateLogger("Dynamo.Client"));
+        _actors.AddRange(sites.Select(site => _system.ActorOf(SiteProbe.Props(site, choice, _options))));
+        return choice;
+    }
+
+    private async Task<T> AskAcrossSitesAsync<T>(
+        ResultForm<T> form, ClientRequest request, DatacenterWait wait, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var deadline = Now + timeout;
+        var site = Site is { Directory: not null } ready ? ready : await AwaitSiteAsync(deadline, cancellation).ConfigureAwait(false);
+        if (site is null) return form.OrThrow(DynamoUnavailableException.NoAnswer(_options.AllContacts(), timeout));
+        if (wait != DatacenterWait.None && Linking.WhyTooOld(site.Directory!.ClusterName, site.Directory.State) is { } reason)
+            return form.OrThrow(DynamoBadRequestException.Of(new(reason, "wait-for") { Code = FailureCodes.Unsupported }));
+
+        var reply = await SubmitAsync(site, ResultForm.TryReply, request, deadline - Now, cancellation).ConfigureAwait(false);
+        if (MayRepeatElsewhere(reply.Error) && Site is { } next && next != site)
+        {
+            (site, deadline) = (next, Now + timeout);
+            reply = await SubmitAsync(site, ResultForm.TryReply, request, timeout, cancellation).ConfigureAwait(false);
+        }
+        if (!reply.IsDone) return form.OrThrow(reply.Error);
+        if (wait == DatacenterWait.None) return form.Of(reply.Value);
+
+        var replication = new ReplicationWait(_system, site.Directory!, request.Key, ResultForm.Put.Of(reply.Value), wait == DatacenterWait.All);
+        var put = await AwaitReplicationAsync(replication, deadline, cancellation).ConfigureAwait(false);
+        return put is T tried ? tried : put.Value is T receipt ? receipt : throw put.Error!;
+    }
+
+    private static bool MayRepeatElsewhere(DynamoException? error) =>
+        error is { MayHaveTakenEffect: false } and (DynamoUnavailableException or DynamoQuorumException or DynamoOverloadedException);
+
+    /// <returns>Null if the deadline passes or the client stops first.</returns>
+    private async Task<CompletionQueue?> AwaitSiteAsync(TimeSpan deadline, CancellationToken cancellation)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
+        while (Now < deadline && !_isDisposed)
+        {
+            if (Site is { Directory: not null } site) return site;
+            await PauseAsync(ConnectionPoll, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
+        }
+        return null;
+    }
+
+    private async Task<DynamoResult<PutResult>> AwaitReplicationAsync(ReplicationWait wait, TimeSpan deadline, CancellationToken cancellation)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
+        try
+        {
+            stop.Token.ThrowIfCancellationRequested();
+            return await wait.RunAsync(deadline, _options.AttemptTimeout, stop.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return wait.Unconfirmed("the client stopped before they confirmed it");
+        }
+    }
+}

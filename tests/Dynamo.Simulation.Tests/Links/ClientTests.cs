@@ -1,0 +1,126 @@
+using Dynamo.Client;
+using Dynamo.Client.DataTypes;
+using Dynamo.Client.Sessions;
+using Dynamo.Protocol;
+
+namespace Dynamo.Simulation.Tests.Links;
+
+public sealed class ClientTests
+{
+    private static readonly RequestSettings Waits = new() { WaitFor = DatacenterWait.All };
+    private static readonly byte[] Value = [1];
+
+    [Fact]
+    public void An_awaited_write_is_readable_in_the_other_site_after_about_one_round_trip() => TwoSites.Run(s =>
+    {
+        s.Link();
+        var start = s.World.Now;
+        var put = Run(s, s.East.Client.PutIfAbsentAsync("k", Value, Waits));
+        Assert.InRange((s.World.Now - start).TotalMilliseconds, 80, 200);
+        Assert.Equal(["west"], put.Datacenters);
+        Assert.True(s.West.Get("k").IsFound);
+        Assert.Equal(["west"], Run(s, s.East.Client.TryDeleteAsync("k", put.Context, Waits)).Value!.Datacenters);
+        Assert.False(s.West.Get("k").IsFound);
+
+        // The coordinator dies after it has shipped the write, so another node must confirm.
+        var isAsked = false;
+        s.World.Arrived = (_, message) => isAsked |= message is RemoteWait;
+        var again = s.East.Client.PutIfAbsentAsync("k", Value, Waits);
+        Assert.True(s.World.RunUntil(() => isAsked, TwoSites.Limit));
+        s.Wait(0.07);
+        Assert.False(again.IsCompleted);
+        s.East.Cluster.Kill(s.East.Cluster.Nodes.Single(node => node.Id == put.Took[0].Node), losesTail: false);
+        Assert.Equal(["west"], Run(s, again).Datacenters);
+    });
+
+    [Fact]
+    public void A_failed_wait_leaves_the_write_stored_once() => TwoSites.Run(s =>
+    {
+        var session = s.East.Client.Session();
+        var alone = Assert.Throws<DynamoReplicationException>(() => Run(s, session.PutAsync("k", Value, Waits)));
+        Assert.Contains("no linked data centre", alone.Message, StringComparison.Ordinal);
+        Assert.Equal(alone.Receipt.Context, session.ContextOf("k"));
+        s.Link();
+        s.Cut();
+        var start = s.World.Now;
+        var late = Assert.IsType<DynamoReplicationException>(Run(s, s.East.Client.TryApplyAsync("n", DynamoUpdate.Increment(1), Waits)).Error);
+        Assert.InRange((s.World.Now - start).TotalSeconds, 2.5, 3.1);
+        Assert.Equal(("not-replicated", true, "west", 1), (late.Code, late.MayHaveTakenEffect, late.Missing.Single(), late.Receipt.Counter));
+        s.Wan.Heal();
+        s.Sync();
+        Assert.Equal(2, Run(s, s.West.Client.ApplyAsync("n", DynamoUpdate.Increment(1), Waits)).Counter);
+    });
+
+    [Fact]
+    public void Below_the_feature_level_a_wait_is_refused_before_the_write() => TwoSites.Run(s =>
+    {
+        var client = s.West.Cluster.Client("new", resendsPuts: false);
+        Assert.Equal("unsupported", Run(s, client.TryPutAsync("k", Value, DynamoContext.None, Waits)).Error?.Code);
+        Assert.Equal(0, s.West.Records);
+    }, west: "dynamo.cluster.hold-feature-level = on");
+
+    [Fact]
+    public void Failover_repeats_a_get_but_no_doubtful_write_and_fails_back() => TwoSites.Run(s =>
+    {
+        s.East.Put("k");
+        s.Link();
+        var client = WithFailover(s, "app");
+        AssertReads(s, client, "east");
+        var hasArrived = false;
+        s.World.Arrived = (_, message) => hasArrived |= message is ClientBatch;
+        var put = client.TryPutAsync("doubtful", Value, DynamoContext.None);
+        Assert.True(s.World.RunUntil(() => hasArrived, TwoSites.Limit));
+        KillEast(s);
+        AssertReads(s, client, "west");
+        Assert.True(Run(s, put).Error?.MayHaveTakenEffect);
+        Assert.False(s.West.Get("doubtful").IsFound);
+        AssertReads(s, WithFailover(s, "late"), "west");
+
+        s.East.Cluster.Start(s.East.Cluster.Nodes[0]);
+        s.Wait(5);
+        AssertReads(s, client, "west");
+        foreach (var node in s.East.Cluster.Nodes.Take(1..3)) s.East.Cluster.Start(node);
+        s.Wait(5);
+        AssertReads(s, client, "east");
+    });
+
+    [Fact]
+    public void A_rebuilt_site_gets_no_request_until_it_is_seeded() => TwoSites.Run(s =>
+    {
+        s.East.Put("k");
+        s.Link();
+        var client = WithFailover(s, "app");
+        AssertReads(s, client, "east");
+        s.East.Restart(isEmpty: true, 0, 1, 2);
+        s.Wait(6);
+        AssertReads(s, client, "west");
+        AssertReads(s, WithFailover(s, "late"), "west");
+        s.Finish(s.West.Admin.ForceUnlinkAsync(s.West.Contact, "east", TwoSites.Limit));
+        s.Finish(s.West.Admin.LinkAsync(s.West.Contact, s.East.Contact, TwoSites.Limit));
+        for (var i = 0; i < 200 && client.Datacenter == "west"; i++) Assert.True(Run(s, client.GetAsync("k")).IsFound);
+        AssertReads(s, client, "east");
+    });
+
+    [Fact]
+    public void Without_failover_a_client_with_mixed_contacts_stays_in_one_cluster() => TwoSites.Run(s =>
+    {
+        s.East.Put("k");
+        var client = s.East.Cluster.Client("app", false, change: o => o with { Contacts = [s.East.Contact, s.West.Contact] });
+        AssertReads(s, client, "east");
+        KillEast(s);
+        for (var i = 0; i < 6; i++) Assert.IsType<DynamoUnavailableException>(Run(s, client.TryGetAsync("k")).Error);
+    });
+
+    private static T Run<T>(TwoSites s, Task<T> request) => s.East.Cluster.Run(request, TwoSites.Limit);
+
+    private static DynamoClient WithFailover(TwoSites s, string name) =>
+        s.East.Cluster.Client(name, resendsPuts: true, change: options => options with { Failover = [$"{s.West.Contact}"] });
+
+    private static void AssertReads(TwoSites s, DynamoClient client, string site) =>
+        Assert.Equal((true, site), (Run(s, client.GetAsync("k")).IsFound, client.Datacenter));
+
+    private static void KillEast(TwoSites s)
+    {
+        foreach (var node in s.East.Cluster.Nodes.Take(3)) s.East.Cluster.Kill(node, losesTail: false);
+    }
+}
