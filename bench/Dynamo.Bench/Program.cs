@@ -2,6 +2,7 @@ using System.CommandLine;
 using Dynamo.Bench;
 using Dynamo.Bench.Compare;
 using Dynamo.Bench.Large;
+using Dynamo.Bench.Links;
 using Dynamo.Bench.Overload;
 using Dynamo.Bench.Scale;
 using Dynamo.Bench.Strains;
@@ -13,6 +14,7 @@ BatchScheduling.Enable();
 var root = new RootCommand("Compares the product with bare sockets, Akka Distributed Data, Redis, etcd, and other builds of itself.")
 {
     LargeCommand.Create(), CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), ScaleCommand.Create(),
+    LinksCommand.Create(), Site.CreateChildCommand(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

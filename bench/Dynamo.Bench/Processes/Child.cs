@@ -13,9 +13,10 @@ internal sealed class Child : IAsyncDisposable
 
     public int Id => _process.Id;
 
-    public static Child Start(FrameFolder frames, IReadOnlyList<string> words)
+    public static Child Start(FrameFolder frames, IReadOnlyList<string> words, string[]? launcher = null)
     {
-        var start = new ProcessStartInfo(Environment.ProcessPath!) { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true };
+        string[] program = [.. launcher ?? [], Environment.ProcessPath!];
+        var start = new ProcessStartInfo(program[0], program[1..]) { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true };
         // ProcessPath is the program itself under `dotnet run`, but dotnet under `dotnet dynamo-bench.dll`.
         if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet") start.ArgumentList.Add(typeof(Child).Assembly.Location);
         foreach (var word in words) start.ArgumentList.Add(word);

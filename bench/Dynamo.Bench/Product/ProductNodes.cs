@@ -17,13 +17,15 @@ internal static class ProductNodes
     /// <summary>As <see cref="Empty"/>, but the node keeps its store.</summary>
     public const string Restart = "restart";
 
-    private const int Nodes = 3;
+    public const int Nodes = 3;
     private const int Tries = 3;
 
-    public static Task RunAsync(string build, string engine, int memoryMiB, TextReader input, TextWriter output) => Servers.HoldAsync(
+    // With a sitePort, the cluster starts at that port and can be linked to another such cluster.
+    public static Task RunAsync(
+        string build, string engine, int memoryMiB, TextReader input, TextWriter output, int? sitePort = null) => Servers.HoldAsync(
         async (folder, nodes) =>
         {
-            await StartAsync(build, engine, memoryMiB, folder);
+            await StartAsync(build, engine, memoryMiB, sitePort, folder);
             var cluster = await ReadAsync(folder);
             nodes.AddRange(cluster.Select(node => Process.GetProcessById(node.ProcessId)));
             return cluster.Select(node => node.Address);
@@ -62,16 +64,17 @@ internal static class ProductNodes
     }
 
     // Retries, since a free port may be taken before a node binds it.
-    private static async Task StartAsync(string build, string engine, int memoryMiB, string folder)
+    private static async Task StartAsync(string build, string engine, int memoryMiB, int? sitePort, string folder)
     {
         // The default engine differs between builds.
         string[] choice = engine == "durable" ? [] : ["--engine", engine];
         if (memoryMiB > 0) choice = [.. choice, "--set", $"dynamo.memory={memoryMiB}MiB"];
+        if (sitePort is not null) choice = [.. choice, "--set", "dynamo.cluster.secret=shared-by-the-sites-of-a-benchmark"];
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                await UpAsync(build, ["--nodes", $"{Nodes}", "--port", $"{LocalPorts.FirstOf(Nodes)}", .. choice, "--dir", folder]);
+                await UpAsync(build, ["--nodes", $"{Nodes}", "--port", $"{sitePort ?? LocalPorts.FirstOf(Nodes)}", .. choice, "--dir", folder]);
                 return;
             }
             catch (BenchException failed)
