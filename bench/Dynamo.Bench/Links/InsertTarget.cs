@@ -9,19 +9,32 @@ namespace Dynamo.Bench.Links;
 /// </summary>
 internal sealed class InsertTarget(DynamoClient client, int readableKeys) : ITarget
 {
-    private int _keys;
+    private const int FillTries = 20;
+    private int _inserts;
     private long _changedBytes;
 
     /// <summary>Keys and values of all acknowledged puts.</summary>
     public long ChangedBytes => Interlocked.Read(ref _changedBytes);
 
-    public async Task PutAsync(int key, byte[] value)
+    /// <summary>Writes the keys that gets read. Retries, since nodes that have just started may shed load.</summary>
+    public Task FillAsync(int valueBytes, ParallelOptions workers) => Parallel.ForAsync(0, readableKeys, workers, async (key, stop) =>
     {
-        var (name, random) = (Keys.NameOf(Interlocked.Increment(ref _keys) - 1), new byte[value.Length]);
-        Random.Shared.NextBytes(random);
-        await client.PutAsync((DynamoKey)name, random, default(DynamoContext));
-        Interlocked.Add(ref _changedBytes, name.Length + random.Length);
-    }
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await WriteAsync(key, valueBytes, mayExist: attempt > 1);
+                return;
+            }
+            catch (DynamoException) when (attempt < FillTries)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), stop);
+            }
+        }
+    });
+
+    public Task PutAsync(int key, byte[] value) =>
+        WriteAsync(readableKeys + Interlocked.Increment(ref _inserts), value.Length, mayExist: false);
 
     public async Task GetAsync(int key)
     {
@@ -30,4 +43,13 @@ internal sealed class InsertTarget(DynamoClient client, int readableKeys) : ITar
     }
 
     public ValueTask DisposeAsync() => client.DisposeAsync();
+
+    private async Task WriteAsync(int key, int valueBytes, bool mayExist)
+    {
+        var (name, value) = (Keys.NameOf(key), new byte[valueBytes]);
+        Random.Shared.NextBytes(value);
+        if (mayExist) await client.OverwriteAsync((DynamoKey)name, value);
+        else await client.PutAsync((DynamoKey)name, value, DynamoContext.None);
+        Interlocked.Add(ref _changedBytes, name.Length + value.Length);
+    }
 }

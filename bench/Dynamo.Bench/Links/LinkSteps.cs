@@ -37,13 +37,13 @@ internal sealed class LinkSteps(
 
     private async Task SeedAsync(int keys)
     {
-        var loaded = await LoadAsync(new LoadOrder(Operation.Put, InFlight, 0, 0, IsFill: true) { KeyCount = keys });
-        Console.WriteLine($"loaded {loaded.AllOperations:n0} keys, {target.ChangedBytes / 1e6:0.0} MB");
+        await target.FillAsync(ValueBytes, new ParallelOptions { MaxDegreeOfParallelism = InFlight, CancellationToken = cancellation });
+        Console.WriteLine($"loaded {keys:n0} keys, {target.ChangedBytes / 1e6:0.0} MB");
         var before = Read() with { Changed = 0 };
         _linked = await admin.LinkAsync(east.Nodes[0], west.Nodes[0], Timeout, cancellation);
         var used = await SyncAsync(before);
         Console.WriteLine($"seeding: {used.Changed / 1e6 / used.Time.TotalSeconds:0.0} MB/s, {used.Time.TotalSeconds:0.0} s");
-        PrintCost(used, loaded.AllOperations);
+        PrintCost(used, keys);
     }
 
     // East may accept more than the link carries, so the time includes the catching up.
