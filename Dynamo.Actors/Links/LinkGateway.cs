@@ -83,16 +83,20 @@ internal sealed class LinkGateway(LinkNode node)
     private async Task<ImmutableArray<bool>> StoreAsync(ImmutableArray<KeySet> items)
     {
         var (view, settings) = (node.View, node.Settings);
-        var options = items.Select(item => view.State.OptionsOf(item.Key.Bucket, settings.Bucket)).ToArray();
-        var replicas = items.Select((item, i) => Placement.For(view.State, item.Key, options[i].Quorum.N)).ToArray();
-        var stored = items.Select(_ => new List<NodeId>()).ToArray();
+        var groups = Enumerable.Range(0, items.Length)
+            .GroupBy(i => (items[i].Key.Bucket, view.Ring.PartitionOf(items[i].Key.Token))).Select(group => group.ToArray())
+            .Select(places => (Places: places, Replicas: node.Owners.For(items[places[0]].Key))).ToArray();
+        var options = ImmutableArray.CreateRange(items, item => view.State.OptionsOf(item.Key.Bucket, settings.Bucket));
+        var (stored, results) = (ImmutableArray.CreateRange(items, _ => new List<NodeId>()), new bool[items.Length]);
         await Task.WhenAll(
-            from i in Enumerable.Range(0, items.Length)
-            from replica in replicas[i].Recipients
-            group i by replica into batch
+            from same in groups
+            from replica in same.Replicas.Recipients
+            group same.Places by replica into batch
             where view.IsHealthy(batch.Key)
-            select WriteAsync(batch.Key, [.. batch]));
-        return [.. items.Select((_, i) => replicas[i].IsWritten(stored[i], options[i].Quorum.W))];
+            select WriteAsync(batch.Key, [.. batch.SelectMany(places => places)]));
+        foreach (var (places, replicas) in groups)
+            foreach (var i in places) results[i] = replicas.IsWritten(stored[i], options[i].Quorum.W);
+        return [.. results];
 
         async Task WriteAsync(NodeId replica, int[] places)
         {

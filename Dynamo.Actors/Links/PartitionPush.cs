@@ -53,10 +53,9 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
         }
         // Under load, a few keys differ only because they are in flight. An offer finds them there.
         var ranges = descent.Ranges();
-        foreach (var keys in KeysIn(ranges.Where(range => range.IsEmptyThere)).Chunk(PageKeys))
-            await PushAsync(node.Links.IsSeeding(channel.Peer) ? keys : await OfferAsync(keys));
-        foreach (var keys in KeysIn(ranges.Where(range => !range.IsEmptyThere)).Chunk(PageKeys))
-            await PushAsync(await OfferAsync(keys));
+        var absent = ranges.FindAll(range => range.IsEmptyThere && node.Links.IsSeeding(channel.Peer));
+        foreach (var keys in KeysIn(absent).Chunk(PageKeys)) await PushAsync(keys);
+        foreach (var keys in KeysIn(ranges.Except(absent)).Chunk(PageKeys)) await PushAsync(await OfferAsync(keys));
         if (_refused > 0) throw Refusal();
     }
 

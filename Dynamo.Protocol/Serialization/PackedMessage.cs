@@ -8,7 +8,7 @@ namespace Dynamo.Protocol;
 internal static class PackedMessage
 {
     private const int MaxBytes = 16 << 20;
-    private const int Quality = 1;
+    private const int Quality = 0;
     private const int WindowBits = 20;
 
     [ThreadStatic]
