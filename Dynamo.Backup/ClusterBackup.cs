@@ -38,7 +38,8 @@ public sealed class ClusterBackup(
         if (cluster.State.Ring.Serving.IsNone)
             throw new BackupException($"no backup was made: node {cluster.Node} has no ring yet");
         if (await admin.Nodes.IsSeedingAsync(contact, timeout, cancellation))
-            throw new BackupException($"no backup was made: {cluster.ClusterName} is still being seeded. Wait, or back up another data centre");
+            throw new BackupException(
+                $"no backup was made: {cluster.ClusterName} is still being seeded. Wait, or back up another data centre");
         var began = TimeProvider.System.GetUtcNow();
         using var stores = new ClusterStores(admin.Nodes, cluster, timeout, cancellation);
 
@@ -81,7 +82,8 @@ public sealed class ClusterBackup(
         if (isPartial || coverage.Uncovered.ToArray() is not { Length: > 0 } uncovered) return;
         var causes = stores.Lost.OrderBy(l => l.Key).Select(l => $"{l.Key} is missing ({l.Value})")
             .Concat(uncovered.SelectMany(coverage.Incomplete).Distinct().Order().Select(n => $"{n} is damaged or refilling"))
-            .Concat(coverage.NodesWithLosses.Order().Select(n => $"{n} has lost data (restore it, then run 'dynamo admin accept-losses')"))
+            .Concat(coverage.NodesWithLosses.Order().Select(
+                n => $"{n} has lost data (restore it, then run 'dynamo admin accept-losses')"))
             .DefaultIfEmpty("their owners changed");
         var single = coverage.MinCopies == 1 ? " With W = 1 or during a change of N, every replica is needed." : "";
         throw new BackupException(

@@ -20,8 +20,10 @@ public sealed partial class DynamoClient
 
     private SiteChoice StartFailover()
     {
-        CompletionQueue[] sites = [_completions, .. _options.FailoverContacts().Select(c => StartProxy(_options with { Contacts = c }))];
-        var choice = new SiteChoice(sites, _system.Dispatchers.DefaultGlobalDispatcher, _options.Loggers.CreateLogger("Dynamo.Client"));
+        CompletionQueue[] sites =
+            [_completions, .. _options.FailoverContacts().Select(c => StartProxy(_options with { Contacts = c }))];
+        var choice = new SiteChoice(
+            sites, _system.Dispatchers.DefaultGlobalDispatcher, _options.Loggers.CreateLogger("Dynamo.Client"));
         _actors.AddRange(sites.Select(site => _system.ActorOf(SiteProbe.Props(site, choice, _options))));
         return choice;
     }
@@ -30,7 +32,8 @@ public sealed partial class DynamoClient
         ResultForm<T> form, ClientRequest request, DatacenterWait wait, TimeSpan timeout, CancellationToken cancellation)
     {
         var deadline = Now + timeout;
-        var site = Site is { Directory: not null } ready ? ready : await AwaitSiteAsync(deadline, cancellation).ConfigureAwait(false);
+        var site = Site is { Directory: not null } ready
+            ? ready : await AwaitSiteAsync(deadline, cancellation).ConfigureAwait(false);
         if (site is null) return form.OrThrow(DynamoUnavailableException.NoAnswer(_options.AllContacts(), timeout));
         if (wait != DatacenterWait.None && Linking.WhyTooOld(site.Directory!.ClusterName, site.Directory.State) is { } reason)
             return form.OrThrow(DynamoBadRequestException.Of(new(reason, "wait-for") { Code = FailureCodes.Unsupported }));
@@ -44,7 +47,8 @@ public sealed partial class DynamoClient
         if (!reply.IsDone) return form.OrThrow(reply.Error);
         if (wait == DatacenterWait.None) return form.Of(reply.Value);
 
-        var replication = new ReplicationWait(_system, site.Directory!, request.Key, ResultForm.Put.Of(reply.Value), wait == DatacenterWait.All);
+        var replication = new ReplicationWait(
+            _system, site.Directory!, request.Key, ResultForm.Put.Of(reply.Value), wait == DatacenterWait.All);
         var put = await AwaitReplicationAsync(replication, deadline, cancellation).ConfigureAwait(false);
         return put is T tried ? tried : put.Value is T receipt ? receipt : throw put.Error!;
     }
@@ -65,7 +69,8 @@ public sealed partial class DynamoClient
         return null;
     }
 
-    private async Task<DynamoResult<PutResult>> AwaitReplicationAsync(ReplicationWait wait, TimeSpan deadline, CancellationToken cancellation)
+    private async Task<DynamoResult<PutResult>> AwaitReplicationAsync(
+        ReplicationWait wait, TimeSpan deadline, CancellationToken cancellation)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
         try

@@ -94,7 +94,8 @@ public sealed partial class DynamoClient
         var request = new ListRequest(0, PlaceOf(token), "", prefix, KeysPerPage, settings, 0) { SpansBuckets = true };
         var reply = await AskAsync(ResultForm.List, request, settings, default).ConfigureAwait(false);
         return new ListPage(
-            [.. reply.Keys.Select(k => new DynamoKey(k.Key.ToArray(), k.Bucket))], reply.Next is { } next ? TokenOf(next) : null);
+            [.. reply.Keys.Select(k => new DynamoKey(k.Key.ToArray(), k.Bucket))], reply.Next is { } next
+                ? TokenOf(next) : null);
     }
 
     private Task<ListReply> PageAsync(ListPlace place, string bucket, ReadOnlyMemory<byte> prefix, int max, RequestSettings? settings, CancellationToken cancellation)

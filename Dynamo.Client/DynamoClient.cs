@@ -74,7 +74,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         catch (TimeoutException)
         {
             await client.DisposeAsync().ConfigureAwait(false);
-            throw await DynamoUnavailableException.NoAnswerAsync(options.AllContacts(), options.Timeout, options.Tls).ConfigureAwait(false);
+            throw await DynamoUnavailableException.NoAnswerAsync(options.AllContacts(), options.Timeout, options.Tls)
+                .ConfigureAwait(false);
         }
         catch
         {
@@ -293,7 +294,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         // The nodes know the bucket's narrower rules; but a negative number cannot even be sent.
         if (asked.Validate() is { } bad) throw DynamoBadRequestException.Of(bad);
         var wait = request is PutRequest ? asked.WaitFor : DatacenterWait.None;
-        if (_choice is null && wait == DatacenterWait.None) return SubmitAsync(_completions, form, request, timeout, cancellation);
+        if (_choice is null && wait == DatacenterWait.None)
+            return SubmitAsync(_completions, form, request, timeout, cancellation);
         return Enum.IsDefined(wait) ? AskAcrossSitesAsync(form, request, wait, timeout, cancellation)
             : throw DynamoBadRequestException.Of(new($"WaitFor is {wait}: must be None, One or All", "wait-for"));
     }

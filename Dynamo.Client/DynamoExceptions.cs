@@ -101,7 +101,9 @@ public sealed class DynamoQuorumException(string message, int needed, int had) :
     public int Had { get; } = had;
 }
 
-/// <summary>The write is stored in this data centre, but <see cref="RequestSettings.WaitFor"/> was not met. Do not repeat it.</summary>
+/// <summary>
+/// The write is stored in this data centre, but <see cref="RequestSettings.WaitFor"/> was not met. Do not repeat it.
+/// </summary>
 public sealed class DynamoReplicationException : DynamoException
 {
     /// <summary>Creates the exception.</summary>

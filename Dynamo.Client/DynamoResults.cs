@@ -54,7 +54,9 @@ public sealed record PutResult(DynamoContext Context, int W, IReadOnlyList<Write
     /// <summary>A counter's value after its update, as the coordinator knew it; null for other writes.</summary>
     public long? Counter { get; init; }
 
-    /// <summary>The other data centres that confirmed the write; empty without <see cref="RequestSettings.WaitFor"/>.</summary>
+    /// <summary>
+    /// The other data centres that confirmed the write; empty without <see cref="RequestSettings.WaitFor"/>.
+    /// </summary>
     public IReadOnlyList<string> Datacenters { get; init; } = [];
 }
 

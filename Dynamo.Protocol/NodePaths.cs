@@ -45,7 +45,8 @@ public static class NodePaths
     public static IActorRef GossiperAt(ActorSystem system, NodeAddress address) => Resolve(system, address, "user", Root, Gossiper);
 
     /// <summary>The link actor of whichever node is at the address: other data centres know no node names.</summary>
-    internal static IActorRef LinksAt(ActorSystem system, NodeAddress address) => Resolve(system, address, "user", Root, Links);
+    internal static IActorRef LinksAt(ActorSystem system, NodeAddress address) =>
+        Resolve(system, address, "user", Root, Links);
 
     /// <summary>An actor's name under its node's root.</summary>
     public static string NameOf(string actor, NodeId node) => $"{actor}-{node}";

@@ -100,12 +100,14 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
         _isScanning = true;
         var page = _forests.Move is { } move
             ? engine.ListInOrder(move.NextPage, move.Prefix, settings.AntiEntropy.ScanBatch, Deliver)
-            : engine.ScanInOrder(KeyRange.All.First, KeyRange.All.Last, forest.ScannedTo, settings.AntiEntropy.ScanBatch, Deliver);
+            : engine.ScanInOrder(
+                KeyRange.All.First, KeyRange.All.Last, forest.ScannedTo, settings.AntiEntropy.ScanBatch, Deliver);
         page.ContinueWith(
             failed => to.Tell(new ScanCame(forest, [], 0, failed.Exception!.GetBaseException()), ActorRefs.NoSender),
             CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
-        void Deliver(IReadOnlyList<KeySummary> keys) => to.Tell(new ScanCame(forest, keys, commits.Last, null), ActorRefs.NoSender);
+        void Deliver(IReadOnlyList<KeySummary> keys) =>
+            to.Tell(new ScanCame(forest, keys, commits.Last, null), ActorRefs.NoSender);
     }
 
     /// <returns>The pause before the scan continues; null: it already continues, or is over.</returns>

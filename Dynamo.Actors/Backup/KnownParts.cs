@@ -4,7 +4,9 @@ using Dynamo.Core.Storage;
 
 namespace Dynamo.Actors.Backup;
 
-/// <summary>The digests from earlier snapshots, so that a backup hashes only the partitions that were written since.</summary>
+/// <summary>
+/// The digests from earlier snapshots, so that a backup hashes only the partitions that were written since.
+/// </summary>
 internal sealed class KnownParts
 {
     private readonly Dictionary<(Token First, Token Last), (long Commit, PartDigest Digest)> _parts = [];
@@ -13,7 +15,8 @@ internal sealed class KnownParts
         _parts.TryGetValue(range, out var known) && !records.Gaps.Overlaps(range.First, range.Last)
         && !records.MayDifferFrom(known.Commit, range.First, range.Last) ? known.Digest : null;
 
-    public void Add((Token, Token) range, IStoreSnapshot records, PartDigest digest) => _parts[range] = (records.Commit, digest);
+    public void Add((Token, Token) range, IStoreSnapshot records, PartDigest digest) =>
+        _parts[range] = (records.Commit, digest);
 
     public void Forget((Token, Token) range) => _parts.Remove(range);
 }

@@ -46,7 +46,9 @@ internal sealed class SnapshotActor(
         {
             case TakeSnapshot asked: Sender.Tell(Try(() => Take(asked))); break;
             case SnapshotQuery asked: Sender.Tell(Try(() => StateOf(Find(asked.Id)))); break;
-            case CoverageQuery asked: Sender.Tell(Try(() => new SnapshotCoverage(Find(asked.Id).Coverage with { Lost = losses.Partitions }))); break;
+            case CoverageQuery asked:
+                Sender.Tell(Try(() => new SnapshotCoverage(Find(asked.Id).Coverage with { Lost = losses.Partitions })));
+                break;
             case SnapshotRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(Find(asked.Id).Page(asked.Partition, asked.At)))); break;
             case HintRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(HintsOf(asked)))); break;
             case DropSnapshot drop:
@@ -68,7 +70,8 @@ internal sealed class SnapshotActor(
         _damagedHints = engine.HintCounts().Sum(hints => _hintScans.GetValueOrDefault(hints.Owner)?.Count ?? 0);
         var coverage = ReplicaCoverage.Of(_view, defaults) with { HasDamagedHints = _damagedHints > 0 };
         var parts = HashRing.Founding([_view.Self], asked.Partitions, replicas: 1);
-        _snapshot = new Snapshot(asked.Id, engine.Store, engine.TakeSnapshot(), parts, new DamagedRecords(Context.Parent), coverage, pageBytes, _known);
+        _snapshot = new Snapshot(asked.Id, engine.Store, engine.TakeSnapshot(), parts, new DamagedRecords(Context.Parent),
+            coverage, pageBytes, _known);
         _log.Info("a backup reads the store");
         Timers.StartSingleTimer("idle", Idle.Instance, MaxIdle);
         StepSoon();

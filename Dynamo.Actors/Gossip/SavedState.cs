@@ -47,7 +47,8 @@ public static class SavedState
     public static Task SaveAsync(IStorageEngine engine, ClusterState state)
     {
         // Moves first: after a crash they could not be derived from a state that has the new N already.
-        Task[] moves = state.Moves.IsEmpty ? [] : [Save(ResizesName, MoveCodec.WriteResizes), Save(MovesName, MoveCodec.Write)];
+        Task[] moves = state.Moves.IsEmpty
+            ? [] : [Save(ResizesName, MoveCodec.WriteResizes), Save(MovesName, MoveCodec.Write)];
         Task[] links = state.Links.IsEmpty ? [] : [Save(LinksName, (to, _) => LinkStateCodec.Write(to, state.Links))];
         return Task.WhenAll([.. moves, .. links, Save(Name, StateCodec.Write)]);
 

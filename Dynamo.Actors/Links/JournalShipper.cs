@@ -29,7 +29,8 @@ internal sealed class JournalShipper(LinkNode node, LinkChannel channel, long po
     {
         var (head, store) = (node.Engine.Journal.Head, (node.Engine.Store, node.Engine.Gaps.Generation));
         var overflows = BacklogBytes > node.Settings.Links.JournalBytes;
-        if (overflows) node.Log.Warning("the journal for {0} is full (dynamo.links.journal-bytes): tree comparison takes over", channel.Peer);
+        if (overflows) node.Log.Warning(
+            "the journal for {0} is full (dynamo.links.journal-bytes): tree comparison takes over", channel.Peer);
         if (overflows || store != _store || head < Cursor.Next)
         {
             var from = Cursor.From;

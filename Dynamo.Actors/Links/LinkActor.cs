@@ -55,8 +55,12 @@ internal sealed class LinkActor : BackgroundJob
         {
             case ViewChanged changed: OnView(changed); break;
             case LinkReportRequest asked: Sender.Tell(Report(asked.WantsState)); break;
-            case LinkRequest request: Respond(() => ServeAsync(request), (_, body) => new LinkResponse(PackedMessage.Pack(body))); break;
-            case LinkSets { Purpose: SetsPurpose.Witness or SetsPurpose.Reap } sets: Respond(() => _queries.TombstonesAsync(sets)); break;
+            case LinkRequest request:
+                Respond(() => ServeAsync(request), (_, body) => new LinkResponse(PackedMessage.Pack(body)));
+                break;
+            case LinkSets { Purpose: SetsPurpose.Witness or SetsPurpose.Reap } sets:
+                Respond(() => _queries.TombstonesAsync(sets));
+                break;
             case LinkSets or LinkTree or LinkSettle: Respond(() => _gateway.CompareAsync((IWireMessage)message)); break;
             case RemoteWait wait: Respond(() => _queries.WaitAsync(wait)); break;
             case LinkOrder or UnlinkOrder or ScopeOrder: OnOrder((IWireMessage)message); break;
@@ -81,11 +85,15 @@ internal sealed class LinkActor : BackgroundJob
         // A member that is gone has taken its journal along.
         if (before.RingMembers.Except(_node.Members).Any())
             foreach (var link in _links.Values) link.Shipper.Cursor.Disown(Now);
-        if (before.Links.IsSeeding(_node.Name) && !_node.Links.IsSeeding(_node.Name)) Log.Info("seeding is over: reads are served");
-        _node.ActorOf(changed.View.Self, NodePaths.Expiry).Tell(new RemoteTime(_links.Values.Min(link => link.Channel.ClockOffsetMs)));
-        string[] seeding = _node.Links.IsSeeding(_node.Name) ? [$"{_node.Name} is being seeded, and refuses reads until it is complete"] : [];
+        if (before.Links.IsSeeding(_node.Name) && !_node.Links.IsSeeding(_node.Name))
+            Log.Info("seeding is over: reads are served");
+        _node.ActorOf(changed.View.Self, NodePaths.Expiry).Tell(
+            new RemoteTime(_links.Values.Min(link => link.Channel.ClockOffsetMs)));
+        string[] seeding = _node.Links.IsSeeding(_node.Name)
+            ? [$"{_node.Name} is being seeded, and refuses reads until it is complete"] : [];
         Context.Parent.Tell(new LinksMeasured(
-            [.. _links.Values.Select(link => (link.Progress, link.Lag))], [.. seeding, .. _links.Values.SelectMany(link => link.Warnings())]));
+            [.. _links.Values.Select(link => (link.Progress, link.Lag))],
+            [.. seeding, .. _links.Values.SelectMany(link => link.Warnings())]));
     }
 
     private void OpenLinks()
@@ -145,13 +153,16 @@ internal sealed class LinkActor : BackgroundJob
     {
         var name = _node.Name;
         if (request.Seal != _node.SealOf(request.From))
-            throw new LinkException($"dynamo.cluster.secret differs between {request.From} and {name}: data centres must share it");
+            throw new LinkException(
+                $"dynamo.cluster.secret differs between {request.From} and {name}: data centres must share it");
         return PackedMessage.Unpack(request.Body) switch
         {
-            LinkProbe when request.To == "" || request.To == name => new LinkProfile(await _orders.ProfileAsync(needsAll: true)),
+            LinkProbe when request.To == "" || request.To == name =>
+                new LinkProfile(await _orders.ProfileAsync(needsAll: true)),
             _ when request.To != name => throw new LinkException($"an address of {request.To} now belongs to cluster {name}"),
             LinkHello hello => await WelcomeAsync(request, hello),
-            var body when request.LinksHash == _node.Links.Hash && _links.ContainsKey(request.From) => await _gateway.ServeAsync(body),
+            var body when request.LinksHash == _node.Links.Hash && _links.ContainsKey(request.From) =>
+                await _gateway.ServeAsync(body),
             _ => throw new LinkException($"{name} has other links or options"),
         };
     }
@@ -163,7 +174,8 @@ internal sealed class LinkActor : BackgroundJob
             throw new LinkException(hello.IsInvitation ? $"{_node.Name} is linked already"
                 : $"{_node.Name} knows of no link: if it was rebuilt, link it again");
         }
-        if (hello.IsInvitation || _node.Links.Accepts(_node.Name, request.From, hello.Links)) await _node.AdoptAsync(hello.Links);
+        if (hello.IsInvitation || _node.Links.Accepts(_node.Name, request.From, hello.Links))
+            await _node.AdoptAsync(hello.Links);
         if (hello.IsInvitation) await _node.SpreadAsync();
         return new LinkWelcome(
             request.LinksHash == _node.Links.Hash ? LinkState.Empty : _node.Links, Now, _node.Clock.NowMs,
@@ -180,7 +192,8 @@ internal sealed class LinkActor : BackgroundJob
             IWireMessage response;
             try
             {
-                response = _node.IsServing ? await serve() : new AdminRefused($"node {_node.View.Self} of {_node.Name} is starting");
+                response = _node.IsServing
+                    ? await serve() : new AdminRefused($"node {_node.View.Self} of {_node.Name} is starting");
             }
             catch (Exception e) when (LinkNode.IsTransient(e))
             {

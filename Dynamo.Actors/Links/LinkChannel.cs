@@ -75,7 +75,8 @@ internal sealed class LinkChannel(LinkNode node, string peer)
         }
     }
 
-    public Task<T> AskAsync<T>(IWireMessage message) => SendAsync<T>(node.RequestTo(peer, message), node.Settings.Links.Timeout);
+    public Task<T> AskAsync<T>(IWireMessage message) =>
+        SendAsync<T>(node.RequestTo(peer, message), node.Settings.Links.Timeout);
 
     /// <summary>Sends within the rate limit and the window.</summary>
     public async Task<ImmutableArray<bool>> SendAsync(LinkSets sets)
@@ -109,14 +110,16 @@ internal sealed class LinkChannel(LinkNode node, string peer)
     {
         var slices = new BatchQueue<KeySet>(node.Settings.Limits.BatchBytes);
         foreach (var (key, set) in records)
-            foreach (var slice in SetSlices.Of(set, RecordSizes.SliceBytes)) slices.Add(new(key, slice), RecordSizes.Of(key, slice));
+            foreach (var slice in SetSlices.Of(set, RecordSizes.SliceBytes))
+                slices.Add(new(key, slice), RecordSizes.Of(key, slice));
         // A value in flight is a copy that its tombstone must outlive. An unconfirmed one may arrive within the grace.
         var (keys, hold) = (records.Select(record => record.Key).ToArray(), node.Settings.Tombstones.Grace);
         node.UnderWay.Pin(keys, 1);
         try
         {
             var refused = 0;
-            while (slices.Count > 0) refused += (await SendAsync(new LinkSets(SetsPurpose.Store, slices.Take()))).Count(ok => !ok);
+            while (slices.Count > 0)
+                refused += (await SendAsync(new LinkSets(SetsPurpose.Store, slices.Take()))).Count(ok => !ok);
             if (refused == 0) hold = TimeSpan.Zero;
             return refused;
         }
@@ -140,7 +143,8 @@ internal sealed class LinkChannel(LinkNode node, string peer)
         ClockOffsetMs = welcome.WallMs - (long)node.Now.TotalMilliseconds;
         SkewMs = Math.Max(0, welcome.WallMs - node.Clock.NowMs) + Math.Min(0, welcome.WallMs - sentMs);
         _peerHash = welcome.Links.IsEmpty ? links.Hash : welcome.Links.Hash;
-        if (welcome.Links.IsEmpty) Received = RecoveryPoint.Later(Received, welcome.Sent, ClockShift.Of(sentAt, welcome.Now, node.Now));
+        if (welcome.Links.IsEmpty)
+            Received = RecoveryPoint.Later(Received, welcome.Sent, ClockShift.Of(sentAt, welcome.Now, node.Now));
         else if (node.Links.Accepts(node.Name, peer, welcome.Links)) await node.AdoptAsync(welcome.Links);
     }
 

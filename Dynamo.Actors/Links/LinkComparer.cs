@@ -34,7 +34,8 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
         {
             if (!channel.IsReady || !node.Links.MayCompare(node.Name, channel.Peer)) continue;
             var (start, isRoutine) = (node.Now, node.Now >= routineAt);
-            var isWanted = start >= ProofDue && start >= retryAt && node.Members.All(node.View.IsHealthy) && Unproven.Length > 0;
+            var isWanted = start >= ProofDue && start >= retryAt && node.Members.All(node.View.IsHealthy)
+                && Unproven.Length > 0;
             if (!isWanted && !isRoutine) continue;
             var canProve = await AwaitMembersAsync(start);
             var isStalled = !(recovery.Point?.At > start - _settings.CompareInterval);
@@ -42,7 +43,8 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
             {
                 if (!(isWanted && Proof?.Start >= ProofDue)) Proof = new Proof(start, PartitionSet.Empty);
                 await PassAsync(Unproven, isProof: true);
-                backoff = Failure is null ? _settings.Interval : TimeSpan.FromTicks(Math.Min(2 * backoff.Ticks, _settings.Timeout.Ticks));
+                backoff = Failure is null
+                    ? _settings.Interval : TimeSpan.FromTicks(Math.Min(2 * backoff.Ticks, _settings.Timeout.Ticks));
                 retryAt = node.Now + backoff;
                 if (Failure is null) (isRoutine, routineAt) = (false, node.Now + _settings.CompareInterval);
             }

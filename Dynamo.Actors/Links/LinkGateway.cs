@@ -21,7 +21,8 @@ internal sealed class LinkGateway(LinkNode node)
 
     private TombstoneRound Tombstones => new(node.Settings, node.System, node.View);
 
-    public void ViewChanged() => _stableSince = node.IsServing && Tombstones.Rules.IsPossible ? _stableSince ?? node.Now : null;
+    public void ViewChanged() =>
+        _stableSince = node.IsServing && Tombstones.Rules.IsPossible ? _stableSince ?? node.Now : null;
 
     public async Task<IWireMessage> ServeAsync(IWireMessage request) => request switch
     {
@@ -30,7 +31,8 @@ internal sealed class LinkGateway(LinkNode node)
         // As at the reaper, messages that waited for an unreachable member get a whole grace period to arrive.
         LinkSets { Purpose: SetsPurpose.Witness or SetsPurpose.Reap } sets
             when !(node.Now - _stableSince >= node.Settings.Tombstones.Grace) => All(sets, false),
-        LinkSets { Purpose: SetsPurpose.Witness } sets => new LinkResults(await node.InTurn(Tombstones.WitnessAsync(sets.Items))),
+        LinkSets { Purpose: SetsPurpose.Witness } sets =>
+            new LinkResults(await node.InTurn(Tombstones.WitnessAsync(sets.Items))),
         LinkSets { Purpose: SetsPurpose.Reap } sets => All(sets, await node.InTurn(Tombstones.ReapAsync(sets.Items))),
         _ => node.ComparerOf(PartitionOf(request)) is { } owner
             ? await node.AskAsync<IWireMessage>(node.LinksOf(owner), request, node.Settings.Links.Timeout)
@@ -101,7 +103,8 @@ internal sealed class LinkGateway(LinkNode node)
         async Task WriteAsync(NodeId replica, int[] places)
         {
             WriteItem[] writes =
-                [.. places.Select(i => new WriteItem(items[i].Key, items[i].Set, null, options[i].Conflicts, WriteCause.Link))];
+                [.. places.Select(
+                    i => new WriteItem(items[i].Key, items[i].Set, null, options[i].Conflicts, WriteCause.Link))];
             var outcomes = await LinkNode.OrDefaultAsync(node.InTurn(LargeSets.WriteAsync(
                 node.ActorOf(replica, NodePaths.Replica), writes, settings.Limits.BatchBytes, settings.Request.Timeout)));
             foreach (var (i, outcome) in places.Zip(outcomes ?? []))
@@ -120,7 +123,8 @@ internal sealed class LinkGateway(LinkNode node)
             await Task.WhenAll(replicas.Recipients.Except(holders).Where(node.View.IsHealthy).Select(async replica =>
             {
                 var held = await LinkNode.OrDefaultAsync(node.InTurn(LargeSets.ReadAsync(
-                    node.ActorOf(replica, NodePaths.Replica), write.Key, hintFor: null, node.Settings.Request.ReplicaTimeout)));
+                    node.ActorOf(replica, NodePaths.Replica), write.Key, hintFor: null,
+                    node.Settings.Request.ReplicaTimeout)));
                 if (held is not null && held.Clock.Covers(write.Set.Clock)) holders.Add(replica);
             }));
         }

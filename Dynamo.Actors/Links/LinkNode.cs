@@ -5,7 +5,6 @@ using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
-using Dynamo.Core.Background;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -76,7 +75,8 @@ internal sealed class LinkNode(
         new(Name, peer, SealOf(Name), Links.Hash, PackedMessage.Pack(message));
 
     /// <summary>The node that compares a partition with other data centres. A first owner holds every bucket.</summary>
-    public NodeId? ComparerOf(int partition) => Owners.Owners(partition).Where(View.IsHealthy).Cast<NodeId?>().FirstOrDefault();
+    public NodeId? ComparerOf(int partition) =>
+        Owners.Owners(partition).Where(View.IsHealthy).Cast<NodeId?>().FirstOrDefault();
 
     public IActorRef ActorOf(NodeId member, string name) => NodePaths.Of(System, member, AddressOf(member), name);
 
@@ -139,7 +139,8 @@ internal sealed class LinkNode(
     }
 
     /// <returns>The reports of the members that have responded.</returns>
-    public async Task<List<(LinkReport Of, ClockShift Shift)>> ReportsAsync(IEnumerable<NodeId> members, bool withState = false)
+    public async Task<List<(LinkReport Of, ClockShift Shift)>> ReportsAsync(
+        IEnumerable<NodeId> members, bool withState = false)
     {
         var reports = new List<(LinkReport, ClockShift)>();
         await Task.WhenAll(members.Where(View.IsHealthy).Select(async member =>

@@ -25,7 +25,8 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
             var upkeep = node.ActorOf(member, NodePaths.Upkeep);
             for (var after = ""; after is not null;)
             {
-                var page = await LinkNode.OrDefaultAsync(node.AskAsync<BucketSizesPage>(upkeep, new BucketSizesRequest(after)))
+                var page =
+                    await LinkNode.OrDefaultAsync(node.AskAsync<BucketSizesPage>(upkeep, new BucketSizesRequest(after)))
                     ?? throw new LinkException($"node {member} of {node.Name} does not respond");
                 inUse.UnionWith(page.Buckets.Select(size => size.Bucket));
                 after = page.Buckets is [.., var last] ? last.Bucket : null;
@@ -38,7 +39,8 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
     private async Task LinkAsync(NodeAddress address)
     {
         var newcomer = (await AskAsync<LinkProfile>("", new LinkProbe())).Cluster;
-        var (offered, linked) = Linking.Link(await ProfileAsync(needsAll: false), newcomer, node.Settings.Bucket, node.Clock.NowMs);
+        var (offered, linked) =
+            Linking.Link(await ProfileAsync(needsAll: false), newcomer, node.Settings.Bucket, node.Clock.NowMs);
         await node.AdoptAsync(offered);
         await AskAsync<LinkWelcome>(newcomer.Name, new LinkHello(linked, IsInvitation: true));
         await node.AdoptAsync(linked);

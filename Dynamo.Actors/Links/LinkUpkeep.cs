@@ -32,7 +32,8 @@ internal sealed class LinkUpkeep(LinkNode node, IReadOnlyDictionary<string, Link
                    where of.Peer == link.Peer && of.Generation == link.Channel.Generation
                    select (of, report.Shift),
             ];
-            if (collects) link.Recovery.Collect(progress, members.Length, node.Clock.NowMs - (long)node.Now.TotalMilliseconds);
+            if (collects)
+                link.Recovery.Collect(progress, members.Length, node.Clock.NowMs - (long)node.Now.TotalMilliseconds);
             else if (progress is [var (result, shift)]) link.Recovery.Follow(result, shift);
         }
         if (collects && node.Links.IsLinked(node.Name)) await node.AdoptAsync(node.Links.With(node.Name, OwnEntry()));

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Links;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -29,14 +28,16 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
         node.DemandComplete(partition, store);
         foreach (var former in node.Members.Except(owners).Except(node.Owners.ReceiversOf(partition)).ToArray())
         {
-            var held = await node.AskAsync<ScanPage>(node.ActorOf(former, NodePaths.Replica), new ScanRequest(first, last, null, 1));
+            var held = await node.AskAsync<ScanPage>(
+                node.ActorOf(former, NodePaths.Replica), new ScanRequest(first, last, null, 1));
             if (!held.Keys.IsEmpty) throw new LinkException($"node {former} has not finished its handoff");
         }
         await node.ReconcileAsync(partition, owners.Where(owner => !state.IsGone(owner)));
         await RunAsync();
         await channel.AskAsync<LinkResults>(new LinkSettle(partition, _peerStore!.Value));
         node.DemandComplete(partition, store);
-        if (!node.Owners.Owners(partition).SequenceEqual(owners) || owners.First(owner => !state.IsGone(owner)) != node.View.Self)
+        if (!node.Owners.Owners(partition).SequenceEqual(owners)
+            || owners.First(owner => !state.IsGone(owner)) != node.View.Self)
             throw new LinkException("the owners of a partition have changed");
     }
 
@@ -48,7 +49,8 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
             var nodes = new TreeNodes(partition, level, indexes);
             var ours = await node.HashesAsync(new LinkTree(channel.Peer, nodes));
             var theirs = await channel.AskAsync<LinkHashes>(new LinkTree(node.Name, nodes));
-            if ((_peerStore ??= theirs.Store) != theirs.Store) throw new LinkException("the owners of a partition have changed");
+            if ((_peerStore ??= theirs.Store) != theirs.Store)
+                throw new LinkException("the owners of a partition have changed");
             descent.Compare(ours.Hashes, theirs.Hashes);
         }
         // Under load, a few keys differ only because they are in flight. An offer finds them there.

@@ -4,7 +4,9 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Links;
 
-/// <summary>Asks the other data centres of a bucket on behalf of the reaper, or of a client that waits for its write.</summary>
+/// <summary>
+/// Asks the other data centres of a bucket on behalf of the reaper, or of a client that waits for its write.
+/// </summary>
 internal sealed class RemoteQueries(LinkNode node, IReadOnlyDictionary<string, Link> links)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
@@ -20,7 +22,8 @@ internal sealed class RemoteQueries(LinkNode node, IReadOnlyDictionary<string, L
             var places = Enumerable.Range(0, results.Length).Where(i => channel.Carries(request.Items[i].Key)).ToArray();
             // Messages that waited in a cut get a whole grace period to arrive.
             var answers = places.Length > 0 && node.Now - channel.ConnectedSince >= node.Settings.Tombstones.Grace
-                ? await LinkNode.OrDefaultAsync(channel.SendAsync(request with { Items = [.. places.Select(i => request.Items[i])] }))
+                ? await LinkNode.OrDefaultAsync(
+                    channel.SendAsync(request with { Items = [.. places.Select(i => request.Items[i])] }))
                 : default;
             foreach (var (at, i) in places.Index()) results[i] &= !answers.IsDefault && answers[at];
         }));
@@ -30,7 +33,8 @@ internal sealed class RemoteQueries(LinkNode node, IReadOnlyDictionary<string, L
     public async Task<IWireMessage> WaitAsync(RemoteWait wait)
     {
         if (_waits >= node.Settings.Limits.InFlight)
-            throw new LinkException($"{_waits} writes wait for other data centres at node {node.View.Self} (dynamo.limits.in-flight)");
+            throw new LinkException(
+                $"{_waits} writes wait for other data centres at node {node.View.Self} (dynamo.limits.in-flight)");
         var request = new LinkSets(SetsPurpose.Await, [new KeySet(wait.Key, new VersionSet(ContextOf(wait), []))]);
         var (peers, reached) = (node.Links.PeersOf(node.Name, wait.Key.Bucket).ToArray(), new List<string>());
         if (peers.Length == 0) return new RemoteWaited([], []);
@@ -48,7 +52,8 @@ internal sealed class RemoteQueries(LinkNode node, IReadOnlyDictionary<string, L
             {
                 if (links.GetValueOrDefault(peer) is not { Channel.IsReady: true } link) continue;
                 link.Shipper.Pump();
-                if (await LinkNode.OrDefaultAsync(link.Channel.AskAsync<LinkResults>(request)) is not { Items: [true] }) continue;
+                if (await LinkNode.OrDefaultAsync(link.Channel.AskAsync<LinkResults>(request)) is not { Items: [true] })
+                    continue;
                 reached.Add(peer);
                 if (!wait.NeedsAll || reached.Count == peers.Length) over.TrySetResult();
                 return;

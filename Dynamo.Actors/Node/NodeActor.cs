@@ -186,7 +186,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
         var refill = Start(NodePaths.Refill, RefillActor.Props(_settings, _engine, antiEntropy, _losses));
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));
-        var snapshots = Start(NodePaths.Snapshots, NearStore(SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _losses, _pace, _settings.Limits.BatchBytes)));
+        var snapshots = Start(NodePaths.Snapshots, NearStore(
+            SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _losses, _pace, _settings.Limits.BatchBytes)));
         var links = Context.Watch(
             Context.ActorOf(NearStore(LinkActor.Props(_settings, _engine, hintsUnderWay, _pace)), NodePaths.Links));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);

@@ -45,8 +45,10 @@ internal sealed class NodeGauges : IDisposable
         Show("dynamo.transfers.waiting", "{partition}", "Partitions that the node is still to receive.",
             now => Placement.IncomingPartitions(now.View).Count());
         ShowLinks("dynamo.link.lag", "s", "Age of the recovery point, by data centre.", (_, lag) => lag.TotalSeconds);
-        ShowLinks("dynamo.link.up", "{link}", "1 while the node can send to the data centre.", (link, _) => link.Failure == "" ? 1 : 0);
-        ShowLinks("dynamo.link.backlog", "By", "Journal that the data centre has not confirmed.", (link, _) => link.BacklogBytes);
+        ShowLinks("dynamo.link.up", "{link}", "1 while the node can send to the data centre.", (link, _) =>
+            link.Failure == "" ? 1 : 0);
+        ShowLinks("dynamo.link.backlog", "By", "Journal that the data centre has not confirmed.", (link, _) =>
+            link.BacklogBytes);
         _meter.CreateObservableCounter(
             "dynamo.link.io", () => OfLinks((link, _) => link.WireBytes), "By", "Compressed requests and their responses.");
     }

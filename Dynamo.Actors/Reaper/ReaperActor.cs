@@ -84,7 +84,8 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
     private void Witness(ImmutableArray<KeySet> due) => Filter(due, Round.WitnessAsync(due), local =>
     {
         if (_view.State.Links.Datacenters.IsEmpty) Reap(local);
-        else Filter(local, AskLinksAsync(SetsPurpose.Witness, local), agreed => Filter(agreed, AskLinksAsync(SetsPurpose.Reap, agreed), Reap));
+        else Filter(local, AskLinksAsync(SetsPurpose.Witness, local), agreed =>
+            Filter(agreed, AskLinksAsync(SetsPurpose.Reap, agreed), Reap));
     });
 
     private void Filter(ImmutableArray<KeySet> tombstones, Task<ImmutableArray<bool>> step, Action<ImmutableArray<KeySet>> next) =>
@@ -97,9 +98,11 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
 
     private async Task<ImmutableArray<bool>> AskLinksAsync(SetsPurpose purpose, ImmutableArray<KeySet> tombstones) =>
         await NodePaths.LinksAt(Context.System, _view.AddressOf(_view.Self)!.Value)
-            .Ask<object>(new LinkSets(purpose, tombstones), 2 * settings.Links.Timeout) is LinkResults results ? results.Items : [];
+            .Ask<object>(new LinkSets(purpose, tombstones), 2 * settings.Links.Timeout) is LinkResults results
+                ? results.Items : [];
 
-    private void Reap(ImmutableArray<KeySet> agreed) => Await(Round.ReapAsync(agreed), isDone => OnReaped(agreed.Length, isDone));
+    private void Reap(ImmutableArray<KeySet> agreed) =>
+        Await(Round.ReapAsync(agreed), isDone => OnReaped(agreed.Length, isDone));
 
     private void OnReaped(int keys, bool isDone)
     {

@@ -28,7 +28,8 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
         {
             var item = reads.Items[i];
             var key = new RecordKey(item.Key, item.HintFor);
-            if ((item.DigestOnly ? DigestOf(engine.FindDigest(key)) : SetOf(item, engine.Find(key), ref room)) is not { } answer) return null;
+            if ((item.DigestOnly ? DigestOf(engine.FindDigest(key)) : SetOf(item, engine.Find(key),
+                ref room)) is not { } answer) return null;
             answers.Add(answer);
         }
         foreach (var item in reads.Items)
@@ -45,7 +46,8 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
         {
             using var span = NodeTraces.Apply(item.Trace, "read", self);
             var key = new RecordKey(item.Key, item.HintFor);
-            answers.Add((item.DigestOnly ? DigestOf(damaged.TryDigest(engine, key)) : SetOf(item, damaged.TryRead(engine, key), ref room)) ?? ReadAnswer.Failed);
+            answers.Add((item.DigestOnly ? DigestOf(damaged.TryDigest(engine, key)) : SetOf(item,
+                damaged.TryRead(engine, key), ref room)) ?? ReadAnswer.Failed);
         }
         return OutsideGaps(reads, answers, gaps);
     }
@@ -67,7 +69,8 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
         if (record is null) return null;
         var set = item.OmitsValues ? record.Versions.WithoutValues() : record.Versions;
         var bytes = RecordSizes.Of(item.Key, set);
-        return bytes <= RecordSizes.SliceBytes && room.TryTake(bytes) ? new ReadAnswer(set, 0) : new ReadAnswer(null, record.Digest(item.Key));
+        return bytes <= RecordSizes.SliceBytes && room.TryTake(bytes)
+            ? new ReadAnswer(set, 0) : new ReadAnswer(null, record.Digest(item.Key));
     }
 
     private ByteBudget RoomFor(ReadBatch reads) => new(answerBytes - ((long)DigestBytes * reads.Items.Length));

@@ -91,7 +91,8 @@ internal sealed class StorageReplica : UntypedActor
         if (places.Length == 0) Sender.Tell(refused);
         else Write(StoreBatches.Merges(taken), applied => Spread(StoreBatches.Outcomes(_engine, taken, applied)), _ => refused);
 
-        bool IsTaken(WriteItem item) => item.Set.IsDeleted || (takesRepairs && item.Cause is not (WriteCause.Put or WriteCause.Link));
+        bool IsTaken(WriteItem item) =>
+            item.Set.IsDeleted || (takesRepairs && item.Cause is not (WriteCause.Put or WriteCause.Link));
 
         WriteAnswers Spread(WriteAnswers stored)
         {

@@ -70,7 +70,8 @@ internal sealed class RefillActor(DynamoSettings settings, IStorageEngine engine
         if (refills.LostUpToN(partition, complete) is > 0 and var n)
         {
             await losses.AddAsync(partition, n);
-            Log.Warning("partition {0}: no complete replica was left, so buckets with N <= {1} may lack writes", partition, n);
+            Log.Warning(
+                "partition {0}: no complete replica was left, so buckets with N <= {1} may lack writes", partition, n);
         }
         await engine.CloseGapAsync(first, last, refills.Gaps.Generation);
     }

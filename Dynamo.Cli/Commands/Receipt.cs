@@ -12,7 +12,8 @@ internal static class Receipt
         {
             Console.Out.WriteLine($"{done}: {string.Join(", ", put.Took.Select(InWords))} took it, {put.W} needed");
             if (put.Condition is { } condition) Console.Out.WriteLine($"condition: {InWords(condition)}");
-            if (put.Datacenters.Count > 0) Console.Out.WriteLine(TerminalText.Line($"also in: {string.Join(", ", put.Datacenters)}"));
+            if (put.Datacenters.Count > 0)
+                Console.Out.WriteLine(TerminalText.Line($"also in: {string.Join(", ", put.Datacenters)}"));
             return;
         }
         JsonLine.Print(json =>

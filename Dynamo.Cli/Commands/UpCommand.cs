@@ -18,7 +18,8 @@ internal static class UpCommand
     {
         var nodes = CommandLine.Number("--nodes", "Number of nodes in a new cluster, 1 to 50. Default 5.");
         var zones = CommandLine.Number("--zones", "Spread the nodes of a new cluster over this many zones: n1 in z1, n2 in z2, and so on.");
-        var sites = CommandLine.Number("--datacenters", "Start 2 or 3 linked clusters, by default of 3 nodes, in DIR/east, west and north.");
+        var sites = CommandLine.Number(
+            "--datacenters", "Start 2 or 3 linked clusters, by default of 3 nodes, in DIR/east, west and north.");
         var port = CommandLine.Number("--port", "The first node's port on 127.0.0.1; the others follow. Default 7100.");
         var httpPort = CommandLine.Number("--http-port", "The first node's HTTP port on 127.0.0.1; the others follow. Default: the first free ports from --port + 1000.");
         var engine = new Option<string?>("--engine") { Description = "rocksdb (default), sqlite or memory. A change between the first two converts the data." };
@@ -86,7 +87,8 @@ internal static class UpCommand
             Console.Out.WriteLine($"{site.Load()!.Name}: --dir {ShellQuoting.Quote(site.Path)}");
             Tables.Print(await TableAsync(admin.Value, site.Load()!));
         }
-        Console.Out.WriteLine($"{(detaches ? $"'dynamo down --dir {ShellQuoting.Quote(folder.Path)}'" : "Ctrl-C")} stops them all.");
+        Console.Out.WriteLine(
+            $"{(detaches ? $"'dynamo down --dir {ShellQuoting.Quote(folder.Path)}'" : "Ctrl-C")} stops them all.");
         if (detaches) return ExitCodes.Done;
         await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var site in LocalSites.In(folder)) await DownCommand.StopAsync(site);

@@ -16,15 +16,20 @@ internal static class LocalSites
     public static ClusterFolder[] In(ClusterFolder folder) =>
         folder.Load() is not null ? [] : [.. Names.Select(name => Of(folder, name)).Where(site => site.Load() is not null)];
 
-    /// <summary>Starts the nodes that do not run, and links new sites. After a failure, it stops the sites that it has started.</summary>
+    /// <summary>
+    /// Starts the nodes that do not run, and links new sites. After a failure, it stops the sites that it has started.
+    /// </summary>
     /// <param name="count">Null: the sites that exist.</param>
     public static async Task StartAsync(
         ClusterFolder folder, int? count, UpRequest asked, Lazy<DynamoAdmin> admin, CancellationToken cancellation)
     {
         var known = In(folder);
-        if (count < 2 || count > Names.Length) throw new UsageException($"--datacenters must be 2 or {Names.Length} (got {count})");
-        if (folder.Load() is not null) throw new UsageException($"{folder.Path} has a single cluster: name another folder with --dir");
-        if (asked.Add is not null) throw new UsageException($"--add needs one data centre, such as --dir {Of(folder, Names[0]).Path}");
+        if (count < 2 || count > Names.Length)
+            throw new UsageException($"--datacenters must be 2 or {Names.Length} (got {count})");
+        if (folder.Load() is not null)
+            throw new UsageException($"{folder.Path} has a single cluster: name another folder with --dir");
+        if (asked.Add is not null)
+            throw new UsageException($"--add needs one data centre, such as --dir {Of(folder, Names[0]).Path}");
         var (host, stopped) = (known.FirstOrDefault(), new List<ClusterFolder>());
         var secret = host?.Load()!.GivenSettings.GetValueOrDefault(Secret) ?? $"{Guid.NewGuid():N}";
         var nodes = asked.Nodes ?? host?.Load()!.FounderNames.Count ?? 3;
@@ -34,7 +39,8 @@ internal static class LocalSites
             {
                 var site = Of(folder, name);
                 var former = site.Load();
-                if (former is null ? !(i < count) : former.Present.All(NodeProcesses.IsRunning) && !asked.ChangesSettings) continue;
+                if (former is null ? !(i < count) : former.Present.All(NodeProcesses.IsRunning) && !asked.ChangesSettings)
+                    continue;
                 if (former?.Nodes.Any(NodeProcesses.IsRunning) != true) stopped.Add(site);
                 var request = asked with { Port = asked.Port + (i * nodes), HttpPort = asked.HttpPort + (i * nodes) };
                 if (former is null)
@@ -54,7 +60,8 @@ internal static class LocalSites
         }
     }
 
-    private static async Task LinkAsync(DynamoAdmin admin, ClusterFolder host, ClusterFolder site, CancellationToken cancellation)
+    private static async Task LinkAsync(
+        DynamoAdmin admin, ClusterFolder host, ClusterFolder site, CancellationToken cancellation)
     {
         var name = await admin.LinkAsync(ContactOf(host), ContactOf(site), LinkLimit, cancellation);
         await admin.SyncAsync(ContactOf(host), name, TimeSpan.MaxValue, cancellation: cancellation);

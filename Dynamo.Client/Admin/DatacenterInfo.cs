@@ -72,7 +72,9 @@ public sealed class LinkInfo
     /// <summary>The age of <see cref="RecoveryPoint"/>. No wall clock affects it.</summary>
     public TimeSpan? Lag { get; }
 
-    /// <summary>Every write that was acknowledged there before this time is here. Known also after that site is lost.</summary>
+    /// <summary>
+    /// Every write that was acknowledged there before this time is here. Known also after that site is lost.
+    /// </summary>
     public DateTimeOffset? ReceivedUpTo { get; }
 
     /// <summary>The age of <see cref="ReceivedUpTo"/>; null if all nodes have restarted since.</summary>

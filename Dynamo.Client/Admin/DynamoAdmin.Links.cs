@@ -11,7 +11,8 @@ public sealed partial class DynamoAdmin
 
     /// <summary>Gets the links and recovery points of a node's data centre.</summary>
     /// <inheritdoc cref="StatusAsync"/>
-    public async Task<DatacenterInfo> DatacenterAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default)
+    public async Task<DatacenterInfo> DatacenterAsync(
+        NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var directory = await _nodes.DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
         if (directory.State.Level < FeatureLevel.V060) return new DatacenterInfo(directory.ClusterName, [], default);
@@ -20,12 +21,14 @@ public sealed partial class DynamoAdmin
         var reports = own.Item1.State.IsEmpty ? [] : await Task.WhenAll(others.Select(member => NodeQuestions.MaybeAsync(
             () => ReportAsync(member.Address, timeout < LinkPollTimeout ? timeout : LinkPollTimeout)))).ConfigureAwait(false);
         return new DatacenterInfo(
-            directory.ClusterName, [.. reports.Append(own).Where(r => r is not null).Select(r => r!.ToValueTuple())], _nodes.Now);
+            directory.ClusterName, [.. reports.Append(own).Where(r => r is not null).Select(r => r!.ToValueTuple())],
+            _nodes.Now);
 
         async Task<Tuple<LinkReport, ClockShift>> ReportAsync(NodeAddress member, TimeSpan limit)
         {
             var sentAt = _nodes.Now;
-            var report = await _nodes.AskLinksAsync(member, new LinkReportRequest(true), limit, cancellation).ConfigureAwait(false);
+            var report = await _nodes.AskLinksAsync(member, new LinkReportRequest(true), limit, cancellation)
+                .ConfigureAwait(false);
             return new(report, ClockShift.Of(sentAt, report.Now, _nodes.Now));
         }
     }
@@ -42,7 +45,9 @@ public sealed partial class DynamoAdmin
         (await OrderAsync(contact, new LinkOrder(newcomer), timeout, cancellation).ConfigureAwait(false))
             .State.Datacenters.MaxBy(entry => entry.Value.Id).Key;
 
-    /// <summary>Waits until two data centres both have all writes that either has acknowledged so far, and serve reads.</summary>
+    /// <summary>
+    /// Waits until two data centres both have all writes that either has acknowledged so far, and serve reads.
+    /// </summary>
     /// <param name="contact">A node of one data centre.</param>
     /// <param name="datacenter">The name of the other.</param>
     /// <param name="limit">How long to wait.</param>
@@ -69,7 +74,9 @@ public sealed partial class DynamoAdmin
         }
     }
 
-    /// <summary>Waits as <see cref="SyncAsync"/> does, then unlinks the other data centre from all. Both keep their data.</summary>
+    /// <summary>
+    /// Waits as <see cref="SyncAsync"/> does, then unlinks the other data centre from all. Both keep their data.
+    /// </summary>
     /// <inheritdoc cref="SyncAsync"/>
     public async Task UnlinkAsync(
         NodeAddress contact, string datacenter, TimeSpan limit, Action<LinkInfo>? progress = null,
@@ -79,22 +86,30 @@ public sealed partial class DynamoAdmin
         await ForceUnlinkAsync(contact, datacenter, 5 * LinkPollTimeout, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Gives up a data centre, and its writes that have not arrived. It can be linked again only when empty.</summary>
+    /// <summary>
+    /// Gives up a data centre, and its writes that have not arrived. It can be linked again only when empty.
+    /// </summary>
     /// <exception cref="DynamoException">The contact did not answer, or there is no such link.</exception>
     public Task ForceUnlinkAsync(NodeAddress contact, string datacenter, TimeSpan timeout, CancellationToken cancellation = default) =>
         OrderAsync(contact, new UnlinkOrder(datacenter), timeout, cancellation);
 
-    /// <summary>Keeps a bucket in the named data centres, or in all if none is named. The others refuse its requests.</summary>
-    /// <exception cref="DynamoException">The contact did not answer, or a data centre that is left out has its keys.</exception>
+    /// <summary>
+    /// Keeps a bucket in the named data centres, or in all if none is named. The others refuse its requests.
+    /// </summary>
+    /// <exception cref="DynamoException">
+    /// The contact did not answer, or a data centre that is left out has its keys.
+    /// </exception>
     public Task SetBucketDatacentersAsync(
         NodeAddress contact, string bucket, IReadOnlyList<string> datacenters, TimeSpan timeout,
         CancellationToken cancellation = default) =>
         OrderAsync(contact, new ScopeOrder(bucket, [.. datacenters]), timeout, cancellation);
 
-    private async Task<LinkReport> OrderAsync(NodeAddress contact, IWireMessage order, TimeSpan timeout, CancellationToken stop)
+    private async Task<LinkReport> OrderAsync(
+        NodeAddress contact, IWireMessage order, TimeSpan timeout, CancellationToken stop)
     {
         var directory = await _nodes.RingDirectoryAsync(contact, timeout, stop).ConfigureAwait(false);
-        if (Linking.WhyTooOld(directory.ClusterName, directory.State) is { } reason) throw new DynamoBadRequestException(reason);
+        if (Linking.WhyTooOld(directory.ClusterName, directory.State) is { } reason)
+            throw new DynamoBadRequestException(reason);
         return await _nodes.AskLinksAsync(contact, order, timeout, stop).ConfigureAwait(false);
     }
 }

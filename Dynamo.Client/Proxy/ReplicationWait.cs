@@ -6,8 +6,11 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Client.Proxy;
 
-/// <summary>Waits until an acknowledged write is in other data centres. It only asks: the write is never sent again.</summary>
-internal sealed class ReplicationWait(ActorSystem system, ClusterDirectory cluster, StorageKey key, PutResult stored, bool needsAll)
+/// <summary>
+/// Waits until an acknowledged write is in other data centres. It only asks: the write is never sent again.
+/// </summary>
+internal sealed class ReplicationWait(
+    ActorSystem system, ClusterDirectory cluster, StorageKey key, PutResult stored, bool needsAll)
 {
     private static readonly TimeSpan MaxSlice = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RefusalPause = TimeSpan.FromMilliseconds(50);
@@ -20,15 +23,19 @@ internal sealed class ReplicationWait(ActorSystem system, ClusterDirectory clust
 
     private PutResult Receipt => stored with { Datacenters = [.. _reached] };
 
-    /// <summary>Waits in growing slices, so that a silent node is soon replaced and a slow link still gets its time.</summary>
-    public async Task<DynamoResult<PutResult>> RunAsync(TimeSpan deadline, TimeSpan attemptTimeout, CancellationToken cancellation)
+    /// <summary>
+    /// Waits in growing slices, so that a silent node is soon replaced and a slow link still gets its time.
+    /// </summary>
+    public async Task<DynamoResult<PutResult>> RunAsync(
+        TimeSpan deadline, TimeSpan attemptTimeout, CancellationToken cancellation)
     {
         // The coordinator comes first: its journal has the write, and it ships at once when asked.
         var nodes = cluster.State.Present.OrderBy(m => stored.Took.TakeWhile(took => took.Node != m.Id).Count()).ToArray();
         for (var (turn, slice) = (0, Min(attemptTimeout, MaxSlice)); deadline - Now is var left && left > TimeSpan.Zero;)
         {
             var wait = Min(slice, CallRoute.TimeForNode(deadline, Now));
-            var response = await AskAsync(nodes[turn % nodes.Length], wait, Min(wait + (slice / 2), left), cancellation).ConfigureAwait(false);
+            var response = await AskAsync(nodes[turn % nodes.Length], wait, Min(wait + (slice / 2), left), cancellation)
+                .ConfigureAwait(false);
             if (response is not RemoteWaited waited)
             {
                 turn++;
@@ -47,7 +54,8 @@ internal sealed class ReplicationWait(ActorSystem system, ClusterDirectory clust
         return Unconfirmed(_missing.Length > 0 ? $"{string.Join(", ", _missing)} did not confirm it in time" : _obstacle);
     }
 
-    public DynamoResult<PutResult> Unconfirmed(string cause) => Failed($"and will follow to the other data centres, but {cause}");
+    public DynamoResult<PutResult> Unconfirmed(string cause) =>
+        Failed($"and will follow to the other data centres, but {cause}");
 
     private static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
@@ -59,7 +67,8 @@ internal sealed class ReplicationWait(ActorSystem system, ClusterDirectory clust
         try
         {
             var request = new RemoteWait(key, stored.Context.Token, needsAll, (int)wait.TotalMilliseconds);
-            return await system.AskFromOutside<object>(NodePaths.LinksAt(system, node.Address), request, timeout, cancellation)
+            return await system.AskFromOutside<object>(
+                NodePaths.LinksAt(system, node.Address), request, timeout, cancellation)
                 .ConfigureAwait(false);
         }
         catch (AskTimeoutException)

@@ -6,8 +6,11 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Client.Proxy;
 
-/// <summary>Polls a quorum of one data centre's nodes for their links, and all nodes after a round without a quorum.</summary>
-internal sealed class SiteProbe(CompletionQueue site, SiteChoice choice, DynamoClientOptions options) : UntypedActor, IWithTimers
+/// <summary>
+/// Polls a quorum of one data centre's nodes for their links, and all nodes after a round without a quorum.
+/// </summary>
+internal sealed class SiteProbe(CompletionQueue site, SiteChoice choice, DynamoClientOptions options) : UntypedActor,
+IWithTimers
 {
     // Counting rounds, not time, keeps a pause of the client from looking like an outage.
     private const int RoundsUntilUnreachable = 4;
@@ -64,7 +67,8 @@ internal sealed class SiteProbe(CompletionQueue site, SiteChoice choice, DynamoC
         _view = _view with { Name = directory.ClusterName };
         // Older nodes have no links, and cannot read the request.
         if (directory.State.Level < FeatureLevel.V060) Reached(directory);
-        else foreach (var member in members) NodePaths.LinksAt(Context.System, member.Address).Tell(new LinkReportRequest(true));
+        else foreach (var member in members)
+            NodePaths.LinksAt(Context.System, member.Address).Tell(new LinkReportRequest(true));
     }
 
     private void Reached(ClusterDirectory directory)

@@ -65,7 +65,8 @@ public sealed class DynamoSession
     /// <param name="cancellation">Cancels the wait; the write may still take effect.</param>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public async Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        await SeenAsync(key, _client.PutAsync(key, value, ContextOf(key), settings, cancellation), isFound: true).ConfigureAwait(false);
+        await SeenAsync(key, _client.PutAsync(key, value, ContextOf(key), settings, cancellation), isFound: true)
+            .ConfigureAwait(false);
 
     /// <summary>Deletes everything that this session has seen of the key; other values stay.</summary>
     /// <remarks>A key that the session has not used yet is read first, so its current values are deleted.</remarks>
@@ -78,7 +79,8 @@ public sealed class DynamoSession
         bool isKnown;
         lock (_gate) isKnown = _keys.ContainsKey(DynamoClient.Stored(key));
         if (!isKnown) await GetAsync(key, settings, cancellation).ConfigureAwait(false);
-        return await SeenAsync(key, _client.DeleteAsync(key, ContextOf(key), settings, cancellation), isFound: false).ConfigureAwait(false);
+        return await SeenAsync(key, _client.DeleteAsync(key, ContextOf(key), settings, cancellation), isFound: false)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Updates a value of one of the data types; the next get of this session shows it.</summary>
@@ -90,7 +92,8 @@ public sealed class DynamoSession
     public async Task<PutResult> ApplyAsync(DynamoKey key, DynamoUpdate update, RequestSettings? settings = null, CancellationToken cancellation = default)
     {
         ContextOf(key);
-        return await SeenAsync(key, _client.ApplyAsync(key, update, settings, cancellation), isFound: true).ConfigureAwait(false);
+        return await SeenAsync(key, _client.ApplyAsync(key, update, settings, cancellation), isFound: true)
+            .ConfigureAwait(false);
     }
 
     /// <summary>The context of what this session has seen of the key, for a put outside of it.</summary>

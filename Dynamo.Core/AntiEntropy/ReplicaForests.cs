@@ -33,7 +33,8 @@ internal sealed class ReplicaForests
         _layers =
         [
             .. otherN.Values.Append(defaultN).Distinct().Order().Select(n => (n, (string?)null, new Forest(partitions))),
-            .. _withheld.Select(w => w.Peer).Distinct().Order(StringComparer.Ordinal).Select(p => (0, p, new Forest(partitions))),
+            .. _withheld.Select(w => w.Peer).Distinct().Order(StringComparer.Ordinal).Select(
+                p => (0, p, new Forest(partitions))),
         ];
     }
 
@@ -71,7 +72,8 @@ internal sealed class ReplicaForests
         var fits = otherN.Count == _otherN.Count && otherN.All(_otherN.Contains) && withheld.SetEquals(_withheld);
         if (_moves.Count > 0 || fits) return this;
         var next = new ReplicaForests(partitions, n, otherN, withheld);
-        if (All.IsBuilt) next.StartFrom(this, state.Buckets.Keys.Union(state.Links.Scopes.Keys), maxMoves: 1 + (keys / KeysPerMove));
+        if (All.IsBuilt)
+            next.StartFrom(this, state.Buckets.Keys.Union(state.Links.Scopes.Keys), maxMoves: 1 + (keys / KeysPerMove));
         return next;
     }
 
@@ -86,7 +88,8 @@ internal sealed class ReplicaForests
     }
 
     /// <summary>The trees to compare with another data centre.</summary>
-    public Forest SentTo(string datacenter) => _unbuilt ?? Array.Find(_layers, layer => layer.Peer == datacenter).Forest ?? All;
+    public Forest SentTo(string datacenter) =>
+        _unbuilt ?? Array.Find(_layers, layer => layer.Peer == datacenter).Forest ?? All;
 
     /// <inheritdoc cref="Forest.TryApply"/>
     public bool TryApply(RecordChange change)
@@ -172,7 +175,8 @@ internal sealed class ReplicaForests
     private void StartFrom(ReplicaForests former, IEnumerable<string> names, long maxMoves)
     {
         var changed = _otherN.Keys.Union(former._otherN.Keys).Where(b => ReplicasOf(b) != former.ReplicasOf(b))
-            .Union(_withheld.Except(former._withheld).Concat(former._withheld.Except(_withheld)).Select(w => w.Bucket)).ToList();
+            .Union(_withheld.Except(former._withheld).Concat(former._withheld.Except(_withheld)).Select(w => w.Bucket))
+                .ToList();
         var prefixes = names.Select(name => StorageKey.EncodedStart(name, [])).ToLookup(p => RecordChange.BucketOf(p));
         if (changed.Count > maxMoves || changed.Exists(bucket => prefixes[bucket].Count() != 1)) return;
 

@@ -47,7 +47,9 @@ internal sealed record LinkProgress(string Peer, ulong Generation)
     /// <summary>Of the peer in this data centre.</summary>
     public RecoveryPoint? Received { get; init; }
 
-    /// <summary>The wall time of <see cref="Received"/> before the node restarted, or 0. The peer may be lost by now.</summary>
+    /// <summary>
+    /// The wall time of <see cref="Received"/> before the node restarted, or 0. The peer may be lost by now.
+    /// </summary>
     public long SavedReceivedMs { get; init; }
 
     /// <summary>Bytes of the journal that the peer has not confirmed.</summary>

@@ -26,7 +26,8 @@ internal sealed class RecoveryTracker(int partitions)
             Point = RecoveryPoint.Later(Point, report.Sent, shift);
             if (report.Proof is not { } proof || proof.Start + shift.Min <= Point?.At) continue;
             for (var p = 0; p < partitions; p++)
-                if (proof.Partitions.Contains(p) && !(_provenAt[p] > proof.Start + shift.Min)) _provenAt[p] = proof.Start + shift.Min;
+                if (proof.Partitions.Contains(p) && !(_provenAt[p] > proof.Start + shift.Min))
+                    _provenAt[p] = proof.Start + shift.Min;
         }
         if (!_provenAt.Contains(null)) Advance(_provenAt.Min());
         var journalsFrom = reports.Max(r => r.Of.JournalFrom + r.Shift.Max);

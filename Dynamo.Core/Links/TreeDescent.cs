@@ -46,7 +46,8 @@ internal sealed class TreeDescent(int partition, int partitions)
         var joined = new List<DifferingRange>();
         foreach (var range in _ranges.OrderBy(range => range.First))
         {
-            if (joined is [.., var last] && last.Last.Value + 1 == range.First.Value && last.IsEmptyThere == range.IsEmptyThere)
+            if (joined is [.., var last] && last.Last.Value + 1 == range.First.Value
+                && last.IsEmptyThere == range.IsEmptyThere)
                 joined[^1] = last with { Last = range.Last };
             else joined.Add(range);
         }

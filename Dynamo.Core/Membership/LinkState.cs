@@ -91,7 +91,8 @@ internal sealed class LinkState(
     public bool Accepts(string self, string peer, LinkState theirs) =>
         datacenters.TryGetValue(self, out var own) && theirs.Datacenters.GetValueOrDefault(self)?.Id == own.Id
         && theirs.Datacenters.TryGetValue(peer, out var claimed)
-        && (!datacenters.TryGetValue(peer, out var known) || known.Id < claimed.Id || (known.Id == claimed.Id && IsLinked(peer)));
+        && (!datacenters.TryGetValue(peer, out var known) || known.Id < claimed.Id
+            || (known.Id == claimed.Id && IsLinked(peer)));
 
     public LinkState With(string name, Datacenter entry) =>
         new(datacenters.SetItem(name, datacenters.GetValueOrDefault(name)?.Merge(entry) ?? entry), buckets, scopes);

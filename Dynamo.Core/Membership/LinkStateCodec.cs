@@ -1,6 +1,5 @@
 using System.IO.Hashing;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.Membership;

@@ -81,7 +81,9 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
         from node in down.Except(replicas.NextPrimaries)
         select (NodeId?)node).FirstOrDefault();
 
-    /// <summary>The nodes that can send the partition. An unknown node counts: the ring may arrive before the members.</summary>
+    /// <summary>
+    /// The nodes that can send the partition. An unknown node counts: the ring may arrive before the members.
+    /// </summary>
     internal NodeId[] SendersOf(int partition) => [.. view.Ring.Owners[partition].Where(node => !view.State.IsGone(node))];
 
     /// <summary>The nodes that receive the partition under a plan.</summary>

@@ -29,7 +29,8 @@ public readonly struct ReplicaSet
     internal ReadOnlySpan<NodeId> Holders => _ring.Serving.Primaries(Partition, MaxN);
 
     /// <summary>The nodes that receive the keys under a plan.</summary>
-    internal NodeId[] Incoming => IsMoving ? [.. _ring.To.Primaries(Partition, MaxN).ToArray().Except(Holders.ToArray())] : [];
+    internal NodeId[] Incoming =>
+        IsMoving ? [.. _ring.To.Primaries(Partition, MaxN).ToArray().Except(Holders.ToArray())] : [];
 
     /// <summary>The ring or N changes, so requests need a joint quorum.</summary>
     internal bool IsChanging => Move is not null || IsMoving;

@@ -17,7 +17,8 @@ public sealed class GetCoordination : Coordination
 {
     // By place, shared by all gets.
     private static readonly (Effect Whole, Effect Digest)[] Asks =
-        [.. Enumerable.Range(0, RequestQuorum.MaxParticipants).Select(p => (new Effect.AskWhole(p), new Effect.AskDigest(p)))];
+        [.. Enumerable.Range(0, RequestQuorum.MaxParticipants).Select(
+            p => (new Effect.AskWhole(p), new Effect.AskDigest(p)))];
 
     private readonly StorageKey _key;
     private readonly ConflictMode _conflicts;

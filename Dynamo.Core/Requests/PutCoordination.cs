@@ -155,7 +155,9 @@ public sealed class PutCoordination : Coordination
         Settle(effects);
     }
 
-    /// <summary>The node has acknowledged a plan, so a transfer may pass the key before the replicas store this write.</summary>
+    /// <summary>
+    /// The node has acknowledged a plan, so a transfer may pass the key before the replicas store this write.
+    /// </summary>
     internal void PlanChanged(ClusterView view, List<Effect> effects)
     {
         if (IsOver) return;

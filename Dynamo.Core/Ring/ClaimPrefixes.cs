@@ -21,7 +21,8 @@ internal static class ClaimPrefixes
         {
             int[] excess = [.. ClaimShares.Of(lists.Length, claimants, n).Select(quota => -quota.Min)];
             foreach (var node in lists.SelectMany(list => list.Take(n))) excess[node]++;
-            var listsOf = lists.SelectMany(list => list.Take(end), (list, node) => (list, node)).ToLookup(e => e.node, e => e.list);
+            var listsOf =
+                lists.SelectMany(list => list.Take(end), (list, node) => (list, node)).ToLookup(e => e.node, e => e.list);
             // Each shift lowers the sum of the squared excesses, so this ends.
             while (Enumerable.Range(0, excess.Length).OrderByDescending(node => excess[node])
                 .Any(node => TryShift(node, listsOf, n, end, excess, zones)))
@@ -44,7 +45,8 @@ internal static class ClaimPrefixes
             {
                 foreach (var to in list.AsSpan(n..end))
                 {
-                    if (reached.ContainsKey(to) || Spanned(list[..n].Except([node]).Append(to)) < Spanned(list[..n])) continue;
+                    if (reached.ContainsKey(to) || Spanned(list[..n].Except([node]).Append(to)) < Spanned(list[..n]))
+                        continue;
                     reached[to] = (node, list);
                     queue.Enqueue(to);
                     if (excess[from] - excess[to] < 2) continue;

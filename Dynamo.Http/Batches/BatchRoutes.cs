@@ -82,7 +82,8 @@ internal sealed class BatchRoutes(NodeAccess node)
                 ? node.Client.TryOverwriteAsync(key, item.Value.Bytes, settings, aborted)
                 : node.Client.TryPutAsync(key, item.Value.Bytes, context, settings, aborted));
             return put.IsDone
-                ? new KeyResult(item.Key, StatusCodes.Status200OK, Context: put.Value.Context.ToString(), Datacenters: ReceiptDocument.DatacentersOf(put.Value))
+                ? new KeyResult(item.Key, StatusCodes.Status200OK, Context: put.Value.Context.ToString(),
+                    Datacenters: ReceiptDocument.DatacentersOf(put.Value))
                 : KeyResults.Failed(item.Key, put.Error);
         }
         catch (Exception e) when (e is ProblemException or DynamoException)

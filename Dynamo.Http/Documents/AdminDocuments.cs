@@ -17,7 +17,8 @@ internal sealed record StatusDocument(
         var ring = cluster.Ring;
         return new StatusDocument(
             cluster.Name, ring.Epoch, ring.PartitionCount, ring.Replicas, ring.Moving, [.. cluster.Present.Zip(statuses).Select(m => NodeDocument.Of(m.First, m.Second, ring, statuses))],
-            [.. cluster.Staged.Select(ChangeDocument.Of)], [.. cluster.Members.Where(m => m.IsGone).Select(m => m.Id.Name)], cluster.FeatureLevel,
+            [.. cluster.Staged.Select(ChangeDocument.Of)],
+            [.. cluster.Members.Where(m => m.IsGone).Select(m => m.Id.Name)], cluster.FeatureLevel,
             here?.IsSeeding, here?.Links.Select(LinkDocument.Of).ToArray());
     }
 }

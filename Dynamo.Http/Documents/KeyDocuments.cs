@@ -51,11 +51,13 @@ internal sealed record DataDocument(string Type, DataValue Value, string Context
 /// <param name="Counter">A counter's value as the coordinator knew it; absent for other writes.</param>
 /// <param name="Datacenters">With wait-for: the other data centres that confirmed the write.</param>
 internal sealed record ReceiptDocument(
-    string Context, int W, IReadOnlyList<TakerDocument> Took, ConditionDocument? Condition, long? Counter, IReadOnlyList<string>? Datacenters)
+    string Context, int W, IReadOnlyList<TakerDocument> Took, ConditionDocument? Condition, long? Counter,
+    IReadOnlyList<string>? Datacenters)
 {
     public static ReceiptDocument Of(PutResult put) => new(
         put.Context.ToString(), put.W, [.. put.Took.Select(TakerDocument.Of)],
-        put.Condition is { } condition ? new ConditionDocument(condition.By.Name, condition.IsFirst, condition.Answered) : null, put.Counter,
+        put.Condition is { } condition
+            ? new ConditionDocument(condition.By.Name, condition.IsFirst, condition.Answered) : null, put.Counter,
         DatacentersOf(put));
 
     public static IReadOnlyList<string>? DatacentersOf(PutResult put) => put.Datacenters.Count > 0 ? put.Datacenters : null;

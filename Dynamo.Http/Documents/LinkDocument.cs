@@ -8,6 +8,7 @@ internal sealed record LinkDocument(
     long? LagMs, long BacklogBytes, long WireBytes)
 {
     public static LinkDocument Of(LinkInfo link) => new(
-        link.Name, link.IsSeeding, link.IsComparing, link.Failure, link.RecoveryPoint?.UtcDateTime, link.ReceivedUpTo?.UtcDateTime,
+        link.Name, link.IsSeeding, link.IsComparing, link.Failure, link.RecoveryPoint?.UtcDateTime,
+        link.ReceivedUpTo?.UtcDateTime,
         (long?)link.Lag?.TotalMilliseconds, link.BacklogBytes, link.WireBytes);
 }

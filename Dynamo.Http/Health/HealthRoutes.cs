@@ -58,7 +58,8 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
     private async Task ReadyAsync(HttpContext http)
     {
         var status = await node.Admin.TryStatusAsync(node.Self, Limit, http.RequestAborted);
-        if ((WhyNot(name, status) ?? await WhyNoReadsAsync(http.RequestAborted)) is { } reason) throw new ProblemException(503, reason);
+        if ((WhyNot(name, status) ?? await WhyNoReadsAsync(http.RequestAborted)) is { } reason)
+            throw new ProblemException(503, reason);
         await Answer.JsonAsync(http, new HealthDocument("ready", name), HttpJson.Plain.HealthDocument);
     }
 }

@@ -137,7 +137,8 @@ internal static class RequestCodec
         if (kind is < Get or Traced or > ListAll) throw new MalformedBytesException($"unknown request kind {flagged}");
         var id = from.Count();
         if (kind is List or ListAll)
-            return new ListRequest(id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int())
+            return new ListRequest(
+                id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int())
             { WantsCodes = wantsCodes, SpansBuckets = kind == ListAll };
         var key = from.Key();
         var timeout = from.Int();

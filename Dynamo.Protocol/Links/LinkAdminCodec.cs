@@ -1,7 +1,6 @@
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
-using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol;

@@ -20,7 +20,8 @@ internal sealed record LinkReportRequest(bool WantsState) : IWireMessage;
 /// <param name="Now">The node's monotonic clock.</param>
 /// <param name="HasHints">The node holds hints, or cannot tell.</param>
 /// <param name="State">Empty unless it was asked for.</param>
-internal sealed record LinkReport(NodeId Node, TimeSpan Now, bool HasHints, LinkState State, ImmutableArray<LinkProgress> Links)
+internal sealed record LinkReport(
+    NodeId Node, TimeSpan Now, bool HasHints, LinkState State, ImmutableArray<LinkProgress> Links)
     : IWireMessage;
 
 /// <summary>Waits until a write is in one or all other data centres of its bucket.</summary>

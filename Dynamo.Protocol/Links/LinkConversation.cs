@@ -10,7 +10,8 @@ namespace Dynamo.Protocol;
 /// <param name="To">Empty for a probe, whose sender does not know the name yet.</param>
 /// <param name="Seal">Shows that the sender has the same secret.</param>
 /// <param name="LinksHash">Of the sender's link state.</param>
-internal sealed record LinkRequest(string From, string To, ulong Seal, ulong LinksHash, ReadOnlyMemory<byte> Body) : IWireMessage;
+internal sealed record LinkRequest(string From, string To, ulong Seal, ulong LinksHash,
+    ReadOnlyMemory<byte> Body) : IWireMessage;
 
 internal sealed record LinkResponse(ReadOnlyMemory<byte> Body) : IWireMessage;
 

@@ -80,7 +80,8 @@ internal static class RingCodec
 
     public static TransferReports ReadReports(ref ByteReader from) =>
         new(from.List(16, static (ref item) => new TransferReport(
-            item.Int(), item.MaybeNode(), item.MaybeNode(), item.Count(), item.Count(), item.Count(), item.Double(), item.Count(), item.Text())));
+            item.Int(), item.MaybeNode(), item.MaybeNode(), item.Count(), item.Count(), item.Count(), item.Double(),
+            item.Count(), item.Text())));
 
     public static void Write(ByteWriter to, ChunkRequest m)
     {

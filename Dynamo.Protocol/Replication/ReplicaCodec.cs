@@ -41,7 +41,9 @@ internal static class ReplicaCodec
             var (key, hintFor) = (from.PlacedKey(), from.MaybeNode());
             var flags = ReadTraced(ref from, out var trace);
             if (flags > (DigestOnly | OmitsValues)) throw new MalformedBytesException($"unknown read flags {flags}");
-            items.Add(new ReadItem(key, hintFor, (flags & DigestOnly) != 0) { Trace = trace, OmitsValues = flags >= OmitsValues });
+            items.Add(new ReadItem(key, hintFor,
+                (flags & DigestOnly) != 0)
+            { Trace = trace, OmitsValues = flags >= OmitsValues });
         }
         return new ReadBatch(items.MoveToImmutable());
     }

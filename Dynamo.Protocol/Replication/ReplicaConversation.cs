@@ -91,7 +91,8 @@ public sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, Immutab
 /// <param name="After">The last key of the page before; null: the first page is wanted.</param>
 /// <param name="Bucket">Empty: one key of each bucket in the page is wanted.</param>
 /// <param name="Prefix">The first bytes of the keys wanted.</param>
-public sealed record KeysRequest(Token First, Token Last, StorageKey? After, string Bucket, ReadOnlyMemory<byte> Prefix, int Max) : IWireMessage
+public sealed record KeysRequest(Token First, Token Last, StorageKey? After, string Bucket, ReadOnlyMemory<byte> Prefix,
+    int Max) : IWireMessage
 {
     /// <inheritdoc cref="ListRequest.SpansBuckets"/>
     public bool SpansBuckets { get; init; }

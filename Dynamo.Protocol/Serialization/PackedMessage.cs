@@ -34,7 +34,8 @@ internal static class PackedMessage
     public static IWireMessage Unpack(ReadOnlyMemory<byte> packed)
     {
         var header = new ByteReader(packed);
-        if (!CodecRegistry.ByManifest.TryGetValue(header.Text(), out var form) || header.Int() is not (var length and <= MaxBytes))
+        if (!CodecRegistry.ByManifest.TryGetValue(header.Text(), out var form)
+            || header.Int() is not (var length and <= MaxBytes))
             throw new MalformedBytesException("a packed message is unknown or too large");
         var buffer = ArrayPool<byte>.Shared.Rent(length + 1);
         if (!BrotliDecoder.TryDecompress(header.Rest, buffer, out var written) || written != length)

@@ -80,7 +80,8 @@ internal sealed record TlsSettings(
         if (!unit.StartsWith(NodeOfSite, StringComparison.Ordinal)) return Roles.GetValueOrDefault(unit);
         // A node whose own certificate names no site restricts no other, so certificates can be replaced one by one.
         var own = UnitOf(Own());
-        return Roles.GetValueOrDefault(own != unit && own.StartsWith(NodeOfSite, StringComparison.Ordinal) ? Role.Link : "node");
+        return Roles.GetValueOrDefault(
+            own != unit && own.StartsWith(NodeOfSite, StringComparison.Ordinal) ? Role.Link : "node");
     }
 
     /// <summary>The roles that may send a message, in words.</summary>
@@ -90,7 +91,8 @@ internal sealed record TlsSettings(
     public string? WhyNoRole(X509Certificate2 certificate, bool ofServer)
     {
         if (RoleOf(certificate) is not { } role) return $"its organizational unit (OU) is '{UnitOf(certificate)}', must be one of ssl.roles: {string.Join(", ", Roles!.Keys)}";
-        return ofServer && role is { IsFree: false, Name: not Role.Link } ? $"the role {role.Name} is not that of a node" : null;
+        return ofServer && role is { IsFree: false, Name: not Role.Link }
+            ? $"the role {role.Name} is not that of a node" : null;
     }
 
     private static string UnitOf(X509Certificate2 certificate) =>

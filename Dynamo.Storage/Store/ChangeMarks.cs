@@ -25,9 +25,11 @@ internal sealed class ChangeMarks
 
     public void Mark(Token first, Token last, long commit) => Slices(first, last).Fill(commit);
 
-    public bool HasChangedSince(long commit, Token first, Token last) => Slices(first, last).ContainsAnyExceptInRange(0, commit);
+    public bool HasChangedSince(long commit, Token first, Token last) =>
+        Slices(first, last).ContainsAnyExceptInRange(0, commit);
 
     private static Token TokenIn(ReadOnlySpan<byte> row) => new(BinaryPrimitives.ReadUInt64BigEndian(row));
 
-    private Span<long> Slices(Token first, Token last) => _commits.AsSpan(RowKeys.SliceOf(first)..(RowKeys.SliceOf(last) + 1));
+    private Span<long> Slices(Token first, Token last) =>
+        _commits.AsSpan(RowKeys.SliceOf(first)..(RowKeys.SliceOf(last) + 1));
 }

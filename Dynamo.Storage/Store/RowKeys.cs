@@ -35,7 +35,9 @@ internal static class RowKeys
 
     public static byte[] Writes(long position) => Join("w"u8, (ulong)position, []);
 
-    /// <summary>The number in a key of <see cref="Journal"/>, <see cref="Writes"/> or <see cref="Due(DueKind, DueKey)"/>.</summary>
+    /// <summary>
+    /// The number in a key of <see cref="Journal"/>, <see cref="Writes"/> or <see cref="Due(DueKind, DueKey)"/>.
+    /// </summary>
     public static long NumberIn(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadInt64BigEndian(row[1..]);
 
     public static Table TableOf(NodeId? hintFor) => hintFor is null ? Table.Records : Table.Hints;

@@ -57,7 +57,8 @@ internal static class TreeJournal
             batch.Values.Bytes(trees.Span[..Math.Min(trees.Length, PartBytes)]);
             batch.Values.Count(trees.Length);
             batch.Put(Table.Trees, RowKeys.TreeCheckpoint);
-            batch.DeleteRange(Table.Trees, RowKeys.CheckpointPart(0), RowKeys.CheckpointPart(firstCommit ?? open.State.Commits));
+            batch.DeleteRange(
+                Table.Trees, RowKeys.CheckpointPart(0), RowKeys.CheckpointPart(firstCommit ?? open.State.Commits));
             batch.DeleteRange(Table.Trees, RowKeys.Journal(0), RowKeys.Journal(checkpoint.Commit + 1));
         });
     }

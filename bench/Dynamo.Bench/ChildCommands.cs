@@ -24,7 +24,8 @@ internal static class ChildCommands
 
         var node = new Command("node") { system, valueBytes, build, engine, memory };
         node.Hidden = true;
-        node.SetAction((parsed, _) => NodeAsync(parsed.GetValue(system)!, parsed.GetValue(valueBytes), parsed.GetValue(build)!, parsed.GetValue(engine)!, parsed.GetValue(memory)));
+        node.SetAction((parsed, _) => NodeAsync(parsed.GetValue(system)!, parsed.GetValue(valueBytes),
+            parsed.GetValue(build)!, parsed.GetValue(engine)!, parsed.GetValue(memory)));
         yield return node;
 
         var clients = CompareCommand.Number("--clients", "", 1, 1, 1000);

@@ -114,7 +114,8 @@ public sealed class HistoryChecker
         foreach (var value in _model.Missing(read, shown).Take(1))
         {
             var remote = value.Site != read.Site ? read.Site!.PromiseOf(value, read.Start) : null;
-            Report(remote ?? (read.IsFinal && _bucket.UsesChangedTtl(value) ? Rule.OptionsHold : rule), read, $"misses {value}");
+            Report(remote
+                ?? (read.IsFinal && _bucket.UsesChangedTtl(value) ? Rule.OptionsHold : rule), read, $"misses {value}");
         }
     }
 

@@ -17,11 +17,13 @@ public sealed class Site(string name, IReadOnlyDictionary<string, BucketOptions>
     public bool IsLost { get; set; }
 
     /// <summary>The store has said that some writes are here.</summary>
-    public void Arrived(Rule rule, double reportedAt, Func<Operation, bool> covers) => _arrivals.Add((rule, covers, reportedAt));
+    public void Arrived(Rule rule, double reportedAt, Func<Operation, bool> covers) =>
+        _arrivals.Add((rule, covers, reportedAt));
 
     /// <summary>The first promise that put another site's write here by a time; null: none.</summary>
     public Rule? PromiseOf(Operation write, double at) =>
-        _arrivals.Where(arrival => arrival.ReportedAt <= at && arrival.Covers(write)).Select(a => (Rule?)a.Rule).FirstOrDefault();
+        _arrivals.Where(arrival => arrival.ReportedAt <= at && arrival.Covers(write)).Select(a => (Rule?)a.Rule)
+            .FirstOrDefault();
 
     public override string ToString() => name;
 }

@@ -5,7 +5,8 @@ namespace Dynamo.Tests.Checker;
 
 /// <summary>The buckets, keys and endpoints that the workers of one run share.</summary>
 /// <param name="pause">Waits in the run's own time, virtual or real.</param>
-public sealed class Workload(History history, IReadOnlyList<IEndpoint> endpoints, Func<TimeSpan, Task> pause, Site? site = null)
+public sealed class Workload(
+    History history, IReadOnlyList<IEndpoint> endpoints, Func<TimeSpan, Task> pause, Site? site = null)
 {
     public const string Plain = "default";
     public const string LastWrite = "clock";

@@ -28,7 +28,8 @@ public sealed class DatacenterTests
         await AssertRefusedAsync("being seeded", () => west.RestoreAsync(east, new RestoreOptions { Bucket = "shared" }));
         await AssertRefusedAsync("bucket home stays in east", () => west.RestoreAsync(east, merges: true));
         await AssertRefusedAsync(
-            "bucket home stays in east", () => west.RestoreAsync(east, new RestoreOptions { Bucket = "shared", Into = "home" }));
+            "bucket home stays in east", () =>
+                west.RestoreAsync(east, new RestoreOptions { Bucket = "shared", Into = "home" }));
         Assert.Equal(1, (await east.RestoreAsync(east, new RestoreOptions { Bucket = "home" })).Records);
     }
 

@@ -24,7 +24,8 @@ public sealed class FolderTargetTests : IDisposable
     public async Task A_folder_keeps_backups()
     {
         await TargetContract.CheckAsync(_folder.At("new", "folder"));
-        using (var files = BackupTargets.Open(_folder.At("new", "folder"))) await TargetContract.SaveAsync(await PartStore.OfAsync(files, trustsFiles: false, default), 0, isRandom: false);
+        using (var files = BackupTargets.Open(_folder.At("new", "folder"))) await TargetContract.SaveAsync(
+            await PartStore.OfAsync(files, trustsFiles: false, default), 0, isRandom: false);
         var parts = new DirectoryInfo(_folder.At("new", "folder", "parts")).GetFiles().Select(f => f.Length).Order().ToArray();
         Assert.InRange(parts[0], 1, 200_000);
         Assert.InRange(parts[1], 1_000_000, 1_100_000);
@@ -40,7 +41,8 @@ public sealed class FolderTargetTests : IDisposable
     public async Task A_damaged_part_is_named_and_written_again(string damage, string reason)
     {
         using var files = BackupTargets.Open(_folder.Path);
-        var part = await TargetContract.SaveAsync(await PartStore.OfAsync(files, trustsFiles: false, default), 7, isRandom: damage == "cut");
+        var part = await TargetContract.SaveAsync(
+            await PartStore.OfAsync(files, trustsFiles: false, default), 7, isRandom: damage == "cut");
         var path = _folder.At("parts", part.Hash);
         var bytes = await File.ReadAllBytesAsync(path);
         if (damage == "changed") bytes[bytes.Length / 2] ^= 1;

@@ -112,7 +112,8 @@ public sealed class OldBackupsTests : IDisposable
 
     private static async Task<string> WriteAsync(IBackupTarget files, int minute)
     {
-        var part = await TargetContract.SaveAsync(await PartStore.OfAsync(files, trustsFiles: false, default), minute, isRandom: true);
+        var part = await TargetContract.SaveAsync(
+            await PartStore.OfAsync(files, trustsFiles: false, default), minute, isRandom: true);
         var backup = Backup(minute, "dynamo", mayLackWrites: false) with { Parts = [part] };
         return await new BackupCatalog(files).WriteAsync(backup, default);
     }

@@ -78,7 +78,9 @@ internal sealed class Site : IAsyncDisposable
     }
 
     public Task<BackupReport> BackUpAsync(bool isPartial = false, bool trustsParts = false) =>
-        new ClusterBackup(Admin, Contact, Target, Given.Long, isPartial, null, default) { TrustsParts = trustsParts }.RunAsync();
+        new ClusterBackup(Admin, Contact, Target, Given.Long, isPartial, null,
+            default)
+        { TrustsParts = trustsParts }.RunAsync();
 
     /// <summary>Restores the newest backup of a site into this one.</summary>
     public async Task<RestoreReport> RestoreAsync(Site from, RestoreOptions? options = null, bool merges = false) =>

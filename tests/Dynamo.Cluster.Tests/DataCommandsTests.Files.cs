@@ -43,7 +43,8 @@ public sealed partial class DataCommandsTests
     [Fact]
     public async Task Many_buckets_are_exported_in_one_pass_over_the_ring_whatever_their_N()
     {
-        var keys = Enumerable.Range(0, 200).Select(i => (Bucket: $"tenant{i % 12}", Key: $"{(i < 180 ? "pass" : "skip")}{i}")).ToArray();
+        var keys = Enumerable.Range(0, 200)
+            .Select(i => (Bucket: $"tenant{i % 12}", Key: $"{(i < 180 ? "pass" : "skip")}{i}")).ToArray();
         await File.WriteAllLinesAsync(PathOf("tenants.jsonl"), keys.Select(k => $$"""{"bucket":"{{k.Bucket}}","key":"{{k.Key}}","value":"x"}"""));
         await DoneAsync("admin", "bucket", "tenant0", "--n", "1", "--r", "1", "--w", "1");
         await DoneAsync("import", "tenants.jsonl");

@@ -18,7 +18,8 @@ public sealed class DatacenterTests(ITestOutputHelper output) : IDisposable
     public async Task The_manual_loses_a_site_and_fails_back()
     {
         var commands = (await File.ReadAllTextAsync(Page())).Split("```sh\n")[1].Split("```")[0]
-            .Replace("7100", $"{_port}", StringComparison.Ordinal).Replace("--port", "--nodes 1 --port", StringComparison.Ordinal);
+            .Replace("7100", $"{_port}", StringComparison.Ordinal).Replace(
+                "--port", "--nodes 1 --port", StringComparison.Ordinal);
         var shown = await PasteAsync(commands);
         Assert.Contains("everything acknowledged in east before", shown, StringComparison.Ordinal);
         Assert.Contains("apple", shown.Split("east is in sync")[1], StringComparison.Ordinal);

@@ -49,5 +49,6 @@ public sealed class MemoryBoundTests(ITestOutputHelper output)
 public sealed class MemoryFactAttribute : LinuxFactAttribute
 {
     public MemoryFactAttribute() =>
-        Skip ??= Environment.GetEnvironmentVariable("DYNAMO_MEMORY_TEST") == "1" ? null : "takes minutes: set DYNAMO_MEMORY_TEST=1";
+        Skip ??= Environment.GetEnvironmentVariable("DYNAMO_MEMORY_TEST") == "1"
+            ? null : "takes minutes: set DYNAMO_MEMORY_TEST=1";
 }

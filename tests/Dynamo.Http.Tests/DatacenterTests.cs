@@ -35,11 +35,13 @@ public sealed class DatacenterTests : IAsyncLifetime
         await admin.LinkAsync(east, west, Limit);
         await admin.SyncAsync(east, "west", Limit);
         Assert.Equal(200, (await _west.GetAsync("/health/ready")).Status);
-        Assert.EndsWith("Z", (await _east.GetAsync("/admin/status")).Json.GetProperty("links")[0].GetProperty("recoveryPoint").GetString());
+        Assert.EndsWith("Z", (await _east.GetAsync("/admin/status"))
+            .Json.GetProperty("links")[0].GetProperty("recoveryPoint").GetString());
 
         Answered[] writes =
         [
-            await _east.PutAsync("/buckets/b/keys/k?wait-for=all", "v"), await _east.PostAsync("/buckets/b/counters/n?wait-for=one"),
+            await _east.PutAsync("/buckets/b/keys/k?wait-for=all", "v"),
+            await _east.PostAsync("/buckets/b/counters/n?wait-for=one"),
             await _east.PostAsync("/buckets/b/batch-put?wait-for=all", """{"items":[{"key":"a","value":"v"}]}"""),
         ];
         Assert.All(writes, write => Assert.Contains("\"datacenters\":[\"west\"]", write.Text));
@@ -48,7 +50,8 @@ public sealed class DatacenterTests : IAsyncLifetime
         await admin.ForceUnlinkAsync(east, "west", Limit);
         var alone = await _east.PutAsync("/buckets/b/keys/alone?wait-for=all", "v");
         HttpNode.AssertProblem(alone, 424, "stored in east");
-        Assert.Equal((await _east.GetAsync("/buckets/b/keys/alone")).Context, $"{alone.Json.GetProperty("receipt").GetProperty("context")}");
+        Assert.Equal((await _east.GetAsync("/buckets/b/keys/alone")).Context,
+            $"{alone.Json.GetProperty("receipt").GetProperty("context")}");
     }
 
     private static HttpNode Site(string name) =>

@@ -99,9 +99,11 @@ internal static class Samples
         [
             Update(new DataOperation.Fields([new FieldUpdate(new Field("visits", DataKind.Counter), new DataOperation.Add(1))], [new Field("ü", DataKind.Flag)])),
         ]),
-        ["get of the context"] = new ClientBatch([new GetRequest(1, Cart, QuorumOverrides.None, 3000) { IsContextOnly = true }]),
+        ["get of the context"] =
+            new ClientBatch([new GetRequest(1, Cart, QuorumOverrides.None, 3000) { IsContextOnly = true }]),
         ["read without values"] = new ReadBatch([new ReadItem(Cart, null, false) { OmitsValues = true }]),
-        ["list all buckets"] = new ClientBatch([new ListRequest(7, ListPlace.Start, "", default, 1000, QuorumOverrides.None, 3000) { SpansBuckets = true }]),
+        ["list all buckets"] = new ClientBatch(
+            [new ListRequest(7, ListPlace.Start, "", default, 1000, QuorumOverrides.None, 3000) { SpansBuckets = true }]),
         ["keys of all buckets"] = new KeysRequest(new Token(0), new Token(0), Cart, "", default, 1) { SpansBuckets = true },
         ["list"] = new ClientBatch([new ListRequest(7, ListPlace.Start, "logs", default, 1000, QuorumOverrides.None, 3000)]),
         ["list, the next page"] = new ClientBatch([new ListRequest(7, new ListPlace(new Token(ulong.MaxValue), Cart), "", "pre"u8.ToArray(), 1, new QuorumOverrides(R: 1), 1)]),

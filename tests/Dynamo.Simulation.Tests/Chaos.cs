@@ -134,7 +134,8 @@ public sealed class Chaos
         Reconnect();
         _overloaded.Clear();
         _cluster.World.StallsRepair = false;
-        foreach (var period in _history.Periods.Where(p => p.Name is not (History.RingChange or History.Removal))) End(period);
+        foreach (var period in _history.Periods.Where(p => p.Name is not (History.RingChange or History.Removal)))
+            End(period);
         foreach (var node in _cluster.Members.ToArray())
         {
             (node.Disk.IsFull, node.Disk.Slowness, node.Process.TurnCost) = (false, TimeSpan.Zero, TimeSpan.Zero);

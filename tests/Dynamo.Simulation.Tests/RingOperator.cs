@@ -48,7 +48,8 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
     {
         foreach (var change in _open.ToArray())
         {
-            if (!cluster.Members.All(node => node.State.Ring is { IsSettled: true } ring && ring.Epoch >= change.Epoch)) continue;
+            if (!cluster.Members.All(node => node.State.Ring is { IsSettled: true } ring && ring.Epoch >= change.Epoch))
+                continue;
             change.Period.End = workload.History.Now;
             _open.Remove(change);
         }

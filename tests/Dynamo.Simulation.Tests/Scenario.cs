@@ -14,7 +14,8 @@ public sealed record Scenario
         ["reaps"] = new() { Reaps = true, Focus = Step.Delete },
         ["strict"] = new() { IsStrict = true },
         ["changes-ring"] = new() { ChangesRing = true, ChangesN = true },
-        ["stale-rings"] = new() { Nodes = 4, IsStrict = true, ChangesRing = true, SplitsViews = true, Faults = [Fault.ClockJump] },
+        ["stale-rings"] =
+            new() { Nodes = 4, IsStrict = true, ChangesRing = true, SplitsViews = true, Faults = [Fault.ClockJump] },
         ["changes-n"] = new() { IsStrict = true, ChangesN = true },
         ["resends-puts"] = new() { ResendsPuts = true },
         ["clock-bucket"] = new() { Nodes = 3, Focus = Step.LastWrite, Faults = [Fault.Crash, Fault.FullDisk] },

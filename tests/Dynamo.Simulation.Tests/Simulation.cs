@@ -60,7 +60,8 @@ public static class Simulation
     {
         try
         {
-            return scenario is { IsLinked: true } ? Links.LinkedRun.Run(seed, scenario) : RunHere(seed, scenario ?? Scenario.Usual);
+            return scenario is { IsLinked: true }
+                ? Links.LinkedRun.Run(seed, scenario) : RunHere(seed, scenario ?? Scenario.Usual);
         }
         catch (Exception e)
         {

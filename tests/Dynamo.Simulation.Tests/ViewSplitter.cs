@@ -16,7 +16,8 @@ internal sealed class ViewSplitter(SimCluster cluster, Workload workload)
         while (!workload.IsOver)
         {
             await cluster.World.Delay(TimeSpan.FromMilliseconds(10));
-            if (Enumerable.Range(0, cluster.Shape.Partitions).FirstOrDefault(TrySplit, -1) is not (>= 0 and var partition)) continue;
+            if (Enumerable.Range(0, cluster.Shape.Partitions)
+                .FirstOrDefault(TrySplit, -1) is not (>= 0 and var partition)) continue;
             await Task.WhenAll(ProbeAsync(partition, writer: 0), ProbeAsync(partition, writer: 1));
             cluster.World.Network.Heal();
             await cluster.World.Delay(TimeSpan.FromSeconds(2));
@@ -27,7 +28,8 @@ internal sealed class ViewSplitter(SimCluster cluster, Workload workload)
     {
         Key key;
         do key = workload.FreshKey(Workload.Plain);
-        while (StorageKey.Of(key.Bucket, Encoding.UTF8.GetBytes(key.Name)).Token.PartitionOf(cluster.Shape.Partitions) != partition);
+        while (StorageKey.Of(key.Bucket, Encoding.UTF8.GetBytes(key.Name))
+            .Token.PartitionOf(cluster.Shape.Partitions) != partition);
         // The first attempts may go to a node that the client no longer reaches.
         for (var attempt = 0; attempt < 3; attempt++)
         {

@@ -17,7 +17,8 @@ public sealed class BudgetTests
     {
         var memory = new MachineMemory(mebibytes << 20, isLimit);
 
-        Assert.Equal((server, oneOfThree, embedded), (memory.ForServer >> 20, memory.ForOneOf(3) >> 20, memory.ForEmbedded >> 20));
+        Assert.Equal(
+            (server, oneOfThree, embedded), (memory.ForServer >> 20, memory.ForOneOf(3) >> 20, memory.ForEmbedded >> 20));
     }
 
     [Fact]

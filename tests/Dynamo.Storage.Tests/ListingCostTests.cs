@@ -52,7 +52,8 @@ public sealed class ListingCostTests
         var (backend, value) = (new MemoryBackend(), Given.Value("v", 1));
         var tombstone = value.Put(Given.Delete(value.Clock), Given.Dot(1, 1, 2));
         var store = new ReplicaStore(
-            backend, new StoreOptions("memory", new StoreOwner("", ""), () => new StoreId(9)), writer => new InlineDriver(writer));
+            backend, new StoreOptions("memory", new StoreOwner("", ""), () => new StoreId(9)), writer =>
+                new InlineDriver(writer));
         await store.WriteAsync(
             [.. Keys.Select(key => new MergeIn(new(key), key.Bucket == "queue" ? tombstone : value, ConflictMode.Siblings))]);
         return new CountedRows(backend, store);

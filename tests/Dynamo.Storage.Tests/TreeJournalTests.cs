@@ -12,7 +12,8 @@ public sealed class TreeJournalTests
         using var rows = new MemoryBackend();
         var open = new Transaction(rows, null, new StoreOptions("test", new("c", "n1"), () => default));
         var (random, saved) = (new Random(1), Array.Empty<byte>());
-        (int Bytes, int Commits)[] attempts = [(2_500_000, 3), (3_500_000, 2), (2 << 20, 2), (2_500_000, 2), (10, 1), (2_500_000, 3)];
+        (int Bytes, int Commits)[] attempts =
+            [(2_500_000, 3), (3_500_000, 2), (2 << 20, 2), (2_500_000, 2), (10, 1), (2_500_000, 3)];
         foreach (var (bytes, commits) in attempts)
         {
             var (trees, left) = (new byte[bytes], commits);

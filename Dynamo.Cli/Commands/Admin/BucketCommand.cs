@@ -22,7 +22,8 @@ internal static class BucketCommand
         var sites = new Option<string?>("--datacenters") { Description = "Keep the bucket in these data centres (east,west), or in all." };
         var confirm = new Confirmation();
         var command = new Command("bucket", "Sets the given options of a bucket, or shows them if none are given.") { name };
-        foreach (var option in (Option[])[.. quorum.All, conflicts, warn, ttl, sites, confirm.Yes]) command.Options.Add(option);
+        foreach (var option in (Option[])[.. quorum.All, conflicts, warn, ttl, sites, confirm.Yes])
+            command.Options.Add(option);
         return AdminCall.Make(command, async call =>
         {
             var bucket = call.Get(name)!;
@@ -48,21 +49,24 @@ internal static class BucketCommand
             UnreachedNodes.Warn(unreached);
             if (call.IsJson) PrintJson(bucket, version, options, unreached, scope);
             else Print(bucket, version, options);
-            if (scope.Count > 0 && !call.IsJson) Console.Out.WriteLine(TerminalText.Line($"it stays in {string.Join(", ", scope)}"));
+            if (scope.Count > 0 && !call.IsJson)
+                Console.Out.WriteLine(TerminalText.Line($"it stays in {string.Join(", ", scope)}"));
             if (options.Quorum.N != former.Quorum.N && !call.IsJson)
                 Console.Out.WriteLine("keys stay readable while their replicas are adjusted: see 'dynamo admin status'");
             return ExitCodes.Done;
         });
     }
 
-    private static async Task<IReadOnlyList<string>> ScopeAsync(AdminCall call, NodeAddress contact, string bucket, string? given)
+    private static async Task<IReadOnlyList<string>> ScopeAsync(
+        AdminCall call, NodeAddress contact, string bucket, string? given)
     {
         if (given is not null)
         {
             var names = given == "all" ? [] : given.Split(',', StringSplitOptions.TrimEntries);
             await call.Admin.SetBucketDatacentersAsync(contact, bucket, names, call.GossipTimeout, call.Cancellation);
         }
-        return (await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation)).Buckets.GetValueOrDefault(bucket) ?? [];
+        return (await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation))
+            .Buckets.GetValueOrDefault(bucket) ?? [];
     }
 
     private static void Print(string bucket, long version, BucketOptions options) => Console.Out.WriteLine(

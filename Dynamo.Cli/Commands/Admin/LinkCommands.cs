@@ -12,24 +12,29 @@ internal static class LinkCommands
 {
     public static Command Link()
     {
-        var (address, limit) = (new Argument<string>("address") { Description = "host:port of a node of the other cluster." }, Limit());
-        var command = new Command("link", "Links another data centre, and waits until both have each other's data.") { address, limit };
+        var (address, limit) =
+            (new Argument<string>("address") { Description = "host:port of a node of the other cluster." }, Limit());
+        var command = new Command("link",
+            "Links another data centre, and waits until both have each other's data.") { address, limit };
         return AdminCall.Make(command, async call =>
         {
             var newcomer = CommandLine.Address(call.Get(address)!);
             var (contact, _) = await call.FindAsync();
             var name = await call.Admin.LinkAsync(contact, newcomer, call.GossipTimeout, call.Cancellation);
-            if (!call.IsJson) Console.Out.WriteLine(TerminalText.Line($"{name} is linked; copying goes on if you stop waiting"));
+            if (!call.IsJson)
+                Console.Out.WriteLine(TerminalText.Line($"{name} is linked; copying goes on if you stop waiting"));
             await WaitAsync(progress => call.Admin.SyncAsync(contact, name, Of(call, limit), progress, call.Cancellation));
             return await PrintAsync(call, contact, $"{name} is in sync");
         });
     }
 
     public static Command Sync() => Waiting(
-        "sync", "Waits until this data centre and another have each other's writes so far.", "is in sync", admin => admin.SyncAsync);
+        "sync", "Waits until this data centre and another have each other's writes so far.", "is in sync", admin =>
+            admin.SyncAsync);
 
     public static Command Unlink() => Waiting(
-        "unlink", "Syncs with a data centre, then unlinks it. Both keep their data.", "is unlinked", admin => admin.UnlinkAsync);
+        "unlink", "Syncs with a data centre, then unlinks it. Both keep their data.", "is unlinked", admin =>
+            admin.UnlinkAsync);
 
     public static Command ForceUnlink()
     {
@@ -38,7 +43,8 @@ internal static class LinkCommands
         return AdminCall.Make(command, async call =>
         {
             var ((contact, _), lost) = (await call.FindAsync(), call.Get(name)!);
-            var link = (await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation)).Links.FirstOrDefault(l => l.Name == lost);
+            var link = (await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation)).Links.FirstOrDefault(
+                l => l.Name == lost);
             confirm.Require(call, link is { Failure: null } ? $"{lost} is alive" : null, $"Use 'dynamo admin unlink {lost}'");
             await call.Admin.ForceUnlinkAsync(contact, lost, call.GossipTimeout, call.Cancellation);
             var kept = link?.ReceivedUpTo is { } point ? $"; its writes before {LinkText.Of(point)} are here" : "";
@@ -46,7 +52,8 @@ internal static class LinkCommands
         });
     }
 
-    private delegate Task Wait(NodeAddress contact, string name, TimeSpan limit, Action<LinkInfo> progress, CancellationToken stop);
+    private delegate Task Wait(
+        NodeAddress contact, string name, TimeSpan limit, Action<LinkInfo> progress, CancellationToken stop);
 
     private static Command Waiting(string verb, string description, string outcome, Func<DynamoAdmin, Wait> wait)
     {
@@ -54,7 +61,8 @@ internal static class LinkCommands
         return AdminCall.Make(new Command(verb, description) { name, limit }, async call =>
         {
             var (contact, _) = await call.FindAsync();
-            await WaitAsync(progress => wait(call.Admin)(contact, call.Get(name)!, Of(call, limit), progress, call.Cancellation));
+            await WaitAsync(
+                progress => wait(call.Admin)(contact, call.Get(name)!, Of(call, limit), progress, call.Cancellation));
             return await PrintAsync(call, contact, $"{call.Get(name)} {outcome}");
         });
     }

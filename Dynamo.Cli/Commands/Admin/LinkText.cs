@@ -9,7 +9,8 @@ namespace Dynamo.Cli.Commands.Admin;
 internal static class LinkText
 {
     /// <summary>Rounded down, so that the promise holds.</summary>
-    public static string Of(DateTimeOffset point) => point.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+    public static string Of(DateTimeOffset point) =>
+        point.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     public static string StateOf(LinkInfo link) => TerminalText.Line(
         $"link to {link.Name}: {link.Failure ?? (link.IsSeeding ? "seeding" : link.IsComparing ? "comparing" : "up")}; "
@@ -45,5 +46,6 @@ internal static class LinkText
 
     private static string Point(string from, string to, DateTimeOffset? point, TimeSpan? lag) => TerminalText.Line(
         point is not { } time ? $"  no recovery point of {from} in {to} yet"
-        : $"  everything acknowledged in {from} before {Of(time)} is in {to}" + (lag is { } age ? $" ({age.TotalSeconds:0.0} s ago)" : ""));
+        : $"  everything acknowledged in {from} before {Of(time)} is in {to}"
+            + (lag is { } age ? $" ({age.TotalSeconds:0.0} s ago)" : ""));
 }

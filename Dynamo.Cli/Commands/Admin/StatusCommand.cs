@@ -28,7 +28,8 @@ internal static class StatusCommand
         var (contact, cluster) = await call.FindAsync();
         var links = LinksAsync(call, contact);
         var members = AdminCall.Members(cluster, []);
-        return new Picture(cluster, members.Select(m => m.Id).Zip(await call.StatusesAsync(members)).ToDictionary(), await links);
+        return new Picture(
+            cluster, members.Select(m => m.Id).Zip(await call.StatusesAsync(members)).ToDictionary(), await links);
     }
 
     // The link actor shares threads with the store, and a stalled disk must not fail the whole status.
@@ -160,7 +161,8 @@ internal static class StatusCommand
     private static string Word(MemberState status) => status.ToString().ToLowerInvariant();
 
     /// <summary>One node's view of the cluster, and every node's own status.</summary>
-    private sealed record Picture(ClusterInfo Cluster, IReadOnlyDictionary<NodeId, NodeStatus?> Statuses, DatacenterInfo? Links)
+    private sealed record Picture(
+        ClusterInfo Cluster, IReadOnlyDictionary<NodeId, NodeStatus?> Statuses, DatacenterInfo? Links)
     {
         private const int MaxNamed = 3;
 

@@ -67,7 +67,8 @@ internal sealed class Peer : IAsyncDisposable
     {
         var peer = new Peer(NameOf(system, build), frames);
         if (IsProduct(system)) await peer.StartProductAsync(build, EngineOf(system), cancellation);
-        else if (system == BareRocksDb.SystemName) await peer.StartFloorAsync(system, valueBytes, build.MemoryMiB, cancellation);
+        else if (system == BareRocksDb.SystemName)
+            await peer.StartFloorAsync(system, valueBytes, build.MemoryMiB, cancellation);
         else await peer.StartServersAsync(["node", system], cancellation);
         return peer;
     }
@@ -149,7 +150,8 @@ internal sealed class Peer : IAsyncDisposable
     private async Task<string[]> StartFloorAsync(string system, int valueBytes, int memoryMiB, CancellationToken cancellation)
     {
         var ports = new List<string>();
-        for (var i = 0; i < Nodes; i++) ports.Add(await Start(["node", system, "--value-bytes", $"{valueBytes}", "--memory", $"{memoryMiB}"]).HearAsync(StartLimit, cancellation));
+        for (var i = 0; i < Nodes; i++) ports.Add(await Start(["node", system, "--value-bytes", $"{valueBytes}",
+            "--memory", $"{memoryMiB}"]).HearAsync(StartLimit, cancellation));
         for (var i = 0; i < Nodes; i++) await _children[i].TellAsync(string.Join(' ', [$"{Nodes - 1 - i}", .. ports.Take(i)]));
         await UntilReadyAsync(cancellation);
         Addresses = ports;
@@ -166,7 +168,8 @@ internal sealed class Peer : IAsyncDisposable
     }
 
     private async Task<string[]> StartProductAsync(Build build, string engine, CancellationToken cancellation) =>
-        ["dynamo", .. await StartServersAsync(["node", "dynamo", "--build", build.Path, "--engine", engine, "--memory", $"{build.MemoryMiB}"], cancellation), "--build", build.Path];
+        ["dynamo", .. await StartServersAsync(["node", "dynamo", "--build", build.Path, "--engine", engine, "--memory",
+            $"{build.MemoryMiB}"], cancellation), "--build", build.Path];
 
     // One process of this program holds all three.
     private async Task<IReadOnlyList<string>> StartServersAsync(IReadOnlyList<string> words, CancellationToken cancellation)

@@ -27,7 +27,8 @@ internal sealed class FloorTarget : ITarget
 
     public Task GetAsync(int key) => Request(FrameKind.GetRequests, key, _keys[key], []);
 
-    public Task PutAsync(string key, byte[] value) => Request(FrameKind.PutRequests, Random.Shared.Next(), Encoded(key), value);
+    public Task PutAsync(string key, byte[] value) =>
+        Request(FrameKind.PutRequests, Random.Shared.Next(), Encoded(key), value);
 
     public Task GetAsync(string key) => Request(FrameKind.GetRequests, Random.Shared.Next(), Encoded(key), []);
 

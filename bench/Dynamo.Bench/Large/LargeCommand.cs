@@ -35,7 +35,8 @@ internal static class LargeCommand
             var steps = Maintenance.Parse(parsed.GetValue(maintenance));
             var data = new DataSet(parsed.GetValue(keys), parsed.GetValue(valueBytes));
             var wanted = (parsed.GetValue(builds) is { } given ? Build.ParseAll(given) : Build.Default)
-                .Select(build => ("dynamo-durable", Build: build with { MemoryMiB = parsed.GetValue(memory) }, data)).ToList();
+                .Select(build => ("dynamo-durable", Build: build with { MemoryMiB = parsed.GetValue(memory) }, data))
+                    .ToList();
             var fewer = data with { Keys = Math.Min(data.Keys, parsed.GetValue(etcdKeys)) };
             if (parsed.GetValue(etcd)) wanted.Insert(0, (new Etcd().Name, wanted[0].Build, fewer));
             if (parsed.GetValue(floor)) wanted.Insert(0, (BareRocksDb.SystemName, wanted[0].Build, data));

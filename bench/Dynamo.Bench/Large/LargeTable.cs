@@ -54,7 +54,8 @@ internal sealed class LargeTable(List<LoadedSystem> systems, int keys, int round
             (system, chunk) => system.LoadAsync(Scaled(system, _loaded = chunk.To)));
         if (_loaded == from) return;
         Row($"Inserts, {from:N0} to {_loaded:N0}", system => $"{totals[system]}");
-        Row("Bytes written per node and insert", s => $"{(s.WrittenBytes - written[s]) / Math.Max(1, totals[s].Operations):N0}");
+        Row("Bytes written per node and insert", s =>
+            $"{(s.WrittenBytes - written[s]) / Math.Max(1, totals[s].Operations):N0}");
     }
 
     private async Task MeasureRequestsAsync()

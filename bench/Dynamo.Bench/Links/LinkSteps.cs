@@ -5,7 +5,9 @@ using Dynamo.Client.Admin;
 
 namespace Dynamo.Bench.Links;
 
-/// <summary>Loads east, seeds west, measures requests to east, then unlinks and repeats them. Prints after each step.</summary>
+/// <summary>
+/// Loads east, seeds west, measures requests to east, then unlinks and repeats them. Prints after each step.
+/// </summary>
 internal sealed class LinkSteps(
     Site east, Site west, WanProxy wan, InsertTarget target, DynamoAdmin admin, int seconds, CancellationToken cancellation)
 {
@@ -30,14 +32,16 @@ internal sealed class LinkSteps(
         // Both steady steps follow a peak, and so meet its compactions.
         await PeakAsync();
         var unlinked = await SteadyAsync(rate);
-        Console.WriteLine($"p99, linked : unlinked: puts {linked.Put / unlinked.Put:0.00}, gets {linked.Get / unlinked.Get:0.00}");
+        Console.WriteLine(
+            $"p99, linked : unlinked: puts {linked.Put / unlinked.Put:0.00}, gets {linked.Get / unlinked.Get:0.00}");
     }
 
     private string State => _linked is null ? "unlinked" : "linked";
 
     private async Task SeedAsync(int keys)
     {
-        await target.FillAsync(ValueBytes, new ParallelOptions { MaxDegreeOfParallelism = InFlight, CancellationToken = cancellation });
+        await target.FillAsync(
+            ValueBytes, new ParallelOptions { MaxDegreeOfParallelism = InFlight, CancellationToken = cancellation });
         Console.WriteLine($"loaded {keys:n0} keys, {target.ChangedBytes / 1e6:0.0} MB");
         var before = Read() with { Changed = 0 };
         _linked = await admin.LinkAsync(east.Nodes[0], west.Nodes[0], Timeout, cancellation);
@@ -68,7 +72,8 @@ internal sealed class LinkSteps(
         var puts = await load;
         PrintCost(await SyncAsync(before), puts.AllOperations);
         if (_linked is not null)
-            Console.WriteLine($"  recovery point's lag: median {Markdown.Median(lags, lag => lag):0.00} s, max {lags.Max():0.00} s");
+            Console.WriteLine(
+                $"  recovery point's lag: median {Markdown.Median(lags, lag => lag):0.00} s, max {lags.Max():0.00} s");
         return (puts.P99Us, (await AtRateAsync(Operation.Get, rate)).P99Us);
     }
 
@@ -98,7 +103,8 @@ internal sealed class LinkSteps(
     {
         var result = await (order.Rate > 0
             ? new OpenLoop(target, ValueBytes).RunAsync(order) : new ClosedLoop(target, ValueBytes).RunAsync(order));
-        if (result.AllOperations == 0) throw new BenchException($"no request succeeded: {result.FirstError ?? "none was due"}");
+        if (result.AllOperations == 0)
+            throw new BenchException($"no request succeeded: {result.FirstError ?? "none was due"}");
         if (result.Errors > 0) Console.WriteLine($"{result.Errors:n0} requests failed; the first: {result.FirstError}");
         return result;
     }
@@ -109,7 +115,8 @@ internal sealed class LinkSteps(
         if (_linked is not null) await admin.SyncAsync(east.Nodes[0], _linked, SyncLimit, null, cancellation);
         var now = Read();
         return new Usage(
-            now.Time - before.Time, now.East - before.East, now.West - before.West, now.Link - before.Link, now.Changed - before.Changed);
+            now.Time - before.Time, now.East - before.East, now.West - before.West, now.Link - before.Link,
+            now.Changed - before.Changed);
     }
 
     private void PrintCost(Usage used, long puts) => Console.WriteLine(

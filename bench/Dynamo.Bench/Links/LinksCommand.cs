@@ -46,7 +46,8 @@ internal static class LinksCommand
             await using var admin = DynamoAdmin.Open();
             Console.WriteLine($"Two sites of three durable nodes, {Delay.TotalMilliseconds} ms each way, "
                 + $"{Environment.ProcessorCount} cores, random values of {LinkSteps.ValueBytes} bytes.");
-            await new LinkSteps(east, west, wan, target, admin, seconds, cancellation).RunAsync(keys, rate).WaitAsync(cancellation);
+            await new LinkSteps(east, west, wan, target, admin, seconds, cancellation).RunAsync(keys, rate).WaitAsync(
+                cancellation);
         }
         finally
         {

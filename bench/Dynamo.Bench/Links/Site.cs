@@ -5,7 +5,9 @@ using Dynamo.Core.Membership;
 
 namespace Dynamo.Bench.Links;
 
-/// <summary>A durable cluster that a child process holds. East shares the driver's network namespace; west has its own.</summary>
+/// <summary>
+/// A durable cluster that a child process holds. East shares the driver's network namespace; west has its own.
+/// </summary>
 internal sealed record Site(int[] ProcessIds, NodeAddress[] Nodes)
 {
     private const int MemoryMiB = 512;

@@ -16,7 +16,9 @@ internal sealed class Child : IAsyncDisposable
     public static Child Start(FrameFolder frames, IReadOnlyList<string> words, string[]? launcher = null)
     {
         string[] program = [.. launcher ?? [], Environment.ProcessPath!];
-        var start = new ProcessStartInfo(program[0], program[1..]) { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo(program[0],
+            program[1..])
+        { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true };
         // ProcessPath is the program itself under `dotnet run`, but dotnet under `dotnet dynamo-bench.dll`.
         if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet") start.ArgumentList.Add(typeof(Child).Assembly.Location);
         foreach (var word in words) start.ArgumentList.Add(word);

@@ -74,7 +74,8 @@ internal static class ProductNodes
         {
             try
             {
-                await UpAsync(build, ["--nodes", $"{Nodes}", "--port", $"{sitePort ?? LocalPorts.FirstOf(Nodes)}", .. choice, "--dir", folder]);
+                await UpAsync(build, ["--nodes", $"{Nodes}", "--port", $"{sitePort ?? LocalPorts.FirstOf(Nodes)}",
+                    .. choice, "--dir", folder]);
                 return;
             }
             catch (BenchException failed)

@@ -15,7 +15,8 @@ public sealed class ForgottenSnapshotTests() : Akka.TestKit.Xunit2.TestKit("akka
     public void A_snapshot_that_nobody_asks_for_is_removed_after_ten_minutes()
     {
         using var engine = new MemoryEngine(new StoreId(1));
-        var snapshots = Sys.ActorOf(SnapshotActor.Props(Given.N1, Given.Bucket(3, 2, 2), engine, new(engine, Log), Given.Pace(), pageBytes: 1000));
+        var snapshots = Sys.ActorOf(SnapshotActor.Props(
+            Given.N1, Given.Bucket(3, 2, 2), engine, new(engine, Log), Given.Pace(), pageBytes: 1000));
         snapshots.Tell(new TakeSnapshot(7, 4), TestActor);
         ExpectMsg<SnapshotState>(Given.Long);
         for (var i = 0; i < 2; i++)

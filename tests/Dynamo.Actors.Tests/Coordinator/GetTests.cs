@@ -134,7 +134,8 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
         Start();
         var (n2, n3, key) = (ReplicaOf(Given.N2), ReplicaOf(Given.N3), KeyOf(Given.N1));
         Ask(Get(key, new QuorumOverrides(R: 3)) with { IsContextOnly = true });
-        Assert.All([ExpectRead(Replica, Apple), ExpectRead(n3, Apple), ExpectRead(n2, Pear), ExpectRead(n2, Pear)], read => Assert.True(read.OmitsValues));
+        Assert.All([ExpectRead(Replica, Apple), ExpectRead(n3, Apple), ExpectRead(n2, Pear), ExpectRead(n2, Pear)],
+            read => Assert.True(read.OmitsValues));
         var reply = ExpectReply<GetReply>();
         Assert.Empty(reply.Values);
         using var contexts = NewContexts();

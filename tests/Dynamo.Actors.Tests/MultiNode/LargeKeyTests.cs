@@ -63,7 +63,8 @@ public sealed class LargeKeyTests : Akka.TestKit.Xunit2.TestKit
         Assert.Equal(100_000, held.ValueBytes);
 
         var replica = NodePaths.Of(cluster.SystemOf(cluster.Nodes[1]), node, cluster.AddressOf(node), NodePaths.Replica);
-        var read = await replica.Ask<ReadAnswers>(new ReadBatch([new(Key, null, DigestOnly: false) { OmitsValues = true }]), Limit);
+        var read = await replica.Ask<ReadAnswers>(
+            new ReadBatch([new(Key, null, DigestOnly: false) { OmitsValues = true }]), Limit);
         Assert.Equal((held, 0), (read.Answers[0].Set, read.Answers[0].Set!.ValueBytes));
     }
 

@@ -109,13 +109,16 @@ public sealed class RowsReadTests : Akka.TestKit.Xunit2.TestKit
 
     private ReplicaStore Open() => new(
         _rows,
-        new StoreOptions("test", new("c", "n1"), () => new(1)) { IsDurable = true, SyncsCommits = true, CacheBytes = 256 << 10 },
+        new StoreOptions("test", new("c", "n1"), () =>
+            new(1))
+        { IsDurable = true, SyncsCommits = true, CacheBytes = 256 << 10 },
         writer => new InlineDriver(writer));
 
     private TreeKeeper Start(ReplicaStore store)
     {
         var settings = Given.Settings($"dynamo.ring.partitions = {Partitions}");
-        var trees = new TreeKeeper(settings, store, new DamagedRecords(TestActor), Given.Pace(), TestActor, NoLogger.Instance);
+        var trees =
+            new TreeKeeper(settings, store, new DamagedRecords(TestActor), Given.Pace(), TestActor, NoLogger.Instance);
         trees.Start();
         trees.Reshape(State);
         Finish(trees);
@@ -128,7 +131,8 @@ public sealed class RowsReadTests : Akka.TestKit.Xunit2.TestKit
     }
 
     private IActorRef StartSnapshots() =>
-        Sys.ActorOf(SnapshotActor.Props(Given.N1, Given.Bucket(3, 2, 2), _store, new(_store, Log), Given.Pace(), pageBytes: 64 << 10));
+        Sys.ActorOf(SnapshotActor.Props(
+            Given.N1, Given.Bucket(3, 2, 2), _store, new(_store, Log), Given.Pace(), pageBytes: 64 << 10));
 
     private PartDigest[] Parts(IActorRef snapshots)
     {

@@ -5,7 +5,9 @@ namespace Dynamo.Core.Tests.Links;
 
 public sealed class RecoveryPointTests
 {
-    /// <summary>Two members, each the comparer of one partition. The first has a journal from 1 to 20 and a proof at 5.</summary>
+    /// <summary>
+    /// Two members, each the comparer of one partition. The first has a journal from 1 to 20 and a proof at 5.
+    /// </summary>
     [Theory]
     [InlineData(2, 15, 6, 15, null)] // The slowest journal decides.
     [InlineData(2, 15, null, null, 2)] // A partition was never compared.
@@ -31,7 +33,8 @@ public sealed class RecoveryPointTests
     public void The_error_of_a_slow_report_counts_against_the_point()
     {
         var tracker = new RecoveryTracker(1);
-        tracker.Collect([(Report(0, 4, 20, 5), new ClockShift(TimeSpan.FromSeconds(100), TimeSpan.FromSeconds(102)))], members: 1, 0);
+        tracker.Collect(
+            [(Report(0, 4, 20, 5), new ClockShift(TimeSpan.FromSeconds(100), TimeSpan.FromSeconds(102)))], members: 1, 0);
         Assert.Equal((At(105), At(106)), (tracker.Point?.At, tracker.NeedsProofAfter));
     }
 

@@ -86,7 +86,8 @@ public sealed class ZoneTests
                 from pair in lists.Zip(Primaries(state, sizes.First(size => size > n)))
                 from over in pair.First
                 from under in pair.Second.Except(pair.First)
-                where pair.First.Except([over]).Append(under).DistinctBy(o => ClaimOracle.ZoneOf(nodes[o])).Count() == Math.Min(n, zones)
+                where pair.First.Except([over]).Append(under).DistinctBy(o => ClaimOracle.ZoneOf(nodes[o]))
+                    .Count() == Math.Min(n, zones)
                 select (over, under)).ToHashSet();
             foreach (var via in nodes.Keys)
                 swaps.UnionWith([.. from a in swaps where a.under == via from b in swaps where b.over == via select (a.over, b.under)]);

@@ -113,7 +113,8 @@ public sealed class AnyOrderTests
                     restamps++;
                     stampMs = again.AboveMs + 1;
                     if (random.Next(4) == 0) put.NotMinted("broken", isLate: random.Next(2) == 0, run.Effects);
-                    else if (random.Next(3) == 0) put.Minted(new Applied(new RecordKey(Key), Record.None, Record.None), true, BucketOptions.Default, run.Effects);
+                    else if (random.Next(3) == 0) put.Minted(new Applied(new RecordKey(Key), Record.None, Record.None),
+                        true, BucketOptions.Default, run.Effects);
                     else Mint();
                     break;
                 case var _ when random.Next(4) == 0: put.Failed(run.PlaceOf(asked), isLate: random.Next(2) == 0, Time(random), around.View, run.Effects); break;
@@ -128,7 +129,8 @@ public sealed class AnyOrderTests
         void Mint()
         {
             var after = new Record(0, Notation.Set($"apple@{stampMs}"));
-            put.Minted(new Applied(new RecordKey(Key), Record.None, after, after.Versions.Siblings[0].Dot), true, BucketOptions.Default, run.Effects);
+            put.Minted(new Applied(new RecordKey(Key), Record.None, after, after.Versions.Siblings[0].Dot), true,
+                BucketOptions.Default, run.Effects);
         }
     });
 

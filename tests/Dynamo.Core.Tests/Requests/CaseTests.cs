@@ -106,7 +106,8 @@ public sealed class CaseTests
 
     private void Mint(PutCoordination put, string set, bool isSynced) => Minted(put, AppliedOf(set), isSynced);
 
-    private void Minted(PutCoordination put, Applied applied, bool isSynced) => put.Minted(applied, isSynced, Bucket, _effects);
+    private void Minted(PutCoordination put, Applied applied, bool isSynced) =>
+        put.Minted(applied, isSynced, Bucket, _effects);
 
     private string Drained(Coordination request)
     {

@@ -43,9 +43,11 @@ public sealed class ClientTests
         s.Link();
         s.Cut();
         var start = s.World.Now;
-        var late = Assert.IsType<DynamoReplicationException>(Run(s, s.East.Client.TryApplyAsync("n", DynamoUpdate.Increment(1), Waits)).Error);
+        var late = Assert.IsType<DynamoReplicationException>(
+            Run(s, s.East.Client.TryApplyAsync("n", DynamoUpdate.Increment(1), Waits)).Error);
         Assert.InRange((s.World.Now - start).TotalSeconds, 2.5, 3.1);
-        Assert.Equal(("not-replicated", true, "west", 1), (late.Code, late.MayHaveTakenEffect, late.Missing.Single(), late.Receipt.Counter));
+        Assert.Equal(("not-replicated", true, "west", 1),
+            (late.Code, late.MayHaveTakenEffect, late.Missing.Single(), late.Receipt.Counter));
         s.Wan.Heal();
         s.Sync();
         Assert.Equal(2, Run(s, s.West.Client.ApplyAsync("n", DynamoUpdate.Increment(1), Waits)).Counter);

@@ -57,7 +57,8 @@ internal sealed class LinkedRun
     {
         _world.RunFor(TimeSpan.FromSeconds(3));
         foreach (var site in _sites) site.Cluster.MakeBuckets();
-        if (_keepsScratch) Finish(Host.Admin.SetBucketDatacentersAsync(Contact(Host), Workload.Scratch, [Host.Name], Patience));
+        if (_keepsScratch)
+            Finish(Host.Admin.SetBucketDatacentersAsync(Contact(Host), Workload.Scratch, [Host.Name], Patience));
         Work(Host);
         foreach (var site in _sites[1..]) Link(site);
         foreach (var site in _sites) Disturb(site);
@@ -83,7 +84,8 @@ internal sealed class LinkedRun
         var (nodes, changesRing) = (_random.Next(3, 5), OneIn(4));
         var shape = new Shape(changesRing ? 5 : nodes, changesRing ? 1 : 0, Partitions: 8, Draw());
         shape = shape with { Buckets = Workload.BucketsOf(Draw).ToImmutableSortedDictionary() };
-        var settings = Simulation.SettingsOf(_scenario, _random) + $"dynamo.links.journal-bytes = {(OneIn(3) ? 200 : 1 << 20)}\n";
+        var settings = Simulation.SettingsOf(_scenario, _random)
+            + $"dynamo.links.journal-bytes = {(OneIn(3) ? 200 : 1 << 20)}\n";
         _world.Note($"{name}: {shape}; {settings}");
         var cluster = new SimCluster(_world, new SimOptions(SyncsCommits: !OneIn(3), Overrides: settings)
         {
@@ -95,12 +97,15 @@ internal sealed class LinkedRun
         var site = new Site(name, shape.Buckets, cluster.Nodes.Count);
         site.Arrived(Rule.AwaitedWrites, reportedAt: 0, write => write.Reached.Contains(name));
         IEndpoint[] endpoints = [Simulation.Endpoint(1, cluster, _scenario)];
-        var workload = new Workload(_history, endpoints, _world.Delay, site) { MaxPause = _scenario.MaxPause, Focus = _scenario.Focus };
+        var workload = new Workload(_history, endpoints, _world.Delay,
+            site)
+        { MaxPause = _scenario.MaxPause, Focus = _scenario.Focus };
         return new(site, cluster, workload, new Chaos(cluster, _random, _scenario, _history), cluster.Admin("watcher"));
 
         BucketOptions Draw() => BucketOptions.Default with
         {
-            Quorum = _random.GetItems<QuorumRules>([new(3, 2, 2), new(3, 2, 2), new(2, 1, 2), new(3, 1, 3), new(3, 3, 1)], 1)[0],
+            Quorum = _random.GetItems<QuorumRules>([new(3, 2, 2), new(3, 2, 2), new(2, 1, 2), new(3, 1, 3), new(3, 3, 1)],
+                1)[0],
         };
     }
 
@@ -123,7 +128,8 @@ internal sealed class LinkedRun
     {
         if (OneIn(2)) site.Chaos.Begin();
         if (site.Cluster.Shape.Spares > 0)
-            _working.Add(new RingOperator(site.Cluster, site.Chaos, site.Workload, "operator", new Random(_random.Next())).RunAsync());
+            _working.Add(new RingOperator(site.Cluster, site.Chaos, site.Workload, "operator", new Random(_random.Next()))
+                .RunAsync());
         _working.Add(WatchAsync(site));
     }
 
@@ -201,7 +207,8 @@ internal sealed class LinkedRun
     private List<Violation> Check()
     {
         var healedAt = _world.Now;
-        var copies = Array.ConvertAll(Survivors, site => new Convergence(site.Cluster, _history, _scenario.Reaps) { Site = site.Site });
+        var copies = Array.ConvertAll(
+            Survivors, site => new Convergence(site.Cluster, _history, _scenario.Reaps) { Site = site.Site });
         var obstacles = Simulation.Await(Host.Cluster, _scenario, Obstacles);
         // Data whose tombstone was reaped too early comes back.
         _world.RunFor(TimeSpan.FromSeconds(_scenario.Reaps ? 10 : 0));
@@ -228,7 +235,8 @@ internal sealed class LinkedRun
             foreach (var site in Survivors)
             {
                 var info = Host.Cluster.Run(ReadPointsAsync(site), Patience);
-                if (info is not { IsSeeding: false } || info.Links.Count != Survivors.Length - 1) yield return $"{site.Name} is not linked";
+                if (info is not { IsSeeding: false } || info.Links.Count != Survivors.Length - 1)
+                    yield return $"{site.Name} is not linked";
                 foreach (var link in info?.Links.Where(link => !(link.Lag < _world.Now - healedAt)) ?? [])
                     yield return $"{site.Name} to {link.Name}: the lag is {link.Lag} {link.Failure}";
             }

@@ -17,7 +17,8 @@ public sealed class LinkingTests
     {
         AssertRefused(reason, s.StartLink);
         s.East.Fill(5);
-        Assert.All(s.East.Cluster.Members, node => Assert.Equal((0, null), (node.Engine!.Journal.Head, node.Engine.GetMeta("links"))));
+        Assert.All(s.East.Cluster.Members, node =>
+            Assert.Equal((0, null), (node.Engine!.Journal.Head, node.Engine.GetMeta("links"))));
     }, west: setting);
 
     [Fact]
@@ -80,18 +81,21 @@ public sealed class LinkingTests
         Assert.True(s.West.Get(key).IsFound);
         AssertRefused("west has keys", () => Scope("east"));
 
-        void Scope(params string[] names) => s.Finish(s.East.Admin.SetBucketDatacentersAsync(s.East.Contact, "home", names, TwoSites.Limit));
+        void Scope(params string[] names) =>
+            s.Finish(s.East.Admin.SetBucketDatacentersAsync(s.East.Contact, "home", names, TwoSites.Limit));
     });
 
     [Fact]
     public void A_site_whose_clocks_run_ahead_says_so_and_keeps_the_values_that_seem_expired() => TwoSites.Run(s =>
     {
         s.Link();
-        s.Finish(s.East.Client.PutAsync("k", new byte[1], DynamoContext.None, new RequestSettings(Ttl: TimeSpan.FromMinutes(10))));
+        s.Finish(s.East.Client.PutAsync(
+            "k", new byte[1], DynamoContext.None, new RequestSettings(Ttl: TimeSpan.FromMinutes(10))));
         s.Sync();
         SetClocks(TimeSpan.FromHours(1));
         var status = s.West.Cluster.Run(s.West.Admin.StatusAsync(s.West.Contact, TwoSites.Limit), TwoSites.Limit);
-        Assert.Contains(status.Warnings, warning => warning.StartsWith("the clocks of east differ", StringComparison.Ordinal));
+        Assert.Contains(
+            status.Warnings, warning => warning.StartsWith("the clocks of east differ", StringComparison.Ordinal));
         SetClocks(TimeSpan.Zero);
         Assert.All(s.West.Cluster.Members, node => Assert.Equal(0, node.Engine!.Tombstones));
         Assert.True(s.West.Get("k").IsFound);

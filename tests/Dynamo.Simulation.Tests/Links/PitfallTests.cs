@@ -68,12 +68,14 @@ public sealed class PitfallTests
         s.East.Fill(200);
         s.StartLink();
         s.Finish(s.West.Client.PutAsync("early", new byte[1], DynamoContext.None));
-        Assert.Contains("seeded", Assert.ThrowsAny<DynamoException>(() => s.West.Get("k0")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "seeded", Assert.ThrowsAny<DynamoException>(() => s.West.Get("k0")).Message, StringComparison.Ordinal);
         s.Wait(2);
         Assert.True(s.West.Info.IsSeeding);
         s.West.Restart(isEmpty: true, 0);
         s.East.Restart(isEmpty: false, 1);
-        while (!s.West.Cluster.Run(s.West.Client.TryGetAsync("k0"), TwoSites.Limit).IsDone && s.World.Now < TwoSites.Limit) s.Wait(0.2);
+        while (!s.West.Cluster.Run(s.West.Client.TryGetAsync("k0"), TwoSites.Limit).IsDone
+            && s.World.Now < TwoSites.Limit) s.Wait(0.2);
         s.Cut();
         s.Wait(5);
         Assert.Equal(200, s.West.Count(200));

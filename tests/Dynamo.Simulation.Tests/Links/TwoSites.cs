@@ -5,7 +5,6 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
-using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Links;
 
@@ -41,7 +40,8 @@ internal sealed class TwoSites
 
     public void Finish(Task task) => East.Cluster.Finish(task);
 
-    public void StartLink() => Assert.Equal("west", East.Cluster.Run(East.Admin.LinkAsync(East.Contact, West.Contact, Limit), Limit));
+    public void StartLink() =>
+        Assert.Equal("west", East.Cluster.Run(East.Admin.LinkAsync(East.Contact, West.Contact, Limit), Limit));
 
     public void Link()
     {
@@ -96,7 +96,8 @@ internal sealed class TwoSites
 
         public int Count(int keys) => Enumerable.Range(0, keys).Count(i => Get($"k{i}").IsFound);
 
-        public void SetBucket(string bucket, BucketOptions options) => Cluster.Finish(Admin.SetBucketAsync(Contact, bucket, options, Limit));
+        public void SetBucket(string bucket, BucketOptions options) =>
+            Cluster.Finish(Admin.SetBucketAsync(Contact, bucket, options, Limit));
 
         public void Restart(bool isEmpty, params int[] nodes)
         {

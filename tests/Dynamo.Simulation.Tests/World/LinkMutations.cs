@@ -21,11 +21,13 @@ internal static class LinkMutations
         {
             Links = hello.Links.Datacenters.Keys.Aggregate(hello.Links, (links, name) => links.With(name, LinkStatus.Active)),
         },
-        (WireMutation.WaitsAlwaysSucceed, RemoteWaited waited) => new RemoteWaited([.. waited.Reached, .. waited.Missing], []),
+        (WireMutation.WaitsAlwaysSucceed, RemoteWaited waited) =>
+            new RemoteWaited([.. waited.Reached, .. waited.Missing], []),
         (WireMutation.ScopesIgnored, ScopeOrder order) => order with { Names = [] },
         // An empty set is confirmed, and changes nothing.
         (WireMutation.DeletesStayLocal, LinkSets { Purpose: not SetsPurpose.Offer } sets) => new LinkSets(
-            SetsPurpose.Store, [.. sets.Items.Select(item => item.Set.IsDeleted ? item with { Set = VersionSet.Empty } : item)]),
+            SetsPurpose.Store,
+            [.. sets.Items.Select(item => item.Set.IsDeleted ? item with { Set = VersionSet.Empty } : item)]),
         _ => message,
     };
 

@@ -74,7 +74,8 @@ public sealed class SimCluster : IDisposable
 
     public void Start(SimNode node)
     {
-        var given = ConfigurationFactory.ParseString(_options.Overrides + Links + ConfigOf(node) + "\n" + _options.LastOverrides);
+        var given =
+            ConfigurationFactory.ParseString(_options.Overrides + Links + ConfigOf(node) + "\n" + _options.LastOverrides);
         var settings = DynamoSettings.From(given);
         var system = node.Process.Start(given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback));
         node.Engine = new SimEngine(node.Process, node.Disk, _options.SyncsCommits);
@@ -146,10 +147,12 @@ public sealed class SimCluster : IDisposable
 
     /// <summary>An administrator on a machine of its own.</summary>
     public DynamoAdmin Admin(string name) =>
-        DynamoAdmin.In(Add(name).Start(ConfigurationFactory.ParseString(Links + "akka.log-dead-letters = off").WithFallback(WireConfig.Fallback), $"dynamo-client-{name}"));
+        DynamoAdmin.In(Add(name).Start(ConfigurationFactory.ParseString(Links + "akka.log-dead-letters = off")
+            .WithFallback(WireConfig.Fallback), $"dynamo-client-{name}"));
 
     /// <summary>A client on a machine of its own.</summary>
-    public DynamoClient Client(string name, bool resendsPuts, double? hedgeBudget = null, Func<DynamoClientOptions, DynamoClientOptions>? change = null)
+    public DynamoClient Client(string name, bool resendsPuts, double? hedgeBudget = null, Func<DynamoClientOptions,
+        DynamoClientOptions>? change = null)
     {
         var process = Add(name);
         var options = new DynamoClientOptions { Contacts = [.. _nodes.Select(n => new NodeAddress(n.Id.Name, n.Process.Port))], ResendsPuts = resendsPuts };
@@ -181,7 +184,8 @@ public sealed class SimCluster : IDisposable
     private SimProcess Add(string name) => World.Network.Add(NameOf(name), _options.Site);
 
     // Commits older than half of the grace are on every disk and in every copy: a store that forgets more brings back deleted data (docs/operations.md).
-    private SimNode Made(string name) => new(Add(name), new SimDisk(new Random(World.Random.Next()), _options.Grace / 2) { Mutation = _options.Mutation });
+    private SimNode Made(string name) =>
+        new(Add(name), new SimDisk(new Random(World.Random.Next()), _options.Grace / 2) { Mutation = _options.Mutation });
 
     private string ZoneOf(SimNode node) => Shape.Zones == 0 ? "" : $"z{_nodes.IndexOf(node) % Shape.Zones}";
 

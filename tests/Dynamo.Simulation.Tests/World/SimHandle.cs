@@ -93,7 +93,8 @@ internal sealed class SimHandle : AssociationHandle
 
     private void Send(ByteString? frame, TimeSpan stall)
     {
-        var arrival = _world.Now + _world.Network.Delay() + stall + _world.Network.Wan.Carry(Process, _peer.Process, frame?.Length ?? 0);
+        var arrival = _world.Now + _world.Network.Delay() + stall
+            + _world.Network.Wan.Carry(Process, _peer.Process, frame?.Length ?? 0);
         _lastArrival = arrival > _lastArrival ? arrival : _lastArrival;
         _world.At(_lastArrival - _world.Now, () => Pass(frame));
     }

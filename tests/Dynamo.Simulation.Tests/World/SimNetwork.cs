@@ -42,7 +42,8 @@ public sealed class SimNetwork(SimWorld world)
 
     public void Heal() => _cuts.Clear();
 
-    internal bool IsCut(SimProcess a, SimProcess b) => (_cuts.Count > 0 && _cuts.Contains((a.Name, b.Name))) || Wan.IsCut(a, b);
+    internal bool IsCut(SimProcess a, SimProcess b) =>
+        (_cuts.Count > 0 && _cuts.Contains((a.Name, b.Name))) || Wan.IsCut(a, b);
 
     internal void Listen(SimTransport transport) => _listeners[transport.Address] = transport;
 
