@@ -70,7 +70,8 @@ public sealed class ListingTests : MultiNodeTest
     [Fact]
     public async Task Buckets_and_keys_are_found_behind_pages_of_tombstones()
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        await using var cluster = await TestCluster.StartAsync(
+            2, new() { Hocon = "dynamo { tombstones.grace = 1h, anti-entropy.interval = 1m }" });
         await using var dynamo = await cluster.ConnectAsync();
         var value = Given.Value("v", 1);
         var tombstone = value.Put(Given.Delete(value.Clock), Given.Dot(1, 1, 2));

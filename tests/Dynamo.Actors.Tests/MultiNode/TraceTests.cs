@@ -36,7 +36,7 @@ public sealed class TraceTests : MultiNodeTest
 
         using (var caller = root.StartActivity("caller"))
         {
-            var got = await dynamo.GetAsync("key");
+            var got = await dynamo.GetAsync("key", new RequestSettings(R: 3));
             // A put by another coordinator could reach the last replica before the get does, which would then read once more.
             await AwaitConditionAsync(() => Task.FromResult(ended.Count >= SpansOfARequest), Limit, Given.Often);
             await dynamo.PutAsync("key", "after"u8.ToArray(), got.Context);
