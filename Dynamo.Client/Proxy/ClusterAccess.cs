@@ -76,8 +76,11 @@ internal sealed class ClusterAccess(ExtendedActorSystem system, DynamoClientOpti
     /// <returns>False when the client knows better.</returns>
     public bool TryUse(ClusterDirectory directory)
     {
-        // Contacts may mix data centres. The client stays with the cluster that responded first.
-        if (Directory is { } known && known.ClusterName != directory.ClusterName) return false;
+        // Contacts may mix data centres. The client stays with the cluster that responded first, or with its
+        // successor at the same addresses.
+        if (Directory is { } known && known.ClusterName != directory.ClusterName
+            && !known.State.Present.IntersectBy(directory.State.Present.Select(m => m.Address), m => m.Address).Any())
+            return false;
         _questions.Answered();
         var isUsed = Router.TryUse(directory.Node, directory.State, directory.Unreachable);
         Router.Reach.Heard(directory.Node);

@@ -9,8 +9,8 @@ namespace Dynamo.Client.Proxy;
 /// <summary>
 /// Polls a quorum of one data centre's nodes for their links, and all nodes after a round without a quorum.
 /// </summary>
-internal sealed class SiteProbe(CompletionQueue site, SiteChoice choice, DynamoClientOptions options) : UntypedActor,
-IWithTimers
+internal sealed class SiteProbe(CompletionQueue site, SiteChoice choice, DynamoClientOptions options)
+    : UntypedActor, IWithTimers
 {
     // Counting rounds, not time, keeps a pause of the client from looking like an outage.
     private const int RoundsUntilUnreachable = 4;
