@@ -32,7 +32,8 @@ internal sealed class RecoveryTracker(int partitions)
         if (!_provenAt.Contains(null)) Advance(_provenAt.Min());
         var journalsFrom = reports.Max(r => r.Of.JournalFrom + r.Shift.Max);
         NeedsProofAfter = Point?.At >= journalsFrom ? null : journalsFrom;
-        var isComplete = reports.Count(r => r.Of is { JournalFrom: not null, ShippedTo: not null }) == members;
+        // An empty journal must not make a lost peer look up to date.
+        var isComplete = reports.Count(r => r.Of is { Failure: "", JournalFrom: not null, ShippedTo: not null }) == members;
         if (isComplete && NeedsProofAfter is null) Advance(reports.Min(r => r.Of.ShippedTo + r.Shift.Min));
 
         void Advance(TimeSpan? to)

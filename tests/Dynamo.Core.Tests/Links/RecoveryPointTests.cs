@@ -30,6 +30,14 @@ public sealed class RecoveryPointTests
     }
 
     [Fact]
+    public void The_point_stands_still_while_the_link_is_down_even_without_writes()
+    {
+        var tracker = new RecoveryTracker(1);
+        tracker.Collect([(Report(0, 1, 20, 5) with { Failure = "west does not respond" }, default)], members: 1, 0);
+        Assert.Equal(At(5), tracker.Point?.At);
+    }
+
+    [Fact]
     public void The_error_of_a_slow_report_counts_against_the_point()
     {
         var tracker = new RecoveryTracker(1);
