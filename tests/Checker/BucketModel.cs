@@ -56,6 +56,7 @@ internal sealed class BucketModel(History history, string bucket)
     // A link stores a write on W primaries.
     private bool OverlapsLink(Operation write, Operation later, int primaries) =>
         !_removals.Any(removal => removal.Overlaps(write.Start, later.End))
+        && !_changes.Any(change => change.Verb == Verb.SetQuorum && change.Site == later.Site && change.Start <= later.End)
         && QuorumIn(later.Site).W + primaries > QuorumIn(later.Site).N;
 
     private QuorumRules QuorumIn(Site? site) => (site?.Buckets ?? history.Buckets)[bucket].Quorum;
@@ -68,12 +69,16 @@ internal sealed class BucketModel(History history, string bucket)
     private bool SurvivesMoves(Operation write, double until) =>
         !_removals.Any(removal => removal.Overlaps(write.Start, until))
         && (!MeetsRingChange(write.Start, until) || IsMajority(write, Copies(write))
-            || Copies(write) >= InForce(Verb.SetQuorum, write.Start, until, QuorumIn(write.Site).W, o => o.Quorum.W).Max());
+            || Copies(write) >= Quorums(write.Site, write.Start, until).Max(quorum => quorum.W));
 
     private bool IsMajority(Operation of, int primaries) => 2 * primaries > Ns(of.Site, of.Start, of.End).Max();
 
     private int[] Ns(Site? site, double from, double to) =>
-        [.. InForce(Verb.SetQuorum, from, to, QuorumIn(site).N, o => o.Quorum.N).Distinct()];
+        [.. Quorums(site, from, to).Select(quorum => quorum.N).Distinct()];
+
+    // Quorums are local, and the operator works in one data centre.
+    private IEnumerable<QuorumRules> Quorums(Site? site, double from, double to) => _changes.All(change => change.Site == site)
+        ? InForce(Verb.SetQuorum, from, to, QuorumIn(site), change => change.Quorum) : [QuorumIn(site)];
 
     // The value of the last change that held everywhere, and of every change begun since.
     private IEnumerable<T> InForce<T>(Verb verb, double from, double to, T initial, Func<Operation, T> value)

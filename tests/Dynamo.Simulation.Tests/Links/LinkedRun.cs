@@ -32,6 +32,7 @@ internal sealed class LinkedRun
         _world = new SimWorld(seed, kind.KeepsLog) { Mutation = kind.Wire };
         _random = new Random(_world.Random.Next());
         _scenario = OneIn(3) ? kind with { Reaps = true, Focus = Step.Delete } : kind;
+        _scenario = _scenario with { ChangesN = seed % 4 == 0 };
         _keepsScratch = seed % 3 == 1;
         _history = new History(Workload.BucketsOf(() => BucketOptions.Default), () => _world.Now.TotalSeconds)
         {
