@@ -20,8 +20,8 @@ public static class Asking
         var system = ActorInternals.SystemOf(target);
         // The scheduler keeps a cancelled timer until it is due, so the timer must not keep the response alive.
         var open = answer;
-        var timer = system.Scheduler.Advanced.ScheduleOnceCancelable(
-            timeout, () => open?.TrySetException(NoAnswer(target, timeout)));
+        var timer = StartTimer(system, timeout, () => open?.TrySetException(NoAnswer(target, timeout)), cancellation);
+        if (timer is null) return Task.FromCanceled<T>(cancellation);
         var canceling = cancellation.CanBeCanceled ? cancellation.Register(() => open?.TrySetCanceled(cancellation)) : default;
         answer.Task.ContinueWith(
             _ =>
@@ -52,8 +52,9 @@ public static class Asking
     public static Task Pause(this ActorSystem system, TimeSpan time, CancellationToken cancellation = default)
     {
         var over = new TaskCompletionSource();
-        var timer = system.Scheduler.Advanced.ScheduleOnceCancelable(
-            time, () => system.Dispatchers.DefaultGlobalDispatcher.Schedule(() => over.TrySetResult()));
+        var timer = StartTimer(
+            system, time, () => system.Dispatchers.DefaultGlobalDispatcher.Schedule(() => over.TrySetResult()), cancellation);
+        if (timer is null) return Task.FromCanceled(cancellation);
         if (!cancellation.CanBeCanceled) return over.Task;
         var canceling = cancellation.Register(() =>
         {
@@ -62,5 +63,20 @@ public static class Asking
         });
         over.Task.ContinueWith(_ => canceling.Unregister(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         return over.Task;
+    }
+
+    /// <summary>An owner cancels its calls and then terminates the system, but a call may be past its last check.</summary>
+    /// <returns>Null: the system has terminated, and the call is cancelled.</returns>
+    private static ICancelable? StartTimer(ActorSystem system, TimeSpan delay, Action action, CancellationToken cancellation)
+    {
+        try
+        {
+            return system.Scheduler.Advanced.ScheduleOnceCancelable(delay, action);
+        }
+        catch (SchedulerException e)
+        {
+            return cancellation.IsCancellationRequested
+                ? null : throw new ObjectDisposedException($"the actor system {system.Name} has terminated", e);
+        }
     }
 }

@@ -38,13 +38,17 @@ public sealed class DatacenterTests(ITestOutputHelper output) : IDisposable
         {
             for (var i = 0; ; i++) await PutAsync($"{worker}-{i}");
         }));
-        await PasteAsync("dynamo admin sync west; dynamo admin sync west");
+        // West learns its recovery point a heartbeat after east.
+        for (var syncs = 0; syncs == 0 || await PointInWestAsync() <= acked["first"]; syncs++)
+        {
+            Assert.InRange(syncs, 0, 20);
+            await PasteAsync("dynamo admin sync west");
+        }
         foreach (var process in _dynamo.Processes("east")) Cli.Kill(process);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => load);
 
-        using var status = JsonDocument.Parse(await PasteAsync("dynamo admin status --json --timeout 1m --dir .dynamo/west"));
-        var point = status.RootElement.GetProperty("links")[0].GetProperty("receivedUpTo").GetDateTimeOffset();
+        var point = await PointInWestAsync();
         var promised = acked.Where(write => write.Value < point).Select(write => write.Key).ToArray();
         output.WriteLine($"{promised.Length} of {acked.Count} writes precede the recovery point");
         Assert.NotEmpty(promised);
@@ -56,6 +60,12 @@ public sealed class DatacenterTests(ITestOutputHelper output) : IDisposable
             var put = await east.TryPutAsync(key, new byte[100], DynamoContext.None, cancellation: stop.Token);
             if (put.IsDone) acked[key] = DateTimeOffset.UtcNow;
         }
+    }
+
+    private async Task<DateTimeOffset> PointInWestAsync()
+    {
+        using var status = JsonDocument.Parse(await PasteAsync("dynamo admin status --json --timeout 1m --dir .dynamo/west"));
+        return status.RootElement.GetProperty("links")[0].GetProperty("receivedUpTo").GetDateTimeOffset();
     }
 
     private static string Page([CallerFilePath] string here = "") =>

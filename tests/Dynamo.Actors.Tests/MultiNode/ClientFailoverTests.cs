@@ -15,7 +15,7 @@ public sealed class ClientFailoverTests : MultiNodeTest
         await using var client = await DynamoClient.ConnectAsync(options);
         var waits = new RequestSettings(Timeout: TimeSpan.FromHours(1)) { WaitFor = DatacenterWait.One };
         var put = client.TryPutAsync("k", new byte[1], DynamoContext.None, waits);
-        await client.OverwriteAsync("later", new byte[1]);
+        while (!(await client.GetAsync("k")).IsFound) Assert.False(put.IsCompleted);
         Assert.Equal("west", client.Datacenter);
         await client.DisposeAsync();
         Assert.True((await put.WaitAsync(options.Timeout)).Error?.MayHaveTakenEffect);
