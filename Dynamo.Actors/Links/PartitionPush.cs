@@ -66,7 +66,7 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
         foreach (var (first, last, _) in ranges)
         {
             var range = new KeyRange(first, last);
-            while (node.Damaged.ScanSummaries(node.Engine, range, PageKeys) is [.., var end] page)
+            while (node.Damaged.ScanSummaries(node.Engine, range, PageKeys, () => _refused++) is [.., var end] page)
             {
                 foreach (var summary in page.Where(summary => channel.Carries(summary.Key))) yield return summary.Key;
                 range = range with { After = end.Key };

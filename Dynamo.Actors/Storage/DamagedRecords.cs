@@ -20,8 +20,8 @@ internal sealed class DamagedRecords(IActorRef node)
         Readable(from => engine.Scan(first, last, from, max), after);
 
     /// <summary>Like <see cref="IStorageEngine.ScanSummaries"/>.</summary>
-    public IReadOnlyList<KeySummary> ScanSummaries(IStorageEngine engine, KeyRange range, int max) =>
-        Readable(from => engine.ScanSummaries(range.First, range.Last, from, max), range.After);
+    public IReadOnlyList<KeySummary> ScanSummaries(IStorageEngine engine, KeyRange range, int max, Action? onSkip = null) =>
+        Readable(from => engine.ScanSummaries(range.First, range.Last, from, max), range.After, onSkip);
 
     /// <summary>Like <see cref="IStorageEngine.ScanHints"/>.</summary>
     public IReadOnlyList<StoredRecord> ScanHints(IStorageEngine engine, NodeId owner, StorageKey? after, int max) =>
@@ -40,7 +40,7 @@ internal sealed class DamagedRecords(IActorRef node)
     }
 
     /// <param name="scan">Reads a page after a key, as those of the engine do.</param>
-    public IReadOnlyList<T> Readable<T>(Func<StorageKey?, IReadOnlyList<T>> scan, StorageKey? after)
+    public IReadOnlyList<T> Readable<T>(Func<StorageKey?, IReadOnlyList<T>> scan, StorageKey? after, Action? onSkip = null)
     {
         while (true)
         {
@@ -51,6 +51,7 @@ internal sealed class DamagedRecords(IActorRef node)
             catch (StoreException e) when (e.Damaged is not null)
             {
                 Tell(e);
+                onSkip?.Invoke();
                 after = e.Damaged;
             }
         }

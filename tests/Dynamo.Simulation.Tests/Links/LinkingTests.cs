@@ -1,5 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 
 namespace Dynamo.Simulation.Tests.Links;
@@ -105,6 +106,23 @@ public sealed class LinkingTests
             foreach (var node in s.West.Cluster.Nodes) node.Process.ClockSkew = skew;
             s.Wait(10);
         }
+    });
+
+    [Fact]
+    public void A_comparison_that_skips_a_damaged_block_sends_the_other_keys_and_proves_nothing() => TwoSites.Run(s =>
+    {
+        s.East.Fill(400);
+        var members = s.East.Cluster.Members.ToList();
+        var damaged = members[0].Engine!.ScanSummaries(KeyRange.All.First, KeyRange.All.Last, null, 1)[0].Key.Token;
+        members.ForEach(node => node.Disk.DamagedSummaries = damaged);
+        s.StartLink();
+        s.Wait(15);
+        Assert.Equal(3 * 399, s.West.Records);
+        Assert.Null(Assert.Single(s.East.Info.Links).Lag);
+
+        members.ForEach(node => node.Disk.DamagedSummaries = null);
+        s.Sync();
+        Assert.Equal(3 * 400, s.West.Records);
     });
 
     private static void AssertRefused(string reason, Action step) =>

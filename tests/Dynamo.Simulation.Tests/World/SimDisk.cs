@@ -1,7 +1,9 @@
+using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage.Backend;
 using Dynamo.Storage.Memory;
+using Dynamo.Storage.Store;
 
 namespace Dynamo.Simulation.Tests.World;
 
@@ -59,6 +61,9 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
     /// <summary>Every write fails. Half of them reach the log all the same, and show when it is next recovered.</summary>
     public bool IsFull { get; set; }
 
+    /// <summary>Scans of the summaries fail at the key with this token, as at a damaged block.</summary>
+    public Token? DamagedSummaries { get; set; }
+
     /// <returns>Whether the store is marked as a copy.</returns>
     public bool Mount(Func<TimeSpan> now)
     {
@@ -96,7 +101,9 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
 
     byte[]? IRowReader.Get(Table table, byte[] key) => _rows.Get(table, key);
 
-    void IRowReader.Scan(Table table, byte[] from, byte[] to, RowVisitor visit) => _rows.Scan(table, from, to, visit);
+    void IRowReader.Scan(Table table, byte[] from, byte[] to, RowVisitor visit) => _rows.Scan(
+        table, from, to, table != Table.Summaries || DamagedSummaries is not { } damaged ? visit : (key, value) =>
+            RowKeys.KeyIn(key).Token == damaged ? throw new StoreException("a block is damaged") : visit(key, value));
 
     IRowReader IBackend.Snapshot() => _rows.Snapshot();
 
