@@ -15,8 +15,6 @@ public static class SavedState
     // The open moves for 0.5.0, before an upgrade or after a rollback.
     private const string ResizesName = "resizes";
 
-    private delegate T Reader<out T>(ref ByteReader from);
-
     /// <exception cref="StoreException">The saved state is damaged. Starting without it could cost the node its ring, so the node does not start.</exception>
     public static ClusterState Load(IStorageEngine engine, DynamoSettings settings)
     {
@@ -26,7 +24,7 @@ public static class SavedState
         return Load(engine, settings, ResizesName, (ref from) => MoveCodec.ReadResizesInto(state, settings.Bucket, ref from)) ?? state;
     }
 
-    private static T? Load<T>(IStorageEngine engine, DynamoSettings settings, string name, Reader<T> read)
+    private static T? Load<T>(IStorageEngine engine, DynamoSettings settings, string name, ItemReader<T> read)
     {
         if (engine.GetMeta(name) is not { } saved) return default;
         var from = new ByteReader(saved);

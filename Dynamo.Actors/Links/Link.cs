@@ -53,7 +53,6 @@ internal sealed class Link
         SavedReceivedMs = _savedReceivedMs,
         BacklogBytes = Shipper.BacklogBytes,
         WireBytes = Channel.WireBytes,
-        SkewMs = Channel.SkewMs,
     };
 
     private string SavedName => $"link {Peer}";

@@ -43,7 +43,7 @@ internal sealed class LinkChannel(LinkNode node, string peer)
     /// <inheritdoc cref="LinkProgress.Received"/>
     public RecoveryPoint? Received { get; private set; }
 
-    /// <inheritdoc cref="LinkProgress.SkewMs"/>
+    /// <summary>The peer's clocks are at least this far ahead; negative: behind.</summary>
     public long SkewMs { get; private set; }
 
     /// <summary>The peer's time less this node's monotonic clock.</summary>

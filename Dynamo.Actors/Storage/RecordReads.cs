@@ -28,8 +28,8 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
         {
             var item = reads.Items[i];
             var key = new RecordKey(item.Key, item.HintFor);
-            if ((item.DigestOnly ? DigestOf(engine.FindDigest(key)) : SetOf(item, engine.Find(key),
-                ref room)) is not { } answer) return null;
+            var found = item.DigestOnly ? DigestOf(engine.FindDigest(key)) : SetOf(item, engine.Find(key), ref room);
+            if (found is not { } answer) return null;
             answers.Add(answer);
         }
         foreach (var item in reads.Items)
@@ -46,8 +46,10 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
         {
             using var span = NodeTraces.Apply(item.Trace, "read", self);
             var key = new RecordKey(item.Key, item.HintFor);
-            answers.Add((item.DigestOnly ? DigestOf(damaged.TryDigest(engine, key)) : SetOf(item,
-                damaged.TryRead(engine, key), ref room)) ?? ReadAnswer.Failed);
+            var answer = item.DigestOnly
+                ? DigestOf(damaged.TryDigest(engine, key))
+                : SetOf(item, damaged.TryRead(engine, key), ref room);
+            answers.Add(answer ?? ReadAnswer.Failed);
         }
         return OutsideGaps(reads, answers, gaps);
     }

@@ -57,7 +57,4 @@ internal sealed record LinkProgress(string Peer, ulong Generation)
 
     /// <summary>Compressed bytes of the node's requests and of their responses.</summary>
     public long WireBytes { get; init; }
-
-    /// <summary>The peer's clocks are at least this far ahead; negative: behind.</summary>
-    public long SkewMs { get; init; }
 }

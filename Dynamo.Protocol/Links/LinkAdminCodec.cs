@@ -63,7 +63,6 @@ internal static class LinkAdminCodec
         to.Signed(link.SavedReceivedMs);
         to.Count(link.BacklogBytes);
         to.Count(link.WireBytes);
-        to.Signed(link.SkewMs);
     }
 
     private static LinkProgress ReadProgress(ref ByteReader from) => new(from.Text(), from.Fixed64())
@@ -78,7 +77,6 @@ internal static class LinkAdminCodec
         SavedReceivedMs = from.Signed(),
         BacklogBytes = from.Count(),
         WireBytes = from.Count(),
-        SkewMs = from.Signed(),
     };
 
     private static void WriteProof(ByteWriter to, Proof proof)

@@ -118,11 +118,9 @@ internal static class CodecRegistry
     public static readonly FrozenDictionary<string, Form> ByManifest = All.ToFrozenDictionary(form => form.Manifest);
 }
 
-internal delegate T ReadForm<out T>(ref ByteReader from);
-
 internal sealed class Form
 {
-    private Form(string manifest, Type type, Action<ByteWriter, object> write, ReadForm<object> read) => (Manifest, Type, Write, Read) = (manifest, type, write, read);
+    private Form(string manifest, Type type, Action<ByteWriter, object> write, ItemReader<object> read) => (Manifest, Type, Write, Read) = (manifest, type, write, read);
 
     public string Manifest { get; }
 
@@ -130,13 +128,13 @@ internal sealed class Form
 
     public Action<ByteWriter, object> Write { get; }
 
-    public ReadForm<object> Read { get; }
+    public ItemReader<object> Read { get; }
 
-    public static Form Of<T>(string manifest, Action<ByteWriter, T> write, ReadForm<T> read)
+    public static Form Of<T>(string manifest, Action<ByteWriter, T> write, ItemReader<T> read)
         where T : class, IWireMessage => new(manifest, typeof(T), (to, message) => write(to, (T)message), (ref from) => read(ref from));
 
     /// <summary>A form that is read and not written: a former one, or that of the next version. The row with the written form follows.</summary>
-    public static Form OnlyRead<T>(string manifest, ReadForm<T> read)
+    public static Form OnlyRead<T>(string manifest, ItemReader<T> read)
         where T : class, IWireMessage => Of<T>(manifest, (_, _) => throw new NotSupportedException($"{manifest} is not written"), read);
 
     /// <summary>A message without content: its manifest says all.</summary>

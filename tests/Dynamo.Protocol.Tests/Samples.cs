@@ -52,7 +52,6 @@ internal static class Samples
         Proof = new(new(3), PartitionSet.Of([5])),
         Sent = new(new(-4), 5),
         BacklogBytes = 6,
-        SkewMs = -7,
     };
 
     // The example of the W3C's recommendation.

@@ -136,7 +136,7 @@ internal static class StoreTargets
         return to.ToArray();
     }
 
-    private static T Again<T>(T value, Action<ByteWriter, T> write, ReadForm<T> read)
+    private static T Again<T>(T value, Action<ByteWriter, T> write, ItemReader<T> read)
     {
         var from = new ByteReader(Written(value, write));
         var again = read(ref from);
