@@ -22,7 +22,7 @@ public sealed class HandOffActor : BackgroundJob
 {
     private static readonly TimeSpan PagePause = TimeSpan.FromMilliseconds(20);
     private readonly DynamoSettings _settings;
-    private readonly IStorageEngine _engine;
+    private readonly Holdings _holdings;
     private readonly BackgroundPace _pace;
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly HandOff _handOff;
@@ -33,11 +33,11 @@ public sealed class HandOffActor : BackgroundJob
         : base("the search for records to hand off")
     {
         _settings = settings;
-        _engine = engine;
+        _holdings = new Holdings(engine, _damaged, settings.Limits.BatchBytes);
         _pace = pace;
         _view = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
         _copies = new OwnerCopies(settings, engine, _damaged, pace, Context.System);
-        _handOff = new HandOff(_view, settings.Bucket, settings.Transfers.DropDelay, new Holdings(engine, _damaged, settings.Limits.BatchBytes));
+        _handOff = new HandOff(_view, settings.Bucket, settings.Transfers.DropDelay, _holdings);
     }
 
     protected override TimeSpan Interval => _settings.Transfers.RetryInterval;
@@ -84,7 +84,7 @@ public sealed class HandOffActor : BackgroundJob
         switch (effect)
         {
             case HandOffEffect.Prove prove: Prove(prove); break;
-            case HandOffEffect.Drop drop: Await(DropAsync(drop.Records), () => OnDropped(null), OnDropped); break;
+            case HandOffEffect.Drop drop: Await(_holdings.DropAsync(drop.Records), () => OnDropped(null), OnDropped); break;
             case HandOffEffect.TellHandedOff told:
                 Log.Info("partition {0} is handed off: all owners have its {1} keys, and the copy here is dropped", told.Partition, told.Keys);
                 break;
@@ -113,13 +113,5 @@ public sealed class HandOffActor : BackgroundJob
     {
         Failures.Note("the removal of records that were handed off", failure?.GetBaseException().Message);
         Decide(_handOff.Dropped);
-    }
-
-    // Key by key only if the range has other records: those of a bucket with a larger N, or late writes.
-    private async Task DropAsync(ImmutableArray<KeySummary> proved)
-    {
-        var digests = proved.Aggregate(0UL, (all, held) => all ^ held.Digest);
-        if (await _engine.DropRangeAsync(proved[0].Key.Token, proved[^1].Key.Token, digests)) return;
-        await _engine.WriteAsync([.. proved.Select(held => new DropIfDigest(new RecordKey(held.Key), held.Digest))]);
     }
 }

@@ -96,6 +96,15 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     public bool IsOwnerOfSomeOnly(int partition) =>
         IsOwner(view.Self, partition) && !IsIncoming(partition) && !view.Ring.IsPrimary(view.Self, partition, Sizes[0]);
 
+    /// <summary>The buckets whose N is too small to make this node an owner in the partition.</summary>
+    /// <returns>Null: that holds for the default N, and so for buckets that the cluster state does not name.</returns>
+    internal string[]? UnownedBuckets(int partition) => !view.Ring.IsPrimary(view.Self, partition, fallback.Quorum.N) ? null :
+    [
+        .. from bucket in view.State.Buckets
+           where !For(view.State, bucket.Key, partition, bucket.Value.Options.Quorum.N).Holders.Contains(view.Self)
+           select bucket.Key,
+    ];
+
     /// <summary>This node owns the key in the ring that a plan leads to. Late in a partition's list it owns no keys of buckets with few replicas.</summary>
     public bool IsToOwn(StorageKey key) => For(key).WillHold(view.Self);
 

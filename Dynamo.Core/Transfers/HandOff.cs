@@ -209,7 +209,9 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     private void Give(Giving giving, List<HandOffEffect> effects)
     {
         var (first, last) = View.Ring.Tokens(giving.Partition);
-        var page = holdings.Page(first, last, giving.Cursor);
+        var page = _owners.UnownedBuckets(giving.Partition) is { } buckets
+            ? holdings.PageOfBuckets(buckets, first, last, giving.Cursor)
+            : holdings.Page(first, last, giving.Cursor);
         if (page.Count == 0 || !_owners.Silent(giving.Partition).IsEmpty)
         {
             End(giving, isLookedThrough: page.Count == 0, effects);

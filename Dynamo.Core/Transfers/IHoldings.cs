@@ -17,4 +17,8 @@ public interface IHoldings
 
     /// <summary>As <see cref="Page"/>, for the records of one bucket in all partitions.</summary>
     IReadOnlyList<KeySummary> PageOf(string bucket, StorageKey? after);
+
+    /// <summary>As <see cref="Page"/>, but records outside the buckets may be left out.</summary>
+    IReadOnlyList<KeySummary> PageOfBuckets(IReadOnlyList<string> buckets, Token first, Token last, StorageKey? after) =>
+        Page(first, last, after);
 }

@@ -3,11 +3,13 @@ using Akka.Event;
 using Dynamo.Actors.AntiEntropy;
 using Dynamo.Actors.Backup;
 using Dynamo.Actors.Storage;
+using Dynamo.Actors.Transfers;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Transfers;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 using Dynamo.Storage.Backend;
@@ -64,6 +66,43 @@ public sealed class RowsReadTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public async Task Dropping_the_surplus_copies_of_a_smaller_n_reads_the_keys_of_its_bucket()
+    {
+        var small = Enumerable.Range(0, 20).Select(i => StorageKey.Of("small", [(byte)i])).ToArray();
+        await _store.WriteAsync([.. small.Select(key => Put(key))]);
+        var state = Given.State(Given.Member(Given.N1, new("localhost", 1)), Given.Member(Given.N2, new("localhost", 2)))
+            .WithRing(4).With("small", new BucketEntry(1, Given.Bucket(1, 1, 1)));
+        var (view, holdings) = (new ClusterView(Given.N1, state, []), NewHoldings());
+        var handOff = new HandOff(new(Given.N1, ClusterState.Empty, []), Given.Bucket(2, 1, 1), TimeSpan.Zero, holdings);
+        handOff.ViewChanged(view);
+        _rows.Read.Clear();
+
+        for (var step = 0; step < 20; step++)
+        {
+            var effects = new List<HandOffEffect>();
+            handOff.Stepped(TimeSpan.Zero, effects);
+            if (effects is [HandOffEffect.Prove prove]) handOff.Proved(prove, [], effects);
+            if (effects is [_, HandOffEffect.Drop drop]) await holdings.DropAsync(drop.Records);
+        }
+
+        Assert.InRange(_rows.Read.Count, 1, 5 * small.Length);
+        Assert.Equal(Keys + small.Count(key => Placement.For(state, key, 1).Primaries.Contains(Given.N1)), _store.Figures.Keys);
+    }
+
+    [Fact]
+    public async Task Pages_of_several_buckets_hold_each_of_their_keys_once_in_token_order()
+    {
+        await _store.WriteAsync(
+            [Put(Small), .. Enumerable.Range(0, 2500).Select(i => Put(StorageKey.Of("large", BitConverter.GetBytes(i))))]);
+        var (first, last, keys) = (KeyRange.All.First, KeyRange.All.Last, new List<StorageKey>());
+
+        while (NewHoldings().PageOfBuckets(["large", "default"], first, last, keys.Count > 0 ? keys[^1] : null) is [_, ..] page)
+            keys.AddRange(page.Select(summary => summary.Key));
+
+        Assert.Equal(_store.ScanSummaries(first, last, null, 5000).Select(summary => summary.Key).Except([Small]), keys);
+    }
+
+    [Fact]
     public async Task A_backup_reads_the_partitions_that_were_written_since_the_last()
     {
         var snapshots = StartSnapshots();
@@ -106,6 +145,8 @@ public sealed class RowsReadTests : Akka.TestKit.Xunit2.TestKit
         ConflictMode.Siblings);
 
     private static ulong[] Roots(TreeKeeper trees) => [.. Enumerable.Range(0, Partitions).Select(trees.Forest.RootOf)];
+
+    private Holdings NewHoldings() => new(_store, new DamagedRecords(TestActor), messageBytes: 1 << 20);
 
     private ReplicaStore Open() => new(
         _rows,
