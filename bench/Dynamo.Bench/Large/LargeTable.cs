@@ -60,9 +60,11 @@ internal sealed class LargeTable(List<LoadedSystem> systems, int keys, int round
 
     private async Task MeasureRequestsAsync()
     {
+        systems.ForEach(system => system.WarmPageCache());
         await MeasureAsync("Gets, uniform", system => system.RunForAsync(Turn, system.GetAsync));
         await TakeTurnsAsync([HotKeys], (system, hot) => system.ForEachAsync(0, Math.Min(hot, system.Keys), system.GetAsync));
         await MeasureAsync($"Gets, {HotKeys:N0} keys", system => system.RunForAsync(Turn, system.GetAsync, HotKeys));
+        systems.ForEach(system => system.WarmPageCache());
         await MeasureAsync("Read-modify-writes, uniform", system => system.RunForAsync(Turn, system.UpdateAsync));
     }
 

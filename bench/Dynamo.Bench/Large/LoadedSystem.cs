@@ -63,17 +63,7 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     public long PeakBytes => Average("status", "VmHWM:") << 10;
 
     /// <summary>The size of the first node's data folder.</summary>
-    public long FolderBytes
-    {
-        get
-        {
-            var words = File.ReadAllText($"/proc/{nodes.NodeIds[0]}/cmdline").Split('\0');
-            var path = words[Array.FindIndex(words, word => word is "--data-dir" or "--config") + 1];
-            var folder = new DirectoryInfo(_floor is not null ? BareRocksDb.FolderOf(nodes.NodeIds[0])
-                : IsProduct ? Path.Combine(Path.GetDirectoryName(path)!, "data", "n1") : path);
-            return folder.GetFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0);
-        }
-    }
+    public long FolderBytes => FilesOf(nodes.NodeIds[0]).Sum(file => file.Exists ? file.Length : 0);
 
     public static async Task<LoadedSystem> StartAsync(
         string name, Build build, DataSet data, FrameFolder frames, CancellationToken cancellation)
@@ -96,6 +86,20 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     {
         if (_etcd is null) nodes.Pause();
     }
+
+    /// <summary>Reads all files of the paused nodes, because some VMs reclaim idle page cache despite free memory.</summary>
+    public void WarmPageCache() => Parallel.ForEach(nodes.NodeIds.SelectMany(FilesOf), file =>
+    {
+        try
+        {
+            using var bytes = file.Open(FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            bytes.CopyTo(Stream.Null);
+        }
+        catch (IOException)
+        {
+            // The file is locked or gone.
+        }
+    });
 
     /// <summary>Inserts keys until the system holds this many.</summary>
     public Task<Throughput> LoadAsync(int keys) => ForEachAsync(Keys, Keys = keys, key => PutAsync(key, DynamoContext.None));
@@ -140,6 +144,15 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
         await nodes.DisposeAsync();
         if (_floor is null) return;
         foreach (var id in nodes.NodeIds) Directory.Delete(BareRocksDb.FolderOf(id), recursive: true);
+    }
+
+    private FileInfo[] FilesOf(int process)
+    {
+        var words = File.ReadAllText($"/proc/{process}/cmdline").Split('\0');
+        var path = words[Array.FindIndex(words, word => word is "--data-dir" or "--config") + 1];
+        var folder = _floor is not null ? BareRocksDb.FolderOf(process)
+            : IsProduct ? Path.Combine(Path.GetDirectoryName(path)!, "data", Path.GetFileNameWithoutExtension(path)) : path;
+        return new DirectoryInfo(folder).GetFiles("*", SearchOption.AllDirectories);
     }
 
     private Task PutAsync(string key, DynamoContext context)
