@@ -5,11 +5,12 @@ using Dynamo.Client.Admin;
 
 namespace Dynamo.Bench.Links;
 
-/// <summary>
-/// Loads east, seeds west, measures requests to east, then unlinks and repeats them. Prints after each step.
-/// </summary>
+/// <param name="Lags">Samples of the recovery point's age during the puts, in seconds.</param>
+internal sealed record SteadyTurn(LoadResult Puts, LoadResult Gets, List<double> Lags);
+
+/// <summary>The measurements of one site, linked or not.</summary>
 internal sealed class LinkSteps(
-    Site east, Site west, WanProxy wan, InsertTarget target, DynamoAdmin admin, int seconds, CancellationToken cancellation)
+    Site east, Site west, WanProxy wan, InsertTarget target, DynamoAdmin admin, CancellationToken cancellation)
 {
     public const int ValueBytes = 1000;
     private const int InFlight = 256;
@@ -20,29 +21,17 @@ internal sealed class LinkSteps(
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(230);
     private string? _linked;
 
-    public async Task RunAsync(int keys, double rate)
-    {
-        await SeedAsync(keys);
-        var peak = await PeakAsync();
-        if (rate == 0) rate = peak / 2;
-        await LoadAsync(new LoadOrder(Operation.Get, InFlight, 0, seconds / 2.0));
-        var linked = await SteadyAsync(rate);
-        await admin.UnlinkAsync(east.Nodes[0], _linked!, SyncLimit, null, cancellation);
-        _linked = null;
-        // Both steady steps follow a peak, and so meet its compactions.
-        await PeakAsync();
-        var unlinked = await SteadyAsync(rate);
-        Console.WriteLine(
-            $"p99, linked : unlinked: puts {linked.Put / unlinked.Put:0.00}, gets {linked.Get / unlinked.Get:0.00}");
-    }
-
     private string State => _linked is null ? "unlinked" : "linked";
 
-    private async Task SeedAsync(int keys)
+    public async Task FillAsync(int keys)
     {
         await target.FillAsync(
             ValueBytes, new ParallelOptions { MaxDegreeOfParallelism = InFlight, CancellationToken = cancellation });
         Console.WriteLine($"loaded {keys:n0} keys, {target.ChangedBytes / 1e6:0.0} MB");
+    }
+
+    public async Task SeedAsync(int keys)
+    {
         var before = Read() with { Changed = 0 };
         _linked = await admin.LinkAsync(east.Nodes[0], west.Nodes[0], Timeout, cancellation);
         var used = await SyncAsync(before);
@@ -51,7 +40,7 @@ internal sealed class LinkSteps(
     }
 
     // East may accept more than the link carries, so the time includes the catching up.
-    private async Task<double> PeakAsync()
+    public async Task<double> PeakAsync(double seconds)
     {
         var before = Read();
         var puts = await LoadAsync(new LoadOrder(Operation.Put, InFlight, 0, seconds));
@@ -63,18 +52,13 @@ internal sealed class LinkSteps(
         return peak;
     }
 
-    /// <returns>The p99 latencies.</returns>
-    private async Task<(double Put, double Get)> SteadyAsync(double rate)
+    public Task WarmUpGetsAsync(double seconds) => LoadAsync(new LoadOrder(Operation.Get, InFlight, 0, seconds));
+
+    public async Task<SteadyTurn> SteadyAsync(double rate, double seconds)
     {
-        var before = Read();
-        var load = AtRateAsync(Operation.Put, rate);
-        var lags = await SampleLagsAsync(load);
-        var puts = await load;
-        PrintCost(await SyncAsync(before), puts.AllOperations);
-        if (_linked is not null)
-            Console.WriteLine(
-                $"  recovery point's lag: median {Markdown.Median(lags, lag => lag):0.00} s, max {lags.Max():0.00} s");
-        return (puts.P99Us, (await AtRateAsync(Operation.Get, rate)).P99Us);
+        var puts = LoadAsync(new LoadOrder(Operation.Put, 0, 0, seconds, Rate: rate));
+        var lags = await SampleLagsAsync(puts);
+        return new SteadyTurn(await puts, await LoadAsync(new LoadOrder(Operation.Get, 0, 0, seconds, Rate: rate)), lags);
     }
 
     // Polls an unlinked site too, so that both pay for the polling.
@@ -89,14 +73,6 @@ internal sealed class LinkSteps(
         }
         while (!load.IsCompleted);
         return lags;
-    }
-
-    private async Task<LoadResult> AtRateAsync(Operation operation, double rate)
-    {
-        var result = await LoadAsync(new LoadOrder(operation, 0, 0, seconds, Rate: rate));
-        Console.WriteLine($"{State} {(operation == Operation.Put ? "puts" : "gets")} at {rate:n0}/s: "
-            + $"p50 {result.P50Us / 1000:0.0} ms, p99 {result.P99Us / 1000:0.0} ms");
-        return result;
     }
 
     private async Task<LoadResult> LoadAsync(LoadOrder order)
