@@ -19,8 +19,11 @@ internal static class CoreSplit
     // Process.ProcessorAffinity would move only the main thread.
     private static async Task PinAsync(int process, int[] cores)
     {
-        using var taskset = Servers.Start(
-            new ProcessStartInfo("taskset", ["-acp", string.Join(',', cores), $"{process}"]) { RedirectStandardOutput = true });
+        using var taskset = Servers.Start(new ProcessStartInfo("taskset", ["-acp", string.Join(',', cores), $"{process}"])
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+        });
         await taskset.StandardOutput.ReadToEndAsync();
         await taskset.WaitForExitAsync();
         if (taskset.ExitCode != 0) throw new BenchException($"taskset could not pin process {process}");
