@@ -69,6 +69,8 @@ public sealed class AddressTests : IDisposable
         }
         await _host.AwaitLineAsync(said);
         var lines = (await _host.KilledAsync()).Output.Split('\n').SkipWhile(l => !l.Contains(" is up at ", StringComparison.Ordinal)).Skip(1).Where(l => l.Trim().Length > 0).ToArray();
-        Assert.Contains(said, Assert.Single(lines), StringComparison.Ordinal);
+        // On a busy machine, the node may also report a pause.
+        var line = Assert.Single(lines, l => !l.Contains("this node was paused", StringComparison.Ordinal));
+        Assert.Contains(said, line, StringComparison.Ordinal);
     }
 }
