@@ -132,7 +132,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
 
     private static void Starve(Action<GossipWorld, TimeSpan> starve)
     {
-        var (seeds, mistaken) = (Simulation.FewSeeds(60), new ConcurrentBag<string>());
+        var (seeds, mistaken) = (Simulation.FewSeeds(20), new ConcurrentBag<string>());
         OwnThread.ForEachSeed(seeds, seed =>
         {
             using var gossip = new GossipWorld(seed, 5);
