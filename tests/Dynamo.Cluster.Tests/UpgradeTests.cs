@@ -175,10 +175,13 @@ internal sealed class UpgradeLoad
     /// <summary>The keys that do not hold what was acknowledged last.</summary>
     public async Task<IReadOnlyList<string>> LostAsync()
     {
-        var lost = new List<string>();
-        foreach (var (key, value) in _acknowledged)
-            if (await ReadAsync(key) is var read && read != value) lost.Add($"{key}: '{read}' in place of '{value}'");
-        return lost;
+        var lost = new ConcurrentQueue<string>();
+        await Parallel.ForEachAsync(_acknowledged, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (last, _) =>
+        {
+            if (await ReadAsync(last.Key) is var read && read != last.Value)
+                lost.Enqueue($"{last.Key}: '{read}' in place of '{last.Value}'");
+        });
+        return [.. lost];
     }
 
     public Task PutByOldClientAsync(string value) => CallAsync($"old:{value}", value, async key =>
@@ -194,7 +197,9 @@ internal sealed class UpgradeLoad
     private async Task WriteAsync(int writer)
     {
         var context = DynamoContext.None;
-        for (var i = 0; !_over.IsCancellationRequested; i++)
+        // A rate limit. Unlimited writers would take the CPU that restarting nodes need.
+        using var rate = new PeriodicTimer(TimeSpan.FromMilliseconds(70 + (20 * writer)));
+        for (var i = 0; await rate.WaitForNextTickAsync() && !_over.IsCancellationRequested; i++)
         {
             var value = $"{i}";
             if (writer == 0) await PutByOldClientAsync(value);
