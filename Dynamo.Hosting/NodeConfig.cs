@@ -4,6 +4,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Hosting.Hocon;
 using Dynamo.Protocol;
 using Dynamo.Remoting;
+using Dynamo.Storage;
 
 namespace Dynamo.Hosting;
 
@@ -57,7 +58,10 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
             DemandReach(akka, settings);
             if (SocketTransport.IgnoredTlsSetting(akka) is { } ignored)
                 throw new SettingsException($"DotNetty ignores {ignored}: turn it off, or use the default transport");
-            return new NodeConfig(settings, akka) { Warnings = [.. review.Warnings, .. DynamoSettings.ObsoleteIn(akka)] };
+            return new NodeConfig(settings, akka)
+            {
+                Warnings = [.. review.Warnings, .. DynamoSettings.ObsoleteIn(akka), .. BudgetWarnings(settings.Storage)],
+            };
         }
         catch (Exception e) when (e is SettingsException or ConfigurationException)
         {
@@ -77,6 +81,15 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
         {
             throw new ConfigurationException($"{Tcp}.{e.Message}", e);
         }
+    }
+
+    // Below this size, the runtime's own memory leaves too little of the budget. Smaller budgets have always started.
+    private static IEnumerable<string> BudgetWarnings(StorageSettings storage)
+    {
+        const int minBoundMiB = 512;
+        var mib = storage.MemoryBytes >> 20;
+        if (storage.Engine != "memory" && mib < minBoundMiB)
+            yield return $"dynamo.memory is {mib} MiB: under load, a node can exceed a budget below {minBoundMiB} MiB";
     }
 
     // A node that others cannot reach would join and own partitions all the same, for it can reach them.

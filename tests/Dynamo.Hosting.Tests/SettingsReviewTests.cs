@@ -20,6 +20,13 @@ public sealed class SettingsReviewTests
         Assert.EndsWith(end, warning, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("511MiB", "rocksdb", "dynamo.memory is 511 MiB: under load, a node can exceed a budget below 512 MiB")]
+    [InlineData("512MiB", "rocksdb", null)]
+    [InlineData("128MiB", "memory", null)]
+    public void A_memory_budget_too_small_to_be_a_bound_gets_a_warning(string budget, string engine, string? warning) =>
+        Assert.Equal(warning, Parse($"dynamo {{ memory = {budget}, storage.engine = {engine} }}").Warnings.SingleOrDefault());
+
     [Fact]
     public void Variables_custom_akka_sections_and_all_spellings_of_values_pass_without_warning()
     {
