@@ -34,6 +34,7 @@ internal sealed class BucketModel(History history, string bucket)
         if (isRemote && read.Site!.PromiseOf(write, read.Start) is null) return read.IsFinal && !write.Site!.IsLost;
         if (read.IsFinal || (read.Session is not null && read.Session == write.Session)) return true;
         var (r, w, pr, pw) = (read.Quorum.R, read.Quorum.W, read.Quorum.PR, read.Quorum.PW);
+        if (read.SpansBuckets) r = Quorums(read.Site, read.Start, read.End).Min(quorum => quorum.R);
         var ns = Ns(read.Site, read.Start, read.End);
         if (read.Verb is Verb.Update or Verb.Retract && r + w <= ns.Max()) (r, pr) = (Math.Min(r, w), Math.Min(pr, pw));
         return Overlap(write, read, read.Verb == Verb.List || (read.Site?.Nodes ?? history.Nodes) <= ns.Min() ? r : pr);

@@ -32,6 +32,9 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
                     Values.Show(o, got.Values, got.Data);
                     (o.Context, o.TtlShown) = ($"{got.Context}", got.DataTtl?.TotalSeconds);
                     break;
+                case Verb.List when o.SpansBuckets:
+                    await ListInOnePassAsync(o);
+                    break;
                 case Verb.List:
                     await foreach (var listed in client.ListAsync(o.Key.Bucket, default, asked))
                         o.Names = [.. o.Names, Encoding.UTF8.GetString(listed.Bytes.Span)];
@@ -53,6 +56,16 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
             o.Error = e.Message;
             o.Ending = e is DynamoConditionException or DynamoUpdateException ? Ending.Denied
                 : e.MayHaveTakenEffect ? Ending.Unknown : Ending.NoEffect;
+        }
+    }
+
+    private async Task ListInOnePassAsync(Operation o)
+    {
+        for (var token = ""; token is not null;)
+        {
+            (var keys, token) = await client.ListAllPageAsync(default, token, new RequestSettings(Timeout: timeout));
+            var names = keys.Where(key => key.Bucket == o.Key.Bucket).Select(key => Encoding.UTF8.GetString(key.Bytes.Span));
+            o.Names = [.. o.Names, .. names];
         }
     }
 

@@ -91,7 +91,7 @@ public sealed class HistoryChecker
         if (times == 0) RequireOnly(Rule.CompleteListing, list, []);
         else if (times > 1) Report(Rule.CompleteListing, list, $"{_key} is listed {times} times");
         // An empty set or map still exists.
-        else if (!_key.IsTyped) RequirePresent(Rule.CompleteListing, list);
+        else if (!_key.IsTyped && !list.SpansBuckets) RequirePresent(Rule.CompleteListing, list);
     }
 
     // On a key that only conditional puts write, two puts that replace the same values exclude each other.

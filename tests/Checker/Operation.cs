@@ -98,6 +98,11 @@ public sealed class Operation(Verb verb, Key key)
 
     public bool IsInBatch { get; init; }
 
+    /// <summary>
+    /// An export's listing of all buckets, each under its own R, judged for this bucket. It may name deleted keys.
+    /// </summary>
+    public bool SpansBuckets { get; init; }
+
     /// <summary>A read after all faults have healed and the replicas have converged.</summary>
     public bool IsFinal { get; init; }
 
@@ -139,7 +144,8 @@ public sealed class Operation(Verb verb, Key key)
 
     public override string ToString() =>
         $"{Site} ".TrimStart()
-        + $"{(IsFinal ? "final " : "")}{verb} {key}{(Number > 0 ? $" #{Number}" : "")} {Start:0.000}-{End:0.000} s {Ending}"
+        + $"{(IsFinal ? "final " : "")}{(SpansBuckets ? "one-pass " : "")}"
+        + $"{verb} {key}{(Number > 0 ? $" #{Number}" : "")} {Start:0.000}-{End:0.000} s {Ending}"
         + $" (r {Quorum.R}/{Quorum.PR}, on {Primaries} of {Quorum.N})" + (Ttl is null ? "" : $" ttl {Ttl}")
         + (Saw.Count > 0 ? $" saw {string.Join(',', Saw)}" : "") + (MayRepeat ? " resends" : "")
         + (Reached.Count > 0 ? $" reached {string.Join(',', Reached)}" : "")

@@ -3,7 +3,10 @@ using Dynamo.Client;
 namespace Dynamo.Tests.Checker;
 
 /// <summary>A short sequence of requests, as an application would make it.</summary>
-public enum Step { Modify, Delete, Overwrite, Lock, LastWrite, Expire, OwnData, SharedData, Scratch, Batch, Race, List }
+public enum Step
+{
+    Modify, Delete, Overwrite, Lock, LastWrite, Expire, OwnData, SharedData, Scratch, Batch, Race, List, Export,
+}
 
 /// <summary>Makes random requests of every kind through one endpoint.</summary>
 public sealed class Worker(Workload workload, int number, Random random)
@@ -12,11 +15,12 @@ public sealed class Worker(Workload workload, int number, Random random)
     private const double Day = 24 * 3600;
     private static readonly KeyKind[] DataKinds = [.. Values.Fields, KeyKind.Map];
 
-    // Races and listings take many messages, so they are rarer.
+    // Races and listings take many messages, so they are rarer. An export runs only as a focus: HTTP has none.
     private static readonly Step[] Mix =
     [
         .. Enum.GetValues<Step>().SelectMany(step => Enumerable.Repeat(step, step switch
         {
+            Step.Export => 0,
             Step.Race or Step.List => 1,
             Step.Modify or Step.OwnData or Step.LastWrite => 6,
             _ => 3,
@@ -58,7 +62,10 @@ public sealed class Worker(Workload workload, int number, Random random)
         Step.Scratch => SendAsync(new Operation(Verb.Put, workload.FreshKey(Workload.Scratch))),
         Step.Batch => BatchAsync(),
         Step.Race => workload.RaceAsync(),
-        _ => SendAsync(new Operation(Verb.List, new Key(Any([.. workload.History.Buckets.Keys]), ""))),
+        _ => SendAsync(new Operation(Verb.List, new Key(Any([.. workload.History.Buckets.Keys]), ""))
+        {
+            SpansBuckets = step == Step.Export,
+        }),
     };
 
     // Usually a get and then a write with its context, sometimes a blind put.

@@ -39,6 +39,7 @@ public sealed class FaultTests(ITestOutputHelper output) : Judging(output)
     [InlineData("changes-n")]
     [InlineData("data-types")]
     [InlineData("drops")]
+    [InlineData("exports")]
     [InlineData("locks")]
     [InlineData("refills")]
     [InlineData("sessions")]

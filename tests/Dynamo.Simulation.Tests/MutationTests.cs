@@ -36,6 +36,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.Expiry, "locks+ValuesDoNotExpire", 5 },
         { Rule.KeptTtl, "locks+KeepTtlDropped", 5 },
         { Rule.CompleteListing, "locks+ListingsEndEarly", 4 },
+        { Rule.CompleteListing, "exports+ExportsReadOneReplica", 1 },
         { Rule.OptionsHold, "sheds-load+OptionsNotAwaited", 5 },
         { Rule.DropHolds, "drops+DropSkipsHints", 2 },
         { Rule.Sessions, "sessions+ReplacesUnseen", 1 },

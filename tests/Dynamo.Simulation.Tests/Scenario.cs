@@ -27,6 +27,7 @@ public sealed record Scenario
         ["sheds-load"] = new() { Focus = Step.Race, Faults = [Fault.Overload] },
         ["reaps-and-changes-ring"] = new() { Reaps = true, Focus = Step.Delete, ChangesRing = true, ChangesN = true },
         ["bursts"] = new() { Focus = Step.Batch, ChangesRing = true },
+        ["exports"] = new() { Focus = Step.Export, ChangesN = true },
         ["linked"] = new() { IsLinked = true },
         ["everything"] = new() { IsEverything = true },
     };

@@ -71,6 +71,11 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
                 Relabelled(replies, FailureKind.Overloaded, FailureKind.WrongNode),
             (WireMutation.ListingsEndEarly, ClientReplies { Replies: [ListReply page] } replies) =>
                 replies with { Replies = [page with { Next = null }] },
+            (WireMutation.ExportsReadOneReplica, ClientBatch batch) => batch with
+            {
+                Requests = [.. batch.Requests.Select(request =>
+                    request is ListRequest { SpansBuckets: true } list ? list with { Quorum = new(R: 1) } : request)],
+            },
             (WireMutation.RepeatedPutsLoseSilently, WriteAnswers answers) =>
                 answers with { Kept = answers.Kept.RemoveAll(kept => kept.IsCovered) },
             (WireMutation.OptionsNotAwaited, ClusterDirectory directory) =>

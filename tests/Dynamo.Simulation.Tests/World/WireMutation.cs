@@ -71,6 +71,9 @@ public enum WireMutation
     /// <summary>A listing ends with its first partition.</summary>
     ListingsEndEarly,
 
+    /// <summary>A listing of all buckets is content with one replica of each.</summary>
+    ExportsReadOneReplica,
+
     /// <summary>A change of bucket options returns before the other nodes have it.</summary>
     OptionsNotAwaited,
 
