@@ -16,7 +16,8 @@ internal static class LargeCommand
         var rounds = CompareCommand.Number("--rounds", "Turns of gets, and of updates.", 7, 1, 100);
         var marks = new Option<int[]>("--mark") { Description = "Also measure requests at this many keys; repeatable." };
         var minutes = CompareCommand.Number("--load-minutes", "Stop loading after this time, and measure.", 1440, 1, 1 << 20);
-        var overwrites = CompareCommand.Number("--overwrites", "Afterwards overwrite every key this often.", 0, 0, 100);
+        var overwrites = CompareCommand.Number(
+            "--overwrites", "Afterwards overwrite every key of the last build this often.", 0, 0, 100);
         var memory = CompareCommand.Number("--memory", "MiB per node. etcd has no such budget.", 1024, 128, 1 << 20);
         var floor = new Option<bool>("--floor") { Description = "Also measure bare RocksDB in three processes." };
         var etcdKeys = CompareCommand.Number("--etcd-keys", "Max keys for etcd.", 1_000_000_000, 1000, 1_000_000_000);

@@ -12,6 +12,9 @@ internal sealed class LargeTable(List<LoadedSystem> systems, int keys, int round
 {
     private const int KeysPerTurn = 20_000;
     private const int HotKeys = 20_000;
+
+    // Any replica may coordinate a get, so each hot key takes many gets to reach all three caches.
+    private const int HotWarmUpTurns = 10;
     private static readonly TimeSpan Turn = TimeSpan.FromSeconds(2);
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
@@ -31,13 +34,7 @@ internal sealed class LargeTable(List<LoadedSystem> systems, int keys, int round
             PrintFootprint();
             if (_clock.Elapsed >= loadLimit) break;
         }
-        for (var pass = 1; pass <= overwrites; pass++)
-        {
-            var totals = await TakeTurnsAsync(Chunks(0, _loaded), (system, chunk) =>
-                system.ForEachAsync(Scaled(system, chunk.From), Scaled(system, chunk.To), system.UpdateAsync));
-            Row($"Overwrite of every key, pass {pass}", system => $"{totals[system]}");
-            PrintFootprint();
-        }
+        for (var pass = 1; pass <= overwrites; pass++) await OverwriteAsync(systems[^1], pass);
         Row("Requests that were retried", system => $"{system.Retries}");
     }
 
@@ -58,20 +55,29 @@ internal sealed class LargeTable(List<LoadedSystem> systems, int keys, int round
             $"{(s.WrittenBytes - written[s]) / Math.Max(1, totals[s].Operations):N0}");
     }
 
+    // The passes are slow and measure growth, not speed, so the other systems take no turns.
+    private async Task OverwriteAsync(LoadedSystem last, int pass)
+    {
+        last.Nodes.Resume();
+        var total = await last.ForEachAsync(0, last.Keys, last.UpdateAsync);
+        last.Pause();
+        Row($"Overwrite of every key, pass {pass}", system => system == last ? $"{total}" : "");
+        PrintFootprint();
+    }
+
     private async Task MeasureRequestsAsync()
     {
         systems.ForEach(system => system.WarmPageCache());
         await MeasureAsync("Gets, uniform", system => system.RunForAsync(Turn, system.GetAsync));
-        await TakeTurnsAsync([HotKeys], (system, hot) => system.ForEachAsync(0, Math.Min(hot, system.Keys), system.GetAsync));
-        await MeasureAsync($"Gets, {HotKeys:N0} keys", system => system.RunForAsync(Turn, system.GetAsync, HotKeys));
+        await MeasureAsync(
+            $"Gets, {HotKeys:N0} keys", system => system.RunForAsync(Turn, system.GetAsync, HotKeys), HotWarmUpTurns);
         systems.ForEach(system => system.WarmPageCache());
         await MeasureAsync("Read-modify-writes, uniform", system => system.RunForAsync(Turn, system.UpdateAsync));
     }
 
-    // The first turn is a warm-up.
-    private async Task MeasureAsync(string name, Func<LoadedSystem, Task<Throughput>> run)
+    private async Task MeasureAsync(string name, Func<LoadedSystem, Task<Throughput>> run, int warmUpTurns = 1)
     {
-        await TakeTurnsAsync([0], (system, _) => run(system));
+        await TakeTurnsAsync(Enumerable.Range(0, warmUpTurns), (system, _) => run(system));
         var totals = await TakeTurnsAsync(Enumerable.Range(0, rounds), (system, _) => run(system));
         Row(name, system => $"{totals[system]}");
     }
