@@ -7,12 +7,18 @@ namespace Dynamo.Cli.Bulk;
 /// <param name="Values">At least one.</param>
 internal sealed record KeyRecord(DynamoKey Key, IReadOnlyList<RecordValue> Values)
 {
-    public static KeyRecord Of(DynamoKey key, GetResult got, DateTimeOffset now) => new(key,
-    [
-        .. got.Data.Select(data => new RecordValue(default, data, Expires: now + got.DataTtl)),
-        .. got.Values.Zip(got.Metadata, (bytes, metadata) =>
-            new RecordValue(bytes, null, metadata.ContentType, metadata.ContentEncoding, now + metadata.Ttl)),
-    ]);
+    /// <returns>Null: the key holds only an unset register, which no update could restore.</returns>
+    public static KeyRecord? Of(DynamoKey key, GetResult got, DateTimeOffset now)
+    {
+        RecordValue[] values =
+        [
+            .. got.Data.Where(data => data is not RegisterData { Value: null })
+                .Select(data => new RecordValue(default, data, Expires: now + got.DataTtl)),
+            .. got.Values.Zip(got.Metadata, (bytes, metadata) =>
+                new RecordValue(bytes, null, metadata.ContentType, metadata.ContentEncoding, now + metadata.Ttl)),
+        ];
+        return values.Length == 0 ? null : new KeyRecord(key, values);
+    }
 }
 
 /// <summary>One sibling: a data type if <paramref name="Data"/> is set, otherwise <paramref name="Bytes"/>.</summary>

@@ -53,9 +53,9 @@ internal sealed class KeyReplacer(DynamoClient dynamo, RequestSettings settings)
     }
 
     // A rejected record must not cost the key its old values. They are written without an override of their TTL.
-    private Task<bool> RestoreAsync(DynamoKey key, GetResult got) =>
-        new KeyReplacer(dynamo, settings with { Ttl = TimeSpan.Zero })
-            .ReplaceAsync(KeyRecord.Of(key, got, DateTimeOffset.UtcNow));
+    private Task RestoreAsync(DynamoKey key, GetResult got) => KeyRecord.Of(key, got, DateTimeOffset.UtcNow) is { } old
+        ? new KeyReplacer(dynamo, settings with { Ttl = TimeSpan.Zero }).ReplaceAsync(old)
+        : Task.CompletedTask;
 
     private async Task CheckSiblingsAsync(DynamoKey key, List<RecordValue> values)
     {

@@ -33,6 +33,12 @@ internal sealed class CounterContent : DataContent
                 if (counted.WriteId == writeId) return true;
             return false;
         }
+
+        public Part Without(Predicate<Counted> isRemoved)
+        {
+            var sum = Recent.Where(counted => isRemoved(counted)).Aggregate((Int128)Sum, (left, counted) => left - counted.By);
+            return new Part(Dot, long.CreateSaturating(sum), Recent.RemoveAll(isRemoved));
+        }
     }
 
     public override DataKind Kind => DataKind.Counter;
@@ -58,8 +64,24 @@ internal sealed class CounterContent : DataContent
         }
     }
 
-    public override DataContent Join(DataContent other, Pasts pasts) =>
-        new CounterContent(Dotted.Join(_parts, ((CounterContent)other)._parts, pasts, IsTwinRemoved));
+    public override DataContent Join(DataContent other, Pasts pasts)
+    {
+        var theirs = ((CounterContent)other)._parts;
+        // Parts with one dot differ only if a side has taken deleted increments out.
+        var mine = ImmutableArray.CreateRange(_parts, part => theirs
+            .Where(their => their.Dot == part.Dot && !their.Recent.SequenceEqual(part.Recent))
+            .Aggregate(part, (own, their) => own.Without(counted => !their.Has(counted.WriteId))));
+        return new CounterContent(Dotted.Join(mine, theirs, pasts, IsTwinRemoved));
+    }
+
+    // A part sums up its whole tenure, so it loses single increments and goes only with the last.
+    public override DataContent Without(ImmutableArray<UpdateLog.Entry> updates) => new CounterContent(
+    [
+        .. from part in _parts
+           let left = part.Without(counted => updates.Any(update => update.WriteId == counted.WriteId))
+           where left.Sum != 0 || !left.Recent.IsEmpty || part.Recent.IsEmpty
+           select left,
+    ]);
 
     public override DataContent Apply(DataOperation operation, DataWrite write)
     {

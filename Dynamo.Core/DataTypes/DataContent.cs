@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
@@ -41,6 +42,13 @@ internal abstract class DataContent
 
     /// <param name="other">Of the same kind.</param>
     public abstract DataContent Join(DataContent other, Pasts pasts);
+
+    /// <summary>Removes the parts that these updates added, and keeps all others.</summary>
+    public virtual DataContent Without(ImmutableArray<UpdateLog.Entry> updates)
+    {
+        var removed = updates.Aggregate(CausalContext.Empty, (dots, update) => dots.With(update.Dot));
+        return Join(EmptyOf(Kind), new Pasts(CausalContext.Empty, removed, UpdateLog.Empty));
+    }
 
     /// <param name="operation">Of the same kind.</param>
     /// <exception cref="BadOperationException">The operation does not fit what is here.</exception>

@@ -27,6 +27,10 @@ public sealed class DataValue
     internal DataValue Merge(DataValue other, UpdateLog updates) =>
         new(_seen.Join(other._seen), _content.Join(other._content, new Pasts(_seen, other._seen, updates)));
 
+    /// <summary>Removes resent updates that a delete has seen under another dot.</summary>
+    internal DataValue WithoutDeletedTwins(UpdateLog updates) =>
+        updates.DeletedTwins is { IsEmpty: false } twins ? new(_seen, _content.Without(twins)) : this;
+
     /// <param name="operation">Of the same kind.</param>
     /// <param name="write">Its dot is newer than all dots of its tenure that the value has seen.</param>
     /// <exception cref="BadOperationException">The operation does not fit what is here.</exception>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.DataTypes;
@@ -30,6 +31,10 @@ internal sealed class MapContent : DataContent
         }
         return new MapContent(joined.ToImmutable());
     }
+
+    public override DataContent Without(ImmutableArray<UpdateLog.Entry> updates) => new MapContent(_fields
+        .Select(field => KeyValuePair.Create(field.Key, field.Value.Without(updates)))
+        .Where(field => !field.Value.IsEmpty).ToImmutableSortedDictionary());
 
     public override DataContent Apply(DataOperation operation, DataWrite write)
     {

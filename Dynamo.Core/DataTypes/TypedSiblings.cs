@@ -23,7 +23,7 @@ public readonly record struct TypedSiblings(ImmutableArray<DataValue> Values, in
             }
             try
             {
-                var value = DataValue.Decode(sibling.Value);
+                var value = DataValue.Decode(sibling.Value).WithoutDeletedTwins(set.Updates);
                 values[value.Kind] = values.TryGetValue(value.Kind, out var other) ? other.Merge(value, set.Updates) : value;
             }
             catch (MalformedBytesException)

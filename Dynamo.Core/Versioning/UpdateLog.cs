@@ -36,6 +36,10 @@ internal sealed class UpdateLog
     /// <summary>Approximate encoded size.</summary>
     public int Bytes => EntryBytes * (_entries.Length + (2 * (Deleted.Vector.Length + Deleted.Cloud.Length)));
 
+    /// <summary>All copies of the resent updates of which a delete has seen one.</summary>
+    public ImmutableArray<Entry> DeletedTwins => Deleted.IsEmpty ? [] : _entries.RemoveAll(entry =>
+        !Twins.Contains(entry.Dot) || (!Deleted.Covers(entry.Dot) && TwinIn(Deleted, entry.Dot) is null));
+
     private ILookup<Dot, Entry> Twins => _twins ??= (
         from one in _entries
         join other in _entries on one.WriteId equals other.WriteId

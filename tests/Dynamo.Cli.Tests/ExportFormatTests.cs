@@ -15,6 +15,16 @@ public sealed class ExportFormatTests
             .Split('|').Select(Encoding.UTF8.GetBytes),
     ];
 
+    [Fact]
+    public void An_unset_register_is_not_exported()
+    {
+        var unset = new GetResult([], DynamoContext.None, 2) { Data = [new RegisterData(null)] };
+        var withCounter = unset with { Data = [new CounterData(1), .. unset.Data] };
+
+        Assert.Null(KeyRecord.Of("k", unset, DateTimeOffset.UnixEpoch));
+        Assert.Equal(new CounterData(1), KeyRecord.Of("k", withCounter, DateTimeOffset.UnixEpoch)!.Values.Single().Data);
+    }
+
     [Theory]
     [InlineData(FileFormat.JsonLines)]
     [InlineData(FileFormat.Csv)]

@@ -71,6 +71,48 @@ public sealed class ResentUpdateTests
         Assert.False(Merge(hidden, Delete(acknowledged, acknowledged.Clock)).IsDeleted);
     }
 
+    [Theory]
+    [InlineData(DataKind.Counter)]
+    [InlineData(DataKind.Set)]
+    [InlineData(DataKind.Map)]
+    public void A_hidden_copy_above_an_unseen_update_stays_deleted(DataKind kind)
+    {
+        var unseen = Apply(VersionSet.Empty, 1, 10, AddAnother(kind));
+        var (hidden, acknowledged) = (Apply(unseen, 1, 11, Add(kind)), Apply(VersionSet.Empty, 2, 11, Add(kind)));
+        var merged = Merge(hidden, Delete(acknowledged, acknowledged.Clock));
+
+        Assert.Equal(ViewOf(unseen), ViewOf(merged));
+        foreach (var node in new ulong[] { 1, 2, 4 })
+        {
+            var updated = Merge(Apply(merged, node, 12, AddAnother(kind)), hidden);
+            Assert.Equal(ViewOf(Apply(unseen, node, 12, AddAnother(kind))), ViewOf(updated));
+        }
+    }
+
+    [Theory]
+    [InlineData(DataKind.Register)]
+    [InlineData(DataKind.Flag)]
+    public void A_hidden_copy_that_replaced_an_unseen_update_stays_deleted(DataKind kind)
+    {
+        var hidden = Apply(Apply(VersionSet.Empty, 1, 10, Undo(kind)), 1, 11, Add(kind));
+        var acknowledged = Apply(VersionSet.Empty, 2, 11, Add(kind));
+
+        var merged = Merge(hidden, Delete(acknowledged, acknowledged.Clock));
+
+        Assert.Equal(DataValue.Empty(kind).View, TypedSiblings.Of(merged, 0).Values.Single().View);
+    }
+
+    [Fact]
+    public void A_counter_that_lost_a_deleted_copy_merges_alike_in_both_orders()
+    {
+        var hidden = Apply(Apply(VersionSet.Empty, 1, 10, new DataOperation.Add(1)), 1, 11, new DataOperation.Add(5));
+        var acknowledged = Apply(VersionSet.Empty, 2, 11, new DataOperation.Add(5));
+        var whole = TypedSiblings.Of(hidden, 0).Values.Single();
+        var reduced = TypedSiblings.Of(Merge(hidden, Delete(acknowledged, acknowledged.Clock)), 0).Values.Single();
+
+        Assert.All([whole.Merge(reduced), reduced.Merge(whole)], both => Assert.Equal(new DataView.Counter(1), both.View));
+    }
+
     [Fact]
     public void The_log_keeps_a_bounded_number_of_updates()
     {
@@ -86,6 +128,13 @@ public sealed class ResentUpdateTests
         DataKind.Register => new DataOperation.Assign("a"u8.ToArray()),
         DataKind.Flag => new DataOperation.Switch(true),
         _ => new DataOperation.Fields([new(Count, Add(DataKind.Counter))], []),
+    };
+
+    private static DataOperation AddAnother(DataKind kind) => kind switch
+    {
+        DataKind.Counter => new DataOperation.Add(1),
+        DataKind.Set => new DataOperation.Change([ByteString.Of("b")], []),
+        _ => new DataOperation.Fields([new(new Field("g", DataKind.Counter), new DataOperation.Add(1))], []),
     };
 
     private static DataOperation Undo(DataKind kind) => kind switch
