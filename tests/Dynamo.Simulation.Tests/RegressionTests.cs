@@ -10,6 +10,8 @@ public sealed class RegressionTests(ITestOutputHelper output) : Judging(output)
     [Theory]
     [InlineData("changes-ring", 3, "a node ended itself on the word of a plan that had lost")]
     [InlineData("everything", 12052, "a node that had left stayed suspected for ever")]
+    [InlineData("everything", 4000036, "a hidden copy of an increment undid its delete")]
+    [InlineData("everything", 4000340, "the history lacked a ring change that no operator had made")]
     public void A_seed_that_found_a_defect_finds_none(string scenario, int seed, string found)
     {
         var run = Simulation.Run(seed, Scenario.Named(scenario));

@@ -101,6 +101,7 @@ public static class Simulation
         };
         var buckets = BucketOperatorOf(cluster, workload, scenario);
         var chaos = new Chaos(cluster, random, scenario, history);
+        world.Arrived += new RingWatcher(cluster, history).Saw;
         world.RunFor(TimeSpan.FromSeconds(3));
         cluster.MakeBuckets();
 
