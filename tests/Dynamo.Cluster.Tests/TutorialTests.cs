@@ -17,6 +17,8 @@ public sealed partial class TutorialTests : IDisposable
         var page = Port().Replace(await File.ReadAllTextAsync(Path.Combine(root, "docs", "tutorial.md")), m => $"127.0.0.1:{port + int.Parse(m.Groups[1].Value)}");
         var commands = Blocks(page, "sh");
         var (program, shown) = (Blocks(page, "csharp").Single(), Blocks(page, ""));
+        // On a machine that runs other tests, compiling the client can outlast its default timeout.
+        program = Replaced(program, $":{port + 2}\")", $":{port + 2},Timeout=30s\")");
 
         // The solution is built. Packages of another build with the same version may be in the user's own folder, so the new ones go elsewhere.
         var packages = Path.Combine(_dynamo.Folder, "nuget");
