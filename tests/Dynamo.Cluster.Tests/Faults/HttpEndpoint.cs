@@ -42,7 +42,10 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
         var isUpdate = o.Verb is Verb.Update or Verb.Retract;
         var method = isUpdate ? HttpMethod.Post : o.IsDelete ? HttpMethod.Delete : o.IsWrite ? HttpMethod.Put : HttpMethod.Get;
         using var request = RequestOf(o, method, $"{(isUpdate ? $"{o.Key.Kind}s".ToLowerInvariant() : "keys")}/{o.Key.Name}");
-        request.Content = isUpdate ? JsonContent.Create(BodyOf(o, o.Key.Kind)) : o.AddsValue ? new StringContent(Values.Of(o)) : null;
+        // A delete gets empty content. HttpClient resends a request without content if the node dies before it
+        // responds, and then reports only the refused second connection, as if nothing had been sent.
+        request.Content = isUpdate ? JsonContent.Create(BodyOf(o, o.Key.Kind))
+            : o.IsWrite ? new StringContent(o.AddsValue ? Values.Of(o) : "") : null;
         var (header, value) = o.Verb switch
         {
             Verb.PutIfAbsent => ("If-None-Match", "*"),
