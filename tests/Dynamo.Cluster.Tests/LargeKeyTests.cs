@@ -1,12 +1,16 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Dynamo.Client;
+using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Xunit.Abstractions;
 
 namespace Dynamo.Cluster.Tests;
 
 /// <summary>A key whose siblings together outgrow one message, as a user meets it: the built programs.</summary>
 [Collection(Crowd.Clusters)]
-public sealed class LargeKeyTests : IDisposable
+public sealed class LargeKeyTests(ITestOutputHelper output) : IDisposable
 {
     // With four puts each, their siblings are larger than the 4 MiB of a message.
     private const int Nodes = 4;
@@ -34,14 +38,16 @@ public sealed class LargeKeyTests : IDisposable
         {
             // Nodes that have just started may not be ready in time to read so much.
             var outcome = await _dynamo.RunAsync("get", "k", "--json", "--timeout", "20s");
+            output.WriteLine($"get: exit status {outcome.Status} {outcome.Errors}");
             if (outcome.Status != 0) return null;
             using var got = JsonDocument.Parse(outcome.Output);
+            output.WriteLine($"{got.RootElement.GetProperty("siblings")} siblings");
             return got.RootElement.GetProperty("siblings").GetInt32() == Nodes * PutsPerNode ? got.RootElement.GetProperty("context").GetString() : null;
         });
         await DoneAsync("put", "k", "one", "--timeout", "20s");
-        Assert.Equal("one\n", (await DoneAsync("get", "k")).Output);
-        await DoneAsync("delete", "k");
-        Assert.Equal(1, (await _dynamo.RunAsync("get", "k")).Status);
+        Assert.Equal("one\n", (await DoneAsync("get", "k", "--timeout", "20s")).Output);
+        await DoneAsync("delete", "k", "--timeout", "20s");
+        Assert.Equal(1, (await _dynamo.RunAsync("get", "k", "--timeout", "20s")).Status);
         await EventuallyAsync(async () => (await _dynamo.RunAsync("admin", "verify")) is { Status: 0 } verified ? verified.Output : null);
     }
 
@@ -62,6 +68,7 @@ public sealed class LargeKeyTests : IDisposable
         try
         {
             await using var dynamo = await Cli.ConnectAsync(address);
+            await UntilRoleIsFinalAsync(NodeAddress.Parse(address));
             // A put may be stored without an answer in time, so the node takes as many as it may hold.
             await EventuallyAsync(async () =>
             {
@@ -85,6 +92,19 @@ public sealed class LargeKeyTests : IDisposable
             host.Kill();
             await host.WaitForExitAsync();
         }
+    }
+
+    // The size limit applies to each record, and a fallback has one record for each primary that it has replaced.
+    // It may switch to another primary until it has marked them all as down.
+    private static async Task UntilRoleIsFinalAsync(NodeAddress node)
+    {
+        await using var admin = DynamoAdmin.Open();
+        await Waiting.UntilAsync(async () =>
+        {
+            var cluster = await admin.ClusterAsync(node, Limit);
+            var primaries = cluster.Ring.Owners(StorageKey.Of("k").Token.PartitionOf(cluster.Ring.PartitionCount));
+            return primaries.Contains(cluster.Node) || primaries.All(cluster.Unreachable.Contains);
+        }, Limit, "the fallback marks every primary as down");
     }
 
     private async Task<Outcome> DoneAsync(params string[] arguments)
