@@ -15,6 +15,12 @@ public sealed class FaultTests(ITestOutputHelper output)
         var plan = new FaultPlan { Length = TimeSpan.FromSeconds(12), StruckAtOnce = 1, Workers = 12 };
         var round = await run.RoundAsync(plan);
         output.WriteLine($"{Availability.Of(round.History.Operations)}; {string.Join(", ", round.Struck)}");
+        // Real processes cannot be replayed, so a failure prints the history of each key that a violation names.
+        foreach (var operation in round.History.Operations)
+        {
+            if (round.Wrong.Any(violation => violation.Text.Contains($" {operation.Key} ", StringComparison.Ordinal)))
+                output.WriteLine($"{operation}");
+        }
         Assert.Empty(round.Wrong);
         Assert.NotEmpty(round.Struck);
 
