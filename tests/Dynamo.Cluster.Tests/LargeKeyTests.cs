@@ -34,21 +34,23 @@ public sealed class LargeKeyTests(ITestOutputHelper output) : IDisposable
         foreach (var (name, address) in NamesAndAddresses()) await PutAloneAsync(name, address);
 
         await DoneAsync("up", "--detach");
-        await EventuallyAsync(async () =>
+        await Waiting.UntilAsync(async () =>
         {
             // Nodes that have just started may not be ready in time to read so much.
             var outcome = await _dynamo.RunAsync("get", "k", "--json", "--timeout", "20s");
             output.WriteLine($"get: exit status {outcome.Status} {outcome.Errors}");
-            if (outcome.Status != 0) return null;
+            if (outcome.Status != 0) return false;
             using var got = JsonDocument.Parse(outcome.Output);
-            output.WriteLine($"{got.RootElement.GetProperty("siblings")} siblings");
-            return got.RootElement.GetProperty("siblings").GetInt32() == Nodes * PutsPerNode ? got.RootElement.GetProperty("context").GetString() : null;
-        });
+            var siblings = got.RootElement.GetProperty("siblings").GetInt32();
+            output.WriteLine($"{siblings} siblings");
+            return siblings == Nodes * PutsPerNode && got.RootElement.GetProperty("context").GetString() is not null;
+        }, Limit, "a get with every sibling");
         await DoneAsync("put", "k", "one", "--timeout", "20s");
         Assert.Equal("one\n", (await DoneAsync("get", "k", "--timeout", "20s")).Output);
         await DoneAsync("delete", "k", "--timeout", "20s");
         Assert.Equal(1, (await _dynamo.RunAsync("get", "k", "--timeout", "20s")).Status);
-        await EventuallyAsync(async () => (await _dynamo.RunAsync("admin", "verify")) is { Status: 0 } verified ? verified.Output : null);
+        await Waiting.UntilAsync(
+            async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit, "equal replicas");
     }
 
     private (string Name, string Address)[] NamesAndAddresses()
@@ -70,22 +72,22 @@ public sealed class LargeKeyTests(ITestOutputHelper output) : IDisposable
             await using var dynamo = await Cli.ConnectAsync(address);
             await UntilRoleIsFinalAsync(NodeAddress.Parse(address));
             // A put may be stored without an answer in time, so the node takes as many as it may hold.
-            await EventuallyAsync(async () =>
+            await Waiting.UntilAsync(async () =>
             {
                 try
                 {
                     await dynamo.PutAsync("k", new byte[ValueBytes], DynamoContext.None, new RequestSettings(W: 1, Timeout: TimeSpan.FromSeconds(5)));
-                    return null;
+                    return false;
                 }
                 catch (DynamoBadRequestException e) when (e.Message.Contains("dynamo.limits.record-bytes", StringComparison.Ordinal))
                 {
-                    return e.Message;
+                    return true;
                 }
                 catch (Exception e) when (e is DynamoUnavailableException or DynamoQuorumException)
                 {
-                    return null;
+                    return false;
                 }
-            });
+            }, Limit, $"a full record on {name}");
         }
         finally
         {
@@ -112,11 +114,5 @@ public sealed class LargeKeyTests(ITestOutputHelper output) : IDisposable
         var outcome = await _dynamo.RunAsync(arguments);
         Assert.True(outcome.Status == 0, $"{string.Join(' ', arguments)}: {outcome.Errors}");
         return outcome;
-    }
-
-    private static async Task EventuallyAsync(Func<Task<string?>> succeed)
-    {
-        var began = Stopwatch.GetTimestamp();
-        while (await succeed() is null) Assert.True(Stopwatch.GetElapsedTime(began) < Limit, "it did not succeed in time");
     }
 }
