@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>The common part of tests with random runs. More seeds: DYNAMO_SEEDS=1000; one seed again: DYNAMO_SEED=17.</summary>
+[Trait("Level", "Seeded")]
 public abstract class Judging(ITestOutputHelper output)
 {
     // A seed always gives the same run (ReplayTests), so tests share the results.
@@ -22,6 +23,10 @@ public abstract class Judging(ITestOutputHelper output)
             """);
         return runs;
     }
+
+    /// <summary>Asserts that the runs reached the case under test. A single seed need not reach it.</summary>
+    protected static void AssertReached(long count) =>
+        Assert.True(count > 0 || Simulation.IsOne, "no run reached the case under test");
 
     /// <summary>Runs the seeds in this process, so that a debugger sees them; many seeds run in as many processes as there are cores.</summary>
     protected static IReadOnlyList<SimulationRun> Runs(int seeds, string scenario)

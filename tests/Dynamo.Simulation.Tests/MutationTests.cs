@@ -9,9 +9,7 @@ namespace Dynamo.Simulation.Tests;
 /// </summary>
 public sealed class MutationTests(ITestOutputHelper output)
 {
-    private const int MaxSeeds = 80;
-
-    /// <summary>With a seed that has caught the mutation. When that seed no longer does, others are tried.</summary>
+    /// <summary>Each with a seed that catches the mutation. <see cref="MutationSeeds"/> renews stale seeds.</summary>
     public static TheoryData<Rule, string, int> Mutations => new()
     {
         { Rule.Durable, "usual+AckBeforeCommit", 1 },
@@ -55,12 +53,14 @@ public sealed class MutationTests(ITestOutputHelper output)
     [MemberData(nameof(Mutations))]
     public void The_rule_catches_the_mutation(Rule rule, string mutant, int seed)
     {
-        var caught = Enumerable.Range(1, MaxSeeds).Prepend(seed).Distinct()
-            .SelectMany(s => Simulation.Run(s, Scenario.Named(mutant)).Faults.Select(fault => (Seed: s, Fault: fault)))
-            .FirstOrDefault(found => found.Fault.StartsWith($"{rule}:", StringComparison.Ordinal));
+        var run = Simulation.Run(seed, Scenario.Named(mutant));
 
-        output.WriteLine($"{mutant}: caught by seed {caught.Seed}: {caught.Fault}");
-        Assert.NotNull(caught.Fault);
+        foreach (var fault in run.Faults) output.WriteLine(fault);
+        Assert.True(MutationSeeds.Catches(rule, run), $"""
+            Seed {seed} of {mutant} does not break the rule {rule}.
+            If the product or the simulation has changed, the seed is probably stale. To replace all stale seeds:
+            {MutationSeeds.Command}
+            """);
     }
 
     [Fact]

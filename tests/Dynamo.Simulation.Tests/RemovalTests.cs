@@ -122,7 +122,7 @@ public sealed class RemovalTests(ITestOutputHelper output)
     public void A_removed_nodes_plan_does_not_undo_one_that_was_carried_out()
     {
         var hadGreater = 0;
-        OwnThread.ForEachSeed(Enumerable.Range(1, 20), seed =>
+        OwnThread.ForEachSeed(Enumerable.Range(1, 40), seed =>
         {
             var world = new SimWorld(seed, keepLog: false);
             using var cluster = new SimCluster(world, new SimOptions(Nodes: 5, Spares: 1));
@@ -145,7 +145,7 @@ public sealed class RemovalTests(ITestOutputHelper output)
                 Assert.All(others, n => Assert.True(n.State.Ring.PlanId == theirs.Plan.Id, $"seed {seed}: {n.Id} follows the plan of {lost.Id}"));
             }
         });
-        output.WriteLine($"of 20 plans of removed nodes {hadGreater} had the greater id");
+        output.WriteLine($"of 40 plans of removed nodes {hadGreater} had the greater id");
         Assert.NotEqual(0, hadGreater);
     }
 

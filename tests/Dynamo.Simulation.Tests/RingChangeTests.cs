@@ -7,13 +7,13 @@ public sealed class RingChangeTests(ITestOutputHelper output) : Judging(output)
 {
     [Fact]
     public void While_nodes_join_leave_and_are_replaced_nothing_acknowledged_is_lost() =>
-        Assert.NotEqual(0, Judged(3, "changes-ring").Sum(r => r.RingChanges));
+        AssertReached(Judged(10, "changes-ring").Sum(r => r.RingChanges));
 
     [Fact]
     public void Strict_quorums_overlap_while_nodes_disagree_on_whether_a_partition_has_moved() =>
-        Assert.NotEqual(0, Judged(2, "stale-rings").Sum(r => r.RingChanges));
+        AssertReached(Judged(2, "stale-rings").Sum(r => r.RingChanges));
 
     [Fact]
     public void Nothing_deleted_comes_back_while_nodes_join_and_leave_before_its_reaping() =>
-        Assert.NotEqual(0, Judged(3, "reaps-and-changes-ring").Sum(r => r.RingChanges));
+        AssertReached(Judged(10, "reaps-and-changes-ring").Sum(r => r.RingChanges));
 }

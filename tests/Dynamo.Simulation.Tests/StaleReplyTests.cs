@@ -7,6 +7,7 @@ namespace Dynamo.Simulation.Tests;
 
 /// <summary>A replica's disk stalls while the coordinator restarts, so its replies reach the next process.</summary>
 [Trait("Level", "Smoke")]
+[Trait("Level", "Seeded")]
 public sealed class StaleReplyTests
 {
     private const int Puts = 10;

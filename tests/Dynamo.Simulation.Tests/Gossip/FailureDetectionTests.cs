@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace Dynamo.Simulation.Tests.Gossip;
 
 /// <summary>The time until a crash is seen, and what is not mistaken for one, at default settings and without requests that would reveal it sooner.</summary>
+[Trait("Level", "Seeded")]
 public sealed class FailureDetectionTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -132,7 +133,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
 
     private static void Starve(Action<GossipWorld, TimeSpan> starve)
     {
-        var (seeds, mistaken) = (Simulation.FewSeeds(20), new ConcurrentBag<string>());
+        var (seeds, mistaken) = (Simulation.FewSeeds(60), new ConcurrentBag<string>());
         OwnThread.ForEachSeed(seeds, seed =>
         {
             using var gossip = new GossipWorld(seed, 5);

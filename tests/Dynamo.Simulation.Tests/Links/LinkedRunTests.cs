@@ -4,5 +4,5 @@ public sealed class LinkedRunTests(Xunit.Abstractions.ITestOutputHelper output) 
 {
     [Fact]
     public void With_two_and_three_data_centres_every_promise_holds() =>
-        Assert.All(Judged(4, "linked"), run => Assert.NotEqual(0, run.Acked));
+        Assert.All(Judged(20, "linked"), run => Assert.NotEqual(0, run.Acked));
 }
