@@ -20,7 +20,7 @@ public static class ConflictResolver
     }));
 
     /// <summary>The sibling that was written last, by a time or number in the value itself.</summary>
-    /// <param name="when">Equal ones are told apart by no rule: make it unique, with the writer's name for example.</param>
+    /// <param name="when">Ties are broken arbitrarily: make it unique, with the writer's name for example.</param>
     /// <typeparam name="T">The type of the values.</typeparam>
     /// <typeparam name="TWhen">The type of the time.</typeparam>
     public static IConflictResolver<T> LastWriter<T, TWhen>(Func<T, TWhen> when) => Of<T>(siblings => siblings.MaxBy(when)!);
@@ -29,9 +29,14 @@ public static class ConflictResolver
     /// <typeparam name="T">The type of the values.</typeparam>
     public static IConflictResolver<T> Of<T>(Func<IReadOnlyList<T>, T> resolve) => new Function<T>(resolve);
 
-    /// <summary>Resolves nothing: a read of siblings fails with <see cref="DynamoConflictException"/>.</summary>
+    /// <summary>Resolves nothing: a read of siblings whose bytes differ fails with <see cref="DynamoConflictException"/>.</summary>
     /// <typeparam name="T">The type of the values.</typeparam>
-    public static IConflictResolver<T> Refuse<T>() => Of<T>(siblings => throw new DynamoConflictException(siblings.Count));
+    public static IConflictResolver<T> Refuse<T>() => new Refusal<T>();
+
+    internal sealed class Refusal<T> : IConflictResolver<T>
+    {
+        public T Resolve(IReadOnlyList<T> siblings) => throw new DynamoConflictException(siblings.Count);
+    }
 
     private sealed class Function<T>(Func<IReadOnlyList<T>, T> resolve) : IConflictResolver<T>
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Threading.Channels;
@@ -8,8 +9,7 @@ namespace Dynamo.Client.Typed;
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed class DynamoBucket<T>
 {
-    // Requests of GetManyAsync and PutManyAsync that are under way at once: enough to fill the messages to each node.
-    private const int AtOnce = 64;
+    private const int AtOnce = BatchReads.MaxInFlight;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
     private readonly IDynamoClient _client;
@@ -28,28 +28,26 @@ public sealed class DynamoBucket<T>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="DynamoFormatException">A value is not one of this type.</exception>
     /// <exception cref="DynamoException">See its derived types.</exception>
-    public async Task<Versioned<T>> GetAsync(string key, RequestSettings? settings = null, CancellationToken cancellation = default)
-    {
-        var got = await _client.GetAsync(Key(key), settings, cancellation).ConfigureAwait(false);
-        if (got.Data.Count > 0) throw new DynamoFormatException($"the key {key} holds a value of a data type", got.Context);
-        var siblings = Decoded(key, got);
-        return siblings.Length switch
-        {
-            0 => new Versioned<T>(false, default, got.Context, 0),
-            1 => new Versioned<T>(true, siblings[0], got.Context, 1),
-            _ => new Versioned<T>(true, _resolver.Resolve(siblings), got.Context, siblings.Length),
-        };
-    }
+    public async Task<Versioned<T>> GetAsync(string key, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        Resolved(key, await _client.GetAsync(Key(key), settings, cancellation).ConfigureAwait(false));
+
+    /// <inheritdoc cref="BatchReads.GetBatchAsync" path="/*[not(self::param)]"/>
+    /// <param name="keys">The keys. A key may repeat.</param>
+    /// <param name="settings">Overrides of the bucket's options for each get.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    public Task<IReadOnlyList<Versioned<T>>> GetBatchAsync(
+        IEnumerable<string> keys, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        BatchReads.InOrderAsync(keys, (key, token) => GetAsync(key, settings, token), cancellation);
 
     /// <summary>Writes a value that replaces everything its context has seen.</summary>
     /// <inheritdoc cref="DynamoClient.PutAsync"/>
     public Task<PutResult> PutAsync(string key, T value, DynamoContext context, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        _client.PutAsync(Key(key), Encoded(value), context, settings, cancellation);
+        _client.PutAsync(Key(key), Encoded(value), context, WithType(settings), cancellation);
 
     /// <inheritdoc cref="DynamoClient.OverwriteAsync"/>
     public Task<PutResult> OverwriteAsync(
         string key, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        _client.OverwriteAsync(Key(key), Encoded(value), settings, cancellation);
+        _client.OverwriteAsync(Key(key), Encoded(value), WithType(settings), cancellation);
 
     /// <inheritdoc cref="DynamoClient.RemoveAsync"/>
     public Task<bool> RemoveAsync(
@@ -59,12 +57,12 @@ public sealed class DynamoBucket<T>
     /// <summary>Writes a value if the key has none.</summary>
     /// <inheritdoc cref="DynamoClient.PutIfAbsentAsync"/>
     public Task<PutResult> PutIfAbsentAsync(string key, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        _client.PutIfAbsentAsync(Key(key), Encoded(value), settings, cancellation);
+        _client.PutIfAbsentAsync(Key(key), Encoded(value), WithType(settings), cancellation);
 
     /// <summary>Writes a value if the context has seen all that the key holds.</summary>
     /// <inheritdoc cref="DynamoClient.PutIfUnchangedAsync"/>
     public Task<PutResult> PutIfUnchangedAsync(string key, T value, DynamoContext context, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        _client.PutIfUnchangedAsync(Key(key), Encoded(value), context, settings, cancellation);
+        _client.PutIfUnchangedAsync(Key(key), Encoded(value), context, WithType(settings), cancellation);
 
     /// <summary>Deletes everything that the context has seen.</summary>
     /// <inheritdoc cref="DynamoClient.DeleteAsync"/>
@@ -91,6 +89,10 @@ public sealed class DynamoBucket<T>
     /// Reads a key, changes its value, and writes it if nobody else has written meanwhile; otherwise it reads and changes again. Concurrent updates of a key
     /// come one after the other, and make no siblings while the nodes agree on who is up (docs/conditional-puts.md).
     /// </summary>
+    /// <remarks>
+    /// The value keeps its content type and encoding, unless the settings name others. Its TTL restarts, from the
+    /// settings or the bucket; <see cref="UpdateKeepingTtlAsync"/> keeps the expiry.
+    /// </remarks>
     /// <param name="key">At least 1 byte of UTF-8.</param>
     /// <param name="mutate">
     /// Gets the value, or the default when there is none, and returns the next one. It may be called several times, so it should do nothing else.
@@ -101,26 +103,21 @@ public sealed class DynamoBucket<T>
     /// <returns>The value written, with the context of its put.</returns>
     /// <exception cref="DynamoConditionException">Each time, someone else had written first.</exception>
     /// <exception cref="DynamoException">See its derived types.</exception>
-    public async Task<Versioned<T>> UpdateAsync(
-        string key, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20, CancellationToken cancellation = default)
-    {
-        for (var tries = 1; ; tries++)
-        {
-            var read = await GetAsync(key, settings, cancellation).ConfigureAwait(false);
-            var next = mutate(read.Value);
-            try
-            {
-                var put = await _client.PutIfUnchangedAsync(Key(key), Encoded(next), read.Context, settings, cancellation).ConfigureAwait(false);
-                return new Versioned<T>(true, next, put.Context, 1);
-            }
-            catch (DynamoConditionException) when (tries < maxTries)
-            {
-                // Drawn anew each time, so that two writers do not meet again and again.
-                var pause = FirstPause * Math.Pow(2, Math.Min(tries, 8) * Random.Shared.NextDouble());
-                await Task.Delay(pause, cancellation).ConfigureAwait(false);
-            }
-        }
-    }
+    public Task<Versioned<T>> UpdateAsync(
+        string key, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20, CancellationToken cancellation = default) =>
+        ReadAndPutAsync(key, mutate, settings, keepsTtl: false, maxTries, cancellation);
+
+    /// <summary>As <see cref="UpdateAsync"/>, but an existing value keeps its expiry, or its lack of one.</summary>
+    /// <remarks>
+    /// The TTL of the settings or the bucket applies only if the update creates the value. The expiry is kept to within
+    /// the latency of a request. A TTL cannot be under a second, so in a value's last second the update waits for the
+    /// expiry, and then finds no value.
+    /// </remarks>
+    /// <inheritdoc cref="UpdateAsync" path="/*[self::param or self::returns or self::exception]"/>
+    public Task<Versioned<T>> UpdateKeepingTtlAsync(
+        string key, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20,
+        CancellationToken cancellation = default) =>
+        ReadAndPutAsync(key, mutate, settings, keepsTtl: true, maxTries, cancellation);
 
     /// <summary>Reads many keys, some at a time, and gives each result as it comes. A key that fails does not end the others.</summary>
     /// <param name="keys">The keys.</param>
@@ -143,6 +140,41 @@ public sealed class DynamoBucket<T>
     {
         await foreach (var key in _client.ListAsync(Name, Encoding.UTF8.GetBytes(prefix), settings, cancellation).ConfigureAwait(false))
             if (System.Text.Unicode.Utf8.IsValid(key.Bytes.Span)) yield return Encoding.UTF8.GetString(key.Bytes.Span);
+    }
+
+    private async Task<Versioned<T>> ReadAndPutAsync(
+        string key, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl, int maxTries,
+        CancellationToken cancellation)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            var started = Stopwatch.GetTimestamp();
+            var got = await _client.GetAsync(Key(key), settings, cancellation).ConfigureAwait(false);
+            var next = mutate(Resolved(key, got).Value);
+            var write = WithType(KeptMetadata.WithContent(settings ?? RequestSettings.Default, got.Metadata))!;
+            if (keepsTtl && got.IsFound)
+            {
+                var ttl = KeptMetadata.RemainingTtl(got, Stopwatch.GetElapsedTime(started));
+                // Rounding up to the minimum instead would keep a busy key alive for ever.
+                if (ttl < KeptMetadata.MinTtl && tries < maxTries)
+                {
+                    await Task.Delay(ttl > TimeSpan.Zero ? ttl.Value + FirstPause : FirstPause, cancellation).ConfigureAwait(false);
+                    continue;
+                }
+                write = write with { Ttl = ttl < KeptMetadata.MinTtl ? KeptMetadata.MinTtl : ttl ?? TimeSpan.Zero };
+            }
+            try
+            {
+                var put = await _client.PutIfUnchangedAsync(Key(key), Encoded(next), got.Context, write, cancellation).ConfigureAwait(false);
+                return new Versioned<T>(true, next, put.Context, 1);
+            }
+            catch (DynamoConditionException) when (tries < maxTries)
+            {
+                // Drawn anew each time, so that two writers do not meet again and again.
+                var pause = FirstPause * Math.Pow(2, Math.Min(tries, 8) * Random.Shared.NextDouble());
+                await Task.Delay(pause, cancellation).ConfigureAwait(false);
+            }
+        }
     }
 
     private static async IAsyncEnumerable<KeyResult<TResult>> ManyAsync<TItem, TResult>(
@@ -170,6 +202,21 @@ public sealed class DynamoBucket<T>
 
     // The first failure cancels the requests under way, and these are in the same exception.
     private static Exception? CauseOf(AggregateException? failed) => failed?.Flatten().InnerExceptions is { } all ? all.FirstOrDefault(e => e is not OperationCanceledException, all[0]) : null;
+
+    private Versioned<T> Resolved(string key, GetResult got)
+    {
+        if (got.Data.Count > 0) throw new DynamoFormatException($"the key {key} holds a value of a data type", got.Context);
+        var siblings = Decoded(key, got);
+        if (siblings.Length == 0) return new Versioned<T>(false, default, got.Context, 0);
+        // Equal siblings are no conflict. An application's own resolver still gets them all: it may add them up.
+        var isSettled = siblings.Length == 1
+            || (_resolver is ConflictResolver.Refusal<T> && got.Values.All(v => v.Span.SequenceEqual(got.Values[0].Span)));
+        return new Versioned<T>(true, isSettled ? siblings[0] : _resolver.Resolve(siblings), got.Context, siblings.Length);
+    }
+
+    private RequestSettings? WithType(RequestSettings? settings) =>
+        settings?.ContentType is null && _codec.ContentType is { } type
+            ? (settings ?? RequestSettings.Default) with { ContentType = type } : settings;
 
     private T[] Decoded(string key, GetResult got)
     {

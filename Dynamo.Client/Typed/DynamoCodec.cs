@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -8,6 +9,9 @@ namespace Dynamo.Client.Typed;
 /// <typeparam name="T">The type of the values.</typeparam>
 public interface IDynamoCodec<T>
 {
+    /// <summary>The media type that puts store, unless their settings name one; null: none.</summary>
+    string? ContentType => null;
+
     /// <summary>The bytes of a value.</summary>
     ReadOnlyMemory<byte> Encode(T value);
 
@@ -19,16 +23,37 @@ public interface IDynamoCodec<T>
 /// <summary>The codecs that most programs need.</summary>
 public static class DynamoCodec
 {
+    private const string UsesReflection = "Uses reflection. Pass a JsonTypeInfo from the source generator instead.";
+
     /// <summary>Text, as UTF-8.</summary>
     public static IDynamoCodec<string> Text { get; } = new TextCodec();
 
     /// <summary>Bytes, as they are.</summary>
     public static IDynamoCodec<byte[]> Bytes { get; } = new BytesCodec();
 
-    /// <summary>JSON by System.Text.Json.</summary>
+    /// <summary>JSON by System.Text.Json, with the type's own options and no content type.</summary>
+    /// <remarks>
+    /// The default options match names by case and skip unknown fields, which the next write then drops. For documents
+    /// that other programs also write, use <see cref="WebJson{T}()"/>.
+    /// </remarks>
     /// <param name="type">Made by the source generator, so that nothing is found by reflection: <c>MyJsonContext.Default.Cart</c>.</param>
     /// <typeparam name="T">The type of the values.</typeparam>
     public static IDynamoCodec<T> Json<T>(JsonTypeInfo<T> type) => new JsonCodec<T>(type);
+
+    /// <summary>JSON that is shared with other languages: camelCase names, stored as application/json.</summary>
+    /// <remarks>
+    /// Reads accept names in any case, and numbers in quotes. No field is dropped or invented silently: an unknown field
+    /// is kept if its type has a [JsonExtensionData] property, and fails the read otherwise. A read also fails if the
+    /// document lacks a constructor parameter that has no default value.
+    /// </remarks>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    [RequiresUnreferencedCode(UsesReflection)]
+    [RequiresDynamicCode(UsesReflection)]
+    public static IDynamoCodec<T> WebJson<T>() => JsonCodec<T>.Web(JsonSerializerOptions.Default);
+
+    /// <inheritdoc cref="WebJson{T}()"/>
+    /// <param name="type">From the source generator: <c>MyJsonContext.Default.Cart</c>. Its converters and naming policy apply.</param>
+    public static IDynamoCodec<T> WebJson<T>(JsonTypeInfo<T> type) => JsonCodec<T>.Web(type.Options);
 
     private sealed class TextCodec : IDynamoCodec<string>
     {
@@ -54,22 +79,5 @@ public static class DynamoCodec
         public ReadOnlyMemory<byte> Encode(byte[] value) => value;
 
         public byte[] Decode(ReadOnlyMemory<byte> bytes) => bytes.ToArray();
-    }
-
-    private sealed class JsonCodec<T>(JsonTypeInfo<T> type) : IDynamoCodec<T>
-    {
-        public ReadOnlyMemory<byte> Encode(T value) => JsonSerializer.SerializeToUtf8Bytes(value, type);
-
-        public T Decode(ReadOnlyMemory<byte> bytes)
-        {
-            try
-            {
-                return JsonSerializer.Deserialize(bytes.Span, type) ?? throw new FormatException($"the value is null: expected JSON for {typeof(T).Name}");
-            }
-            catch (JsonException e)
-            {
-                throw new FormatException($"the value is not valid JSON for {typeof(T).Name}: {e.Message}", e);
-            }
-        }
     }
 }

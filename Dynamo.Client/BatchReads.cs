@@ -1,0 +1,32 @@
+namespace Dynamo.Client;
+
+/// <summary>Reads of many keys in one call.</summary>
+public static class BatchReads
+{
+    /// <summary>The requests of one batch that are in flight at once: enough to fill the messages to each node.</summary>
+    internal const int MaxInFlight = 64;
+
+    /// <summary>Reads keys concurrently, and returns one result for each, in the order of the keys.</summary>
+    /// <remarks>Each key is a separate get, so the results are no snapshot. A missing key gives an empty result.</remarks>
+    /// <param name="client">The client.</param>
+    /// <param name="keys">The keys, in any buckets. A key may repeat.</param>
+    /// <param name="settings">Overrides of the bucket's options for each get.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <exception cref="DynamoException">The first failure, which cancels the remaining gets.</exception>
+    public static Task<IReadOnlyList<GetResult>> GetBatchAsync(
+        this IDynamoClient client, IEnumerable<DynamoKey> keys, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        InOrderAsync(keys, (key, token) => client.GetAsync(key, settings, token), cancellation);
+
+    internal static async Task<IReadOnlyList<TResult>> InOrderAsync<TKey, TResult>(
+        IEnumerable<TKey> keys, Func<TKey, CancellationToken, Task<TResult>> get, CancellationToken cancellation)
+    {
+        TKey[] all = [.. keys];
+        var results = new TResult[all.Length];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxInFlight, CancellationToken = cancellation };
+        await Parallel.ForAsync(
+            0, all.Length, options, async (i, token) => results[i] = await get(all[i], token).ConfigureAwait(false))
+            .ConfigureAwait(false);
+        return results;
+    }
+}
