@@ -40,16 +40,29 @@ internal static class Body
         catch (JsonException e)
         {
             var field = e.Path is { Length: > 2 } path ? path[2..] : "body";
-            throw new ProblemException(400, $"{field}: {CauseOf(e, json)}. Expected {example}", field, example);
+            throw new ProblemException(400, $"{field}: {CauseOf(e, json, type)}. Expected {example}", field, example);
         }
     }
 
     // System.Text.Json has one exception type for all causes, and its messages name .NET types.
-    private static string CauseOf(JsonException e, ReadOnlySpan<byte> json) =>
+    private static string CauseOf(JsonException e, ReadOnlySpan<byte> json, JsonTypeInfo type) =>
         e.InnerException is JsonException ? $"invalid JSON at line {e.LineNumber + 1}{QuotingHint(json)}"
         : e.Message.Contains("could not be mapped", StringComparison.Ordinal) ? "unknown field"
         : e.Message.Contains("Duplicate", StringComparison.Ordinal) ? "duplicate field"
-        : "missing value or wrong type";
+        : MismatchIn(json, type) ?? "missing value or wrong type";
+
+    private static string? MismatchIn(ReadOnlySpan<byte> json, JsonTypeInfo type)
+    {
+        try
+        {
+            return JsonShape.Mismatch(JsonElement.Parse(json), type);
+        }
+        // The body has a second fault: its syntax, or a field name that is not Unicode.
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
 
     // cmd.exe keeps single quotes, and it and Windows PowerShell strip double quotes from an argument of curl.
     private static string QuotingHint(ReadOnlySpan<byte> json) =>

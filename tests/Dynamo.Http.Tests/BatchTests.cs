@@ -52,7 +52,7 @@ public sealed class BatchTests(HttpNode node) : IClassFixture<HttpNode>
 
     [Theory]
     [InlineData("null", "contains null")]
-    [InlineData("""{"key":"b"}""", "items[1]: missing value")]
+    [InlineData("""{"key":"b"}""", "items[1]: the field value is missing")]
     [InlineData("""{"key":"b","value":null}""", "items[1].value")]
     [InlineData("""{"key":"b","value":{"a":1}}""", "items[1].value")]
     [InlineData("""{"key":"b","value":{}}""", "items[1].value")]
