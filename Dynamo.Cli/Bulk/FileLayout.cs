@@ -11,6 +11,9 @@ internal sealed record FileLayout(params string[] Key)
     /// <summary>The column or JSON path of the value; null for the whole record as JSON.</summary>
     public string? Value { get; init; }
 
+    /// <summary>The JSON path of the array that holds the records; null if they are at the top level.</summary>
+    public string? Array { get; init; }
+
     /// <summary>Detected if null, as are <see cref="Delimiter"/> and <see cref="HeaderLine"/>.</summary>
     public string? Format { get; init; }
 
@@ -19,6 +22,8 @@ internal sealed record FileLayout(params string[] Key)
     public int? HeaderLine { get; init; }
 
     public bool IsExport => Key.Length == 0;
+
+    public bool StoresWholeRecords => !IsExport && Value is null;
 
     /// <param name="field">Looks up one part of the key in a record.</param>
     /// <exception cref="BadRecordException">Other parts could give the same key, as (a:b, c) and (a, b:c).</exception>

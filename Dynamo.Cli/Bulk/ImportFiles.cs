@@ -5,22 +5,19 @@ namespace Dynamo.Cli.Bulk;
 /// <summary>Expands an argument of `dynamo import` into files.</summary>
 internal static class ImportFiles
 {
-    private const string DynamoDbManifest = "manifest-files.json";
-
     /// <exception cref="UsageException">A file is missing, or a folder cannot be imported whole.</exception>
     public static string[] Of(string path)
     {
         if (path == "-" || File.Exists(path)) return [path];
         if (!Directory.Exists(path)) throw new UsageException($"there is no file '{path}'");
-        var manifest = Path.Combine(path, DynamoDbManifest);
         try
         {
-            var files = File.Exists(manifest) ? Listed(manifest, Path.Combine(path, "data")) : InFolder(path);
+            var files = DynamoDbExport.IsIn(path) ? DynamoDbExport.CheckedParts(path) : InFolder(path);
             return files.Length > 0 ? files : throw new UsageException($"the folder '{path}' has no files to import");
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or BadRecordException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new UsageException($"{(File.Exists(manifest) ? manifest : path)}: {e.Message}");
+            throw new UsageException($"{path}: {e.Message}");
         }
     }
 
@@ -31,15 +28,5 @@ internal static class ImportFiles
         return Array.Find(entries, Directory.Exists) is { } nested
             ? throw new UsageException($"'{nested}' is a subfolder: name the files, or a folder that has only files")
             : entries;
-    }
-
-    private static string[] Listed(string manifest, string data)
-    {
-        var parts = File.ReadLines(manifest).Where(line => !string.IsNullOrWhiteSpace(line))
-            .Select(line => JsonValues.Parse(line, json => json.Required("dataFileS3Key").ToString()))
-            .Select(key => Path.Combine(data, Path.GetFileName(key))).ToArray();
-        return Array.Find(parts, part => !File.Exists(part)) is { } missing
-            ? throw new UsageException($"'{missing}' is in {DynamoDbManifest} but missing: download a full export")
-            : parts;
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Dynamo.Cli.Input;
 using Dynamo.Client;
 using Dynamo.Core.Ring;
@@ -17,10 +18,14 @@ internal readonly record struct Place(long Number, bool IsLine = true)
 internal readonly record struct Row(Place Place, int Length, KeyRecord? Record, string? Error);
 
 /// <summary>Streams the records of an import file.</summary>
-internal sealed class RecordReader(TextInput input, FileLayout layout, Action<string> warn)
+internal sealed partial class RecordReader(TextInput input, FileLayout layout, Action<string> warn)
 {
     private const string JsonType = "application/json";
+    private const int MaxValueMiB = 8;
     private bool _hasWarnedOfEscapes;
+
+    // The record that is being read.
+    private Place _place = new(1);
 
     /// <exception cref="InvalidDataException">The rest of the file cannot be read.</exception>
     public IEnumerable<Row> Read()
@@ -30,10 +35,43 @@ internal sealed class RecordReader(TextInput input, FileLayout layout, Action<st
         if (start.StartsWith("$ion_1_0", StringComparison.Ordinal))
             throw new InvalidDataException("this is Amazon Ion: export the table as DynamoDB JSON");
         var format = layout.Format ?? (start is [] or ['{' or '[', ..] ? FileFormat.JsonLines : FileFormat.Csv);
-        if (format == FileFormat.Csv) return ReadCsv();
-        var isArray = start.StartsWith('[');
-        var areLines = !isArray && start.Split('\r', '\n')[0].Trim() != "{";
-        return ReadJson(areLines ? Lines() : JsonSequence.Read(input, isArray), areLines);
+        // Twice the largest value leaves room for read-ahead and quoting.
+        if (layout.StoresWholeRecords) input.MaxRecordMiB = 2 * MaxValueMiB * input.Encoding.GetByteCount("a");
+        if (format == FileFormat.Csv)
+        {
+            if (layout.Array is not null) throw new InvalidDataException("--array applies to JSON, but this is CSV");
+            return Bounded(ReadCsv(), "is a quote not closed?");
+        }
+        const string notClosed = "is a quote or bracket not closed?";
+        if (layout.Array is { } path) return Bounded(ReadJson(new RecordsInField(path), allowsManyRoots: true), notClosed);
+        if (start.StartsWith('[')) return Bounded(ReadJson(new RecordsAtDepth(1), allowsManyRoots: false), notClosed);
+        var isIndented = start.Split('\r', '\n')[0].Trim() == "{";
+        var rows = isIndented ? ReadJson(new RecordsAtDepth(0), allowsManyRoots: true) : ReadJson(Lines(), areLines: true);
+        return Bounded(rows, "if it holds an array of records, name that field with --array");
+    }
+
+    /// <summary>Reports a record that is too large to read, with its place and likely cause.</summary>
+    private IEnumerable<Row> Bounded(IEnumerable<Row> rows, string advice)
+    {
+        using var reading = rows.GetEnumerator();
+        while (MoveNext()) yield return reading.Current;
+
+        bool MoveNext()
+        {
+            try
+            {
+                return reading.MoveNext();
+            }
+            catch (InvalidDataException e) when (input.IsPastLimit)
+            {
+                throw new InvalidDataException($"{_place}: the record exceeds {input.MaxRecordMiB} MiB: {advice}", e);
+            }
+            // Parsing takes several times a record's size, so under a memory limit a shorter record can fail too.
+            catch (OutOfMemoryException e)
+            {
+                throw new InvalidDataException($"{_place}: the record is too large for the available memory: {advice}", e);
+            }
+        }
     }
 
     private static KeyRecord Plain(string key, ReadOnlyMemory<byte> value, bool isJson) =>
@@ -48,18 +86,29 @@ internal sealed class RecordReader(TextInput input, FileLayout layout, Action<st
         while (input.ReadLine() is { } line) yield return line;
     }
 
+    private IEnumerable<Row> ReadJson(IRecordFinder finder, bool allowsManyRoots) =>
+        ReadJson(new JsonSequence(input, finder, allowsManyRoots).Read(), areLines: false);
+
     private IEnumerable<Row> ReadJson(IEnumerable<string> texts, bool areLines)
     {
-        var (isFirst, number) = (true, 0L);
+        var isFirst = true;
         Func<JsonElement, KeyRecord> read = layout.IsExport ? json => FromExport(json, isFirst) : FromJson;
+        _place = new Place(1, areLines);
         foreach (var text in texts)
         {
-            number++;
-            if (string.IsNullOrWhiteSpace(text)) continue;
-            yield return Parse(new Place(number, areLines), text, () => JsonValues.Parse(text, read));
-            isFirst = false;
+            if (!string.IsNullOrWhiteSpace(text))
+            {
+                var row = Parse(_place, text, () => JsonValues.Parse(text, read));
+                yield return isFirst && row.Error is { } error ? row with { Error = error + ArrayAdvice(text) } : row;
+                isFirst = false;
+            }
+            _place = _place with { Number = _place.Number + 1 };
         }
     }
+
+    private string ArrayAdvice(string record) =>
+        layout.Array is null && ArrayOfObjects().Match(record) is { Success: true } array
+            ? $"; if the records are in the array \"{array.Groups["name"].Value}\", pass its path as --array" : "";
 
     // A key such as Item.id.S addresses a DynamoDB item as written, so the item keeps its type descriptors.
     private KeyRecord FromJson(JsonElement json) =>
@@ -84,9 +133,9 @@ internal sealed class RecordReader(TextInput input, FileLayout layout, Action<st
         foreach (var row in CsvRow.Read(input.Reader, header.Delimiter, trims: header.IsPadded))
         {
             input.BeginRecord();
-            if (row.IsEmpty || row.Line == header.Line) continue;
-            if (row.Line < header.Line) warn($"line {row.Line}: skipped, as the header is on line {header.Line}");
-            else yield return Parse(new Place(row.Line), row.Text, () => FromCsv(header, row));
+            if (!row.IsEmpty && row.Line < header.Line) warn($"line {row.Line}: skipped, as the header is on line {header.Line}");
+            if (!row.IsEmpty && row.Line > header.Line) yield return Parse(new Place(row.Line), row.Text, () => FromCsv(header, row));
+            _place = new Place(row.LastLine + 1);
         }
     }
 
@@ -129,4 +178,7 @@ internal sealed class RecordReader(TextInput input, FileLayout layout, Action<st
 
     private string WrongEncoding() =>
         $"not valid {input.Encoding.WebName}: name the file's encoding, such as --encoding windows-1252";
+
+    [GeneratedRegex(@"""(?<name>[^""\\]{1,64})""\s*:\s*\[\s*\{", RegexOptions.NonBacktracking)]
+    private static partial Regex ArrayOfObjects();
 }

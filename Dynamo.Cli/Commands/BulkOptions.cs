@@ -52,7 +52,7 @@ internal sealed class BulkOptions
         var options = _cluster.Client(parsed) with
         {
             Contacts = [.. await _cluster.ContactsAsync(parsed, cancellation)],
-            Timeout = _cluster.Timeout(parsed),
+            Timeout = Timeout(parsed),
             // A resent put keeps its id and merges with the first copy. A new put would become its sibling.
             ResendsPuts = true,
         };

@@ -11,7 +11,7 @@ internal static class DeleteCommand
     public static Command Create()
     {
         var key = new KeyOptions(isWrite: true);
-        var write = new WriteOptions();
+        var write = new WriteOptions(isDelete: true);
         var command = write.AddTo(key.AddTo(new Command("delete", "Deletes a key. A concurrent write survives.")));
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -19,6 +19,8 @@ internal static class DeleteCommand
             var context = await write.ContextAsync(parsed, dynamo, key.Key(parsed), key.Settings(parsed), cancellation);
             if (context.IsNone)
             {
+                if (!write.ReadsContext(parsed) && (await dynamo.GetAsync(key.Key(parsed), key.Settings(parsed), cancellation)).IsFound)
+                    throw new UsageException("nothing was deleted, as a delete needs a context: omit --blind or the empty --context");
                 key.PrintNotFound(parsed);
                 return ExitCodes.NotFound;
             }

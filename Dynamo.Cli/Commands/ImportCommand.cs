@@ -32,6 +32,9 @@ internal sealed class ImportCommand
     private readonly Option<string?> _value =
         Text("--value", "With --key: the column or JSON path to store. Default: the whole row, as JSON.");
 
+    private readonly Option<string?> _array =
+        Text("--array", "The JSON path of an array that holds the records, such as users or data.items.");
+
     private readonly Option<string?> _bucket = Text("--bucket", "The bucket. Default: the exported one, or 'default'.");
 
     private readonly Option<string?> _delimiter =
@@ -64,7 +67,8 @@ internal sealed class ImportCommand
         const string description = "Stores JSON or CSV, replacing existing values. See docs/import-export.md.";
         var command = new Command("import", description)
         {
-            _files, _key, _keySeparator, _value, _bucket, _delimiter, _headerLine, _encoding, _ttl, _maxErrors, _w,
+            _files, _key, _keySeparator, _value, _array, _bucket, _delimiter, _headerLine, _encoding, _ttl,
+            _maxErrors, _w,
         };
         _bulk.AddTo(command).SetAction(RunAsync);
         return command;
@@ -72,8 +76,10 @@ internal sealed class ImportCommand
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
-        string[] files = parsed.GetValue(_files) is [_, ..] given ? [.. given.SelectMany(ImportFiles.Of)] : ["-"];
-        if (UsageError(parsed, files) is { } error) throw new UsageException(error);
+        string[] paths = parsed.GetValue(_files) is [_, ..] given ? given : ["-"];
+        if (UsageError(parsed, paths) is { } error) throw new UsageException(error);
+        // Checking a DynamoDB export reads all of it, which Ctrl-C must interrupt.
+        var files = await Task.Run(() => paths.SelectMany(ImportFiles.Of).ToArray(), cancellation).WaitAsync(cancellation);
         var settings = _bulk.Settings(parsed) with
         {
             W = parsed.GetValue(_w),
@@ -110,6 +116,7 @@ internal sealed class ImportCommand
     {
         KeySeparator = parsed.GetValue(_keySeparator)!,
         Value = parsed.GetValue(_value),
+        Array = parsed.GetValue(_array),
         Delimiter = parsed.GetValue(_delimiter),
         HeaderLine = parsed.GetValue(_headerLine),
     };
@@ -119,6 +126,7 @@ internal sealed class ImportCommand
         if (files.Contains("-") && (Connections.AreKept || !Console.IsInputRedirected))
             return Connections.AreKept ? "in a shell, import needs a file" : "name a file to import, or pipe one in";
         if (parsed.GetValue(_keySeparator) is "") return "--key-separator must not be empty";
+        if (parsed.GetValue(_array) is "") return "--array must not be empty";
         if (parsed.GetValue(_headerLine) is < 1 and var line) return $"--header-line must be at least 1 (got {line})";
         if (parsed.GetValue(_value) is not null && Layout(parsed).IsExport) return "--value requires --key";
         if (parsed.GetValue(_delimiter) is not (null or [not ('"' or '\r' or '\n')]))

@@ -6,10 +6,13 @@ using Dynamo.Client;
 namespace Dynamo.Cli.Commands;
 
 /// <summary>Options of put and delete: the source of the write's context (read first, given, or none), and resending.</summary>
-internal sealed class WriteOptions
+internal sealed class WriteOptions(bool isDelete = false)
 {
     private readonly Option<string?> _context = new("--context") { Description = "Replace the versions in this context, from an earlier get or put. Default: read the key first." };
-    private readonly Option<bool> _blind = CommandLine.Flag("--blind", "Write without a context; existing values remain as siblings.");
+    private readonly Option<bool> _blind = CommandLine.Flag("--blind", isDelete
+        ? "Refused if the key exists: a delete without a context removes nothing."
+        : "Write without a context; existing values remain as siblings.");
+
     private readonly Option<bool> _ifUnchanged = CommandLine.Flag(
         "--if-unchanged", "Write only if the key is unchanged since the context was read. Not a lock: see docs/conditional-puts.md.");
 
@@ -28,6 +31,8 @@ internal sealed class WriteOptions
     }
 
     public bool IsIfUnchanged(ParseResult parsed) => parsed.GetValue(_ifUnchanged);
+
+    public bool ReadsContext(ParseResult parsed) => parsed.GetValue(_context) is null && !parsed.GetValue(_blind);
 
     /// <summary>The write says how it takes what the key holds.</summary>
     public bool IsAny(ParseResult parsed) => parsed.GetValue(_context) is not null || parsed.GetValue(_blind) || parsed.GetValue(_ifUnchanged);
@@ -48,7 +53,7 @@ internal sealed class WriteOptions
         }
         catch (DynamoException e) when (e is DynamoQuorumException or DynamoUnavailableException or DynamoOverloadedException)
         {
-            throw new FailedException($"the key's context could not be read: {e.Message}. Nothing was written; --context or --blind writes without reading", e);
+            throw new FailedException($"the key's context could not be read: {e.Message}. Nothing was written; --context{(isDelete ? "" : " or --blind")} writes without reading", e);
         }
     }
 }

@@ -6,8 +6,8 @@ internal sealed class PeekStream(Stream inner) : Stream
     private Memory<byte> _ahead;
     private long _position;
 
-    /// <summary>Called before each read with the bytes read so far. It may throw to enforce a limit.</summary>
-    public Action<long>? BeforeRead { get; set; }
+    /// <summary>Called before each read. It may throw to enforce a limit.</summary>
+    public Action? BeforeRead { get; set; }
 
     public override bool CanRead => true;
 
@@ -32,7 +32,7 @@ internal sealed class PeekStream(Stream inner) : Stream
 
     public override int Read(byte[] buffer, int offset, int count)
     {
-        BeforeRead?.Invoke(_position);
+        BeforeRead?.Invoke();
         var read = Math.Min(count, _ahead.Length);
         _ahead.Span[..read].CopyTo(buffer.AsSpan(offset));
         _ahead = _ahead[read..];

@@ -10,8 +10,6 @@ internal sealed class TextInput : IDisposable
     /// <summary>Replaces undecodable bytes. A noncharacter, because U+FFFD occurs in real data.</summary>
     public const char Undecodable = '\uFFFF';
 
-    // The largest value, 8 MiB, fits even if JSON escapes every byte.
-    private const int MaxRecordMiB = 64;
     private readonly PeekStream _raw;
     private readonly PeekStream _plain;
     private readonly long _length;
@@ -26,12 +24,18 @@ internal sealed class TextInput : IDisposable
         Encoding = (Encoding)(Detect(_plain.Peek(4)) ?? assumed ?? Encoding.UTF8).Clone();
         Encoding.DecoderFallback = new DecoderReplacementFallback($"{Undecodable}");
         Reader = new StreamReader(_plain, Encoding, detectEncodingFromByteOrderMarks: false, 64 << 10);
-        _plain.BeforeRead = position =>
+        _plain.BeforeRead = () =>
         {
-            if (position - _recordStart > MaxRecordMiB << 20)
+            if (IsPastLimit)
                 throw new InvalidDataException($"a record exceeds {MaxRecordMiB} MiB: is a quote or line end missing?");
         };
     }
+
+    /// <summary>By default the largest value, 8 MiB, fits even if JSON escapes every byte.</summary>
+    public int MaxRecordMiB { get; set; } = 64;
+
+    /// <summary>The current record is longer than <see cref="MaxRecordMiB"/>, so reads fail.</summary>
+    public bool IsPastLimit => _plain.Position - _recordStart > MaxRecordMiB << 20;
 
     public Encoding Encoding { get; }
 

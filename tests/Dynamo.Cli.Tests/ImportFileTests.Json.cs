@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Input;
@@ -54,13 +55,49 @@ public sealed partial class ImportFileTests
         Assert.Equal([$"u#1={item}"], Read(item, new("Item.pk.S")));
     }
 
+    [Theory]
+    [InlineData("""{"users":[{"id":1},{"id":2,"users":[]}]}""", "users", "1 2")]
+    [InlineData("""{"old":[{"users":[{"id":0}]}],"n":{"users":[0]},"users":[{"id":1}],"next":[{"id":9}]}""", "users", "1")]
+    [InlineData("{\n\"data\": {\"total\": 1, \"items\": [ {\"id\":1} ]}\n}", "data.items", "1")]
+    [InlineData("""{"a.b":[{"id":1}]} {"a.b":[]} {"a":{"b":[{"id":2}]}}""", "a.b", "1 2")]
+    public void An_array_inside_an_object_is_imported(string text, string array, string keys)
+    {
+        byte[] utf16 = [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(text)];
+        Assert.All([Encoding.UTF8.GetBytes(text), utf16], file => Assert.Equal(
+            keys.Split(' ').Select(key => $"{key}={key}"), Read(file, ById with { Array = array, Value = "id" })));
+    }
+
+    [Theory]
+    [InlineData("""{"users":{"all":[]},"tags":[[]]}""", "there is no array \"users\"; the object has the arrays: users.all, tags")]
+    [InlineData("""{"users":[]} {"error":1}""", "there is no array \"users\"; the object has no array")]
+    [InlineData("""[{"id":1}]""", "--array needs a JSON object")]
+    [InlineData("""{"users":[{"id":1}]""", "line 1: invalid JSON")]
+    [InlineData("""{"\ud800":1}""", "invalid JSON")]
+    [InlineData("id,v\n1,a", "--array applies to JSON")]
+    public void A_file_without_the_named_array_is_refused(string text, string error) => Assert.StartsWith(
+        error, Assert.Throws<InvalidDataException>(() => Read(text, ById with { Array = "users" })).Message);
+
     [Fact]
-    public void An_array_is_streamed()
+    public void A_wrapped_array_suggests_the_option() => Assert.EndsWith(
+        "in the array \"users\", pass its path as --array", Assert.Single(Read("""{"users": [{"id":1}]}""", ById)));
+
+    [Fact]
+    public void The_largest_value_fits_into_an_array()
+    {
+        var record = $$"""{"id":1,"v":"{{new string('x', (8 << 20) - 15)}}"}""";
+        Assert.Equal([$"1={record}", $"1={record}"], Read($"[{record},{record}]", ById));
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("users")]
+    public void An_array_is_streamed(string? field)
     {
         var text = $"[{string.Join(',', Enumerable.Range(0, 50_000).Select(i => $"{{\"id\":\"é{i}\"}}"))}]";
+        if (field is not null) text = $"{{\"{field}\":{text}}}";
         using var input = new TextInput(new MemoryStream(Encoding.UTF8.GetBytes(text)));
         var count = 0;
-        foreach (var row in new RecordReader(input, ById, Assert.Fail).Read())
+        foreach (var row in new RecordReader(input, ById with { Array = field }, Assert.Fail).Read())
         {
             Assert.InRange(input.Progress!.Value, 0, (count / 50_000.0) + 0.1);
             Assert.Equal($"é{count++}", $"{row.Record?.Key}");
@@ -74,6 +111,33 @@ public sealed partial class ImportFileTests
         var file = Encoding.Latin1.GetBytes("""[{"id":"é"}]""");
         Assert.StartsWith("1: not valid utf-8", Read(file, ById)[0]);
         Assert.StartsWith("é=", Read(file, ById, Encoding.Latin1)[0]);
+    }
+
+    [Theory]
+    [InlineData("", 2, "has 0 items, but manifest-files.json lists 2")]
+    [InlineData("{}\n", 2, "has 1 items, but manifest-files.json lists 2")]
+    [InlineData("{}\n[]\n", 2, "does not match its MD5 checksum")]
+    [InlineData("{}\n{}\n", 5, "counts 5 items, but manifest-files.json lists 2")]
+    [InlineData("{}\n{}\n", 2, null)]
+    public void A_DynamoDB_export_is_checked_against_its_manifests(string content, int total, string? error)
+    {
+        var export = Directory.CreateTempSubdirectory().FullName;
+        try
+        {
+            var part = Path.Combine(Directory.CreateDirectory(Path.Combine(export, "data")).FullName, "a.json.gz");
+            var md5 = Convert.ToBase64String(MD5.HashData(Gzip([.. "{}\n{}\n"u8])));
+            File.WriteAllBytes(part, Gzip(Encoding.UTF8.GetBytes(content)));
+            File.WriteAllText(Path.Combine(export, "manifest-summary.json"), $$"""{"itemCount":{{total}}}""");
+            File.WriteAllText(
+                Path.Combine(export, "manifest-files.json"),
+                $$"""{"itemCount":2,"md5Checksum":"{{md5}}","dataFileS3Key":"data/a.json.gz"}""");
+            if (error is null) Assert.Equal([part], ImportFiles.Of(export));
+            else Assert.Contains(error, Assert.Throws<UsageException>(() => ImportFiles.Of(export)).Message);
+        }
+        finally
+        {
+            Directory.Delete(export, recursive: true);
+        }
     }
 
     [Fact]

@@ -122,7 +122,23 @@ public sealed partial class ImportFileTests
     {
         var file = new byte[65 << 20];
         Array.Fill(file, (byte)'{');
-        Assert.Contains("exceeds 64 MiB", Assert.Throws<InvalidDataException>(() => Read(file, ById)).Message);
+        var refusal = Assert.Throws<InvalidDataException>(() => Read(file, new FileLayout()));
+        Assert.StartsWith("line 1: the record exceeds 64 MiB", refusal.Message);
+    }
+
+    [Theory]
+    [InlineData("{\"users\":[", "{\"id\":1},", "line 1", "name that field with --array")]
+    [InlineData("{\n\"users\":[", "{\"id\":1},\n", "record 1", "name that field with --array")]
+    [InlineData("[{\"id\":1},{\"id\":\"", "text ", "record 2", "is a quote or bracket not closed?")]
+    [InlineData("id,v\n1,\"a\nb\"\n2,\"open\n", "3,text\n", "line 4", "is a quote not closed?")]
+    public void A_huge_record_is_refused_early_with_its_place(string start, string repeated, string place, string advice)
+    {
+        var text = new StringBuilder(start).Insert(start.Length, repeated, (22 << 20) / repeated.Length).ToString();
+        using var input = new TextInput(new MemoryStream(Encoding.UTF8.GetBytes(text)));
+        var refusal = Assert.Throws<InvalidDataException>(() => new RecordReader(input, ById, Assert.Fail).Read().Count());
+        Assert.StartsWith($"{place}: the record exceeds 16 MiB", refusal.Message);
+        Assert.EndsWith(advice, refusal.Message);
+        Assert.InRange(input.Progress!.Value, 0, 0.8);
     }
 
     private static string[] Read(string text, FileLayout layout) => Read(Encoding.UTF8.GetBytes(text), layout);

@@ -167,6 +167,15 @@ public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<
         await RefusedAsync(1, "dynamo: not found: nothing\n", "set", "get", "nothing");
     }
 
+    [Fact]
+    public async Task A_delete_without_a_context_does_not_call_an_existing_key_missing()
+    {
+        string[] lines = ["put kept v", "delete kept --blind", "delete kept --context ''", "delete nothing --blind", "get kept"];
+        var ran = await nodes.Cli.RunOnAsync(lines, "shell");
+        Assert.Matches("^(dynamo: nothing was deleted, as a delete needs a context.*\n){2}dynamo: not found: nothing\n$", ran.Errors);
+        Assert.EndsWith("\nv\n", ran.Output);
+    }
+
     // The next update may have another coordinator, and it counts what that one holds.
     private Task<string> UpdatedAsync(params string[] arguments) => DoneAsync([.. arguments, "--w", "3"]);
 

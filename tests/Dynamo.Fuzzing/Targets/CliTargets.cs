@@ -47,7 +47,10 @@ internal static class CliTargets
         try
         {
             using var text = new TextInput(new MemoryStream(input));
-            var layout = new FileLayout(input.AsSpan().IndexOf("id"u8) < 0 ? [] : ["id"]);
+            var layout = new FileLayout(input.AsSpan().IndexOf("id"u8) < 0 ? [] : ["id"])
+            {
+                Array = input.AsSpan().IndexOf("rows"u8) < 0 ? null : "page.rows",
+            };
             var rows = new RecordReader(text, layout, _ => { }).Read().ToList();
             return () => Target.Demand(rows.DistinctBy(row => row.Place).Count() == rows.Count, "a line number repeats");
         }
@@ -62,6 +65,7 @@ internal static class CliTargets
         "bucket,key,value,type,contentType,contentEncoding,expires,siblings\nb,base64:/w==,'1,counter,,,,[]\n",
         """[{"id":{"$oid":"a1"}},{"id":{"$binary":{"base64":"AA==","subType":"04"}}}]""", "{\n\"id\":1}{\"id\":2}",
         """{"Item":{"id":{"N":"1"},"m":{"M":{"l":{"L":[{"NS":["2"]},{"NULL":true}]}}}}}""", "key,value\n'1,'a",
+        """{"old":[[1]],"page":{"n":2,"rows":[{"id":1},{"id":2}]}}""",
         "title\r\nid;name\r\n1;\"a\"\"b\"\r\n", "{\"id\":1}\n{\"id\":\"\\ud83d\\ude00\"}",
     }.Select(ByteNotes.Text))
     {
