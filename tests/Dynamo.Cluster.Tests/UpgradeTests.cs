@@ -14,6 +14,8 @@ namespace Dynamo.Cluster.Tests;
 public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+    private static readonly string OldLevel = FeatureLevel.V060.Release();
+    private static readonly string NewLevel = ((FeatureLevel)NodeProtocol.Current).Release();
     private readonly Cli _dynamo = new();
 
     public void Dispose() => _dynamo.Dispose();
@@ -63,7 +65,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         Assert.Empty(load.Failures);
         Assert.Empty(await load.LostAsync());
         await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit);
-        Assert.Equal("0.5.0", await LevelAsync());
+        Assert.Equal(OldLevel, await LevelAsync());
         // Rollback: the release opens the store of a crashed upgraded node.
         _dynamo.Program = before;
         await CrashAndRestartAsync(0);
@@ -76,23 +78,29 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         await File.WriteAllTextAsync(ConfigOf("n3"), unheld);
         _dynamo.Program = after;
         for (var node = 0; node < 3; node++) await CrashAndRestartAsync(node);
-        await Waiting.UntilAsync(async () => await LevelAsync() == "0.6.0", Limit);
+        await Waiting.UntilAsync(async () => await LevelAsync() == NewLevel, Limit);
         await load.PutByOldClientAsync("after-the-rise");
         Assert.Empty(load.Failures);
         var refused = await _dynamo.RunAsync("get", "cart", "--r", "4", "--json", "--timeout", "30s");
         Assert.Matches("""^{"code":"bad-request",.*"field":"r","limit":"from 1 to 3",""", refused.Errors);
         _dynamo.Program = before;
         await VerifyAsync(load);
+        // Without a new feature level, a node of the release is never refused.
+        if (NewLevel != OldLevel) await AssertOldNodeIsRefusedAsync();
+
+        // What the versions do not understand of each other is in the nodes' logs.
+        foreach (var log in Directory.GetFiles(Path.Combine(_dynamo.Folder, ".dynamo"), "*.log"))
+            Assert.DoesNotContain(await File.ReadAllLinesAsync(log), line => line.Contains("manifest", StringComparison.Ordinal) || line.StartsWith("[ERROR]", StringComparison.Ordinal));
+    }
+
+    private async Task AssertOldNodeIsRefusedAsync()
+    {
         Cli.Kill(_dynamo.Processes()[4]);
         _dynamo.Program = Path.Combine(OldProgramsFactAttribute.Folder!, "host", "dynamo-host");
         Outcome old = new(0, "", "");
         // A start fails in another way while the killed node still holds its store.
         await Waiting.UntilAsync(async () => (old = await _dynamo.RunAsync("--config", ConfigOf("n5"))).Status == 3, Limit);
-        Assert.Contains("feature level 0.6.0, but node n5 supports only 0.5.0", old.Errors, StringComparison.Ordinal);
-
-        // What the versions do not understand of each other is in the nodes' logs.
-        foreach (var log in Directory.GetFiles(Path.Combine(_dynamo.Folder, ".dynamo"), "*.log"))
-            Assert.DoesNotContain(await File.ReadAllLinesAsync(log), line => line.Contains("manifest", StringComparison.Ordinal) || line.StartsWith("[ERROR]", StringComparison.Ordinal));
+        Assert.Contains($"feature level {NewLevel}, but node n5 supports only {OldLevel}", old.Errors, StringComparison.Ordinal);
     }
 
     private string ConfigOf(string node) => Path.Combine(_dynamo.Folder, ".dynamo", $"{node}.conf");

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Dynamo.Client;
+using Dynamo.Client.Admin;
 using Dynamo.Client.DataTypes;
 using Dynamo.Core.Membership;
 using Dynamo.Tests.Support;
@@ -25,7 +26,7 @@ public sealed class OldStoreTests : IDisposable
     public async Task A_node_starts_on_the_store_of_a_former_version_and_serves_every_key(string store)
     {
         Versions.Unpack(store, _folder.At("n1/store.db"));
-        using var node = await StartAsync("n1");
+        using var node = await StartAsync("n1", """founders = [n1, n2], seeds = ["127.0.0.1:1"]""");
         await using var dynamo = await ConnectAsync(node);
         var lines = await File.ReadAllLinesAsync(Versions.At(Path.GetDirectoryName(store)!, Keys));
         Assert.Equal(lines, await Task.WhenAll(lines.Select(line => LineAsync(dynamo, KeyOf(line.Split(' ')[0])))));
@@ -34,6 +35,27 @@ public sealed class OldStoreTests : IDisposable
         await dynamo.PutAsync(KeyOf("last/0"), "newest"u8.ToArray(), DynamoContext.None);
         Assert.Equal("last/0 = newest", await LineAsync(dynamo, KeyOf("last/0")));
         await node.StopAsync();
+    }
+
+    [Theory]
+    [InlineData("5a4d7f9f/links")]
+    public async Task Linked_data_centres_of_a_former_version_stay_linked_and_send_what_was_pending(string kept)
+    {
+        foreach (var site in (string[])["east", "west"]) Versions.Unpack($"{kept}/{site}.tar.gz", _folder.At($"{site}/store.db"));
+        // East's store has the address at which tests/Versions/write-links ran west.
+        using var west = await StartAsync("west", "name = west, secret = shared", port: 9762);
+        using var east = await StartAsync("east", "name = east, secret = shared");
+        await using var admin = DynamoAdmin.Open();
+        await using var atEast = await ConnectAsync(east);
+        await using var atWest = await ConnectAsync(west);
+        await admin.SyncAsync(AddressOf(east), "west", Limit);
+
+        var lines = await File.ReadAllLinesAsync(Versions.At(kept, Keys));
+        foreach (var dynamo in (DynamoClient[])[atEast, atWest])
+            Assert.Equal(lines, await Task.WhenAll(lines.Select(line => LineAsync(dynamo, KeyOf(line.Split(' ')[0])))));
+        Assert.Equal("local/only-east = plum", await LineAsync(atEast, KeyOf("local/only-east")));
+        await Assert.ThrowsAsync<DynamoBadRequestException>(() => atWest.GetAsync(KeyOf("local/only-east")));
+        await Task.WhenAll(east.StopAsync(), west.StopAsync());
     }
 
     /// <summary>A key and what it holds: plain values, then those of data types.</summary>
@@ -57,18 +79,18 @@ public sealed class OldStoreTests : IDisposable
 
     private static Task<DynamoClient> ConnectAsync(IHost node) => DynamoClient.ConnectAsync(new DynamoClientOptions { Contacts = [AddressOf(node)], Timeout = Limit });
 
-    private async Task<IHost> StartAsync(string name)
+    private async Task<IHost> StartAsync(string folder, string cluster, int port = 0)
     {
         var config = NodeConfig.Parse($$"""
             dynamo {
-              cluster { founders = [n1, n2], seeds = ["127.0.0.1:1"] }
+              cluster { {{cluster}} }
               ring.partitions = 8
               bucket { n = 1, r = 1, w = 1 }
               gossip { interval = 100ms, heartbeat-interval = 50ms, probe-timeout = 50ms }
-              node.name = {{name}}
-              storage { data-dir = "{{_folder.At(name).Replace('\\', '/')}}" }
+              node.name = n1
+              storage { data-dir = "{{_folder.At(folder).Replace('\\', '/')}}" }
             }
-            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{port}} }
             """);
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Services.AddDynamoNode(config);
