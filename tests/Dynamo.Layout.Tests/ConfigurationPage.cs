@@ -27,7 +27,7 @@ internal static class ConfigurationPage
     {
         var page = new StringBuilder(Head);
         var path = new Stack<string>();
-        var (comment, settings, shown) = (new List<string>(), new List<string>(), "");
+        var (comment, settings, shown, headed) = (new List<string>(), new List<string>(), "", "");
         foreach (var line in reference.SkipWhile(l => l.Length == 0 || l.StartsWith('#')).Select(l => l.Trim()).Append(""))
         {
             if (settings.Count > 0 && !line.Contains(" = ", StringComparison.Ordinal)) Row();
@@ -55,13 +55,12 @@ internal static class ConfigurationPage
             settings.Clear();
         }
 
-        // A heading, unless it stands there already.
+        // A heading, unless it is the latest one. Settings that follow a subsection repeat their section's heading.
         string Section()
         {
             var section = string.Join('.', path.Reverse());
-            var heading = $"## `{section}`";
-            if (!page.ToString().Contains(heading + Environment.NewLine, StringComparison.Ordinal)) page.AppendLine().AppendLine(heading);
-            return section;
+            if (section != headed) page.AppendLine().AppendLine($"## `{section}`");
+            return headed = section;
         }
 
         string Text()
