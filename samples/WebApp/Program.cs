@@ -21,7 +21,7 @@ app.MapGet("/visits", async (HttpContext http) =>
     return visits;
 });
 
-// All instances of the app share the price until it expires.
+// An instance computes the price only if neither its own memory nor the cluster has it.
 app.MapGet("/prices/{item}", (string item, HybridCache cache) =>
     cache.GetOrCreateAsync($"price:{item}", _ => ValueTask.FromResult(Random.Shared.Next())));
 

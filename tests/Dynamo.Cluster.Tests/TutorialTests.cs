@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>docs/tutorial.md, pasted by a reader: its packages, its program, its output.</summary>
+/// <summary>docs/tutorial.md and data-modelling.md, pasted by a reader: their packages, programs and output.</summary>
 [Collection(Crowd.Nodes)]
 public sealed partial class TutorialTests : IDisposable
 {
@@ -14,11 +14,9 @@ public sealed partial class TutorialTests : IDisposable
     {
         var root = RootOf();
         var port = Cli.FreePorts(3);
-        var page = Port().Replace(await File.ReadAllTextAsync(Path.Combine(root, "docs", "tutorial.md")), m => $"127.0.0.1:{port + int.Parse(m.Groups[1].Value)}");
+        var (page, modelling) = (await PageAsync("tutorial.md"), await PageAsync("data-modelling.md"));
         var commands = Blocks(page, "sh");
         var (program, shown) = (Blocks(page, "csharp").Single(), Blocks(page, ""));
-        // On a machine that runs other tests, compiling the client can outlast its default timeout.
-        program = Replaced(program, $":{port + 2}\")", $":{port + 2},Timeout=30s\")");
 
         // The solution is built. Packages of another build with the same version may be in the user's own folder, so the new ones go elsewhere.
         var packages = Path.Combine(_dynamo.Folder, "nuget");
@@ -36,6 +34,18 @@ public sealed partial class TutorialTests : IDisposable
         Assert.Equal(Expected(shown[0]), await PasteAsync("dotnet run --no-build"));
         Cli.Kill(_dynamo.Processes()[0]);
         Assert.Equal(Expected(shown[1]), await PasteAsync("dotnet run --no-build"));
+
+        await File.WriteAllTextAsync(Path.Combine(_dynamo.Folder, "Program.cs"), string.Concat(Blocks(modelling, "csharp")));
+        await PasteAsync("dotnet build --no-restore -v q -warnaserror");
+        Assert.Equal(string.Concat(Blocks(modelling, "text")), await PasteAsync("dotnet run --no-build"));
+
+        async Task<string> PageAsync(string name)
+        {
+            var text = await File.ReadAllTextAsync(Path.Combine(root, "docs", name));
+            text = Port().Replace(text, m => $"127.0.0.1:{port + int.Parse(m.Groups[1].Value)}");
+            // On a machine that runs other tests, compiling the client can outlast its default timeout.
+            return Replaced(text, $":{port + 2}\")", $":{port + 2},Timeout=30s\")");
+        }
     }
 
     public void Dispose() => _dynamo.Dispose();
