@@ -28,6 +28,9 @@ internal sealed partial class Door
     /// <summary>Null: nobody is asked for one.</summary>
     public Func<TokenList>? Tokens { get; }
 
+    /// <summary>Null: the node serves plain HTTP.</summary>
+    public Func<SslStreamCertificateContext>? Certificate => _certificate is { } file ? () => file.Value : null;
+
     public void Open(ListenOptions listening)
     {
         if (_certificate is not { } file) return;

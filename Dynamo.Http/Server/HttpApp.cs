@@ -58,6 +58,7 @@ internal static class HttpApp
             .AddSingleton<IHostLifetime, NoLifetime>()
             .Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory, ReservingTransport>())
             .AddRouting()
+            .AddHostedService(_ => new HttpsCertificateWatch(door.Certificate, loggers.CreateLogger<HttpsCertificateWatch>()))
             .AddMetricsOf(settings.Node.Id.Name)
             .ConfigureHttpJsonOptions(json =>
             {

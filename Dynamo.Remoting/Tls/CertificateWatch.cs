@@ -1,15 +1,19 @@
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using Akka.Event;
 
 namespace Dynamo.Remoting;
 
-/// <summary>Says in time that this side's certificate expires: from then on nobody takes new connections with it.</summary>
-internal sealed class CertificateWatch(Func<X509Certificate2> own, ILoggingAdapter log)
+/// <summary>Warns before a served certificate, or an intermediate that is sent with it, expires.</summary>
+/// <param name="setting">The setting that names the certificate's file.</param>
+internal sealed class CertificateWatch(Func<SslStreamCertificateContext> served, string setting, Action<string> warn)
 {
     private static readonly TimeSpan Notice = TimeSpan.FromDays(30);
 
     /// <summary>Negative once it has expired.</summary>
     public static TimeSpan LeftOf(X509Certificate2 certificate) => certificate.NotAfter.ToUniversalTime() - TimeProvider.System.GetUtcNow().UtcDateTime;
+
+    /// <summary>The time until the first certificate of the chain expires.</summary>
+    public static TimeSpan LeftOf(SslStreamCertificateContext chain) => LeftOf(FirstToExpire(chain));
 
     /// <summary>Looks once a day.</summary>
     public async Task Run(CancellationToken stopping)
@@ -22,14 +26,20 @@ internal sealed class CertificateWatch(Func<X509Certificate2> own, ILoggingAdapt
         }
         catch (OperationCanceledException)
         {
-            // The transport is shut down.
+            // The endpoint is shut down.
         }
     }
 
+    private static X509Certificate2 FirstToExpire(SslStreamCertificateContext chain) =>
+        chain.IntermediateCertificates.Prepend(chain.TargetCertificate).MinBy(certificate => certificate.NotAfter)!;
+
     private void Look()
     {
-        var certificate = own();
-        if (LeftOf(certificate) <= Notice)
-            log.Warning("The certificate of this node expires on {0:yyyy-MM-dd HH:mm} UTC. Replace the file at ssl.certificate.path; no restart is needed", certificate.NotAfter.ToUniversalTime());
+        var chain = served();
+        var first = FirstToExpire(chain);
+        if (LeftOf(first) > Notice) return;
+        var subject = ReferenceEquals(first, chain.TargetCertificate) ? "The certificate" : "An intermediate certificate";
+        warn($"{subject} of this node {(LeftOf(first) < TimeSpan.Zero ? "expired" : "expires")} on "
+            + $"{first.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC. Replace the file at {setting}; no restart is needed");
     }
 }

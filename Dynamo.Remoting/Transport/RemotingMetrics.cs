@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using System.Security.Cryptography.X509Certificates;
+using System.Net.Security;
 
 namespace Dynamo.Remoting;
 
@@ -21,7 +21,7 @@ internal sealed class RemotingMetrics : IDisposable
     private long _connections;
 
     /// <param name="certificate">This side's; null: it has none.</param>
-    public RemotingMetrics(string system, Func<X509Certificate2>? certificate = null)
+    public RemotingMetrics(string system, Func<SslStreamCertificateContext>? certificate = null)
     {
         _meter = new Meter(new MeterOptions("Dynamo.Remoting") { Tags = [new("system", system)] });
         Count("frames.sent", () => Volatile.Read(ref _framesSent), "{frame}", "Frames handed to the operating system.");

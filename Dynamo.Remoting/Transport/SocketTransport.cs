@@ -39,7 +39,7 @@ public sealed class SocketTransport : Transport
         var hasAdapters = config.GetStringList("applied-adapters", []).Count > 0;
         _direct = hasAdapters ? null : new DirectDelivery((ExtendedActorSystem)system);
         _connector = new Connector(_settings, PortForwards.Of(system), _log);
-        _metrics = new RemotingMetrics(system.Name, _settings.Tls?.Own);
+        _metrics = new RemotingMetrics(system.Name, _settings.Tls?.Chain);
     }
 
     /// <summary>Reads the files of a node's section <c>ssl</c>, as its start will.</summary>
@@ -91,7 +91,8 @@ public sealed class SocketTransport : Transport
         _acceptor = acceptor;
         var bound = acceptor.BoundTo;
         _ = acceptor.Run(_listener.Task, Welcome, _stopping.Token);
-        if (_settings.Tls is { } tls) _ = new CertificateWatch(tls.Own, _log).Run(_stopping.Token);
+        if (_settings.Tls is { } tls)
+            _ = new CertificateWatch(tls.Chain, "ssl.certificate.path", text => _log.Warning("{0}", text)).Run(_stopping.Token);
         return (Addresses.Of(SchemeIdentifier, System.Name, bound, _settings.PublicHostname, _settings.PublicPort), _listener);
     }
 

@@ -26,6 +26,7 @@ tests:
       - { series: 'dynamo_health_score{node="n1"}', values: "1x60" }
       - { series: 'dynamo_clock_lead_seconds{node="n1"}', values: "0.01x60" }
       - { series: 'dynamo_remoting_certificate_left_seconds{node="n1"}', values: "8640000x60" }
+      - { series: 'dynamo_http_certificate_left_seconds{node="n1"}', values: "8640000x60" }
       - { series: 'dynamo_ring_epoch{node="n1"}', values: "3x60" }
       - { series: 'dynamo_members_unreachable{node="n1"}', values: "0x60" }
       - { series: 'dynamo_transfers_waiting{node="n1"}', values: "0x60" }
@@ -58,6 +59,7 @@ tests:
       - { series: 'dynamo_health_score{node="n1"}', values: "8x90" }
       - { series: 'dynamo_clock_lead_seconds{node="n1"}', values: "-2x90" }
       - { series: 'dynamo_remoting_certificate_left_seconds{node="n1"}', values: "3600x90" }
+      - { series: 'dynamo_http_certificate_left_seconds{node="n1"}', values: "3600x90" }
       - { series: 'dynamo_ring_epoch{node="n1"}', values: "3x90" }
       - { series: 'dynamo_ring_epoch{node="n3"}', values: "4x90" }
       - { series: 'dynamo_transfers_waiting{node="n1"}', values: "7x90" }
@@ -70,6 +72,7 @@ tests:
           - { labels: '{alertname="DynamoCertificateExpires"}', value: 1 }
           - { labels: '{alertname="DynamoClockOff"}', value: 1 }
           - { labels: '{alertname="DynamoHintsPileUp"}', value: 1 }
+          - { labels: '{alertname="DynamoHttpsCertificateExpires"}', value: 1 }
           - { labels: '{alertname="DynamoNodeDown"}', value: 1 }
           - { labels: '{alertname="DynamoNodeStruggles"}', value: 1 }
           - { labels: '{alertname="DynamoRequestsFail"}', value: 1 }

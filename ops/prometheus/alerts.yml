@@ -97,6 +97,11 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "the certificate of {{ $labels.node }} is good for another {{ $value | humanizeDuration }}" }
 
+      - alert: DynamoHttpsCertificateExpires
+        expr: dynamo_http_certificate_left_seconds < 14 * 86400
+        labels: { severity: warning }
+        annotations: { summary: "the HTTPS certificate of {{ $labels.node }} is good for another {{ $value | humanizeDuration }}" }
+
       - alert: DynamoViewsDiffer
         expr: max by (job) (dynamo_ring_epoch) != min by (job) (dynamo_ring_epoch) or max(dynamo_members_unreachable) > 0
         for: 5m

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
@@ -41,6 +42,43 @@ public sealed partial class CertificateTests : IDisposable
         Assert.Equal(0, (await AsAsync("ops", "admin bucket shop --r 1")).Status);
         await _node.AwaitLineAsync("ops at 127.0.0.1: bucket shop (n=1 r=1 w=1");
         Assert.DoesNotContain(": clear: ", (await _node.KilledAsync()).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_recipes_pass_strict_verification_and_a_node_warns_before_its_HTTPS_certificate_expires()
+    {
+        var blocks = Blocks().Matches(await File.ReadAllTextAsync(Page())).Select(block => block.Groups[2].Value).ToArray();
+        var made = await _dynamo.PasteAsync($"""
+            set -e
+            {Recipe("authority.key -out")}
+            {Recipe("web.csr").Replace("-days 365", "-days 2", StringComparison.Ordinal)}
+            {Recipe("-gencrl")}
+            verify="openssl verify -x509_strict -CAfile authority.pem -CRLfile revoked.pem -crl_check"
+            $verify -purpose sslserver n1.pem web.pem
+            $verify -purpose sslclient n1.pem ops.pem
+            """);
+        Assert.True(made.Status == 0, made.Errors);
+
+        var port = Cli.FreePorts(1);
+        await _node.StartAsync($$"""
+            dynamo.http { enabled = on, port = {{port}} }
+            dynamo.http.certificate { path = "{{_dynamo.Folder.Replace('\\', '/')}}/web.p12", password = "PASSWORD" }
+            """);
+        await _node.AwaitLineAsync("Replace the file at dynamo.http.certificate.path");
+        using var authority = X509CertificateLoader.LoadCertificateFromFile(Path.Combine(_dynamo.Folder, "authority.pem"));
+        using var handler = new SocketsHttpHandler { UseProxy = false };
+        handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { authority },
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        using var http = new HttpClient(handler);
+        var metrics = await http.GetStringAsync(new Uri($"https://127.0.0.1:{port}/metrics"));
+        Assert.Matches(@"\ndynamo_http_certificate_left_seconds\S* 17\d{4}\b", metrics);
+
+        string Recipe(string text) => blocks.First(block => block.Contains(text, StringComparison.Ordinal))
+            .Replace("DNS:n1.example.org", "IP:127.0.0.1", StringComparison.Ordinal);
     }
 
     /// <summary>By a name of the host that is not the node's own.</summary>
