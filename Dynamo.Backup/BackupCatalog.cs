@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
+using Dynamo.Core.Wire;
 
 namespace Dynamo.Backup;
 
@@ -9,17 +11,24 @@ public sealed class BackupCatalog(IBackupTarget target)
     internal const string Parts = TargetLayout.Parts;
     internal const string Manifests = TargetLayout.Manifests;
     private const string Ending = ".json";
+    private const int LookupsAtOnce = 16;
+
+    /// <summary>When a lifecycle rule deletes the first file of the backup that this catalog wrote last.</summary>
+    internal DateTimeOffset? Expires { get; private set; }
 
     /// <summary>The names of all backups, oldest first.</summary>
-    public async Task<IReadOnlyList<string>> NamesAsync(CancellationToken cancellation) =>
-    [
-        .. (await target.ListAsync(Manifests, cancellation))
-            .Where(file => TargetLayout.ManifestFile.IsMatch(file.Key))
-            .Select(file => (Name: file.Key[..^Ending.Length], Written: file.Value))
-            .OrderBy(file => file.Name[..^Manifest.HashDigits], StringComparer.Ordinal)
-            .ThenBy(file => file.Written)
-            .Select(file => file.Name),
-    ];
+    public async Task<IReadOnlyList<string>> NamesAsync(CancellationToken cancellation)
+    {
+        var index = await BackupIndex.ReadAsync(target, cancellation);
+        var listed = (await target.ListAsync(Manifests, cancellation)).ToDictionary();
+        // Without an index, only a second listing can reveal that the first was incomplete.
+        if (index.Count == 0)
+            foreach (var (file, written) in await target.ListAsync(Manifests, cancellation)) listed[file] = written;
+        var files = new List<string>();
+        foreach (var file in index.Union(ManifestsOf(listed), StringComparer.Ordinal))
+            if (await ExistsAsync(file, cancellation)) files.Add(file);
+        return NamesOf(files);
+    }
 
     /// <exception cref="BackupException">It is damaged, of a newer program, or not there.</exception>
     public async Task<Manifest> ReadAsync(string name, CancellationToken cancellation)
@@ -31,38 +40,98 @@ public sealed class BackupCatalog(IBackupTarget target)
     }
 
     /// <summary>Reads all parts of a backup.</summary>
-    /// <returns>Those that are missing or damaged, with the reason.</returns>
+    /// <returns>Those that are missing, archived or damaged, with the reason.</returns>
     public async Task<IReadOnlyList<(ManifestPart Part, string Reason)>> CheckAsync(Manifest backup, IProgress<BackupProgress>? progress, CancellationToken cancellation)
     {
         var (bad, done) = (new List<(ManifestPart, string)>(), 0L);
-        var files = await target.ListAsync(Parts, cancellation);
         foreach (var part in backup.Parts.DistinctBy(p => p.Hash))
         {
-            if (await WhyNotAsync(part, files, cancellation) is { } reason) bad.Add((part, reason));
+            if (await WhyNotAsync(part, cancellation) is { } reason) bad.Add((part, reason));
             done += part.Bytes;
             progress?.Report(new BackupProgress("checking the backup", (double)done / backup.Bytes, done));
         }
         return bad;
     }
 
+    /// <summary>
+    /// As <see cref="NamesAsync"/>, for pruning, which must not miss a backup. The listing must show a new probe file
+    /// that sorts last, and agree with lookups by name of every manifest that it or the index names.
+    /// </summary>
+    /// <exception cref="BackupException">The listing may be incomplete.</exception>
+    internal async Task<IReadOnlyList<string>> AllNamesAsync(string? known, CancellationToken cancellation)
+    {
+        var index = await BackupIndex.ReadAsync(target, cancellation);
+        if (known is not null) index.Add(known + Ending);
+        string[] probes = [TargetLayout.NewProbeFile()];
+        await target.WriteAsync(Manifests, probes[0], [], cancellation);
+        try
+        {
+            var listed = await target.SettledAsync(Manifests, probes[0], WhyStaleAsync, cancellation);
+            // Includes the probes of interrupted runs.
+            probes = [.. listed.Keys.Where(file => TargetLayout.ProbeFile.IsMatch(file))];
+            return NamesOf(index.Where(listed.ContainsKey).Union(ManifestsOf(listed), StringComparer.Ordinal));
+        }
+        finally
+        {
+            foreach (var probe in probes) await target.TryRemoveAsync(Manifests, probe);
+        }
+
+        async Task<string?> WhyStaleAsync(IReadOnlySet<string> listed)
+        {
+            foreach (var file in listed.Where(f => TargetLayout.ManifestFile.IsMatch(f)).Union(index, StringComparer.Ordinal))
+            {
+                if (await ExistsAsync(file, cancellation) != listed.Contains(file))
+                    return listed.Contains(file) ? $"has {file}, which cannot be found" : $"lacks {file}";
+            }
+            return null;
+        }
+    }
+
     /// <returns>The backup's name.</returns>
-    /// <exception cref="BackupException">Somebody has removed some of its parts meanwhile.</exception>
+    /// <exception cref="BackupException">Some of its parts were removed or archived meanwhile.</exception>
     internal async Task<string> WriteAsync(Manifest backup, CancellationToken cancellation)
     {
-        var there = await target.ListAsync(Parts, cancellation);
-        if (backup.Parts.Count(p => !there.ContainsKey(p.Hash)) is > 0 and var gone)
-            throw new BackupException($"{gone} parts were removed from the target during the backup: run it again");
+        var files = new ConcurrentBag<StoredFile?>();
+        await Concurrently.ForEachAsync(backup.Parts.DistinctBy(p => p.Hash), LookupsAtOnce, cancellation,
+            async part => files.Add(await target.InspectAsync(Parts, part.Hash, cancellation)));
+        if (files.Count(file => file is not { IsArchived: false }) is > 0 and var gone)
+            throw new BackupException($"{gone} parts were removed or archived during the backup: run it again");
         var (name, content) = backup.Write();
+        // The index comes first, so that an interruption leaves no manifest that only a listing can find.
+        var names = (await NamesAsync(cancellation)).Union([name], StringComparer.Ordinal);
+        await BackupIndex.WriteAsync(target, names.Select(n => n + Ending), cancellation);
         await target.WriteAsync(Manifests, name + Ending, content, cancellation);
+        files.Add(await target.InspectAsync(Manifests, name + Ending, cancellation));
+        Expires = files.Min(file => file?.Expires);
         return name;
     }
 
+    /// <summary>Looks a backup up by name, whether it is listed or not.</summary>
+    internal async Task<bool> HasAsync(string name, CancellationToken cancellation) =>
+        TargetLayout.ManifestFile.IsMatch(name + Ending) && await ExistsAsync(name + Ending, cancellation);
+
     internal Task RemoveAsync(string name, CancellationToken cancellation) => target.RemoveAsync(Manifests, name + Ending, cancellation);
 
-    private async Task<string?> WhyNotAsync(ManifestPart part, IReadOnlyDictionary<string, DateTimeOffset> files, CancellationToken cancellation)
+    private static IEnumerable<string> ManifestsOf(IReadOnlyDictionary<string, DateTimeOffset> listing) =>
+        listing.Where(file => TargetLayout.ManifestFile.IsMatch(file.Key)).OrderBy(file => file.Value).Select(file => file.Key);
+
+    // The sort is stable, so backups of the same second stay in the order in which they were written.
+    private static string[] NamesOf(IEnumerable<string> files) =>
+        [.. files.Select(file => file[..^Ending.Length]).OrderBy(TargetLayout.TimeOf, StringComparer.Ordinal)];
+
+    private async Task<bool> ExistsAsync(string manifest, CancellationToken cancellation) =>
+        await target.InspectAsync(Manifests, manifest, cancellation) is not null;
+
+    private async Task<string?> WhyNotAsync(ManifestPart part, CancellationToken cancellation)
     {
-        if (!files.ContainsKey(part.Hash)) return "it is missing";
-        await using var file = await target.OpenAsync(Parts, part.Hash, cancellation);
-        return await PartReader.WhyNotAsync(file, part.Hash, cancellation);
+        try
+        {
+            await using var file = await target.OpenPartAsync(part.Hash, cancellation);
+            return await PartReader.WhyNotAsync(file, part.Hash, cancellation);
+        }
+        catch (MalformedBytesException e)
+        {
+            return e.Message;
+        }
     }
 }

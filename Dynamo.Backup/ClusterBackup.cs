@@ -14,7 +14,11 @@ namespace Dynamo.Backup;
 /// <param name="BytesRead">Bytes of records that came from the nodes' snapshots.</param>
 /// <param name="Lost">Nodes that are not in it, with the reason.</param>
 /// <param name="Unreadable">Damaged records that were skipped; other replicas may have them.</param>
-public sealed record BackupReport(string Name, Manifest Backup, int NewParts, long BytesRead, IReadOnlyDictionary<NodeId, string> Lost, int Unreadable);
+public sealed record BackupReport(string Name, Manifest Backup, int NewParts, long BytesRead, IReadOnlyDictionary<NodeId, string> Lost, int Unreadable)
+{
+    /// <summary>Lifecycle rules of the target that endanger backups, one sentence each.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+}
 
 /// <summary>
 /// Backs up a cluster while it serves. Hints are read first, and then all nodes fix what their stores hold: a write that moves from a fallback to its owner meanwhile
@@ -54,8 +58,12 @@ public sealed class ClusterBackup(
             Manifest.CurrentForm, cluster.ClusterName, began, stores.Ring.PartitionCount, cluster.Defaults, cluster.State.Buckets.ToDictionary(b => b.Key, b => b.Value.Options),
             [.. copies.Where(c => !stores.IsLost(c.Node)).Select(c => new ManifestNode(c.Node.Name, $"{c.State.Store}"))], [.. stores.Lost.Keys.Order().Select(n => n.Name)],
             MayLackWrites: stores.Coverage.Uncovered.Any(), [.. hints.Concat(saved).OrderBy(p => p.Partition).ThenBy(p => p.Hash, StringComparer.Ordinal)]);
-        var name = await new BackupCatalog(target).WriteAsync(backup, cancellation);
-        return new BackupReport(name, backup, parts.Written, partitions.BytesRead, stores.Lost, copies.Sum(c => c.State.Unreadable));
+        var catalog = new BackupCatalog(target);
+        var name = await catalog.WriteAsync(backup, cancellation);
+        return new BackupReport(name, backup, parts.Written, partitions.BytesRead, stores.Lost, copies.Sum(c => c.State.Unreadable))
+        {
+            Warnings = [.. LifecycleWarnings.Of(catalog.Expires, parts.Archived, await target.ArchiveRulesAsync(cancellation))],
+        };
     }
 
     private async Task<IReadOnlyList<StoreCopy>> TakeSnapshotsAsync(ClusterStores stores)

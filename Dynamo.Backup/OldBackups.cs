@@ -15,18 +15,19 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
 
     /// <summary>Keeps the newest backups of a cluster, all of other clusters, and the parts that these name.</summary>
     /// <returns>Null: nothing was removed, for a backup or a restore is using the target.</returns>
-    /// <exception cref="BackupException">A backup cannot be read, so the parts that it needs are unknown; nothing was removed.</exception>
+    /// <exception cref="BackupException">The target failed. If a backup is unreadable or may be unlisted, nothing was removed.</exception>
     public Task<Removal?> RemoveAsync(string cluster, int keep) => RemoveAsync(cluster, keep, spared: null);
 
     /// <inheritdoc cref="RemoveAsync(string, int)"/>
     /// <param name="spared">A backup that stays in any case: the one just made looks old if a clock was wrong.</param>
     public async Task<Removal?> RemoveAsync(string cluster, int keep, string? spared)
     {
-        await using var use = await TargetUse.TryBeginRemovalAsync(target, cancellation);
+        await using var use = await BeforeRemovalAsync(TargetUse.TryBeginRemovalAsync(target, cancellation));
         if (use is null) return null;
         var catalog = new BackupCatalog(target);
         var all = new List<(string Name, Manifest Backup)>();
-        foreach (var name in await catalog.NamesAsync(cancellation)) all.Add((name, await ReadAsync(catalog, name)));
+        foreach (var name in await BeforeRemovalAsync(catalog.AllNamesAsync(spared, cancellation)))
+            all.Add((name, await BeforeRemovalAsync(catalog.ReadAsync(name, cancellation))));
         var own = all.Where(b => TargetLayout.BackupName.IsMatch(b.Name)).OrderBy(b => b.Backup.Taken).ToArray();
         var old = Surplus(own, cluster, keep).Where(name => name != spared).ToArray();
         var needed = all.Where(b => !old.Contains(b.Name)).SelectMany(b => b.Backup.Parts).Select(p => p.Hash).ToHashSet();
@@ -34,16 +35,19 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
             .Where(p => TargetLayout.PartFile.IsMatch(p) && !needed.Contains(p)).ToArray();
 
         foreach (var name in old) await catalog.RemoveAsync(name, cancellation);
-        var limits = new ParallelOptions { MaxDegreeOfParallelism = RemovalsAtOnce, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(parts, limits, async (part, _) => await target.RemoveAsync(BackupCatalog.Parts, part, cancellation));
+        await Concurrently.ForEachAsync(parts, RemovalsAtOnce, cancellation, part =>
+        {
+            use.ThrowIfLapsed();
+            return target.RemoveAsync(BackupCatalog.Parts, part, cancellation);
+        });
         return new Removal(old, parts.Length);
     }
 
-    private async Task<Manifest> ReadAsync(BackupCatalog catalog, string name)
+    private static async Task<T> BeforeRemovalAsync<T>(Task<T> step)
     {
         try
         {
-            return await catalog.ReadAsync(name, cancellation);
+            return await step;
         }
         catch (BackupException e)
         {

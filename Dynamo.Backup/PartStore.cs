@@ -5,25 +5,31 @@ using Dynamo.Core.Backup;
 
 namespace Dynamo.Backup;
 
-/// <summary>The parts in a target. What is there already, of former backups or of one that was interrupted, is reused if it is intact.</summary>
+/// <summary>The parts in a target. What is there already, of former backups or of one that was interrupted, is reused if it is intact and no lifecycle rule affects it.</summary>
 internal sealed class PartStore
 {
     private readonly IBackupTarget _target;
 
-    // By hash; true if the file is trusted, or once this run has written or verified it.
+    private readonly bool _trustsFiles;
+
+    // By hash; true once this run has written or accepted the file. A part that the listing omits is written again.
     private readonly ConcurrentDictionary<string, bool> _files;
+    private readonly ConcurrentDictionary<string, bool> _archived = [];
     private readonly Dictionary<string, ManifestPart> _merged;
     private int _written;
 
     private PartStore(IBackupTarget target, IEnumerable<string> files, IEnumerable<ManifestPart> last, bool trustsFiles)
     {
-        _target = target;
-        _files = new ConcurrentDictionary<string, bool>(files.Select(name => KeyValuePair.Create(name, trustsFiles)));
+        (_target, _trustsFiles) = (target, trustsFiles);
+        _files = new ConcurrentDictionary<string, bool>(files.Select(name => KeyValuePair.Create(name, false)));
         _merged = last.Where(p => p.Sources.Count > 1 && _files.ContainsKey(p.Hash)).ToDictionary(p => NameOf(p.Sources));
     }
 
     /// <summary>How many parts were written.</summary>
     public int Written => _written;
+
+    /// <summary>How many parts could not be reused because they were archived.</summary>
+    public int Archived => _archived.Count;
 
     public static async Task<PartStore> OfAsync(IBackupTarget target, bool trustsFiles, CancellationToken cancellation)
     {
@@ -77,6 +83,11 @@ internal sealed class PartStore
         if (isVerified) return true;
         try
         {
+            var stored = await _target.InspectAsync(BackupCatalog.Parts, hash, cancellation);
+            if (stored is { IsArchived: true }) _archived[hash] = true;
+            // A reused part keeps its age, and would expire before the backup that names it.
+            if (stored is not { IsArchived: false, Expires: null }) return false;
+            if (_trustsFiles) return _files[hash] = true;
             await using var file = await _target.OpenAsync(BackupCatalog.Parts, hash, cancellation);
             return _files[hash] = await PartReader.WhyNotAsync(file, hash, cancellation) is null;
         }

@@ -13,11 +13,11 @@ internal sealed class TargetUse : IAsyncDisposable
     private const string Removal = ".removal";
     private static readonly TimeSpan RenewEvery = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Silence = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private readonly IBackupTarget _target;
     private readonly string _mark;
     private readonly CancellationTokenSource _ended = new();
     private Task _renewal = Task.CompletedTask;
+    private long _renewedAtTicks;
 
     private TargetUse(IBackupTarget target, string ending) => (_target, _mark) = (target, Guid.NewGuid().ToString("n") + ending);
 
@@ -28,7 +28,8 @@ internal sealed class TargetUse : IAsyncDisposable
         await use.MarkAsync(cancellation);
         try
         {
-            while ((await use.OthersAsync(cancellation)).Any(mark => mark.EndsWith(Removal, StringComparison.Ordinal))) await Task.Delay(Pause, cancellation);
+            while ((await use.OthersAsync(cancellation)).Any(mark => mark.EndsWith(Removal, StringComparison.Ordinal)))
+                await target.PauseAsync(cancellation);
             return use;
         }
         catch
@@ -55,19 +56,19 @@ internal sealed class TargetUse : IAsyncDisposable
         }
     }
 
+    /// <exception cref="BackupException">The mark is about to expire, so a backup may soon run beside this command.</exception>
+    public void ThrowIfLapsed()
+    {
+        if (TimeProvider.System.GetUtcNow().UtcTicks - Interlocked.Read(ref _renewedAtTicks) > Silence.Ticks / 2)
+            throw new BackupException("pruning stopped, because its marker in the target could not be renewed");
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _ended.CancelAsync();
         await _renewal;
         _ended.Dispose();
-        try
-        {
-            await _target.RemoveAsync(Marks, _mark, CancellationToken.None);
-        }
-        catch (BackupException)
-        {
-            // It ends by itself.
-        }
+        await _target.TryRemoveAsync(Marks, _mark);
     }
 
     private async Task MarkAsync(CancellationToken cancellation)
@@ -98,13 +99,18 @@ internal sealed class TargetUse : IAsyncDisposable
         }
     }
 
-    private Task WriteAsync(CancellationToken cancellation) => _target.WriteAsync(Marks, _mark, [], cancellation);
+    private async Task WriteAsync(CancellationToken cancellation)
+    {
+        var began = TimeProvider.System.GetUtcNow().UtcTicks;
+        await _target.WriteAsync(Marks, _mark, [], cancellation);
+        Interlocked.Exchange(ref _renewedAtTicks, began);
+    }
 
-    // The own mark tells the time of the target's clock.
+    // The own mark proves that the listing is fresh, and tells the time of the target's clock.
     private async Task<IReadOnlyList<string>> OthersAsync(CancellationToken cancellation)
     {
-        var marks = await _target.ListAsync(Marks, cancellation);
-        var now = marks.GetValueOrDefault(_mark);
+        var marks = await _target.SettledAsync(Marks, _mark, whyStale: null, cancellation);
+        var now = marks[_mark];
         return [.. marks.Where(m => m.Key != _mark && now - m.Value < Silence).Select(m => m.Key)];
     }
 }

@@ -21,5 +21,17 @@ internal static partial class TargetLayout
     [GeneratedRegex(@"^dynamo-[0-9a-f]{32}\.tmp\z", RegexOptions.None, 1000)]
     public static partial Regex TempFile { get; }
 
+    [GeneratedRegex(@"^~[0-9a-f]{32}\.probe\z", RegexOptions.None, 1000)]
+    public static partial Regex ProbeFile { get; }
+
+    [GeneratedRegex("[0-9]{8}-[0-9]{6}", RegexOptions.RightToLeft, 1000)]
+    private static partial Regex Time { get; }
+
+    /// <summary>The time in a backup's name; empty if a user renamed it without.</summary>
+    public static string TimeOf(string backup) => Time.Match(backup[..^Manifest.HashDigits]).Value;
+
+    /// <summary>The tilde sorts after every letter and digit, so a listing that is cut short lacks the probe.</summary>
+    public static string NewProbeFile() => $"~{Guid.NewGuid():n}.probe";
+
     public static string NewTempFile() => $"dynamo-{Guid.NewGuid():n}.tmp";
 }

@@ -19,8 +19,6 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
     public async IAsyncEnumerable<BackupItem> ReadAsync(
         Action<long> progress, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var files = await target.ListAsync(TargetLayout.Parts, cancellation);
-        if (backup.Parts.FirstOrDefault(p => !files.ContainsKey(p.Hash)) is { } lost) throw Damage(lost, "it is missing");
         var done = 0L;
         foreach (var partition in backup.Parts.GroupBy(p => p.Partition))
         {
@@ -36,7 +34,7 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
     private async IAsyncEnumerable<BackupItem> ItemsAsync(
         ManifestPart part, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await using var file = await target.OpenAsync(TargetLayout.Parts, part.Hash, cancellation);
+        await using var file = await OpenAsync(part, cancellation);
         await using var items = PartReader.ItemsAsync(file, part.Hash, cancellation).GetAsyncEnumerator(cancellation);
         while (true)
         {
@@ -49,6 +47,18 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
                 throw Damage(part, e.Message);
             }
             if (items.Current.Key.Encoded.AsSpan().StartsWith(_start)) yield return items.Current;
+        }
+    }
+
+    private async Task<Stream> OpenAsync(ManifestPart part, CancellationToken cancellation)
+    {
+        try
+        {
+            return await target.OpenPartAsync(part.Hash, cancellation);
+        }
+        catch (MalformedBytesException e)
+        {
+            throw Damage(part, e.Message);
         }
     }
 

@@ -1,4 +1,5 @@
 using Dynamo.Backup.Format;
+using Dynamo.Core.Wire;
 
 namespace Dynamo.Backup.Targets;
 
@@ -20,6 +21,36 @@ public static class BackupTargets
         if (target.Contains("://", StringComparison.Ordinal)) throw new BackupException($"{target} is neither a folder nor s3://bucket/prefix");
         if (File.Exists(target)) throw new BackupException($"{target} is a file: expected a folder or s3://bucket/prefix");
         return new FolderTarget(target, DiskSync.Sync);
+    }
+
+    /// <exception cref="MalformedBytesException">The part is missing or archived.</exception>
+    internal static async Task<Stream> OpenPartAsync(this IBackupTarget target, string hash, CancellationToken cancellation)
+    {
+        try
+        {
+            return await target.OpenAsync(TargetLayout.Parts, hash, cancellation);
+        }
+        catch (BackupException)
+        {
+            var file = await target.InspectAsync(TargetLayout.Parts, hash, cancellation);
+            if (file is { IsArchived: false }) throw;
+            throw new MalformedBytesException(
+                file is null ? "it is missing" : "it is archived, and must first be restored to a readable storage class");
+        }
+    }
+
+    /// <summary>Removes a file that does no harm if it stays, also after the command was cancelled.</summary>
+    internal static async Task TryRemoveAsync(this IBackupTarget target, string folder, string name)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(15));
+        try
+        {
+            await target.RemoveAsync(folder, name, limit.Token);
+        }
+        catch (Exception e) when (e is BackupException or OperationCanceledException)
+        {
+            // A marker expires, and the next pruning removes a probe.
+        }
     }
 
     /// <summary>Writes a small file.</summary>

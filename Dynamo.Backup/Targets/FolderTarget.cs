@@ -16,8 +16,15 @@ internal sealed class FolderTarget(string root, Action<string> sync) : IBackupTa
     {
         var path = new DirectoryInfo(Path.Combine(root, folder));
         return Task.FromResult<IReadOnlyDictionary<string, DateTimeOffset>>(
-            Do(() => path.Exists ? path.EnumerateFiles().ToDictionary(f => f.Name, f => new DateTimeOffset(f.LastWriteTimeUtc)) : []));
+            IfExists(() => path.EnumerateFiles().ToDictionary(f => f.Name, f => new DateTimeOffset(f.LastWriteTimeUtc))) ?? []);
     }
+
+    Task<StoredFile?> IBackupTarget.InspectAsync(string folder, string name, CancellationToken cancellation) =>
+        Task.FromResult(IfExists(() =>
+        {
+            File.GetAttributes(Path.Combine(root, folder, name));
+            return new StoredFile();
+        }));
 
     public string NewFile() => Do(() =>
     {
@@ -84,6 +91,20 @@ internal sealed class FolderTarget(string root, Action<string> sync) : IBackupTa
         sync(parent.FullName);
         return folder;
     }
+
+    // Exists is also false after an I/O or permission error, which must not pass for a missing file.
+    private T? IfExists<T>(Func<T> read)
+        where T : class => Do(() =>
+    {
+        try
+        {
+            return read();
+        }
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+    });
 
     private T Do<T>(Func<T> act)
     {

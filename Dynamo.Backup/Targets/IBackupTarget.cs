@@ -6,6 +6,7 @@ namespace Dynamo.Backup.Targets;
 public interface IBackupTarget : IDisposable
 {
     /// <summary>The files of a folder, by name, with the time at which each was written, by the target's clock.</summary>
+    /// <remarks>A listing may be stale or incomplete. A read by name must find each file that has been stored.</remarks>
     Task<IReadOnlyDictionary<string, DateTimeOffset>> ListAsync(string folder, CancellationToken cancellation);
 
     /// <summary>A path for a new file on this machine, which <see cref="StoreAsync"/> takes then.</summary>
@@ -19,4 +20,28 @@ public interface IBackupTarget : IDisposable
 
     /// <summary>Removes a file, if it is there.</summary>
     Task RemoveAsync(string folder, string name, CancellationToken cancellation);
+
+    /// <summary>Looks a file up by name, without relying on a listing.</summary>
+    /// <returns>Null: the file does not exist.</returns>
+    internal async Task<StoredFile?> InspectAsync(string folder, string name, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var file = await OpenAsync(folder, name, cancellation);
+            return new StoredFile();
+        }
+        catch (BackupException)
+        {
+            // OpenAsync does not tell a missing file from a failure, so the listing must agree.
+            if ((await ListAsync(folder, cancellation)).ContainsKey(name)) throw;
+            return null;
+        }
+    }
+
+    /// <summary>The ids of the lifecycle rules that will archive files of backups, as far as they can be read.</summary>
+    internal Task<IReadOnlyList<string>> ArchiveRulesAsync(CancellationToken cancellation) =>
+        Task.FromResult<IReadOnlyList<string>>([]);
+
+    /// <summary>Waits one second between two listings.</summary>
+    internal Task PauseAsync(CancellationToken cancellation) => Task.Delay(TimeSpan.FromSeconds(1), cancellation);
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
+using System.Xml;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -11,8 +12,6 @@ namespace Dynamo.Backup.Targets;
 /// <summary>A prefix in a bucket of S3, or of a server that speaks its protocol. Address and credentials come from the usual settings of the SDK.</summary>
 internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBackupTarget
 {
-    private const string Credentials = "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE";
-
     // S3 takes no more in one piece.
     private const long MaxPutBytes = 5_000_000_000;
     private const int Attempts = 3;
@@ -21,19 +20,25 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
     /// <summary>A request is abandoned and retried after this long without progress.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>A throttled request is retried for this long.</summary>
+    public TimeSpan ThrottleLimit { get; init; } = TimeSpan.FromSeconds(60);
+
     /// <exception cref="BackupException">The settings do not say where S3 is.</exception>
     public static S3Target Of(string bucket, string prefix)
     {
-        // Servers other than Amazon's have neither a host name for each bucket nor, often, the newer checksums; uploads carry Content-MD5.
-        var isOther = new[] { "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL" }.Any(name => Environment.GetEnvironmentVariable(name) is { Length: > 0 });
-        var config = new AmazonS3Config
-        {
-            ForcePathStyle = isOther,
-            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
-            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-        };
         try
         {
+            // Servers other than Amazon's often lack the newer checksums; uploads carry Content-MD5.
+            var config = new AmazonS3Config
+            {
+                RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
+                ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
+                // Once its retry quota is spent, the SDK would replace the server's error with its own.
+                ThrottleRetries = false,
+                // Other servers lack a host name for each bucket. ServiceURL comes from the environment or the profile.
+                // It is read from a second object, because a configuration that has been asked for it may forget it.
+                ForcePathStyle = !string.IsNullOrEmpty(new AmazonS3Config().ServiceURL),
+            };
             return new S3Target(new AmazonS3Client(config), bucket, prefix);
         }
         catch (AmazonClientException e)
@@ -46,15 +51,56 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
     {
         var (start, files) = (KeyOf(folder, ""), new Dictionary<string, DateTimeOffset>());
         var request = new ListObjectsV2Request { BucketName = bucket, Prefix = start };
-        do
+        var tokens = new HashSet<string>(StringComparer.Ordinal);
+        while (true)
         {
             var page = await SendAsync((_, stop) => s3.ListObjectsV2Async(request, stop), cancellation);
-            foreach (var file in page.S3Objects ?? [])
+            if (page.IsTruncated is null && page.Name is null) throw Incomplete("its response is no listing");
+            var (before, objects) = (files.Count, page.S3Objects ?? []);
+            foreach (var file in objects.Where(file => file.Key?.StartsWith(start, StringComparison.Ordinal) == true))
                 files[file.Key[start.Length..]] = file.LastModified?.ToUniversalTime() ?? default(DateTimeOffset);
-            request.ContinuationToken = page.NextContinuationToken;
+            if (page.NextContinuationToken is { Length: > 0 } token && tokens.Add(token)) request.ContinuationToken = token;
+            else if (page.IsTruncated != true) return files;
+            else if (files.Count > before) (request.ContinuationToken, request.StartAfter) = (null, objects[^1].Key);
+            else throw Incomplete("it truncates the listing, and gives no way to continue");
         }
-        while (request.ContinuationToken is not null);
-        return files;
+
+        BackupException Incomplete(string reason) => new($"the bucket {bucket} cannot list {start}: {reason}");
+    }
+
+    // A GET of one byte: unlike HEAD, it fails for an archived object, and its errors have a code.
+    async Task<StoredFile?> IBackupTarget.InspectAsync(string folder, string name, CancellationToken cancellation)
+    {
+        try
+        {
+            using var response = await SendAsync((_, stop) => GetAsync(KeyOf(folder, name), "bytes=0-0", stop), cancellation);
+            return response?.Expiration?.ExpiryDate is { Year: > 1 } date
+                ? new StoredFile(Expires: new DateTimeOffset(date.ToUniversalTime())) : new StoredFile();
+        }
+        catch (BackupException e) when (e.InnerException is AmazonServiceException failed)
+        {
+            if (failed.ErrorCode == "InvalidObjectState") return new StoredFile(IsArchived: true);
+            if (failed is { StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" }) return null;
+            // If the permission to list is limited to a prefix, S3 denies access to a key that does not exist.
+            if (failed.ErrorCode == "AccessDenied" && !(await ListAsync(folder, cancellation)).ContainsKey(name)) return null;
+            throw;
+        }
+    }
+
+    async Task<IReadOnlyList<string>> IBackupTarget.ArchiveRulesAsync(CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(TimeSpan.FromSeconds(5));
+        try
+        {
+            var response = await SendAsync((_, stop) => s3.GetLifecycleConfigurationAsync(bucket, stop), limit.Token);
+            return [.. (response.Configuration?.Rules ?? []).Where(Archives).Select(rule => S3Errors.Printable(rule.Id ?? ""))];
+        }
+        catch (Exception e) when (e is BackupException or OperationCanceledException)
+        {
+            // The permission is optional, and many servers have no lifecycle rules.
+            return [];
+        }
     }
 
     public string NewFile() => Path.Combine(_files.Value.FullName, Path.GetRandomFileName());
@@ -80,6 +126,32 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
     }
 
     private string KeyOf(string folder, string name) => prefix.Length == 0 ? $"{folder}/{name}" : $"{prefix}/{folder}/{name}";
+
+    private bool Archives(LifecycleRule rule)
+    {
+        var filter = rule.Filter?.LifecycleFilterPredicate;
+        var conditions = (filter as LifecycleAndOperator)?.Operands ?? [filter];
+#pragma warning disable CS0618 // Older rules have a prefix in place of a filter.
+        var start = conditions.OfType<LifecyclePrefixPredicate>().FirstOrDefault()?.Prefix ?? rule.Prefix ?? "";
+#pragma warning restore CS0618
+        return rule.Status == LifecycleRuleStatus.Enabled && !conditions.OfType<LifecycleTagPredicate>().Any()
+            && (rule.Transitions ?? []).Any(t => t.StorageClass == S3StorageClass.Glacier || t.StorageClass == S3StorageClass.DeepArchive)
+            && new[] { TargetLayout.Parts, TargetLayout.Manifests }.Any(f => KeyOf(f, "").StartsWith(start, StringComparison.Ordinal));
+    }
+
+    /// <summary>With a range, the SDK does not take the ETag for an MD5. Our own hashes decide what is damaged.</summary>
+    /// <returns>Null: the object is empty, so it satisfies no range.</returns>
+    private async Task<GetObjectResponse?> GetAsync(string key, string range, CancellationToken stop)
+    {
+        try
+        {
+            return await s3.GetObjectAsync(new GetObjectRequest { BucketName = bucket, Key = key, ByteRange = new ByteRange(range) }, stop);
+        }
+        catch (AmazonServiceException e) when (e.StatusCode == HttpStatusCode.RequestedRangeNotSatisfiable)
+        {
+            return null;
+        }
+    }
 
     private async Task PutAsync(string key, string file, CancellationToken cancellation)
     {
@@ -114,7 +186,8 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
     // Into a temporary file, so that a cut download can start again and a slow reader holds no connection.
     private async Task<Stream> DownloadAsync(string key, Action progress, CancellationToken stop)
     {
-        using var response = await s3.GetObjectAsync(bucket, key, stop);
+        using var response = await GetAsync(key, "bytes=0-", stop);
+        if (response is null) return Stream.Null;
         var buffer = new byte[64 << 10];
         var copy = PrivateFile.Create(NewFile(), FileOptions.DeleteOnClose);
         try
@@ -131,10 +204,11 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
         }
     }
 
-    // The SDK retries error responses. It sets no timeout on asynchronous calls, and does not retry a cut body.
+    // The SDK retries error responses for only a second or two. It sets no timeout on asynchronous calls, and does not retry a cut body.
     private async Task<T> SendAsync<T>(Func<Action, CancellationToken, Task<T>> send, CancellationToken cancellation)
     {
-        for (var attempt = 1; ; attempt++)
+        var (attempt, throttledAt) = (0, (long?)null);
+        while (true)
         {
             // Not disposed: an abandoned request may still report progress.
             var idle = new CancellationTokenSource(IdleTimeout);
@@ -147,24 +221,23 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
             catch (Exception e) when (e is OperationCanceledException or IOException)
             {
                 cancellation.ThrowIfCancellationRequested();
-                if (attempt == Attempts) throw new BackupException(Words(e), e);
+                if (++attempt < Attempts) continue;
+                throw new BackupException(e is IOException ? S3Errors.Describe(e, bucket)
+                    : $"the bucket {bucket} timed out {Attempts} times after {IdleTimeout.TotalSeconds:0.#}s", e);
             }
-            catch (Exception e) when (e is AmazonClientException or AmazonServiceException or WebException or HttpRequestException)
+            catch (Exception e) when (S3Errors.IsTransient(e))
             {
-                throw new BackupException(Words(e), e);
+                var waited = TimeProvider.System.GetElapsedTime(throttledAt ??= TimeProvider.System.GetTimestamp());
+                if (waited >= ThrottleLimit)
+                    throw new BackupException($"{S3Errors.Describe(e, bucket)}; it was retried for {ThrottleLimit.TotalSeconds:0.#}s", e);
+                // Exponential backoff with jitter: each pause is about as long as all earlier ones together.
+                var pause = Math.Clamp(waited.TotalSeconds, 0.2, 8) * (0.5 + (Random.Shared.NextDouble() / 2));
+                await Task.Delay(TimeSpan.FromSeconds(pause), cancellation);
+            }
+            catch (Exception e) when (e is AmazonClientException or AmazonServiceException or WebException or HttpRequestException or XmlException)
+            {
+                throw new BackupException(S3Errors.Describe(e, bucket), e);
             }
         }
     }
-
-    private string Words(Exception e) => e switch
-    {
-        OperationCanceledException => $"the bucket {bucket} timed out {Attempts} times after {IdleTimeout.TotalSeconds:0.#}s",
-        AmazonS3Exception { ErrorCode: "NoSuchBucket" } => $"there is no bucket {bucket}: create it, or name another one",
-        AmazonS3Exception { ErrorCode: "InvalidAccessKeyId" or "SignatureDoesNotMatch" or "AccessDenied" or "ExpiredToken" or "Forbidden" } failed =>
-            $"the bucket {bucket} refuses these credentials ({failed.ErrorCode}): {Credentials}",
-        _ when e.Message.Contains("resolve AWS credentials", StringComparison.Ordinal) => $"there are no credentials for the bucket {bucket}: {Credentials}",
-        // It names the address.
-        HttpRequestException or { InnerException: HttpRequestException } => $"the bucket {bucket} cannot be reached: {(e as HttpRequestException ?? e.InnerException!).Message}",
-        _ => $"the bucket {bucket} cannot be used: {e.GetBaseException().Message.ReplaceLineEndings(" ")}",
-    };
 }

@@ -103,7 +103,7 @@ public sealed class OldBackupsTests : IDisposable
         await WriteAsync(files, 0);
         syncs.Clear();
         await WriteAsync(files, 1);
-        Assert.Equal([("file", 1, 1), ("file", 2, 1), ("parts", 2, 1), (".", 2, 1), ("backups", 2, 2)], syncs);
+        Assert.Equal([("file", 1, 1), ("file", 2, 1), ("file", 2, 1), ("parts", 2, 1), (".", 2, 1), ("backups", 2, 2)], syncs);
         await new OldBackups(files, default).RemoveAsync("dynamo", 1);
         Assert.Equal((("backups", 2, 1), 1), (syncs[^1], Count("parts")));
 

@@ -54,6 +54,7 @@ internal static class BackupCommand
             }
             if (call.IsJson) PrintJson(report);
             else Print(report);
+            foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
             if (call.Get(keep) is { } count)
             {
                 var old = new OldBackups(files, call.Cancellation);
@@ -68,9 +69,9 @@ internal static class BackupCommand
     public static async Task<string> FindAsync(AdminCall call, BackupCatalog catalog, string? name)
     {
         var names = await catalog.NamesAsync(call.Cancellation);
+        if (name is not null && (names.Contains(name) || await catalog.HasAsync(name, call.Cancellation))) return name;
         if (names.Count == 0) throw new FailedException("there is no backup in the target");
-        if (name is null) return names[^1];
-        return names.Contains(name) ? name : throw new UsageException($"no backup {name} is in the target: see --list");
+        return name is null ? names[^1] : throw new UsageException($"no backup {name} is in the target: see --list");
     }
 
     private static async Task<int> ListAsync(AdminCall call, BackupCatalog catalog)
@@ -164,6 +165,7 @@ internal static class BackupCommand
         json.WriteNumber("newParts", report.NewParts);
         json.WriteNumber("bytesRead", report.BytesRead);
         json.WriteNumber("unreadable", report.Unreadable);
+        json.WriteStrings("warnings", report.Warnings);
     });
 
     private static void Write(System.Text.Json.Utf8JsonWriter json, string name, Manifest backup)

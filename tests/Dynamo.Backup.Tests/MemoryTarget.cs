@@ -1,0 +1,64 @@
+using System.Collections.Immutable;
+using Dynamo.Backup.Format;
+using Dynamo.Backup.Targets;
+
+namespace Dynamo.Backup.Tests;
+
+/// <summary>A backup target in memory. Its clock advances with each write, and all its calls complete at once.</summary>
+internal sealed class MemoryTarget : IBackupTarget
+{
+    private ImmutableDictionary<(string Folder, string Name), Entry> _files =
+        ImmutableDictionary<(string Folder, string Name), Entry>.Empty;
+    private long _seconds;
+
+    /// <summary>The state of files that are written from now on.</summary>
+    public StoredFile NewFiles { get; set; } = new();
+
+    /// <summary>An independent copy of the present state.</summary>
+    public MemoryTarget Copy() => new() { _files = _files, _seconds = _seconds };
+
+    public void Advance(TimeSpan time) => Interlocked.Add(ref _seconds, (long)time.TotalSeconds);
+
+    public void Put(string folder, string name, byte[] content)
+    {
+        var entry = new Entry(content, DateTimeOffset.FromUnixTimeSeconds(Interlocked.Increment(ref _seconds)), NewFiles);
+        ImmutableInterlocked.AddOrUpdate(ref _files, (folder, name), entry, (_, _) => entry);
+    }
+
+    /// <summary>Changes the state of all files of a folder, as a lifecycle rule does.</summary>
+    public void Mark(string folder, StoredFile state) => _files = _files.SetItems(
+        _files.Where(f => f.Key.Folder == folder).Select(f => KeyValuePair.Create(f.Key, f.Value with { State = state })));
+
+    public Task<IReadOnlyDictionary<string, DateTimeOffset>> ListAsync(string folder, CancellationToken cancellation) =>
+        Task.FromResult<IReadOnlyDictionary<string, DateTimeOffset>>(_files.Where(f => f.Key.Folder == folder)
+            .ToImmutableSortedDictionary(f => f.Key.Name, f => f.Value.Written, StringComparer.Ordinal));
+
+    public string NewFile() => Path.Combine(Path.GetTempPath(), TargetLayout.NewTempFile());
+
+    public Task StoreAsync(string folder, string name, string file, CancellationToken cancellation)
+    {
+        Put(folder, name, File.ReadAllBytes(file));
+        File.Delete(file);
+        return Task.CompletedTask;
+    }
+
+    public Task<Stream> OpenAsync(string folder, string name, CancellationToken cancellation) =>
+        _files.GetValueOrDefault((folder, name)) is { State.IsArchived: false } file
+            ? Task.FromResult<Stream>(new MemoryStream(file.Content))
+            : throw new BackupException($"{folder}/{name} cannot be read");
+
+    public Task RemoveAsync(string folder, string name, CancellationToken cancellation)
+    {
+        ImmutableInterlocked.TryRemove(ref _files, (folder, name), out _);
+        return Task.CompletedTask;
+    }
+
+    Task<StoredFile?> IBackupTarget.InspectAsync(string folder, string name, CancellationToken cancellation) =>
+        Task.FromResult(_files.GetValueOrDefault((folder, name))?.State);
+
+    public void Dispose()
+    {
+    }
+
+    private sealed record Entry(byte[] Content, DateTimeOffset Written, StoredFile State);
+}
