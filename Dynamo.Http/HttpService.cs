@@ -10,6 +10,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Http.Requests;
 using Dynamo.Http.Server;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -32,7 +33,7 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
         _client = DynamoClient.In(system, new DynamoClientOptions { Contacts = [self], Timeout = settings.Request.Timeout });
         try
         {
-            _app = HttpApp.Build(new NodeAccess(_client, DynamoAdmin.In(system), self, settings.Limits.Requests.MaxValueBytes, settings.Request.Timeout), settings, loggers);
+            _app = HttpApp.Build(new NodeAccess(_client, DynamoAdmin.In(system), self, settings.Limits.Requests.MaxValueBytes, settings.Request.Timeout), settings, InFlightBudget.Of(system), loggers);
             await _app.StartAsync(cancellationToken);
         }
         catch (Exception e) when (e is not OperationCanceledException)

@@ -69,7 +69,8 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         var open = _context.Quorums.All.Where(quorum => quorum != _context.Current && !quorum.Coordination.IsReplied);
         foreach (var call in open.Select(quorum => quorum.Call).Concat(admission.Delegated))
             replies.AddLost(call.Client, call.Request, isBegun: true);
-        foreach (var call in admission.Waiting.Concat(admission.Deferred).Concat(admission.HeavyKeys.Waiting))
+        foreach (var call in admission.Waiting.Concat(admission.Deferred).Concat(admission.HeavyKeys.Waiting)
+            .Concat(_context.Memory.Waiting))
             replies.AddLost(call.Client, call.Request, isBegun: false);
         foreach (var request in (message as ClientBatch)?.Requests.Skip(_taken) ?? [])
             replies.AddLost(Sender, request, isBegun: false);
@@ -113,7 +114,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         // The next requests await the other replicas first, which takes along the items held back for them.
         (_context.View, _alternateView) = (_alternateView, _context.View);
         var isHolding = !_context.Replicas.Flush(_context.Now) || _context.Admission.Waiting.Count > 0
-            || _context.GetsWithSpares.Count > 0;
+            || _context.GetsWithSpares.Count > 0 || _context.Memory.WaitingCount > 0;
         if (isHolding && !Timers.IsTimerActive(nameof(Flush)))
             Timers.StartSingleTimer(nameof(Flush), new Flush(), Replicas.Linger);
         _context.Replies.Flush(_stateHash, Self);
@@ -146,7 +147,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         var admission = _context.Admission;
         admission.IsDraining = drain.IsOn;
         var open = _context.Quorums.Count + admission.Waiting.Count + admission.Deferred.Count + admission.Delegated.Count
-            + admission.HeavyKeys.WaitingCount;
+            + admission.HeavyKeys.WaitingCount + _context.Memory.WaitingCount;
         Sender.Tell(new DrainState(drain.IsOn, open, HintsHeld: 0));
     }
 

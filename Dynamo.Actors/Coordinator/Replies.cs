@@ -12,7 +12,7 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Coordinator;
 
 /// <summary>Batches the replies for each client until the next flush, and words failures.</summary>
-internal sealed class Replies(DynamoSettings settings)
+internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
 {
     private const string MayTakeEffect = "; the write may still take effect";
     private const int ReplyBytes = 64;
@@ -22,9 +22,13 @@ internal sealed class Replies(DynamoSettings settings)
     // Keyed by reference, because hashing an actor path is slow.
     private readonly Dictionary<IActorRef, BatchQueue<ClientReply>> _queues = new(ReferenceEqualityComparer.Instance);
 
-    public void Add(ClientCall call, ClientReply reply) => Add(call.Client, call.Request, reply);
+    public void Add(ClientCall call, ClientReply reply)
+    {
+        var bytes = SizeOf(reply);
+        if (memory.TrySettle(call, reply, bytes)) Add(call.Client, call.Request, reply, bytes);
+    }
 
-    private void Add(IActorRef client, ClientRequest request, ClientReply reply)
+    private void Add(IActorRef client, ClientRequest request, ClientReply reply, int bytes)
     {
         if (reply is RequestFailed failed)
         {
@@ -32,7 +36,6 @@ internal sealed class Replies(DynamoSettings settings)
             reply = failed with { IsCoded = request.WantsCodes };
         }
         if (!_queues.TryGetValue(client, out var queue)) _queues[client] = queue = new(settings.Limits.BatchBytes);
-        var bytes = SizeOf(reply);
         if (bytes <= RecordSizes.SliceBytes || reply is not GetReply large) queue.Add(reply, bytes);
         else foreach (var part in PartsOf(large)) queue.Add(part, SizeOf(part));
     }
@@ -41,9 +44,10 @@ internal sealed class Replies(DynamoSettings settings)
     public void AddLost(IActorRef client, ClientRequest request, bool isBegun)
     {
         var reason = $"the coordinator of node {_self} failed and lost the request";
-        Add(client, request, request is PutRequest && isBegun
+        var lost = request is PutRequest && isBegun
             ? new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason + MayTakeEffect)
-            : new RequestFailed(request.Id, FailureKind.WrongNode, reason));
+            : new RequestFailed(request.Id, FailureKind.WrongNode, reason);
+        Add(client, request, lost, SizeOf(lost));
     }
 
     /// <summary>Fails a listing or a relayed put.</summary>
@@ -56,6 +60,7 @@ internal sealed class Replies(DynamoSettings settings)
         foreach (var (client, queue) in _queues)
             while (queue.Count > 0) client.Tell(new ClientReplies(queue.Take(), stateHash), self);
         _queues.Clear();
+        memory.Flushed();
     }
 
     /// <param name="held">For a failed condition: the sealed context of the key's current value.</param>

@@ -5,6 +5,7 @@ using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Actors.Coordinator;
 
@@ -14,6 +15,8 @@ internal sealed record ClientCall(ClientRequest Request, IActorRef Client, TimeS
 /// <summary>Rejects invalid and excess requests, drops duplicate writes, and throttles large puts.</summary>
 internal sealed class RequestAdmission
 {
+    private const string NoMemory = $"this client reads its responses too slowly, or {InFlightBudget.Refusal}";
+
     // Lower bound of the adaptive concurrency limit.
     private const int MinInFlight = 16;
     private const long LargeBytesPerCpu = 512 << 10;
@@ -63,16 +66,18 @@ internal sealed class RequestAdmission
         var timeout = request.TimeoutMs > 0 ? TimeSpan.FromMilliseconds(request.TimeoutMs) : settings.Request.Timeout;
         var deadline = Coordination.DeadlineOf(now, timeout, settings.Tombstones.Grace);
         var call = new ClientCall(request, client, now, deadline);
+        if (request is PutRequest put) _context.Memory.Count(call, put);
         if ((WhyInvalid(request) ?? WhyElsewhere(request)) is { } invalid) Reject(call, invalid);
         else if (WhyUnavailable(request) is { } why) Reject(call, FailureKind.WrongNode, $"node {settings.Node.Id} {why}");
         else if (InFlight >= Capacity.Limit) Reject(call, FailureKind.Overloaded, DescribeOverload());
+        else if (request is GetRequest && _context.Memory.MustWait(call)) WaitForMemory(call);
         // A relayed put has already waited at the first node.
         else if (request is PutRequest { IsLarge: true, IsForwarded: false }) Waiting.Enqueue(call);
         else return call;
         return null;
     }
 
-    /// <returns>The next queued put, if it may start now.</returns>
+    /// <returns>The next queued request, if it may start now.</returns>
     public ClientCall? TakeWaiting()
     {
         while (!_context.View.IsInDoubt && (HeavyKeys.TakeNext(_context.Now) ?? TakeLarge()) is { } call)
@@ -80,6 +85,11 @@ internal sealed class RequestAdmission
             if (IsDuplicate(call.Request)) continue;
             if (_context.Now < call.Deadline) return call;
             Reject(call, FailureKind.Overloaded, "the put timed out in the queue and was not started");
+        }
+        while (!_context.View.IsInDoubt && _context.Memory.TakeNext(_context.Now) is { } get)
+        {
+            if (_context.Now < get.Deadline) return get;
+            Reject(get, FailureKind.Overloaded, $"the get timed out in the queue: {NoMemory}");
         }
         return null;
     }
@@ -126,6 +136,11 @@ internal sealed class RequestAdmission
         if (call.Request is PutRequest { IsLarge: true }) _largePuts.Ended(_context.Now);
         else if (outcome is not Outcome.Found { Merged.ValueBytes: >= LargePuts.LeastBytes })
             _largePuts.AnsweredSmall(call.Client, _context.Now);
+    }
+
+    private void WaitForMemory(ClientCall get)
+    {
+        if (!_context.Memory.TryEnqueue(get)) Reject(get, FailureKind.Overloaded, NoMemory);
     }
 
     private ClientCall? TakeLarge() => Waiting.TryPeek(out var call) && _largePuts.MayBegin(

@@ -10,6 +10,7 @@ using Dynamo.Core.Requests;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Actors.Coordinator;
 
@@ -35,7 +36,8 @@ internal sealed class RequestContext : IDisposable
         Tokens = new ContextToken(Settings.Cluster.Secret.AsSpan());
         Asks = new PendingAsks(actor.Self);
         Replicas = new Replicas(node, System, Asks, View);
-        Replies = new Replies(Settings);
+        Memory = new ClientMemory(InFlightBudget.Of(System), Settings.Limits.InFlight);
+        Replies = new Replies(Settings, Memory);
         Admission = new RequestAdmission(this);
         var frameBytes = System.Settings.Config.GetByteSize(AgreedSettings.FrameSize, null) ?? 0;
         MaxSiblingBytes = (int)frameBytes - DynamoSettings.MessageOverhead;
@@ -54,6 +56,7 @@ internal sealed class RequestContext : IDisposable
     public IndexedSet<QuorumRequest> Quorums { get; } = new();
     public PendingAsks Asks { get; }
     public Replicas Replicas { get; }
+    public ClientMemory Memory { get; }
     public Replies Replies { get; }
     public LastWrites LastWrites { get; } = new();
     public SpareReads Spares { get; } = new();
@@ -87,5 +90,9 @@ internal sealed class RequestContext : IDisposable
         });
     }
 
-    public void Dispose() => Tokens.Dispose();
+    public void Dispose()
+    {
+        Tokens.Dispose();
+        Memory.Dispose();
+    }
 }

@@ -6,6 +6,7 @@ using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Actors.Node;
 
@@ -28,6 +29,7 @@ public static class DynamoNode
                 $"the actor system of a node is named '{NodePaths.SystemName}', not '{system.Name}': its name is part of the node's address", nameof(system));
         }
         SavedState.Load(engine, settings);
+        InFlightBudget.Of(system).Limit = settings.Storage.MemoryBytes / 8;
         var extended = (ExtendedActorSystem)system;
         var address = extended.Provider.DefaultAddress;
         var status = settings.Cluster.Founders.Contains(settings.Node.Id) ? MemberStatus.Up : MemberStatus.Joining;

@@ -83,7 +83,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         _self = self;
         _receptionist = receptionist;
         _pace = new BackgroundPace(settings.Background.TargetLatency, settings.Background.Rate, processors);
-        _gauges = new NodeGauges(engine, _requests);
+        _gauges = new NodeGauges(engine, _requests, Remoting.InFlightBudget.Of(Context.System));
         _failures = new ActorFailures(self.Id);
         _storeFailures = new StoreFailures(_log);
         _storeDamage = new StoreDamage(self.Id, _log);

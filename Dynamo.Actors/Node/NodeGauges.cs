@@ -5,6 +5,7 @@ using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Actors.Node;
 
@@ -14,7 +15,7 @@ internal sealed class NodeGauges : IDisposable
     private readonly Meter _meter = new(NodeMetrics.MeterName, ProductVersion.Text);
     private volatile Reading? _now;
 
-    public NodeGauges(IStorageEngine engine, RequestMeter requests)
+    public NodeGauges(IStorageEngine engine, RequestMeter requests, InFlightBudget memory)
     {
         Show("dynamo.store.keys", "{key}", "Keys in the node's store, including tombstones.", () => engine.Figures.Keys);
         Show("dynamo.store.size", "By", "Bytes of keys and records in the node's store.", () => engine.Figures.Bytes);
@@ -37,6 +38,10 @@ internal sealed class NodeGauges : IDisposable
         _meter.CreateObservableGauge(
             "dynamo.coordinator.queue", () => requests.Load.Queues.Select(q => Of("replica", q.Key, q.Value)), "{item}",
             "Reads and writes queued or in flight, by replica.");
+        Show("dynamo.memory.in_flight", "By", "Memory held for clients' requests and responses.", () => memory.Used);
+        Show("dynamo.memory.in_flight_limit", "By", "Its limit: an eighth of dynamo.memory.", () => memory.Limit);
+        _meter.CreateObservableCounter("dynamo.memory.refusals", () => memory.Refused, "{refusal}", "Times that a request got no memory.");
+        _meter.CreateObservableCounter("dynamo.memory.evictions", () => memory.Evicted, "{transfer}", "Slow transfers that were ended to free memory.");
         Show("dynamo.background.share", "1", "Background work throttle, from 0.125 to 1 (full speed).", now => now.Status.BackgroundShare);
         Show("dynamo.clock.lead", "s", "Wall clock offset from the cluster median; negative if behind.", now => now.Status.ClockLeadMs / 1000.0);
         Show("dynamo.members", "{node}", "Current cluster members.", now => now.View.State.Members.Keys.Count(n => !now.View.State.IsGone(n)));

@@ -13,6 +13,9 @@ internal static class Failures
     public static readonly RouteAnswer TooLarge = Problem(413, "The body is longer than the limit.");
     public static readonly RouteAnswer OtherType = Problem(409, "The request conflicts with the key's current value.");
 
+    public static readonly RouteAnswer Overloaded =
+        Problem(429, "Overloaded (dynamo.limits.in-flight, dynamo.memory). The request had no effect.");
+
     public static readonly RouteAnswer NotReplicated =
         Problem(424, "The write is stored here (receipt), but wait-for was not met (missing). Do not repeat it.");
 
@@ -23,7 +26,7 @@ internal static class Failures
     public static readonly ImmutableArray<RouteAnswer> Request =
     [
         Problem(400, "Invalid name, parameter, header or context; the problem names the field and its limit."),
-        Problem(429, "Overloaded (dynamo.limits.in-flight). The request had no effect."),
+        Overloaded,
         Problem(503, "Quorum not met (needed, had), or no node is available. A write may still take effect."),
         Problem(504, "Timeout. A write may have taken effect."),
     ];

@@ -22,7 +22,7 @@ internal sealed class BatchRoutes(NodeAccess node)
     [
         new(200, "A result per key, in order. Check each status.", typeof(BatchDocument), MediaTypes.Json),
         Failures.Problem(400, "The batch is malformed or has too many keys. Nothing was done."),
-        Failures.TooLarge, Failures.Problem(415, "The body is not application/json."),
+        Failures.TooLarge, Failures.Problem(415, "The body is not application/json."), Failures.Overloaded,
     ];
 
     public IEnumerable<Route> All =>
@@ -48,7 +48,7 @@ internal sealed class BatchRoutes(NodeAccess node)
         var (bucket, settings) = (PathNames.BucketOf(http), RequestOptions.Of(new QueryText(http.Request, Reads)));
         var batch = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.BatchGet, GetExample);
         var keys = Checked(batch.Keys, "keys", GetExample).Select(key => new DynamoKey(key.Bytes, bucket));
-        await KeyResults.SendAsync(http, KeyResults.Read(node.Client, keys, settings, http.RequestAborted));
+        await KeyResults.SendAsync(http, new BatchRead(node.Reads, http, settings).ResultsOf([.. keys]));
     }
 
     private async Task PutAsync(HttpContext http)
@@ -61,8 +61,8 @@ internal sealed class BatchRoutes(NodeAccess node)
         // The puts run concurrently, so two of one key would become siblings.
         if (keys.CountBy(key => key).FirstOrDefault(count => count.Value > 1) is { Value: > 1, Key: var repeated })
             throw new ProblemException(400, $"items: the key {repeated} is given more than once", "items", "once");
-        await KeyResults.SendAsync(
-            http, keys.Zip(batch.Items, (key, item) => PutAsync(key, item, settings, overwrites, http.RequestAborted)));
+        var puts = keys.Zip(batch.Items, (key, item) => PutAsync(key, item, settings, overwrites, http.RequestAborted));
+        await KeyResults.SendAsync(http, KeyResults.InOrder(puts));
     }
 
     private async Task<KeyResult> PutAsync(

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Json;
-using Dynamo.Client;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;
@@ -9,20 +8,13 @@ using Microsoft.AspNetCore.Http;
 
 namespace Dynamo.Http.Batches;
 
-/// <summary>Runs a request per key and streams the results in order. Memory is bounded by the window.</summary>
+/// <summary>Streams a result per key, in order.</summary>
 internal static class KeyResults
 {
-    private const int Window = 64;
-    private const int FlushBytes = 64 << 10;
+    /// <summary>Requests in flight for one batch.</summary>
+    public const int Window = 64;
 
-    /// <summary>Lazy: each get starts when it is enumerated.</summary>
-    public static IEnumerable<Task<KeyResult>> Read(
-        DynamoClient client, IEnumerable<DynamoKey> keys, RequestSettings settings, CancellationToken aborted) =>
-        keys.Select(async key =>
-        {
-            var got = await client.TryGetAsync(key, settings, aborted);
-            return got.IsDone ? KeyResult.Of(key, got.Value) : Failed(new ByteText(key.Bytes), got.Error);
-        });
+    private const int FlushBytes = 16 << 10;
 
     public static KeyResult Failed(ByteText key, Exception error)
     {
@@ -30,35 +22,54 @@ internal static class KeyResults
         return new KeyResult(key, problem.Status, Problem: problem);
     }
 
-    /// <param name="fields">JSON members that precede "results", without braces.</param>
-    public static async Task SendAsync(
-        HttpContext http, IEnumerable<Task<KeyResult>> results, ReadOnlyMemory<byte> fields = default)
+    public static byte[] JsonOf(KeyResult result) => JsonSerializer.SerializeToUtf8Bytes(result, HttpJson.Plain.KeyResult);
+
+    /// <param name="requests">Lazy: each starts when it is enumerated. Their results must be small.</param>
+    public static async IAsyncEnumerable<byte[]> InOrder(IEnumerable<Task<KeyResult>> requests)
     {
-        http.Response.ContentType = MediaTypes.Json;
-        await http.Response.StartAsync(http.RequestAborted);
-        var body = http.Response.BodyWriter;
-        body.Write("{"u8);
-        body.Write(fields.Span);
-        body.Write(fields.IsEmpty ? "\"results\":["u8 : ",\"results\":["u8);
-        await WriteAsync(http, results, isLines: false);
-        body.Write("]}"u8);
+        var inFlight = new Queue<Task<KeyResult>>();
+        foreach (var request in requests)
+        {
+            inFlight.Enqueue(request);
+            if (inFlight.Count == Window) yield return JsonOf(await inFlight.Dequeue());
+        }
+        while (inFlight.TryDequeue(out var oldest)) yield return JsonOf(await oldest);
     }
 
-    public static async Task WriteAsync(HttpContext http, IEnumerable<Task<KeyResult>> results, bool isLines)
+    /// <param name="fields">JSON members that precede "results", without braces.</param>
+    public static Task SendAsync(HttpContext http, IAsyncEnumerable<byte[]> results, ReadOnlyMemory<byte> fields = default)
     {
-        // Once the response has started, a failure aborts the connection instead of appending a problem document.
-        await http.Response.StartAsync(http.RequestAborted);
-        var (body, inFlight) = (http.Response.BodyWriter, new Queue<Task<KeyResult>>());
-        using var next = results.GetEnumerator();
-        for (var isFirst = true; ; isFirst = false)
+        http.Response.ContentType = MediaTypes.Json;
+        var head = new ArrayBufferWriter<byte>();
+        head.Write("{"u8);
+        head.Write(fields.Span);
+        head.Write(fields.IsEmpty ? "\"results\":["u8 : ",\"results\":["u8);
+        return WriteAsync(http, head, results, isLines: false);
+    }
+
+    public static Task WriteLinesAsync(HttpContext http, IAsyncEnumerable<byte[]> results) =>
+        WriteAsync(http, new ArrayBufferWriter<byte>(), results, isLines: true);
+
+    private static async Task WriteAsync(
+        HttpContext http, ArrayBufferWriter<byte> pending, IAsyncEnumerable<byte[]> results, bool isLines)
+    {
+        var isFirst = true;
+        await foreach (var json in results)
         {
-            while (inFlight.Count < Window && next.MoveNext()) inFlight.Enqueue(next.Current);
-            if (!inFlight.TryDequeue(out var oldest)) return;
-            var json = JsonSerializer.SerializeToUtf8Bytes(await oldest, HttpJson.Plain.KeyResult);
-            if (!isLines && !isFirst) body.Write(","u8);
-            body.Write(json);
-            if (isLines) body.Write("\n"u8);
-            if (body.UnflushedBytes >= FlushBytes) await body.FlushAsync(http.RequestAborted);
+            if (!isLines && !isFirst) pending.Write(","u8);
+            isFirst = false;
+            if (pending.WrittenCount + json.Length > FlushBytes) await FlushAsync();
+            if (json.Length > FlushBytes) await http.Response.Body.WriteAsync(json, http.RequestAborted);
+            else pending.Write(json);
+            if (isLines) pending.Write("\n"u8);
+        }
+        if (!isLines) pending.Write("]}"u8);
+        await FlushAsync();
+
+        async Task FlushAsync()
+        {
+            await http.Response.Body.WriteAsync(pending.WrittenMemory, http.RequestAborted);
+            pending.ResetWrittenCount();
         }
     }
 }

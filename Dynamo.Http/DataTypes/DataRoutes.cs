@@ -61,7 +61,7 @@ internal sealed class DataRoutes(NodeAccess node)
         async Task GetAsync(HttpContext http)
         {
             var key = PathNames.KeyOf(http);
-            var got = await node.Client.GetAsync(key, RequestOptions.Of(new QueryText(http.Request, Reads)), http.RequestAborted);
+            var got = await node.Reads.GetAsync(http, key, RequestOptions.Of(new QueryText(http.Request, Reads)));
             Answer.AddContext(http.Response, got);
             if (!got.IsFound) throw Failures.NoValue(key);
             if (got is not { Values.Count: 0, Data: [TData data] }) throw new ProblemException(409, $"the key {key} holds {Held(got)}, not a {type} alone");

@@ -79,7 +79,7 @@ internal sealed class KeyRoutes(NodeAccess node)
     private async Task GetAsync(HttpContext http)
     {
         var key = PathNames.KeyOf(http);
-        var got = await node.Client.GetAsync(key, RequestOptions.Of(new QueryText(http.Request, Reads)), http.RequestAborted);
+        var got = await node.Reads.GetAsync(http, key, RequestOptions.Of(new QueryText(http.Request, Reads)));
         if (!got.IsFound)
         {
             Answer.AddContext(http.Response, got);
@@ -96,13 +96,13 @@ internal sealed class KeyRoutes(NodeAccess node)
             ContentType = StorableHeaders.Type(http.Request.ContentType),
             ContentEncoding = StorableHeaders.Encoding(http.Request.Headers.ContentEncoding),
         };
-        var (write, overwrites) = (new KeyWrite(node.Client, http, settings), query.Flag("overwrite"));
+        var (write, overwrites) = (new KeyWrite(node.Client, node.Reads, http, settings), query.Flag("overwrite"));
         await ReceiptAsync(http, await write.PutAsync(await Body.ValueAsync(http, node.MaxValueBytes), overwrites));
     }
 
     private async Task DeleteAsync(HttpContext http)
     {
-        var write = new KeyWrite(node.Client, http, RequestOptions.Of(new QueryText(http.Request, Deletes)));
+        var write = new KeyWrite(node.Client, node.Reads, http, RequestOptions.Of(new QueryText(http.Request, Deletes)));
         await ReceiptAsync(http, await write.DeleteAsync());
     }
 

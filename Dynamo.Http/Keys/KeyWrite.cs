@@ -1,13 +1,14 @@
 using Dynamo.Client;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Errors;
+using Dynamo.Http.Memory;
 using Dynamo.Http.Requests;
 using Microsoft.AspNetCore.Http;
 
 namespace Dynamo.Http.Keys;
 
 /// <summary>One PUT or DELETE. With preconditions it reads, evaluates, and writes if the key is unchanged.</summary>
-internal sealed class KeyWrite(DynamoClient client, HttpContext http, RequestSettings settings)
+internal sealed class KeyWrite(DynamoClient client, CountedReads reads, HttpContext http, RequestSettings settings)
 {
     private const int MaxAttempts = 16;
     private readonly DynamoKey _key = PathNames.KeyOf(http);
@@ -56,7 +57,7 @@ internal sealed class KeyWrite(DynamoClient client, HttpContext http, RequestSet
 
     private async Task<GetResult> ReadAsync(bool mustExist)
     {
-        var got = await client.GetAsync(_key, settings, _aborted);
+        var got = await reads.GetAsync(http, _key, settings);
         if (got.IsFound || !mustExist) return got;
         Answer.AddContext(http.Response, got);
         throw Failures.NoValue(_key);

@@ -5,6 +5,7 @@ using Dynamo.Core.Listing;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Batches;
 using Dynamo.Http.Documents;
+using Dynamo.Http.Memory;
 using Dynamo.Http.Requests;
 using Dynamo.Http.Routing;
 using Microsoft.AspNetCore.Http;
@@ -15,6 +16,7 @@ namespace Dynamo.Http.Listing;
 internal sealed class ListingRoutes(NodeAccess node)
 {
     private const int KeysPerPage = PageMerge.MaxKeys;
+    private const int KeyOverhead = 48;
     private static readonly string[] Buckets = ["r", "timeout"];
     private static readonly string[] Keys = ["prefix", "after", "limit", "values", "r", "timeout"];
 
@@ -78,6 +80,8 @@ internal sealed class ListingRoutes(NodeAccess node)
         var page = await node.Client.ListPageAsync(bucket, prefix, token, limit ?? KeysPerPage, settings, http.RequestAborted);
         var document = JsonSerializer.SerializeToUtf8Bytes(
             new KeysDocument([.. page.Keys.Select(k => new ByteText(k.Bytes))], page.Next), HttpJson.Plain.KeysDocument);
+        // The keys, and their JSON twice.
+        await RequestMemory.Of(http).ReserveAsync((hasValues ? 3L : 2L) * document.Length);
         if (hasValues) await KeyResults.SendAsync(http, Read(http, page.Keys, settings), document.AsMemory(1..^1));
         else await Answer.SendAsync(http, document, MediaTypes.Json);
     }
@@ -85,25 +89,21 @@ internal sealed class ListingRoutes(NodeAccess node)
     // One page is in memory at a time, and a reader that is slow slows the listing.
     private async Task LinesAsync(HttpContext http, string bucket, byte[] prefix, string? token, int limit, bool hasValues, RequestSettings settings)
     {
+        var memory = RequestMemory.Of(http);
         while (token is not null)
         {
             (var keys, token) = await node.Client.ListPageAsync(bucket, prefix, token, limit, settings, http.RequestAborted);
             if (!http.Response.HasStarted) http.Response.ContentType = MediaTypes.Lines;
-            if (hasValues) await KeyResults.WriteAsync(http, Read(http, keys, settings), isLines: true);
-            else WriteLines(http.Response.BodyWriter, keys);
-            await http.Response.BodyWriter.FlushAsync(http.RequestAborted);
+            var pageBytes = keys.Sum(key => KeyOverhead + key.Bytes.Length);
+            await memory.ReserveAsync(pageBytes);
+            await KeyResults.WriteLinesAsync(http, hasValues ? Read(http, keys, settings) : keys.Select(LineOf).ToAsyncEnumerable());
+            memory.Lease.Release(pageBytes);
         }
     }
 
-    private static void WriteLines(IBufferWriter<byte> to, IEnumerable<DynamoKey> keys)
-    {
-        foreach (var key in keys)
-        {
-            to.Write(JsonSerializer.SerializeToUtf8Bytes(new KeyLine(new ByteText(key.Bytes)), HttpJson.Plain.KeyLine));
-            to.Write("\n"u8);
-        }
-    }
+    private static byte[] LineOf(DynamoKey key) =>
+        JsonSerializer.SerializeToUtf8Bytes(new KeyLine(new ByteText(key.Bytes)), HttpJson.Plain.KeyLine);
 
-    private IEnumerable<Task<KeyResult>> Read(HttpContext http, IEnumerable<DynamoKey> keys, RequestSettings asked) =>
-        KeyResults.Read(node.Client, keys, asked, http.RequestAborted);
+    private IAsyncEnumerable<byte[]> Read(HttpContext http, IReadOnlyList<DynamoKey> keys, RequestSettings asked) =>
+        new BatchRead(node.Reads, http, asked).ResultsOf(keys);
 }

@@ -1,13 +1,14 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Dynamo.Http.Errors;
+using Dynamo.Http.Memory;
 using Dynamo.Http.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
 namespace Dynamo.Http.Requests;
 
-/// <summary>Reads a request's body. Its size is checked while it is read, so no more than the limit is ever held.</summary>
+/// <summary>Reads a request's body. Its memory is reserved first, and no more than the limit is ever held.</summary>
 internal static class Body
 {
     private const int Step = 16 << 10;
@@ -19,7 +20,7 @@ internal static class Body
 
     /// <exception cref="ProblemException">The value is longer than the limit.</exception>
     public static Task<ReadOnlyMemory<byte>> ValueAsync(HttpContext http, int maxValueBytes) =>
-        ReadAsync(http, maxValueBytes, bytes => $"the value has {bytes} bytes: {maxValueBytes} is the limit ({ValueLimit})");
+        ReadAsync(http, maxValueBytes, copies: 1, bytes => $"the value has {bytes} bytes: {maxValueBytes} is the limit ({ValueLimit})");
 
     /// <param name="example">A body that works, for the error.</param>
     /// <param name="otherwise">The document that no body stands for; null: a body is needed.</param>
@@ -28,7 +29,7 @@ internal static class Body
         where T : class
     {
         var limit = (maxValueBytes * JsonFactor) + JsonExtra;
-        var bytes = await ReadAsync(http, limit, length => $"the body has {length} bytes: {limit} is the limit ({JsonFactor} times {ValueLimit}, and {JsonExtra})");
+        var bytes = await ReadAsync(http, limit, copies: 2, length => $"the body has {length} bytes: {limit} is the limit ({JsonFactor} times {ValueLimit}, and {JsonExtra})");
         if (bytes.IsEmpty) return otherwise ?? throw new ProblemException(400, $"the body is empty: expected {example}", "body", example);
         if (!MediaTypeHeaderValue.TryParse(http.Request.ContentType, out var given) || !given.MediaType.Equals(MediaTypes.Json, StringComparison.OrdinalIgnoreCase))
             throw new ProblemException(415, $"Content-Type: '{http.Request.ContentType}' is not {MediaTypes.Json}", "Content-Type", MediaTypes.Json);
@@ -69,21 +70,25 @@ internal static class Body
         json.StartsWith("'"u8) || (json.Contains((byte)':') && !json.Contains((byte)'"'))
             ? " (if the shell changed the quotes, send a file: --data-binary @body.json)" : "";
 
-    private static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpContext http, int limit, Func<string, string> tooLong)
+    /// <param name="copies">How many times the request will hold the body's bytes: parsing copies them.</param>
+    private static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpContext http, int limit, int copies, Func<string, string> tooLong)
     {
         // RFC 9110, section 14.5: the fragment would be stored as the whole value.
         if (http.Request.Headers.ContainsKey(HeaderNames.ContentRange))
             throw new ProblemException(400, "Content-Range is not supported: send the whole value", "Content-Range");
         if (http.Request.ContentLength > limit) throw TooLong($"{http.Request.ContentLength}");
-        using var all = new MemoryStream((int)Math.Min(http.Request.ContentLength ?? 0, Step));
-        var step = new byte[Math.Clamp(http.Request.ContentLength ?? Step, 1, Step)];
-        for (int read; (read = await http.Request.Body.ReadAsync(step, http.RequestAborted)) > 0;)
+        var (memory, all, length) = (RequestMemory.Of(http), Array.Empty<byte>(), 0);
+        // One byte more than is allowed or announced, so that a read can find the end or the excess.
+        for (var size = (int)(http.Request.ContentLength ?? Math.Min(Step, limit)) + 1; ; size = Math.Min(2 * size, limit + 1))
         {
-            if (all.Length + read > limit) throw TooLong($"more than {limit}");
-            all.Write(step, 0, read);
+            await memory.ReserveAsync((long)copies * (size - all.Length));
+            Array.Resize(ref all, size);
+            using (memory.AwaitPeer())
+                length += await http.Request.Body.ReadAtLeastAsync(all.AsMemory(length), size - length, false, memory.Evicted);
+            if (length > limit) throw TooLong($"more than {limit}");
+            if (length < size) return all.AsMemory(0, length);
         }
-        return all.GetBuffer().AsMemory(0, (int)all.Length);
 
-        ProblemException TooLong(string length) => new(413, tooLong(length), "body", $"{limit} bytes");
+        ProblemException TooLong(string bytes) => new(413, tooLong(bytes), "body", $"{limit} bytes");
     }
 }

@@ -9,13 +9,16 @@ using Dynamo.Http.Health;
 using Dynamo.Http.Keys;
 using Dynamo.Http.Listing;
 using Dynamo.Http.Live;
+using Dynamo.Http.Memory;
 using Dynamo.Http.Metrics;
 using Dynamo.Http.Requests;
 using Dynamo.Http.Routing;
+using Dynamo.Remoting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -32,10 +35,11 @@ internal static class HttpApp
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(10);
 
     /// <exception cref="Akka.Configuration.ConfigurationException">The tokens or the certificate cannot be read.</exception>
-    public static WebApplication Build(NodeAccess node, DynamoSettings settings, ILoggerFactory loggers)
+    public static WebApplication Build(NodeAccess node, DynamoSettings settings, InFlightBudget budget, ILoggerFactory loggers)
     {
         var address = IPAddress.Parse(settings.Http.Hostname);
         var door = new Door(settings.Http, loggers.CreateLogger<Door>());
+        var memory = new MemoryGuard(budget, settings.Request.Timeout);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
@@ -46,6 +50,7 @@ internal static class HttpApp
             // Bodies are limited where they are read, with an error that names the limit.
             kestrel.Limits.MaxRequestBodySize = null;
             kestrel.Limits.RequestHeadersTimeout = HeadersTimeout;
+            memory.SetWindows(kestrel.Limits.Http2);
             kestrel.Listen(address, settings.Http.Port, listening =>
             {
                 listening.Use(new ConnectionShares(settings.Http.MaxConnections).Guarding);
@@ -57,6 +62,7 @@ internal static class HttpApp
             .AddSingleton(loggers)
             .AddSingleton<IHostLifetime, NoLifetime>()
             .Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory, ReservingTransport>())
+            .Configure<SocketTransportOptions>(sockets => sockets.MaxReadBufferSize = MemoryGuard.SocketBufferBytes)
             .AddRouting()
             .AddHostedService(_ => new HttpsCertificateWatch(door.Certificate, loggers.CreateLogger<HttpsCertificateWatch>()))
             .AddMetricsOf(settings.Node.Id.Name)
@@ -85,6 +91,7 @@ internal static class HttpApp
             return next(http);
         });
         app.Use(new TokenGuard(door.Tokens, TimeProvider.System, loggers.CreateLogger<TokenGuard>()).Guarding);
+        app.Use(memory.Guarding);
         app.UsePage();
         app.UseRouting();
         var routes = RoutesOf(node, settings, app.Lifetime.ApplicationStopping).Concat(MetricsRoutes.All(app));

@@ -19,6 +19,10 @@ internal sealed class DirectRef(DirectRefProvider provider, Address local, Actor
     // Consecutive messages usually have the same sender.
     private CachedSender? _lastSender;
 
+    /// <summary>Null: there is no association with the actor's system.</summary>
+    public SocketAssociationHandle? Connection =>
+        _connection is { IsOpen: true } open ? open : _connection = provider.ConnectionTo(Path.Address);
+
     /// <param name="encoded">The child's whole path, as a frame has it.</param>
     public DirectRef Child(string name, ReadOnlySpan<byte> encoded) =>
         new(provider, LocalAddressToUse, new ChildActorPath(Path, name, ActorCell.UndefinedUid), encoded.ToArray());
@@ -30,8 +34,7 @@ internal sealed class DirectRef(DirectRefProvider provider, Address local, Actor
 
     private bool TrySend(object message, IActorRef? sender)
     {
-        if (_connection is not { IsOpen: true }) _connection = provider.ConnectionTo(Path.Address);
-        if (message is null || _connection is not { } connection || provider.Transport.System.Serialization.FindSerializerFor(message) is not IDirectSerializer serializer) return false;
+        if (message is null || Connection is not { } connection || provider.Transport.System.Serialization.FindSerializerFor(message) is not IDirectSerializer serializer) return false;
         string manifest;
         DirectBytes content;
         try

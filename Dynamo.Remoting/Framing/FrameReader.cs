@@ -23,6 +23,9 @@ internal sealed class FrameReader(
     private int _end;
     private bool _isFirst = true;
 
+    /// <summary>On a client's connection, a large frame is read only once this lease has room for it.</summary>
+    public InFlightBudget.Lease? Lease { get; set; }
+
     /// <summary>Delivers frames until the peer sends no more.</summary>
     /// <returns>The bytes of an unfinished frame that the peer left behind: 0 for a peer that ended well.</returns>
     /// <exception cref="FrameRefusedException">A length is negative, or more than <c>maximum-frame-size</c>.</exception>
@@ -114,6 +117,8 @@ internal sealed class FrameReader(
     /// <returns>The bytes still missing when the peer ended.</returns>
     private async Task<int> ReceiveLarge(int length, DeliverFrame deliver)
     {
+        if (Lease is { } lease && !await lease.ReserveAsync(length, TimeSpan.MaxValue)) return length;
+        using var peerWait = Lease?.AwaitPeer(wire.Dispose);
         var here = _buffer.AsMemory(_start + FrameFormat.HeaderSize, _end - _start - FrameFormat.HeaderSize);
         var payload = RoomFor(length, arrived: here.Length);
         here.CopyTo(payload);
@@ -135,6 +140,7 @@ internal sealed class FrameReader(
         metrics.Delivered(1);
         _isFirst = false;
         deliver(payload, UnsafeByteOperations.UnsafeWrap(payload));
+        Lease?.Release(length);
         return 0;
     }
 

@@ -24,6 +24,9 @@ internal sealed class FrameWriter(Wire wire, SocketTransportSettings settings, R
         }
     }
 
+    /// <summary>Counts the bytes that wait, on a client's connection. Set before the first write.</summary>
+    public InFlightBudget.Lease? Lease { get; set; }
+
     /// <param name="mark">The frame is taken if fewer bytes wait.</param>
     /// <returns>False when the frame was not taken: too much waits, or the connection is closing.</returns>
     public bool Write(OutgoingFrame frame, long mark)
@@ -35,6 +38,7 @@ internal sealed class FrameWriter(Wire wire, SocketTransportSettings settings, R
             {
                 _gathering.Append(frame);
                 _waiting += FrameFormat.HeaderSize + frame.Length;
+                Lease?.Add(FrameFormat.HeaderSize + frame.Length);
                 if (_running) return true;
                 _running = true;
                 Burst.Later(this);
@@ -67,6 +71,7 @@ internal sealed class FrameWriter(Wire wire, SocketTransportSettings settings, R
             _completed = true;
             _broken = true;
         }
+        Lease?.Dispose();
     }
 
     void IThreadPoolWorkItem.Execute() => _ = Send();
@@ -105,15 +110,20 @@ internal sealed class FrameWriter(Wire wire, SocketTransportSettings settings, R
     {
         var sends = 0;
         var bytes = 0L;
+        InFlightBudget.PeerWait? peerWait = null;
         foreach (var piece in _sending.Sealed())
         {
-            await wire.Send(piece.Bytes);
+            var sending = wire.Send(piece.Bytes);
+            if (!sending.IsCompleted) peerWait ??= Lease?.AwaitPeer(wire.Dispose);
+            await sending;
             sends++;
             bytes += piece.Bytes.Length;
             piece.Return();
             lock (_gate) _waiting -= piece.Bytes.Length;
+            Lease?.Release(piece.Bytes.Length);
         }
 
+        peerWait?.Dispose();
         metrics.Sent(_sending.Frames, bytes, sends);
         _sending.Clear();
     }

@@ -20,6 +20,8 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     private readonly ILoggingAdapter _log;
     private readonly Action<Address> _greet;
     private readonly DirectDelivery? _direct;
+    private readonly InFlightBudget _budget;
+    private readonly FrameReader _reader;
     private readonly FrameWriter _writer;
     private readonly CertificateGuard? _guard;
     private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -36,10 +38,11 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     /// <param name="remote">The other end: as it was dialled, or as the socket says.</param>
     /// <param name="isDialled">False: the other end connected itself, and its handshake comes first.</param>
     /// <param name="direct">The fast path. Null: every message goes through Akka.Remote.</param>
+    /// <param name="budget">Counts the unsent responses and unfinished requests of a <see cref="Guest"/>.</param>
     /// <param name="greet">Called with a <see cref="Guest"/>'s address before its handshake is passed on.</param>
     public SocketAssociationHandle(
         Address local, Address remote, bool isDialled, Wire wire, SocketTransportSettings settings, RemotingMetrics metrics, ILoggingAdapter log,
-        Action<Address> greet, DirectDelivery? direct)
+        Action<Address> greet, DirectDelivery? direct, InFlightBudget budget)
         : base(local, remote)
     {
         _awaitsHandshake = !isDialled && settings.DialOnly.Count > 0;
@@ -50,6 +53,8 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         _greet = greet;
         _direct = direct;
         _guard = settings.Tls is { } tls && wire.Certificate is { } certificate ? new CertificateGuard(tls, certificate, log) : null;
+        _budget = budget;
+        _reader = new FrameReader(wire, settings, metrics, _awaitsHandshake);
         _writer = new FrameWriter(wire, settings, metrics, SendFailed);
         // Receiving must not begin on the thread of the actor that sets the listener.
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -66,6 +71,9 @@ internal sealed class SocketAssociationHandle : AssociationHandle
 
     /// <summary>Bytes written but not sent yet.</summary>
     public long Waiting => _writer.Waiting;
+
+    /// <summary>The same for a <see cref="Guest"/>, without a lock; null for a node.</summary>
+    public long? ClientBacklog => _writer.Lease?.Bytes;
 
     public void Start()
     {
@@ -88,7 +96,11 @@ internal sealed class SocketAssociationHandle : AssociationHandle
                 if (!_isRegistered) Register(payload);
             }
             // A full connection must not lose its heartbeats: the peer would take it for dead.
-            return _writer.Write(OutgoingFrame.Of(payload.Memory), Handshake.IsControl(payload) ? long.MaxValue : _settings.HighWaterMark);
+            var mark = Handshake.IsControl(payload) ? long.MaxValue : _settings.HighWaterMark;
+            if (_writer.Write(OutgoingFrame.Of(payload.Memory), mark)) return true;
+            // Akka.Remote would buffer a client's further responses without a limit.
+            if (_guest is not null && !_leaving) _wire.Dispose();
+            return false;
         }
         _metrics.RefusedFrame();
         _log.Error("A frame of {0} bytes for {1} is dropped: maximum-frame-size is {2}", payload.Length, RemoteAddress, _settings.MaximumFrameSize);
@@ -112,6 +124,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     {
         if (!_left.TrySetResult()) return;
         _leaving = true;
+        _reader.Lease?.Dispose();
         _writer.Complete();
         CloseInTime();
     }
@@ -130,7 +143,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         {
             await Task.WhenAny(ReadHandlerSource.Task, _left.Task);
             if (ReadHandlerSource.Task.IsCompletedSuccessfully) _listener = await ReadHandlerSource.Task;
-            var leftover = await new FrameReader(_wire, _settings, _metrics, _awaitsHandshake).Run(Deliver);
+            var leftover = await _reader.Run(Deliver);
             if (leftover > 0) _log.Debug("{0} closed the connection within a frame, after {1} bytes of it", RemoteAddress, leftover);
         }
         catch (FrameRefusedException e)
@@ -142,6 +155,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
             if (!_leaving) _log.Debug("The connection with {0} is lost: {1}", RemoteAddress, e.Message);
         }
 
+        _reader.Lease?.Dispose();
         _writer.Abort();
         _wire.Dispose();
         _metrics.Closed();
@@ -183,6 +197,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
             return;
         }
         _guest = origin;
+        (_reader.Lease, _writer.Lease) = (_budget.Open(), _budget.Open());
         _guard?.Knows(origin);
         _greet(origin);
     }

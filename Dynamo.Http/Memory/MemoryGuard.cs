@@ -1,0 +1,93 @@
+using System.IO.Pipelines;
+using Dynamo.Http.Errors;
+using Dynamo.Remoting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+
+namespace Dynamo.Http.Memory;
+
+/// <summary>Gives each request its <see cref="RequestMemory"/>, and counts its headers, buffered body and response.</summary>
+/// <param name="maxWait">The longest wait for room.</param>
+internal sealed class MemoryGuard(InFlightBudget budget, TimeSpan maxWait)
+{
+    /// <summary>Bytes that Kestrel reads ahead from a socket.</summary>
+    public const int SocketBufferBytes = 64 << 10;
+
+    // The objects of a request, and a small response.
+    private const int RequestBytes = 4 << 10;
+
+    // Bytes of a body that HTTP/2 lets a client send before the route reads them. The maximum is Kestrel's default.
+    private readonly int _streamWindow = (int)Math.Clamp(budget.Limit / 512, SocketBufferBytes, 768 << 10);
+
+    /// <summary>Streams that wait for room must not use up the connection's window: a stream that has room would stall.</summary>
+    public void SetWindows(Http2Limits limits) =>
+        (limits.InitialStreamWindowSize, limits.InitialConnectionWindowSize) =
+            (_streamWindow, _streamWindow * (limits.MaxStreamsPerConnection + 1));
+
+    public RequestDelegate Guarding(RequestDelegate next) => http =>
+        http.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal) ? next(http) : GuardAsync(http, next);
+
+    private async Task GuardAsync(HttpContext http, RequestDelegate next)
+    {
+        using var memory = new RequestMemory(budget.Open(), maxWait, http.RequestAborted);
+        if (!memory.Lease.TryAdmit(BytesOnArrival(http))) throw RequestMemory.Refusal;
+        var body = http.Response.Body;
+        http.Features.Set(memory);
+        http.Response.Body = new CountedResponse(http, body, memory);
+        try
+        {
+            await next(http);
+        }
+        catch (OperationCanceledException) when (memory.Evicted.IsCancellationRequested)
+        {
+            throw RequestMemory.Refusal;
+        }
+        catch (ProblemException e) when (e.Problem.Status == StatusCodes.Status429TooManyRequests && !http.Response.HasStarted
+            && HttpProtocol.IsHttp2(http.Request.Protocol) && http.Request.Headers.Expect.Count == 0)
+        {
+            memory.Lease.Release(Math.Max(0, memory.Lease.Bytes - HeadBytes(http.Request)));
+            await DiscardBodyAsync(http.Request.BodyReader);
+            throw;
+        }
+        finally
+        {
+            http.Response.Body = body;
+        }
+    }
+
+    // Kestrel resets a stream whose body is unread, and clients such as curl 7 then drop the response.
+    private async Task DiscardBodyAsync(PipeReader body)
+    {
+        using var limit = new CancellationTokenSource(maxWait);
+        try
+        {
+            for (var isOver = false; !isOver;)
+            {
+                var read = await body.ReadAsync(limit.Token);
+                body.AdvanceTo(read.Buffer.End);
+                isOver = read.IsCompleted;
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The response goes out with the reset.
+        }
+    }
+
+    private static long HeadBytes(HttpRequest request)
+    {
+        var chars = (request.Path.Value?.Length ?? 0) + (request.QueryString.Value?.Length ?? 0);
+        foreach (var (name, values) in request.Headers)
+            foreach (var value in values) chars += name.Length + (value?.Length ?? 0);
+        return RequestBytes + (sizeof(char) * chars);
+    }
+
+    private long BytesOnArrival(HttpContext http)
+    {
+        var request = http.Request;
+        var hasBody = http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody ?? false;
+        var window = HttpProtocol.IsHttp2(request.Protocol) ? _streamWindow : SocketBufferBytes;
+        return HeadBytes(request) + (hasBody ? Math.Min(request.ContentLength ?? window, window) : 0);
+    }
+}

@@ -1,0 +1,45 @@
+using Dynamo.Http.Errors;
+using Dynamo.Remoting;
+using Microsoft.AspNetCore.Http;
+
+namespace Dynamo.Http.Memory;
+
+/// <summary>One request's part of the node's <see cref="InFlightBudget"/>. It is released when the request ends.</summary>
+/// <param name="maxWait">The longest wait for room.</param>
+internal sealed class RequestMemory(InFlightBudget.Lease lease, TimeSpan maxWait, CancellationToken aborted) : IDisposable
+{
+    private static readonly InFlightBudget Unlimited = new(TimeProvider.System);
+
+    // Never disposed: it has no timer, and an eviction may come just after the request has ended.
+    private readonly CancellationTokenSource _evicted = new();
+
+    public InFlightBudget.Lease Lease => lease;
+
+    /// <summary>Pass it to reads and writes that wait for the peer.</summary>
+    public CancellationToken Evicted => _evicted.Token;
+
+    public static ProblemException Refusal => new(StatusCodes.Status429TooManyRequests, InFlightBudget.Refusal);
+
+    /// <summary>Health checks have no limit.</summary>
+    public static RequestMemory Of(HttpContext http) =>
+        http.Features.Get<RequestMemory>() ?? new(Unlimited.Open(), TimeSpan.Zero, default);
+
+    /// <exception cref="ProblemException">There was no room in time.</exception>
+    public async ValueTask ReserveAsync(long bytes)
+    {
+        if (!await TryReserveAsync(bytes)) throw Refusal;
+    }
+
+    public ValueTask<bool> TryReserveAsync(long bytes, bool waits = true)
+    {
+        var reserving = lease.ReserveAsync(bytes, waits ? maxWait : TimeSpan.Zero);
+        return reserving.IsCompleted ? reserving : new(reserving.AsTask().WaitAsync(aborted));
+    }
+
+    /// <inheritdoc cref="InFlightBudget.Lease.AwaitPeer" path="/summary"/>
+    public InFlightBudget.PeerWait AwaitPeer() => lease.AwaitPeer(Evict);
+
+    public void Evict() => _evicted.Cancel();
+
+    public void Dispose() => lease.Dispose();
+}
