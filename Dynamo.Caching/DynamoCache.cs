@@ -16,14 +16,14 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
+    public byte[]? Get(string key) => BlockingCalls.Run(() => GetAsync(key));
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
-        SetAsync(key, value, options).GetAwaiter().GetResult();
+        BlockingCalls.Run(() => SetAsync(key, value, options));
 
-    public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
+    public void Refresh(string key) => BlockingCalls.Run(() => RefreshAsync(key));
 
-    public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
+    public void Remove(string key) => BlockingCalls.Run(() => RemoveAsync(key));
 
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
         (await ReadAsync(KeyOf(key), token).ConfigureAwait(false))?.Value.ToArray();

@@ -18,6 +18,9 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     /// <summary>Cancelled when the caller does not wait any more: what was not sent yet need not be.</summary>
     public CancellationToken Cancellation { get; } = cancellation;
 
+    /// <summary>The thread that waits for the call and completes it; null: a pool thread completes it.</summary>
+    public BlockedCaller? Caller { get; } = BlockedCaller.Current;
+
     /// <summary>The caller has its outcome.</summary>
     public abstract bool IsOver { get; }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Dispatch;
 using Dynamo.Protocol;
@@ -8,25 +9,36 @@ namespace Dynamo.Client.Proxy;
 /// <summary>
 /// The submission and completion queues between application threads and the proxy. Waking a thread costs more than a
 /// call, so a batch of responses wakes one worker, and the calls that its continuations submit wake the proxy once.
+/// Once a continuation has blocked, each completion is a work item of its own for a while (docs/decisions/flow-control.md).
 /// </summary>
 /// <param name="outside">Runs application code, which may block.</param>
 /// <param name="inline">Runs continuations that are known not to block. Null: <paramref name="outside"/>.</param>
-internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatcher? inline = null)
+/// <param name="watch">Has a function called every millisecond until it returns false. Null: only <see cref="Unblock"/> helps.</param>
+internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatcher? inline = null, Action<Func<bool>>? watch = null)
 {
     private const int BacklogPerWorker = 8;
     private const int CompletionsPerNotification = 64;
+    private const int UnbatchedMs = 1000;
+    private const int InspectionsUntilIdle = 10;
+    private static readonly TimeSpan Stall = TimeSpan.FromMicroseconds(900);
     private static readonly int MaxWorkers = Math.Max(1, Environment.ProcessorCount / 2);
 
     [ThreadStatic]
-    private static Workers? t_workers;
+    private static Worker? t_worker;
 
     private readonly ConcurrentQueue<Call> _submitted = new();
     private readonly ConcurrentQueue<Call> _ended = new();
     private readonly TaskCompletionSource _connected = new();
+
+    // Also the lock of _isWatched and _idleInspections.
+    private readonly List<Worker> _running = [];
     private volatile IActorRef _proxy = ActorRefs.Nobody;
     private volatile bool _isOpen = true;
     private volatile Workers _workers = new();
     private int _isNotified;
+    private long _unbatchedUntilMs;
+    private bool _isWatched;
+    private int _idleInspections;
 
     /// <summary>Completes when the proxy has its first cluster directory.</summary>
     public Task WhenConnected => _connected.Task;
@@ -35,6 +47,9 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
     public ClusterDirectory? Directory { get; set; }
 
     public bool HasBacklog => !_ended.IsEmpty;
+
+    /// <summary>Call before blocking. If this thread is a worker, other threads take over at once.</summary>
+    public static void NoteBlockedThread() => t_worker?.Queue.TakeOver(isBlocked: true);
 
     public void Attach(IActorRef proxy) => _proxy = proxy;
 
@@ -51,7 +66,8 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
         // Either the stopping proxy sees this call, or this thread sees the queue closed.
         Interlocked.MemoryBarrier();
         if (!_isOpen) call.EndAtOnce(new DynamoUnavailableException("the client has been stopped"));
-        if (t_workers != _workers) Notify();
+        if (t_worker?.Generation != _workers) Notify();
+        if (call.Caller is not null) Watchdog.Kick();
     }
 
     public IEnumerable<Call> TakeSubmitted()
@@ -61,7 +77,10 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
     }
 
     /// <summary>Queues a call that has its outcome, for the next <see cref="Flush"/>.</summary>
-    public void End(Call call) => _ended.Enqueue(call);
+    public void End(Call call)
+    {
+        if (call.Caller?.TryPost(call) != true) _ended.Enqueue(call);
+    }
 
     /// <summary>Completes the tasks of ended calls, outside the proxy's turn.</summary>
     public void Flush()
@@ -69,7 +88,8 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
         if (_ended.IsEmpty) return;
         // Either an exiting worker sees the ended call, or this thread sees that the worker has exited.
         Interlocked.MemoryBarrier();
-        if (_workers is var workers && workers.TryAdd(_ended.Count)) StartWorker(workers);
+        if (Environment.TickCount64 < Volatile.Read(ref _unbatchedUntilMs)) CompleteEachAlone();
+        else if (_workers is var workers && workers.TryAdd(_ended.Count)) StartWorker(workers);
     }
 
     /// <summary>
@@ -92,18 +112,89 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
 
     private void StartWorker(Workers workers) => (inline ?? outside).Schedule(() =>
     {
-        t_workers = workers;
+        var worker = t_worker = new Worker(this, workers);
+        if (watch is not null) Register(worker, watch);
         // Even a worker that was replaced before it started completes one call, so that a slow pool makes progress.
         for (var count = 1; (count == 1 || workers == _workers) && _ended.TryDequeue(out var call); count++)
         {
             call.Complete();
+            worker.Completed = count;
             if (count % CompletionsPerNotification == 0 && !_submitted.IsEmpty) Notify();
         }
-        t_workers = null;
+        t_worker = null;
+        if (watch is not null)
+        {
+            lock (_running) _running.Remove(worker);
+        }
         workers.Remove();
         if (!_submitted.IsEmpty) Notify();
         Flush();
     });
+
+    private void Register(Worker worker, Action<Func<bool>> startWatch)
+    {
+        lock (_running)
+        {
+            _running.Add(worker);
+            _idleInspections = 0;
+            if (_isWatched) return;
+            _isWatched = true;
+        }
+        startWatch(Inspect);
+    }
+
+    /// <returns>False: the client is idle.</returns>
+    private bool Inspect()
+    {
+        Worker? stalled = null;
+        lock (_running)
+        {
+            if (_running.Count == 0 && ++_idleInspections > InspectionsUntilIdle) return _isWatched = false;
+            foreach (var worker in _running)
+                if (worker.HasStalled()) stalled = worker;
+            if (stalled is null) return true;
+            _running.Remove(stalled);
+        }
+        // A thread that computes, makes a system call or has lost its CPU is no reason to stop batching.
+        TakeOver(isBlocked: stalled.Thread.ThreadState.HasFlag(System.Threading.ThreadState.WaitSleepJoin));
+        return true;
+    }
+
+    private void TakeOver(bool isBlocked)
+    {
+        if (inline is not null) return;
+        if (isBlocked) Volatile.Write(ref _unbatchedUntilMs, Environment.TickCount64 + UnbatchedMs);
+        Interlocked.Exchange(ref _workers, new Workers());
+        if (!_submitted.IsEmpty) Notify();
+        CompleteEachAlone();
+    }
+
+    private void CompleteEachAlone()
+    {
+        while (_ended.TryDequeue(out var call)) outside.Schedule(call.Complete);
+    }
+
+    /// <summary>A thread that completes calls.</summary>
+    private sealed class Worker(CompletionQueue queue, Workers generation)
+    {
+        private int _inspected = -1;
+        private long _inspectedAt;
+
+        public CompletionQueue Queue => queue;
+
+        public Workers Generation => generation;
+
+        public Thread Thread { get; } = Thread.CurrentThread;
+
+        public int Completed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+        public bool HasStalled()
+        {
+            if (Completed == _inspected) return Stopwatch.GetElapsedTime(_inspectedAt) >= Stall;
+            (_inspected, _inspectedAt) = (Completed, Stopwatch.GetTimestamp());
+            return false;
+        }
+    }
 
     /// <summary>One generation of worker threads.</summary>
     private sealed class Workers

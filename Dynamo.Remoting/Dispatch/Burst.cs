@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Dynamo.Remoting;
 
 /// <summary>
@@ -9,6 +11,8 @@ public sealed class Burst
 {
     // Long enough to be worth its start, and short enough not to keep other work of the pool waiting.
     private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(10);
+
+    private static readonly ConcurrentQueue<IThreadPoolWorkItem> Queued = new();
 
     [ThreadStatic]
     private static Burst? t_current;
@@ -38,7 +42,13 @@ public sealed class Burst
     internal static void Later(IThreadPoolWorkItem item)
     {
         if (t_current is { _isOpen: true } burst) burst._items.Enqueue(item);
-        else ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: true);
+        else Enqueue(item, preferLocal: true);
+    }
+
+    /// <summary>Runs on this thread the items that wait for a pool thread, of which there may be none.</summary>
+    internal static void RunQueued()
+    {
+        for (var left = Queued.Count; left > 0 && Queued.TryDequeue(out var item); left--) item.Execute();
     }
 
     /// <summary>Begins a burst; <see cref="End"/> ends it.</summary>
@@ -59,8 +69,25 @@ public sealed class Burst
         {
             item.Execute();
             if (burst._items.Count == 0 || Environment.TickCount64 - began <= Longest.TotalMilliseconds) continue;
-            while (burst._items.TryDequeue(out var rest)) ThreadPool.UnsafeQueueUserWorkItem(rest, preferLocal: false);
+            while (burst._items.TryDequeue(out var rest)) Enqueue(rest, preferLocal: false);
         }
         burst._isOpen = false;
+    }
+
+    private static void Enqueue(IThreadPoolWorkItem item, bool preferLocal)
+    {
+        Queued.Enqueue(item);
+        ThreadPool.UnsafeQueueUserWorkItem(Ticket.Instance, preferLocal);
+    }
+
+    /// <summary>Stands in the pool's queue for one item, which another thread may have run by then.</summary>
+    private sealed class Ticket : IThreadPoolWorkItem
+    {
+        public static readonly Ticket Instance = new();
+
+        public void Execute()
+        {
+            if (Queued.TryDequeue(out var item)) item.Execute();
+        }
     }
 }

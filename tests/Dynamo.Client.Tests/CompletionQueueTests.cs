@@ -113,6 +113,56 @@ public sealed class CompletionQueueTests : TestKit
     }
 
     [Fact]
+    public async Task The_watchdog_frees_the_calls_behind_a_blocked_continuation_and_announces_its_own()
+    {
+        var completions = new CompletionQueue(Sys.Dispatchers.DefaultGlobalDispatcher, watch: Watchdog.Watch);
+        completions.Attach(TestActor);
+        var (first, second, made) = (New(), New(), New());
+        var blocked = first.Result.ContinueWith(
+            _ =>
+            {
+                completions.Submit(made);
+                return made.Result.Wait(Limit);
+            },
+            TaskContinuationOptions.ExecuteSynchronously);
+        End(first, completions);
+        End(second, completions);
+        completions.Flush();
+
+        await second.Result.WaitAsync(Limit);
+        await ExpectMsgAsync<CallsSubmitted>(Limit);
+        End(made, completions);
+        completions.Flush();
+        Assert.True(await blocked.WaitAsync(Limit));
+    }
+
+    [Fact]
+    public async Task A_blocking_caller_completes_its_own_calls()
+    {
+        var threads = Task.Factory.StartNew(
+            () => (Environment.CurrentManagedThreadId, BlockingCalls.Run(async () =>
+            {
+                for (var i = 0; i < 2; i++)
+                {
+                    var call = New();
+                    _completions.Submit(call);
+                    await call.Result.ConfigureAwait(false);
+                }
+                return Environment.CurrentManagedThreadId;
+            })),
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        for (var i = 0; i < 2; i++)
+        {
+            await ExpectMsgAsync<CallsSubmitted>(Limit);
+            End((Call<GetResult>)_completions.TakeSubmitted().ToArray().Single());
+        }
+
+        var (caller, continued) = await threads.WaitAsync(Limit);
+        Assert.Equal(caller, continued);
+    }
+
+    [Fact]
     public async Task After_the_proxy_has_ended_calls_fail_at_once()
     {
         _completions.Close();
@@ -127,9 +177,9 @@ public sealed class CompletionQueueTests : TestKit
 
     private static Call<GetResult> New() => new(new GetRequest(1, StorageKey.Of("k"), QuorumOverrides.None, 0), ResultForm.Get, new DynamoClientOptions(), Limit, made: TimeSpan.Zero);
 
-    private void End(Call<GetResult> call)
+    private void End(Call<GetResult> call, CompletionQueue? completions = null)
     {
         call.EndWith(new GetReply(1, [], default, 1));
-        _completions.End(call);
+        (completions ?? _completions).End(call);
     }
 }
