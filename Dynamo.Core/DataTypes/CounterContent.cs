@@ -27,6 +27,9 @@ internal sealed class CounterContent : DataContent
     /// <param name="Recent">The last increments of both kinds, each kind in order, the oldest first; they are part of the sum.</param>
     internal readonly record struct Part(Dot Dot, long Sum, ImmutableArray<Counted> Recent) : IDotted
     {
+        /// <summary>Only during a join, which knows a sealed part by its original dot.</summary>
+        public bool IsSealed { get; init; }
+
         public bool Has(ulong writeId)
         {
             foreach (var counted in Recent)
@@ -37,7 +40,7 @@ internal sealed class CounterContent : DataContent
         public Part Without(Predicate<Counted> isRemoved)
         {
             var sum = Recent.Where(counted => isRemoved(counted)).Aggregate((Int128)Sum, (left, counted) => left - counted.By);
-            return new Part(Dot, long.CreateSaturating(sum), Recent.RemoveAll(isRemoved));
+            return this with { Sum = long.CreateSaturating(sum), Recent = Recent.RemoveAll(isRemoved) };
         }
     }
 
@@ -66,12 +69,26 @@ internal sealed class CounterContent : DataContent
 
     public override DataContent Join(DataContent other, Pasts pasts)
     {
-        var theirs = ((CounterContent)other)._parts;
-        // Parts with one dot differ only if a side has taken deleted increments out.
-        var mine = ImmutableArray.CreateRange(_parts, part => theirs
-            .Where(their => their.Dot == part.Dot && !their.Recent.SequenceEqual(part.Recent))
-            .Aggregate(part, (own, their) => own.Without(counted => !their.Has(counted.WriteId))));
-        return new CounterContent(Dotted.Join(mine, theirs, pasts, IsTwinRemoved));
+        var theirs = ((CounterContent)other).UnderOriginalDots(pasts.Theirs);
+        var mine = ImmutableArray.CreateRange(
+            UnderOriginalDots(pasts.Mine), part => theirs.Where(their => their.Dot == part.Dot).Aggregate(part, Join));
+        return new CounterContent(Sorted(ImmutableArray.CreateRange(
+            Dotted.Join(mine, theirs, pasts, IsTwinRemoved),
+            part => part.IsSealed ? new Part(SealedTenures.AliasOf(part.Dot), part.Sum, part.Recent) : part)));
+    }
+
+    // Resent increments stay for their longer window, and increments that two tenures have counted stay to count once.
+    public override DataContent Seal(Predicate<Dot> mayBeSealed, List<Dot> aliases)
+    {
+        var parts = _parts;
+        foreach (var part in _parts.Where(part => mayBeSealed(part.Dot)))
+        {
+            var kept = part.Recent.RemoveAll(c => !c.IsAgain && !_parts.Any(p => p.Dot != part.Dot && p.Has(c.WriteId)));
+            if (kept.Length == part.Recent.Length) continue;
+            aliases.Add(SealedTenures.AliasOf(part.Dot));
+            parts = parts.Replace(part, new Part(aliases[^1], part.Sum, kept));
+        }
+        return parts == _parts ? this : new CounterContent(Sorted(parts));
     }
 
     // A part sums up its whole tenure, so it loses single increments and goes only with the last.
@@ -107,6 +124,17 @@ internal sealed class CounterContent : DataContent
         var after = IsInRange(sum) ? new CounterContent(others.Add(new Part(write.Dot, (long)sum, [.. recent])).Sort((a, b) => a.Dot.CompareTo(b.Dot))) : null;
         return after is not null && IsInRange(after.Total) ? after : throw new BadOperationException("the counter would overflow a signed 64-bit integer");
     }
+
+    // Apart from sealing, parts with one dot differ only if a side has taken deleted increments out.
+    private static Part Join(Part own, Part their) =>
+        their.IsSealed && !own.IsSealed ? Join(their, own)
+        : their.Recent.SequenceEqual(own.Recent) ? own
+        : own.Without(counted => !their.Has(counted.WriteId));
+
+    private static ImmutableArray<Part> Sorted(ImmutableArray<Part> parts) => parts.Sort((a, b) => a.Dot.CompareTo(b.Dot));
+
+    private ImmutableArray<Part> UnderOriginalDots(CausalContext seen) => Sorted(ImmutableArray.CreateRange(
+        _parts, part => SealedTenures.OriginalOf(part.Dot, seen) is { } dot ? part with { Dot = dot, IsSealed = true } : part));
 
     // A part sums up its whole tenure, so the other side must have seen and removed every increment in it.
     private static bool IsTwinRemoved(Part part, ImmutableArray<Part> theirs, Pasts pasts)

@@ -50,6 +50,11 @@ internal abstract class DataContent
         return Join(EmptyOf(Kind), new Pasts(CausalContext.Empty, removed, UpdateLog.Empty));
     }
 
+    /// <summary>Makes the counter parts of ended tenures forget the ids of their increments (<see cref="SealedTenures"/>).</summary>
+    /// <param name="mayBeSealed">Asked with a part's dot.</param>
+    /// <param name="aliases">Gets the new dots.</param>
+    public virtual DataContent Seal(Predicate<Dot> mayBeSealed, List<Dot> aliases) => this;
+
     /// <param name="operation">Of the same kind.</param>
     /// <exception cref="BadOperationException">The operation does not fit what is here.</exception>
     public abstract DataContent Apply(DataOperation operation, DataWrite write);

@@ -36,6 +36,15 @@ public sealed class DataValue
     /// <exception cref="BadOperationException">The operation does not fit what is here.</exception>
     public DataValue Apply(DataOperation operation, DataWrite write) => new(_seen.With(write.Dot), _content.Apply(operation, write));
 
+    /// <summary>Forgets the increments' ids of these tenures, as the update log has.</summary>
+    internal DataValue Seal(IReadOnlySet<Tenure> retired)
+    {
+        if (retired.Count == 0) return this;
+        List<Dot> aliases = [];
+        var content = _content.Seal(dot => retired.Contains(dot.Tenure) && !_seen.Covers(SealedTenures.AliasOf(dot)), aliases);
+        return aliases.Count == 0 ? this : new(_seen.Join(CausalContext.Of(aliases, [])), content);
+    }
+
     /// <summary>The encoded size without the causal context, which may grow even with a removal.</summary>
     internal int ContentBytes()
     {

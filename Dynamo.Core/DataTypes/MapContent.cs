@@ -36,6 +36,9 @@ internal sealed class MapContent : DataContent
         .Select(field => KeyValuePair.Create(field.Key, field.Value.Without(updates)))
         .Where(field => !field.Value.IsEmpty).ToImmutableSortedDictionary());
 
+    public override DataContent Seal(Predicate<Dot> mayBeSealed, List<Dot> aliases) => new MapContent(
+        _fields.Aggregate(_fields, (all, field) => all.SetItem(field.Key, field.Value.Seal(mayBeSealed, aliases))));
+
     public override DataContent Apply(DataOperation operation, DataWrite write)
     {
         var change = (DataOperation.Fields)operation;

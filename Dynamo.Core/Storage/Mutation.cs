@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.DataTypes;
 using Dynamo.Core.Ring;
@@ -21,7 +22,11 @@ public readonly record struct RecordKey
 
 /// <summary>The parts of a store that a mutation may use inside its transaction.</summary>
 /// <param name="NextSequence">The store's sequence, raised by one and saved with the transaction.</param>
-public sealed record MintingStore(StoreId Store, Func<long> NextSequence);
+public sealed record MintingStore(StoreId Store, Func<long> NextSequence)
+{
+    /// <summary>The ids that the store gave up at crashes, newest first. No store mints dots under them any more.</summary>
+    public ImmutableArray<StoreId> FormerIds { get; init; } = [];
+}
 
 /// <summary>The result of a mutation.</summary>
 public sealed record Applied
@@ -180,6 +185,11 @@ public sealed record Mint(
         if ((merged.Versions.Updates.DotOf(Write.WriteId) ?? merged.Versions.Holding(Write.WriteId)?.Dot) is { } applied)
             return new Applied(Key, current, merged, applied);
         var begun = merged.Begun(store.NextSequence);
+        if (!store.FormerIds.IsEmpty)
+        {
+            var start = begun.TenureStart;
+            begun = begun with { Versions = begun.Versions.Retire(store.FormerIds.Prepend(store.Store).Select(id => new Tenure(id, start))) };
+        }
         var write = LaterThan(merged, long.MinValue) with
         {
             Context = Write.Context.Join(merged.Versions.Clock),
@@ -191,7 +201,8 @@ public sealed record Mint(
         {
             var held = TypedSiblings.Of(merged.Versions, terms.NowMs).ValueFor(operation.Kind);
             var dot = begun.NextDot(store.Store, write.Context);
-            var updated = held.Apply(operation, new DataWrite(dot, write.WriteId, terms.NowMs, terms.IsAgain));
+            var updated = held.Apply(operation, new DataWrite(dot, write.WriteId, terms.NowMs, terms.IsAgain))
+                .Seal(begun.Versions.Updates.Retired);
             var value = updated.Encoded();
             if (value.Length > terms.MaxValueBytes
                 && (value.Length > terms.MaxMergedBytes || updated.ContentBytes() > held.ContentBytes()))

@@ -16,7 +16,7 @@ internal static class ContentEntries
         if (set.Updates.IsEmpty && set.Siblings.All(sibling => sibling.Content is null)) return [];
         var payload = new ByteWriter(64 + set.Updates.Bytes);
         foreach (var sibling in set.Siblings) ContentHeaders.Write(payload, sibling.Content);
-        set.Updates.Write(payload);
+        set.Updates.Write(payload, set.Clock);
         while (payload.Length % sizeof(ulong) != 0) payload.Byte(0);
 
         var words = ByteReader.OfLent(payload.Written);

@@ -76,7 +76,7 @@ public static class VersionCodec
         }
         return new VersionSet(clock, ImmutableCollectionsMarshal.AsImmutableArray(siblings))
         {
-            Updates = UpdateLog.Read(ref contents),
+            Updates = UpdateLog.Read(ref contents, clock),
         };
     }
 

@@ -115,6 +115,9 @@ public sealed class VersionSet : IEquatable<VersionSet>
         return Updates.IsEmpty ? put : put.With(Updates.WithDeleted(write.Context));
     }
 
+    /// <inheritdoc cref="UpdateLog.Retire"/>
+    internal VersionSet Retire(IEnumerable<Tenure> lineage) => With(Updates.Retire(lineage.Where(t => Clock.CountOf(t) > 0)));
+
     /// <summary>The sibling that this write made, if it is still here.</summary>
     public Sibling? Holding(ulong writeId)
     {

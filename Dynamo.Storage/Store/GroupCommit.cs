@@ -186,7 +186,7 @@ internal sealed class GroupCommit
             _backend.Recover(OpenGap);
             Adopt(StoreState.Read(_backend) ?? new StoreState(_options.Owner));
             var id = keepsId ? _state.Id : _options.NewId();
-            Save(_state with { Id = id, IsClean = false, IsUnsynced = _options.IsDurable && !_options.SyncsCommits });
+            Save(_state.WithId(id, _options.IsCopy) with { IsClean = false, IsUnsynced = _options.IsDurable && !_options.SyncsCommits });
         }
         catch (StoreException e)
         {

@@ -20,6 +20,7 @@ internal static class RowKeys
     public static readonly byte[] Gaps = "g"u8.ToArray();
     public static readonly byte[] JournalHead = "w"u8.ToArray();
     public static readonly byte[] Unsynced = "u"u8.ToArray();
+    public static readonly byte[] FormerIds = "i"u8.ToArray();
     public static readonly byte[] TreeCheckpoint = "c"u8.ToArray();
 
     public static byte[] NamedValue(string name) => Encoding.UTF8.GetBytes($"n{name}");

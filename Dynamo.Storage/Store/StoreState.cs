@@ -13,7 +13,12 @@ internal sealed record StoreOwner(string Cluster, string Node);
 /// <summary>A store's identity and counters, written with every commit. Only a transaction changes its copy.</summary>
 internal sealed record StoreState(StoreOwner Owner)
 {
+    private const int MaxFormerIds = 64;
+
     public StoreId Id { get; set; }
+
+    /// <summary>See <see cref="MintingStore.FormerIds"/>. In a row of its own, which 0.6.0 neither writes nor reads.</summary>
+    public ImmutableArray<StoreId> FormerIds { get; set; } = [];
 
     /// <summary>The store was shut down cleanly, so no other node knows a dot of it that it lacks.</summary>
     public bool IsClean { get; set; }
@@ -69,8 +74,17 @@ internal sealed record StoreState(StoreOwner Owner)
             Gaps = rows.Get(Table.Meta, RowKeys.Gaps) is { } gaps ? StoreGaps.Read(new ByteReader(gaps)) : StoreGaps.None,
         };
         while (!from.AtEnd) state.Hints = state.Hints.Add(new NodeId(from.Text()), from.Count());
+        for (var ids = new ByteReader(rows.Get(Table.Meta, RowKeys.FormerIds) ?? []); !ids.AtEnd;)
+            state.FormerIds = state.FormerIds.Add(new StoreId(ids.Fixed64()));
         return state;
     }
+
+    /// <param name="isCopy">The original may still mint dots under the present id.</param>
+    public StoreState WithId(StoreId id, bool isCopy) => this with
+    {
+        Id = id,
+        FormerIds = id == Id || Id == default || isCopy ? FormerIds : [Id, .. FormerIds.Take(MaxFormerIds - 1)],
+    };
 
     /// <param name="stored">The state that the store holds, if known.</param>
     public void Write(RowBatch batch, StoreState? stored = null)
@@ -90,6 +104,11 @@ internal sealed record StoreState(StoreOwner Owner)
         {
             to.Count(JournalHead);
             batch.Put(Table.Meta, RowKeys.JournalHead);
+        }
+        if (!FormerIds.IsEmpty && FormerIds != stored?.FormerIds)
+        {
+            foreach (var id in FormerIds) to.Fixed64(id.Value);
+            batch.Put(Table.Meta, RowKeys.FormerIds);
         }
         to.Text(Owner.Cluster);
         to.Text(Owner.Node);

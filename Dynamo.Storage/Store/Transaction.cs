@@ -48,7 +48,8 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
 
         // Another node has seen a dot of this store that the store lacks: under the same id it would be minted again.
         if (record.After.IsBehind(mutation.Seen, State.Id, State.Sequence)) State.Id = options.NewId();
-        if (_minting?.Store != State.Id) _minting = new MintingStore(State.Id, () => ++State.Sequence);
+        if (_minting?.Store != State.Id)
+            _minting = new MintingStore(State.Id, () => ++State.Sequence) { FormerIds = State.FormerIds };
         var applied = mutation.Apply(record.After, _minting);
         // Also for a resent write that changes nothing: its first coordinator may never send it.
         if (_isJournaling && applied.Minted is { } dot) _minted.Add(new JournalEntry(key, dot));

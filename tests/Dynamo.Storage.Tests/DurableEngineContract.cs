@@ -43,6 +43,28 @@ public abstract class DurableEngineContract : EngineContract
         Assert.True(again.Gaps.IsEmpty);
     }
 
+    [Theory]
+    [InlineData(false, 3)]
+    [InlineData(true, 2)]
+    public async Task A_store_remembers_the_ids_that_it_gave_up_at_crashes_but_not_its_original_s(bool isCopy, int count)
+    {
+        var (folder, ids) = (_folder.Data, new List<StoreId> { Engine.Store });
+        for (var i = 1; i <= 2; i++)
+        {
+            var crashed = _folder.CrashCopy(folder);
+            using var restarted = _folder.OpenIn(crashed, newId: (ulong)i);
+            ids.Insert(0, restarted.Store);
+            folder = _folder.CrashCopy(crashed);
+        }
+        if (isCopy) await File.WriteAllBytesAsync(Path.Combine(folder, "is-a-copy"), []);
+        using var last = _folder.OpenIn(folder, newId: 3);
+        var probe = new FormerIdsProbe();
+
+        await last.StoreAsync([probe]);
+
+        Assert.Equal(ids.TakeLast(count), probe.Ids);
+    }
+
     [Fact]
     public async Task Pending_writes_share_one_commit()
     {
@@ -204,6 +226,17 @@ public abstract class DurableEngineContract : EngineContract
     {
         base.Dispose(disposing);
         if (disposing) _folder.Dispose();
+    }
+
+    private sealed record FormerIdsProbe() : Mutation(new RecordKey(StorageKey.Of("probe")))
+    {
+        public List<StoreId> Ids { get; } = [];
+
+        public override Applied Apply(Core.Versioning.Record current, MintingStore store)
+        {
+            Ids.AddRange(store.FormerIds);
+            return new Applied(Key, current, current);
+        }
     }
 
     /// <summary>Writes a key for each value while the writer is held, so that all of them are pending when it continues.</summary>
