@@ -147,7 +147,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             case LinksMeasured links: _gauges.Links = links; break;
             case ServesHttp serves: _http = serves.Address; break;
             case PartitionReceived or HandedAllOff or BucketMoved: Context.Child(NodePaths.Gossiper).Tell(message); break;
-            case Refill: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
+            case Refill or MoveRateRaised: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
             case DrainRequest drain: Drain(drain); break;
             case ReceptionistRestarted restarted: OnRestarted(Sender, restarted.Cause); break;
             case Terminated ended: Fail(_failures.Stopped(ended.ActorRef), null); break;

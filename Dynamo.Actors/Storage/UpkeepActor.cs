@@ -38,7 +38,9 @@ internal sealed class UpkeepActor(IStorageEngine engine, BackgroundPace pace) : 
     {
         if (asked.MoveRate is > 0 and < BackgroundSettings.MinRate)
             return new AdminRefused($"the rate must be at least {BackgroundSettings.MinRate >> 10}KiB");
+        var isRaised = asked.MoveRate > pace.MoveRate;
         if (asked.MoveRate > 0) pace.MoveRate = asked.MoveRate;
+        if (isRaised) Context.Parent.Tell(new MoveRateRaised());
         var state = new UpkeepState(
             engine.Disk.UsedBytes, pace.MoveRate, _isCompacting || asked.Compact, _compactions, _failure);
         if (asked.Compact && !_isCompacting)

@@ -99,6 +99,10 @@ public sealed class TransferActor : UntypedActor, IWithTimers
             case ViewChanged changed: OnView(changed.View); break;
             case Refill refill: Run(StreamOf(refill.Partition), s => s.Refill(refill.Partition, refill.From)); break;
             case Step step: Run(step.Stream, s => s.Stepped(Now, _effects)); break;
+            case MoveRateRaised:
+                for (var stream = 0; stream < _streams.Length; stream++)
+                    if (Timers.IsTimerActive(stream)) StepAfter(stream, TimeSpan.Zero);
+                break;
             case ChunkStored stored:
                 _chunks.Succeeded(stored.From, Now);
                 NodeMetrics.BytesReceived.Add(stored.Chunk.Bytes);

@@ -19,6 +19,28 @@ public sealed class TransferPaceTests
         Assert.InRange(KeysPerSecond(idle), 0.8 * keysPerSecond, 1.4 * keysPerSecond);
     }
 
+    [Fact]
+    public void A_raised_rate_ends_the_pause_of_a_transfer()
+    {
+        var world = new SimWorld(1, keepLog: false);
+        using var cluster = new SimCluster(world, new SimOptions(Nodes: 3, Spares: 1) { MoveRate = "64KiB" });
+        var (client, admin) = (cluster.Client("c1", resendsPuts: false), cluster.Admin("operator"));
+        var (old, joining) = (cluster.Nodes[0], cluster.Nodes[3]);
+        cluster.Start(joining);
+        world.RunFor(TimeSpan.FromSeconds(5));
+        for (var i = 0; i < 16; i++) cluster.Run(client.PutAsync($"key-{i}", new byte[1_000_000], DynamoContext.None), Limit);
+        cluster.Run(admin.StageAsync(old.Address, joining.Id, ChangeKind.Join, null, Limit), Limit);
+        cluster.Run(admin.CommitAsync(old.Address, cluster.Run(admin.PlanAsync(old.Address, Limit), Limit), Limit), Limit);
+        Assert.True(world.RunUntil(() => joining.Engine!.Figures.Keys > 0, Limit));
+        world.RunFor(TimeSpan.FromSeconds(2));
+        var before = joining.Engine!.Figures.Keys;
+
+        var member = cluster.Run(admin.ClusterAsync(old.Address, Limit), Limit).Present.Single(m => m.Id == joining.Id);
+        cluster.Run(admin.MoveRateAsync(member, 100 << 20, Limit), Limit);
+
+        Assert.True(world.RunUntil(() => joining.Engine!.Figures.Keys > before + 2, TimeSpan.FromSeconds(3)));
+    }
+
     private static double KeysPerSecond(double idle)
     {
         var world = new SimWorld(1, keepLog: false);

@@ -50,6 +50,14 @@ public class PaceControllerTests
         Assert.Equal(expected, new Pace(share, p99Ms, crowding).MoveShare);
 
     [Fact]
+    public void A_raised_rate_pays_off_the_debt_of_the_old_one()
+    {
+        var (throttle, now) = (new MoveThrottle(), TimeSpan.FromHours(1));
+        Assert.InRange(throttle.Charge(1, 4 << 20, 64 << 10, now).TotalSeconds, 63, 64);
+        Assert.InRange(throttle.Charge(1, 4 << 20, 100 << 20, now).TotalSeconds, 0.07, 0.08);
+    }
+
+    [Fact]
     public void Moves_share_one_rate_and_small_records_count_512_bytes()
     {
         var (throttle, now) = (new MoveThrottle(), TimeSpan.FromHours(1));
