@@ -26,6 +26,17 @@ public static class DiskRoomRules
     // A tombstone's entries in the indexes and the journal.
     private const int TombstoneBytes = 64;
 
+    /// <summary>The size and free space of a file system that reports no size, such as ramfs.</summary>
+    public const long UnlimitedBytes = 1L << 60;
+
+    /// <summary>A file system without a size reports no free space either, but is not full.</summary>
+    public static (long TotalBytes, long FreeBytes) SpaceOf(long totalBytes, long freeBytes) =>
+        totalBytes == 0 ? (UnlimitedBytes, UnlimitedBytes) : (totalBytes, freeBytes);
+
+    /// <summary>How far free space may move before a store must add up its files again to know its room.</summary>
+    public static long Tolerance(long freeBytes, long reserveBytes, long storeBytes) =>
+        Math.Max((freeBytes - reserveBytes - (storeBytes / 4)) / 8, reserveBytes / 64);
+
     /// <summary>A full store stays full until an eighth more than the reserve is free.</summary>
     public static DiskRoom Next(this DiskRoom room, long freeBytes, long reserveBytes, long storeBytes) =>
         freeBytes < reserveBytes / 3 ? DiskRoom.Exhausted

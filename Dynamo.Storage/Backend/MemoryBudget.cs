@@ -21,8 +21,19 @@ internal readonly record struct MemoryBudget(long Bytes)
 
     public long TableFileBytes => Math.Min(Math.Max(WriteBufferBytes / 3, 8 << 20), MaxFileBytes);
 
-    /// <summary>Disk space for the logs, a flush and the largest usual compaction.</summary>
-    public long ReserveBytes => 20 * TableFileBytes;
+    public int Processors { get; init; } = Environment.ProcessorCount;
+
+    /// <summary>RocksDB's background threads. Further compactions may claim at most a sixteenth of the disk.</summary>
+    public int BackgroundJobs => (int)Math.Min(Math.Clamp(Processors, 2, 8), 2 + (DiskBytes / 16 / CompactionBytes));
+
+    /// <summary>The output of the largest usual compaction.</summary>
+    public long CompactionBytes => 12 * TableFileBytes;
+
+    /// <summary>Disk space for the logs, a flush and one compaction.</summary>
+    public long ReserveBytes => (8 * TableFileBytes) + CompactionBytes;
+
+    /// <summary>Disk space for the compactions that run beside the first. RocksDB keeps a quarter of its threads for flushes.</summary>
+    public long ParallelReserveBytes => (BackgroundJobs - Math.Max(1, BackgroundJobs / 4) - 1) * CompactionBytes;
 
     public long BlockCacheBytes => Spare / 8;
 

@@ -36,7 +36,9 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
     // Compactions remove files at any time.
     public long Bytes => Files.Sum(file => file.Exists ? file.Length : 0);
 
-    public long FreeBytes => Drive.AvailableFreeSpace;
+    public long FreeBytes => Space.FreeBytes;
+
+    private (long TotalBytes, long FreeBytes) Space => DiskRoomRules.SpaceOf(Drive.TotalSize, Drive.AvailableFreeSpace);
 
     private DriveInfo Drive => new(System.IO.Path.GetFullPath(path));
 
@@ -49,7 +51,7 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
 
     public IBackend OpenBackend(string engine, OpenMode mode) => engine == "sqlite"
         ? new SqliteBackend(path, isReadOnly: mode != OpenMode.Writable)
-        : new RocksDbBackend(path, memory with { DiskBytes = Drive.TotalSize }, mode);
+        : new RocksDbBackend(path, memory with { DiskBytes = Space.TotalBytes }, mode);
 
     /// <exception cref="StoreException">Another process holds the lock.</exception>
     public FileStream Lock(string name)

@@ -138,7 +138,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         try
         {
             if (_backend is null) return Closed();
-            _space.Measure(_backend);
+            _space.Check(_backend);
             var fault = _faults.Check(_backend);
             var kept = folder.DamagedStores.Take(1).Select(path =>
                 $"damaged records were dropped from the store, and their other replicas refill them; remove {path}, "

@@ -25,7 +25,7 @@ internal sealed unsafe partial class RocksDbBackend
             var merge = files.Where(file => file.Table == Table.Records && file.Level <= baseLevel).Sum(f => f.Bytes);
             var live = files.Select(file => file.Name).ToHashSet();
             var outputs = new DirectoryInfo(_folder).GetFiles("*.sst").Where(f => !live.Contains(f.Name) && f.Exists);
-            return (Math.Max(_memory.ReserveBytes, merge / 3 * 4), outputs.Sum(file => file.Length));
+            return (Math.Max(_memory.ReserveBytes, merge / 3 * 4) + _memory.ParallelReserveBytes, outputs.Sum(file => file.Length));
         }
     }
 

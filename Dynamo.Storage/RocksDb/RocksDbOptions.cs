@@ -13,7 +13,7 @@ internal static class RocksDbOptions
             : "track_and_verify_wals=true",
         "create_if_missing=true",
         "create_missing_column_families=true",
-        $"max_background_jobs={Math.Clamp(Environment.ProcessorCount, 2, 8)}",
+        $"max_background_jobs={memory.BackgroundJobs}",
         $"db_write_buffer_size={memory.WriteBufferBytes}",
         // Bounds the replay after a crash.
         $"max_total_wal_size={memory.WriteBufferBytes * 2 / 3}",
@@ -51,7 +51,7 @@ internal static class RocksDbOptions
             // Level 0 is merged into the whole base level, which must therefore be about as small.
             $"max_bytes_for_level_base={4 * bufferBytes}",
             $"target_file_size_base={fileBytes}",
-            $"max_compaction_bytes={12 * memory.TableFileBytes}",
+            $"max_compaction_bytes={memory.CompactionBytes}",
             // Writes slow down for compactions but never stop: a stopped writer could not react to a failing one.
             "level0_stop_writes_trigger=100000",
             "hard_pending_compaction_bytes_limit=0",

@@ -1,6 +1,9 @@
 using System.Diagnostics;
 using Dynamo.Core.Ring;
 using Dynamo.Storage.Backend;
+using Dynamo.Storage.Disk;
+using Dynamo.Storage.Memory;
+using Dynamo.Storage.Store;
 using Dynamo.Tests.Support;
 
 namespace Dynamo.Storage.Tests;
@@ -19,6 +22,34 @@ public sealed class BudgetTests
 
         Assert.Equal(
             (server, oneOfThree, embedded), (memory.ForServer >> 20, memory.ForOneOf(3) >> 20, memory.ForEmbedded >> 20));
+    }
+
+    [Theory]
+    [InlineData(2, 1000, 2, 1280)]
+    [InlineData(8, 1000, 8, 5120)]
+    [InlineData(8, 30, 4, 2816)]
+    [InlineData(8, 10, 2, 1280)]
+    public void The_reserve_covers_all_compactions_that_run_at_once(int processors, long diskGiB, int jobs, long reserveMiB)
+    {
+        var memory = new MemoryBudget(8L << 30) { Processors = processors, DiskBytes = diskGiB << 30 };
+
+        Assert.Equal((jobs, reserveMiB), (memory.BackgroundJobs, (memory.ReserveBytes + memory.ParallelReserveBytes) >> 20));
+    }
+
+    [Fact]
+    public void Health_checks_add_up_the_files_only_now_and_then()
+    {
+        using var folder = new TempFolder();
+        var options = new StoreOptions("rocksdb", new StoreOwner("c", "n1"), () => default);
+        var monitor = new SpaceMonitor(new DataFolder(folder.At(""), new MemoryBudget(512 << 20)), options);
+        using var backend = new MemoryBackend();
+        monitor.Check(backend);
+        var measured = monitor.Space;
+
+        monitor.Check(backend);
+        Assert.Same(measured, monitor.Space);
+        for (var i = 0; i < 120; i++) monitor.Check(backend);
+        Assert.NotSame(measured, monitor.Space);
     }
 
     [Fact]

@@ -21,6 +21,22 @@ public sealed class DiskRoomTests
         Assert.Equal(after, before.Next(free, reserveBytes: 100, storeBytes: 1000));
 
     [Theory]
+    [InlineData(0, DiskRoom.Enough)]
+    [InlineData(1000, DiskRoom.Exhausted)]
+    public void A_file_system_without_free_space_is_full_only_if_it_has_a_size(long totalBytes, DiskRoom room) =>
+        Assert.Equal(room, DiskRoom.Enough.Next(DiskRoomRules.SpaceOf(totalBytes, 0).FreeBytes, 100, 1000));
+
+    [Fact]
+    public void A_change_of_free_space_within_the_tolerance_hides_no_step_beyond_the_warning()
+    {
+        for (var free = 7000L; free < 100_000; free += 100)
+        {
+            var lowest = free - DiskRoomRules.Tolerance(free, reserveBytes: 6400, storeBytes: 10_000);
+            Assert.True(DiskRoom.Enough.Next(lowest, 6400, 10_000) < DiskRoom.Full, $"{free}");
+        }
+    }
+
+    [Theory]
     [InlineData(DiskRoom.Low, 1, "put hint repair delete drop")]
     [InlineData(DiskRoom.Full, 1, "repair delete drop")]
     [InlineData(DiskRoom.DeletesOnly, 1, "delete drop")]
