@@ -38,6 +38,7 @@ internal sealed class CountedResponse(HttpContext http, Stream body, RequestMemo
                 if (!writing.IsCompleted) peerWait ??= memory.AwaitPeer();
                 using var cancelling = writing.IsCompleted ? default : cancellationToken.Register(memory.Evict);
                 await writing;
+                memory.Lease.Progressed(piece.Length);
             }
             while (!buffer.IsEmpty);
         }

@@ -1,5 +1,3 @@
-using System.IO.Pipelines;
-using Dynamo.Http.Errors;
 using Dynamo.Remoting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -43,35 +41,9 @@ internal sealed class MemoryGuard(InFlightBudget budget, TimeSpan maxWait)
         {
             throw RequestMemory.Refusal;
         }
-        catch (ProblemException e) when (e.Problem.Status == StatusCodes.Status429TooManyRequests && !http.Response.HasStarted
-            && HttpProtocol.IsHttp2(http.Request.Protocol) && http.Request.Headers.Expect.Count == 0)
-        {
-            memory.Lease.Release(Math.Max(0, memory.Lease.Bytes - HeadBytes(http.Request)));
-            await DiscardBodyAsync(http.Request.BodyReader);
-            throw;
-        }
         finally
         {
             http.Response.Body = body;
-        }
-    }
-
-    // Kestrel resets a stream whose body is unread, and clients such as curl 7 then drop the response.
-    private async Task DiscardBodyAsync(PipeReader body)
-    {
-        using var limit = new CancellationTokenSource(maxWait);
-        try
-        {
-            for (var isOver = false; !isOver;)
-            {
-                var read = await body.ReadAsync(limit.Token);
-                body.AdvanceTo(read.Buffer.End);
-                isOver = read.IsCompleted;
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The response goes out with the reset.
         }
     }
 

@@ -83,8 +83,12 @@ internal static class Body
         {
             await memory.ReserveAsync((long)copies * (size - all.Length));
             Array.Resize(ref all, size);
-            using (memory.AwaitPeer())
-                length += await http.Request.Body.ReadAtLeastAsync(all.AsMemory(length), size - length, false, memory.Evicted);
+            using var peerWait = memory.AwaitPeer();
+            while (length < size && await http.Request.Body.ReadAsync(all.AsMemory(length), memory.Evicted) is > 0 and var read)
+            {
+                length += read;
+                memory.Lease.Progressed(read);
+            }
             if (length > limit) throw TooLong($"more than {limit}");
             if (length < size) return all.AsMemory(0, length);
         }

@@ -134,6 +134,7 @@ internal sealed class FrameReader(
             var count = await wire.Receive(payload.AsMemory(filled));
             if (count == 0) return length - filled;
             filled += count;
+            Lease?.Progressed(count);
             metrics.Received(count);
         }
 

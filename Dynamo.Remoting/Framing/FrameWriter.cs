@@ -121,6 +121,7 @@ internal sealed class FrameWriter(Wire wire, SocketTransportSettings settings, R
             piece.Return();
             lock (_gate) _waiting -= piece.Bytes.Length;
             Lease?.Release(piece.Bytes.Length);
+            Lease?.Progressed(piece.Bytes.Length);
         }
 
         peerWait?.Dispose();

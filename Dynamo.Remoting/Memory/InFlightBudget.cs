@@ -16,9 +16,11 @@ internal sealed class InFlightBudget(TimeProvider time)
     /// <summary>A lease up to this size does not queue behind large ones.</summary>
     public const int SmallBytes = 64 << 10;
 
+    public const int ProgressBytes = 256 << 10;
+
     public const string Refusal = "the memory for requests and responses in flight is used up (dynamo.memory)";
 
-    /// <summary>A peer that takes this long for one body or one write is slow.</summary>
+    /// <summary>A peer that takes this long for <see cref="ProgressBytes"/> is slow.</summary>
     public static readonly TimeSpan SlowAfter = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan EvictAfterWaiting = TimeSpan.FromMilliseconds(500);
@@ -69,7 +71,7 @@ internal sealed class InFlightBudget(TimeProvider time)
         foreach (var evict in evictions) evict();
     }
 
-    // The oldest slow peers keep a quarter of the limit, so that some of them finish.
+    // The peers that have been slow the longest keep a quarter of the limit, so that some of them finish.
     private List<Action> TakeEvictions()
     {
         var (evictions, kept) = (new List<Action>(), 0L);
@@ -135,6 +137,7 @@ internal sealed class InFlightBudget(TimeProvider time)
     internal sealed class Lease(InFlightBudget budget) : IDisposable
     {
         private bool _isDisposed;
+        private long _progress;
 
         public long Bytes { get => Volatile.Read(ref field); internal set => Volatile.Write(ref field, value); }
 
@@ -219,6 +222,15 @@ internal sealed class InFlightBudget(TimeProvider time)
             lock (budget._gate)
                 if (!_isDisposed) budget._awaitingPeer[this] = (budget.Now, evict);
             return new PeerWait(this);
+        }
+
+        /// <summary>The peer has sent or taken these bytes. Call from the transfer that awaits it.</summary>
+        public void Progressed(int bytes)
+        {
+            if ((_progress += bytes) < ProgressBytes) return;
+            _progress = 0;
+            lock (budget._gate)
+                if (budget._awaitingPeer.TryGetValue(this, out var wait)) budget._awaitingPeer[this] = (budget.Now, wait.Evict);
         }
 
         public void Dispose()

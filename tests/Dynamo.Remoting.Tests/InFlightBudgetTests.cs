@@ -54,6 +54,24 @@ public sealed class InFlightBudgetTests
         Assert.Equal([8 * MiB, 8 * MiB, 0, 0], slow.Select(lease => lease.Bytes));
     }
 
+    [Theory]
+    [InlineData(InFlightBudget.ProgressBytes, 0)]
+    [InlineData(1000, 2)]
+    public void Peers_that_make_enough_progress_are_not_evicted(int bytesPerSecond, int evicted)
+    {
+        var leases = Fill();
+        foreach (var lease in leases) lease.AwaitPeer(lease.Dispose);
+        _ = Reserve(_budget.Open(), MiB);
+
+        for (var second = 0; second < 10; second++)
+        {
+            Pass(TimeSpan.FromSeconds(1));
+            foreach (var lease in leases) lease.Progressed(bytesPerSecond);
+        }
+
+        Assert.Equal(evicted, _budget.Evicted);
+    }
+
     [Fact]
     public void Small_slow_peers_that_fill_the_budget_are_evicted_after_a_refusal()
     {
