@@ -1,12 +1,13 @@
 using Dynamo.Client;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Memory;
+using Dynamo.Http.Requests;
 using Microsoft.AspNetCore.Http;
 
 namespace Dynamo.Http.Batches;
 
 /// <summary>Reads many keys in order. It reads ahead only as far as the request's memory allows.</summary>
-internal sealed class BatchRead(CountedReads reads, HttpContext http, RequestSettings settings)
+internal sealed class BatchRead(NodeAccess node, HttpContext http, RequestSettings settings)
 {
     private const int WindowBytes = 4 << 20;
     private const int ResultBytes = 256;
@@ -24,7 +25,7 @@ internal sealed class BatchRead(CountedReads reads, HttpContext http, RequestSet
         for (int done = 0, knownBytes = 0; done < keys.Count;)
         {
             // Base64 makes a value a third longer.
-            var bytes = Math.Max(knownBytes, (reads.ExpectedBytes(keys[done]) / 2 * 3) + ResultBytes);
+            var bytes = Math.Max(knownBytes, (node.Reads.ExpectedBytes(keys[done]) / 2 * 3) + ResultBytes);
             knownBytes = 0;
             if (window.Count == 0)
             {
@@ -59,7 +60,8 @@ internal sealed class BatchRead(CountedReads reads, HttpContext http, RequestSet
     private async Task<Result> ReadAsync(DynamoKey key, int reservedBytes)
     {
         Interlocked.Add(ref _heldBytes, reservedBytes);
-        var got = await reads.TryGetAsync(key, settings, _aborted);
+        var got = await node.Client.TryGetAsync(key, settings, _aborted);
+        if (got.IsDone) node.Reads.Note(key, got.Value);
         var json = KeyResults.JsonOf(got.IsDone ? KeyResult.Of(key, got.Value) : KeyResults.Failed(new(key.Bytes), got.Error));
         var extra = Math.Max(0, json.Length - reservedBytes);
         if (extra > 0 && (Volatile.Read(ref _heldBytes) + extra > 2 * WindowBytes || !_memory.Lease.TryAdmit(extra)))
@@ -75,5 +77,5 @@ internal sealed class BatchRead(CountedReads reads, HttpContext http, RequestSet
     }
 
     /// <param name="Json">Null: it was larger than expected, and was dropped for lack of room.</param>
-    private sealed record Result(byte[]? Json, int HeldBytes, int NeededBytes);
+    private readonly record struct Result(byte[]? Json, int HeldBytes, int NeededBytes);
 }

@@ -48,7 +48,7 @@ internal sealed class BatchRoutes(NodeAccess node)
         var (bucket, settings) = (PathNames.BucketOf(http), RequestOptions.Of(new QueryText(http.Request, Reads)));
         var batch = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.BatchGet, GetExample);
         var keys = Checked(batch.Keys, "keys", GetExample).Select(key => new DynamoKey(key.Bytes, bucket));
-        await KeyResults.SendAsync(http, new BatchRead(node.Reads, http, settings).ResultsOf([.. keys]));
+        await KeyResults.SendAsync(http, new BatchRead(node, http, settings).ResultsOf([.. keys]));
     }
 
     private async Task PutAsync(HttpContext http)

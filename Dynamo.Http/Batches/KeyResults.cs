@@ -14,7 +14,7 @@ internal static class KeyResults
     /// <summary>Requests in flight for one batch.</summary>
     public const int Window = 64;
 
-    private const int FlushBytes = 16 << 10;
+    private const int FlushBytes = 40 << 10;
 
     public static KeyResult Failed(ByteText key, Exception error)
     {

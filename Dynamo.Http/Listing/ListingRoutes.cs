@@ -105,5 +105,5 @@ internal sealed class ListingRoutes(NodeAccess node)
         JsonSerializer.SerializeToUtf8Bytes(new KeyLine(new ByteText(key.Bytes)), HttpJson.Plain.KeyLine);
 
     private IAsyncEnumerable<byte[]> Read(HttpContext http, IReadOnlyList<DynamoKey> keys, RequestSettings asked) =>
-        new BatchRead(node.Reads, http, asked).ResultsOf(keys);
+        new BatchRead(node, http, asked).ResultsOf(keys);
 }

@@ -28,24 +28,20 @@ internal sealed class CountedReads(DynamoClient client)
         return got;
     }
 
-    /// <summary>Only updates the estimate: the caller counts the memory.</summary>
-    public async Task<DynamoResult<GetResult>> TryGetAsync(DynamoKey key, RequestSettings settings, CancellationToken aborted)
+    /// <summary>Adds a result to its bucket's mean.</summary>
+    /// <returns>Its size.</returns>
+    public int Note(DynamoKey key, GetResult got)
     {
-        var got = await client.TryGetAsync(key, settings, aborted);
-        if (got.IsDone) Note(key, got.Value);
-        return got;
-    }
-
-    private ref int MeanOf(DynamoKey key) =>
-        ref _meanBytes[StringComparer.Ordinal.GetHashCode(key.Bucket) & (_meanBytes.Length - 1)];
-
-    private int Note(DynamoKey key, GetResult got)
-    {
-        var bytes = ElementBytes + got.Values.Sum(value => ElementBytes + value.Length) + got.Data.Sum(BytesOf);
+        var bytes = ElementBytes;
+        for (var i = 0; i < got.Values.Count; i++) bytes += ElementBytes + got.Values[i].Length;
+        for (var i = 0; i < got.Data.Count; i++) bytes += BytesOf(got.Data[i]);
         ref var mean = ref MeanOf(key);
         mean = mean == 0 ? bytes : mean + ((bytes - mean) / 8);
         return bytes;
     }
+
+    private ref int MeanOf(DynamoKey key) =>
+        ref _meanBytes[StringComparer.Ordinal.GetHashCode(key.Bucket) & (_meanBytes.Length - 1)];
 
     private static int BytesOf(DynamoData data) => ElementBytes + data switch
     {

@@ -15,6 +15,9 @@ internal sealed class MemoryGuard(InFlightBudget budget, TimeSpan maxWait)
     // The objects of a request, and a small response.
     private const int RequestBytes = 4 << 10;
 
+    // ASP.NET Core builds and buffers the whole document, and writes it in small pieces.
+    private const int OpenApiBytes = 2 << 20;
+
     // Bytes of a body that HTTP/2 lets a client send before the route reads them. The maximum is Kestrel's default.
     private readonly int _streamWindow = (int)Math.Clamp(budget.Limit / 512, SocketBufferBytes, 768 << 10);
 
@@ -35,6 +38,8 @@ internal sealed class MemoryGuard(InFlightBudget budget, TimeSpan maxWait)
         http.Response.Body = new CountedResponse(http, body, memory);
         try
         {
+            if (http.Request.Path.StartsWithSegments("/openapi", StringComparison.OrdinalIgnoreCase))
+                await memory.ReserveAsync(OpenApiBytes);
             await next(http);
         }
         catch (OperationCanceledException) when (memory.Evicted.IsCancellationRequested)

@@ -36,6 +36,22 @@ internal sealed class RequestMemory(InFlightBudget.Lease lease, TimeSpan maxWait
         return reserving.IsCompleted ? reserving : new(reserving.AsTask().WaitAsync(aborted));
     }
 
+    /// <returns>The bytes read: fewer than fit only at the end of the body.</returns>
+    public async ValueTask<int> ReadAsync(Stream body, Memory<byte> buffer)
+    {
+        var length = 0;
+        using (AwaitPeer())
+        {
+            while (length < buffer.Length && await body.ReadAsync(buffer[length..], Evicted) is > 0 and var read)
+            {
+                length += read;
+                lease.Progressed(read);
+            }
+        }
+        // An eviction that overlaps the last read must not refuse the request after its write.
+        return lease.IsEvicted ? throw Refusal : length;
+    }
+
     /// <inheritdoc cref="InFlightBudget.Lease.AwaitPeer" path="/summary"/>
     public InFlightBudget.PeerWait AwaitPeer() => lease.AwaitPeer(Evict);
 

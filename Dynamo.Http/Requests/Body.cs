@@ -83,12 +83,7 @@ internal static class Body
         {
             await memory.ReserveAsync((long)copies * (size - all.Length));
             Array.Resize(ref all, size);
-            using var peerWait = memory.AwaitPeer();
-            while (length < size && await http.Request.Body.ReadAsync(all.AsMemory(length), memory.Evicted) is > 0 and var read)
-            {
-                length += read;
-                memory.Lease.Progressed(read);
-            }
+            length += await memory.ReadAsync(http.Request.Body, all.AsMemory(length));
             if (length > limit) throw TooLong($"more than {limit}");
             if (length < size) return all.AsMemory(0, length);
         }

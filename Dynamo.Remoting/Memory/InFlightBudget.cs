@@ -78,7 +78,8 @@ internal sealed class InFlightBudget(TimeProvider time)
         foreach (var (lease, (since, evict)) in _awaitingPeer.OrderBy(entry => entry.Value.Since).ToArray())
         {
             if (time.GetElapsedTime(since) < SlowAfter) break;
-            if (kept + lease.Bytes <= Limit / 4) kept += lease.Bytes;
+            lease.IsEvicted = kept + lease.Bytes > Limit / 4;
+            if (!lease.IsEvicted) kept += lease.Bytes;
             else if (_awaitingPeer.Remove(lease)) evictions.Add(evict);
         }
         _evicted += evictions.Count;
@@ -140,6 +141,9 @@ internal sealed class InFlightBudget(TimeProvider time)
         private long _progress;
 
         public long Bytes { get => Volatile.Read(ref field); internal set => Volatile.Write(ref field, value); }
+
+        /// <summary>Final once the wait for the peer has ended, although the eviction itself may come later.</summary>
+        public bool IsEvicted { get; internal set; }
 
         internal LinkedListNode<Waiter>? Wait { get; set; }
 

@@ -52,6 +52,7 @@ public sealed class InFlightBudgetTests
 
         Assert.True(waiting.IsCompleted);
         Assert.Equal([8 * MiB, 8 * MiB, 0, 0], slow.Select(lease => lease.Bytes));
+        Assert.Equal([false, false, true, true], slow.Select(lease => lease.IsEvicted));
     }
 
     [Theory]
