@@ -43,6 +43,7 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
             return Bounded(ReadCsv(), "is a quote not closed?");
         }
         const string notClosed = "is a quote or bracket not closed?";
+        if (layout.Array is not null && start is []) throw new InvalidDataException("the file is empty, so it has no array");
         if (layout.Array is { } path) return Bounded(ReadJson(new RecordsInField(path), allowsManyRoots: true), notClosed);
         if (start.StartsWith('[')) return Bounded(ReadJson(new RecordsAtDepth(1), allowsManyRoots: false), notClosed);
         var isIndented = start.Split('\r', '\n')[0].Trim() == "{";

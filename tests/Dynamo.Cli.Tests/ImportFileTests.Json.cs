@@ -73,6 +73,7 @@ public sealed partial class ImportFileTests
     [InlineData("""[{"id":1}]""", "--array needs a JSON object")]
     [InlineData("""{"users":[{"id":1}]""", "line 1: invalid JSON")]
     [InlineData("""{"\ud800":1}""", "invalid JSON")]
+    [InlineData("\n", "the file is empty")]
     [InlineData("id,v\n1,a", "--array applies to JSON")]
     public void A_file_without_the_named_array_is_refused(string text, string error) => Assert.StartsWith(
         error, Assert.Throws<InvalidDataException>(() => Read(text, ById with { Array = "users" })).Message);
