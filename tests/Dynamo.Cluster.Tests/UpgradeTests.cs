@@ -40,6 +40,8 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         var load = new UpgradeLoad(dynamo, oldClient);
         var unheld = await File.ReadAllTextAsync(ConfigOf("n3"));
         await File.AppendAllTextAsync(ConfigOf("n3"), "\ndynamo.cluster.hold-feature-level = on\n");
+        // A new client relays through its contact until it has met the other nodes. The restarts need a warm one.
+        await load.GoesOnAsync(Limit);
         for (var node = 0; node < 5; node++)
         {
             _dynamo.Program = after;
@@ -62,7 +64,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         }
         await load.StopAsync();
         output.WriteLine($"{load.Figures}{Environment.NewLine}{string.Join(Environment.NewLine, versions)}");
-        Assert.Empty(load.Failures);
+        Assert.True(load.Failures.Count == 0, string.Join('\n', load.Failures));
         Assert.Empty(await load.LostAsync());
         await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit);
         Assert.Equal(OldLevel, await LevelAsync());
