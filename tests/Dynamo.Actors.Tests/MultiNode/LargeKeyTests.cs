@@ -74,14 +74,17 @@ public sealed class LargeKeyTests : Akka.TestKit.Xunit2.TestKit
     {
         await using var cluster = await StartApartAsync("dynamo { anti-entropy.interval = 1m, hints.interval = 1m }");
         await using var dynamo = await cluster.ConnectAsync();
-        var held = Primaries(cluster).Sum(n => cluster.EngineOf(n).Read(new RecordKey(Key)).Versions.Siblings.Length);
+        var held = Primaries(cluster).SelectMany(DotsAt).ToHashSet();
         await AwaitAssertAsync(
             async () =>
             {
                 await dynamo.GetAsync("large", new RequestSettings(R: 3, Timeout: Limit));
-                Assert.All(Primaries(cluster), n => Assert.Equal(held, cluster.EngineOf(n).Read(new RecordKey(Key)).Versions.Siblings.Length));
+                // A handoff that was due at startup may add the hints' siblings.
+                Assert.All(Primaries(cluster), n => Assert.Superset(held, DotsAt(n).ToHashSet()));
             },
             Limit, Given.Often);
+
+        IEnumerable<Dot> DotsAt(NodeId node) => cluster.EngineOf(node).Read(new RecordKey(Key)).Versions.Siblings.Select(s => s.Dot);
     }
 
     private static NodeId[] Primaries(TestCluster cluster) => cluster.Ring.Primaries(cluster.Ring.PartitionOf(Key.Token), 3).ToArray();

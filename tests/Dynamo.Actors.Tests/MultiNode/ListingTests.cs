@@ -75,16 +75,17 @@ public sealed class ListingTests : MultiNodeTest
         await using var dynamo = await cluster.ConnectAsync();
         var value = Given.Value("v", 1);
         var tombstone = value.Put(Given.Delete(value.Clock), Given.Dot(1, 1, 2));
+        var ring = cluster.Ring;
         var keys = Enumerable.Range(0, int.MaxValue).Select(
             i => StorageKey.Of(i % 2 == 0 ? "done" : "queue", BitConverter.GetBytes(i)))
-            .Where(key => cluster.Ring.PartitionOf(key.Token) == 0).Take(9000).OrderBy(key => key.Token).ToArray();
+            .Where(key => ring.PartitionOf(key.Token) == 0).Take(9000).OrderBy(key => key.Token).ToArray();
         var live = keys.Last(key => key.Bucket == "queue");
         foreach (var node in cluster.Nodes)
             await cluster.EngineOf(node).WriteAsync(
                 [.. keys.Select(key => new MergeIn(new(key), key == live ? value : tombstone, ConflictMode.Siblings))]);
         Assert.Equal(["queue"], await dynamo.ListBucketsAsync(new RequestSettings(Timeout: Limit)).ToArrayAsync());
 
-        var (first, last) = cluster.Ring.Tokens(0);
+        var (first, last) = ring.Tokens(0);
         var small = KeyScan.Answer(
             new(first, last, null, "queue", default, Max: 10), cluster.EngineOf(cluster.Nodes[0]), nowMs: 1);
         Assert.Equal(1000, small.Page.Keys.Length);

@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using System.Numerics;
 using Dynamo.Core.DataTypes;
 using Dynamo.Core.Versioning;
 
@@ -15,14 +15,17 @@ internal sealed class DataReplicas
     public static readonly Field Name = new("name", DataKind.Register);
     public static readonly Field Open = new("open", DataKind.Flag);
     private readonly DataValue[] _values;
-    private readonly ImmutableHashSet<Update>[] _known;
+    private readonly List<Update> _history = [];
+
+    // For each replica, a bit for each update that it knows.
+    private readonly BigInteger[] _known;
     private readonly long[] _counts;
     private int _updates;
 
     public DataReplicas(int count)
     {
         _values = [.. Enumerable.Repeat(DataValue.Empty(DataKind.Map), count)];
-        _known = [.. Enumerable.Repeat(ImmutableHashSet<Update>.Empty, count)];
+        _known = new BigInteger[count];
         _counts = new long[count];
     }
 
@@ -39,14 +42,15 @@ internal sealed class DataReplicas
         var dot = new Dot(new Tenure(new StoreId((ulong)replica + 1), 1), ++_counts[replica]);
         var change = operation is null ? new DataOperation.Fields([], [field]) : new DataOperation.Fields([new FieldUpdate(field, operation)], []);
         _values[replica] = _values[replica].Apply(change, new DataWrite(dot, update.WriteId, NowMs: _updates, IsAgain: again != 0));
-        _known[replica] = _known[replica].Add(update);
+        _history.Add(update);
+        _known[replica] |= update.Bit;
         return update.WriteId;
     }
 
     public void Send(int from, int to)
     {
         _values[to] = DataValue.Decode(_values[to].Merge(_values[from]).Encoded());
-        _known[to] = _known[to].Union(_known[from]);
+        _known[to] |= _known[from];
     }
 
     public long Counter(int replica) => View(replica).Fields.GetValueOrDefault(Clicks) is DataView.Counter(var value) ? value : 0;
@@ -58,23 +62,25 @@ internal sealed class DataReplicas
     public bool Flag(int replica) => View(replica).Fields.GetValueOrDefault(Open) is DataView.Flag(true);
 
     /// <summary>The sum of all increments known, each write once. Only right while the field is never removed.</summary>
-    public long CounterOfOracle(int replica) => _known[replica].Where(u => u.Field == Clicks).DistinctBy(u => u.WriteId).Sum(u => ((DataOperation.Add)u.Operation!).By);
+    public long CounterOfOracle(int replica) => Known(replica).Where(u => u.Field == Clicks).DistinctBy(u => u.WriteId).Sum(u => ((DataOperation.Add)u.Operation!).By);
 
     /// <summary>An element is there if some addition of it is known that no known removal, or later addition by the one who saw it, has seen.</summary>
-    public IEnumerable<string> ElementsOfOracle(int replica) => _known[replica]
+    public IEnumerable<string> ElementsOfOracle(int replica) => Known(replica)
         .Where(u => u.Field == Tags).SelectMany(u => Adds(u)).Distinct()
-        .Where(element => _known[replica].Any(add => Adds(add).Contains(element) && !_known[replica].Any(r => Removes(r, element) && r.Seen.Contains(add))))
+        .Where(element => Known(replica).Any(add => Adds(add).Contains(element) && !Known(replica).Any(r => Removes(r, element) && r.HasSeen(add))))
         .Order(StringComparer.Ordinal);
 
-    public bool FlagOfOracle(int replica) => _known[replica].Any(
-        on => on.Operation is DataOperation.Switch(true) && !_known[replica].Any(off => off.Field == Open && (off.Operation is null or DataOperation.Switch { IsOn: false }) && off.Seen.Contains(on)));
+    public bool FlagOfOracle(int replica) => Known(replica).Any(
+        on => on.Operation is DataOperation.Switch(true) && !Known(replica).Any(off => off.Field == Open && (off.Operation is null or DataOperation.Switch { IsOn: false }) && off.HasSeen(on)));
 
     /// <summary>Of the writes that no other has seen, the latest.</summary>
     public string? RegisterOfOracle(int replica)
     {
-        var left = _known[replica].Where(w => w.Field == Name && w.Operation is not null && !_known[replica].Any(o => o.Field == Name && o.Seen.Contains(w)));
+        var left = Known(replica).Where(w => w.Field == Name && w.Operation is not null && !Known(replica).Any(o => o.Field == Name && o.HasSeen(w)));
         return left.MaxBy(w => w.Number)?.Operation is DataOperation.Assign(var value) ? System.Text.Encoding.UTF8.GetString(value.Span) : null;
     }
+
+    private IEnumerable<Update> Known(int replica) => _history.Where(update => !(_known[replica] & update.Bit).IsZero);
 
     private DataView.Map View(int replica) => (DataView.Map)_values[replica].View;
 
@@ -83,7 +89,7 @@ internal sealed class DataReplicas
     private static bool Removes(Update update, string element) => update.Field == Tags
         && (update.Operation is null || (update.Operation is DataOperation.Change(_, var removes) && removes.Contains(ByteString.Of(element))));
 
-    private sealed class Update(int number, Field of, DataOperation? operation, ulong writeId, ImmutableHashSet<Update> seen)
+    private sealed class Update(int number, Field of, DataOperation? operation, ulong writeId, BigInteger seen)
     {
         public int Number => number;
 
@@ -93,6 +99,8 @@ internal sealed class DataReplicas
 
         public ulong WriteId => writeId;
 
-        public ImmutableHashSet<Update> Seen => seen;
+        public BigInteger Bit { get; } = BigInteger.One << number;
+
+        public bool HasSeen(Update other) => !(seen & other.Bit).IsZero;
     }
 }
