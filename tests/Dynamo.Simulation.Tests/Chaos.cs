@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
@@ -45,6 +46,15 @@ public enum Fault
 
     /// <summary>Other requests fill the coordinator, so that it sheds about half of the workload's.</summary>
     Overload,
+
+    /// <summary>kill -9 of every process at once.</summary>
+    CrashOfAll,
+
+    /// <summary>The disk is down to its reserve: the store refuses new values, and still commits everything else.</summary>
+    NoRoom,
+
+    /// <summary>One record cannot be read, and the store drops it.</summary>
+    BadBlock,
 }
 
 /// <summary>Faults at random times, one by one or several at once, besides late and stalled frames, broken connections, and clocks that are off from the start.</summary>
@@ -139,7 +149,7 @@ public sealed class Chaos
         foreach (var node in _cluster.Members.ToArray())
         {
             (node.Disk.IsFull, node.Disk.Slowness, node.Process.TurnCost) = (false, TimeSpan.Zero, TimeSpan.Zero);
-            node.Disk.Stall = TimeSpan.Zero;
+            (node.Disk.Stall, node.Disk.Room) = (TimeSpan.Zero, DiskRoom.Enough);
             node.Process.Resume();
             Revive(node);
         }
@@ -230,12 +240,21 @@ public sealed class Chaos
             if (!node.Process.IsAlive || _cluster.Members.Count(n => !n.Process.IsAlive) >= Math.Min(2, _cluster.Shape.Nodes - 2)) return;
             if (fault is Fault.LostTail or Fault.LostDisk or Fault.OldDisk && !TryLose(node.Id)) fault = Fault.Crash;
         }
+        if (!MayStrike(fault, node)) return;
         // Two of three nodes must take writes, or nothing would be left to check.
-        if (fault == Fault.FullDisk && _cluster.Shape.Nodes == 3 && IsOtherActive(node)) return;
+        if (fault is Fault.FullDisk or Fault.NoRoom && _cluster.Shape.Nodes == 3 && IsOtherActive(node)) return;
         Meetings.Count(fault, node, IsOtherActive(node));
         var isBrief = fault == Fault.Pause && _random.Next(3) > 0;
         Strike(fault, node, isBrief ? NearTimeout() : TimeSpan.FromMilliseconds(_random.Next(200, 8000)));
     }
+
+    private bool MayStrike(Fault fault, SimNode node) => fault switch
+    {
+        Fault.CrashOfAll => !_cluster.IsVolatile,
+        Fault.BadBlock => node.Process.IsAlive && TryLose(node.Id),
+        Fault.Crash or Fault.Stop => !_cluster.IsVolatile || TryLose(node.Id),
+        _ => true,
+    };
 
     private TimeSpan NearTimeout() =>
         TimeSpan.FromMilliseconds(TimeoutsMs[_random.Next(TimeoutsMs.Length)] * (0.7 + _random.NextDouble()));
@@ -254,6 +273,20 @@ public sealed class Chaos
                 if (fault == Fault.LostDisk) node.Disk.Wipe();
                 if (fault == Fault.OldDisk) node.Disk.Restore(world.Now);
                 ReviveAfter(node, lasting);
+                break;
+            case Fault.CrashOfAll:
+                foreach (var running in _cluster.Members.Where(n => n.Process.IsAlive).ToArray())
+                {
+                    _cluster.Kill(running, losesTail: false);
+                    ReviveAfter(running, lasting / 4 * _random.NextDouble());
+                }
+                break;
+            case Fault.NoRoom:
+                node.Disk.Room = _random.Next(2) == 0 ? DiskRoom.Full : DiskRoom.DeletesOnly;
+                world.At(lasting, () => node.Disk.Room = DiskRoom.Enough);
+                break;
+            case Fault.BadBlock:
+                node.DamageRecord(_random);
                 break;
             case Fault.Stop:
                 _cluster.Stop(node, () => ReviveAfter(node, _isOver || IsCalm ? TimeSpan.Zero : lasting));
@@ -308,7 +341,7 @@ public sealed class Chaos
     }
 
     private bool IsOtherActive(SimNode node) => _cuts.Count > 0 || _cluster.Members.Any(n =>
-        n != node && (!n.Process.IsAlive || n.Process.IsPaused || n.Disk.IsFull || n.Disk.Slowness > TimeSpan.Zero || n.Process.TurnCost > TimeSpan.Zero));
+        n != node && (!n.Process.IsAlive || n.Process.IsPaused || !n.Disk.TakesWrites || n.Disk.Slowness > TimeSpan.Zero || n.Process.TurnCost > TimeSpan.Zero));
 
     private TimeSpan Skew() => TimeSpan.FromMilliseconds(_random.Next(-_scenario.MaxSkewMs, _scenario.MaxSkewMs));
 

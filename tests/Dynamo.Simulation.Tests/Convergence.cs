@@ -47,6 +47,12 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
         foreach (var obstacle in history.Keys.SelectMany(key => Obstacles(state, Stored(key)))) yield return obstacle;
     }
 
+    /// <summary>A run loses fewer than W nodes' data, so no key loses every replica, and any such report is false.</summary>
+    public IEnumerable<Violation> ReportedLosses() =>
+        from node in cluster.Members
+        where node.Engine!.GetMeta("losses") is { Length: > 0 }
+        select new Violation(Rule.TrueLosses, $"{node.Id} reports a loss that did not happen");
+
     /// <summary>Adds to the history a final read of each distinct copy of each key.</summary>
     public void ReadAll(Func<Key, bool>? isHeld = null)
     {

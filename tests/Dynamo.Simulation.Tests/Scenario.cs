@@ -28,6 +28,7 @@ public sealed record Scenario
         ["reaps-and-changes-ring"] = new() { Reaps = true, Focus = Step.Delete, ChangesRing = true, ChangesN = true },
         ["bursts"] = new() { Focus = Step.Batch, ChangesRing = true },
         ["exports"] = new() { Focus = Step.Export, ChangesN = true },
+        ["lasting"] = new() { HasLastingFaults = true },
         ["linked"] = new() { IsLinked = true },
         ["everything"] = new() { IsEverything = true },
     };
@@ -36,7 +37,8 @@ public sealed record Scenario
 
     /// <summary>The scenario of a seed when all are searched: odd seeds run the special cases in turn.</summary>
     public static string NameFor(int seed) =>
-        seed % 8 == 0 ? "linked" : seed % 2 == 0 ? "everything" : ByName.Keys.ElementAt(seed / 2 % (ByName.Count - 1));
+        seed % 8 == 0 ? "linked" : seed % 8 == 4 ? "lasting"
+        : seed % 2 == 0 ? "everything" : ByName.Keys.ElementAt(seed / 2 % (ByName.Count - 1));
 
     public static Scenario Named(string name) => Find(name) ?? throw new ArgumentException($"no scenario is called {name}", nameof(name));
 
@@ -63,6 +65,15 @@ public sealed record Scenario
 
     /// <inheritdoc cref="Links.LinkedRun"/>
     public bool IsLinked { get; init; }
+
+    /// <inheritdoc cref="Liveness.LastingFaults"/>
+    public bool HasLastingFaults { get; init; }
+
+    /// <inheritdoc cref="SimOptions.IsVolatile"/>
+    public bool IsVolatile { get; init; }
+
+    /// <inheritdoc cref="SimOptions.HasLateFounder"/>
+    public bool HasLateFounder { get; init; }
 
     public bool ResendsPuts { get; init; }
 
@@ -102,13 +113,19 @@ public sealed record Scenario
 
     public Scenario Drawn(Random random) =>
         IsEverything ? this with { Reaps = random.Next(3) == 0, ChangesRing = random.Next(2) == 0, ChangesN = random.Next(2) == 0 }
+        : HasLastingFaults ? this with
+        {
+            Nodes = random.Next(3, 6),
+            IsVolatile = random.Next(6) == 0,
+            HasLateFounder = random.Next(8) == 0,
+        }
         : IsCrowded ? this with { Nodes = 3, Focus = Step.Modify, Faults = [Fault.LostTail, Fault.Cut, Fault.CutOff] }
         : this;
 
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 
     /// <summary>The virtual time with faults and requests.</summary>
-    public TimeSpan Length => TimeSpan.FromSeconds(KeepsNodesUp ? 8 : Reaps || ChangesRing ? 35 : 25);
+    public TimeSpan Length => TimeSpan.FromSeconds(KeepsNodesUp || HasLastingFaults ? 8 : Reaps || ChangesRing ? 35 : 25);
 
     public TimeSpan MaxPause => TimeSpan.FromMilliseconds(Reaps || ChangesRing ? 1200 : 600);
 }

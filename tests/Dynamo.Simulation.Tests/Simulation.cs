@@ -1,5 +1,6 @@
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
+using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -81,6 +82,8 @@ public static class Simulation
         {
             Grace = scenario.Grace,
             Shape = Shape.Of(scenario, random),
+            IsVolatile = scenario.IsVolatile,
+            HasLateFounder = scenario.HasLateFounder,
         });
         world.Note($"{cluster.Shape}; {settings}");
         var history = new History(cluster.Shape.Buckets, () => world.Now.TotalSeconds)
@@ -102,7 +105,9 @@ public static class Simulation
         var buckets = BucketOperatorOf(cluster, workload, scenario);
         var chaos = new Chaos(cluster, random, scenario, history);
         world.Arrived += new RingWatcher(cluster, history).Saw;
-        world.RunFor(TimeSpan.FromSeconds(3));
+        if (scenario.HasLastingFaults && random.Next(4) == 0) RestartFoundersApart(cluster);
+        // The founders wait ten rounds for a missing one.
+        world.RunFor(TimeSpan.FromSeconds(scenario.HasLateFounder ? 14 : 3));
         cluster.MakeBuckets();
 
         // Two that do not know of each other, so that their plans may conflict.
@@ -120,7 +125,10 @@ public static class Simulation
         workload.IsOver = true;
         chaos.Heal();
         var early = cluster.Reaps;
+        var lasting = scenario.HasLastingFaults ? LastingFaults.Strike(cluster, chaos, random) : null;
         cluster.Finish(Task.WhenAll(working, operating));
+        Violation[] refusals = lasting is null ? [] : [.. new LivenessCheck(cluster, workload, chaos, random).Run()];
+        lasting?.Heal();
         // Hints are still draining now.
         if (scenario.Focus == Step.Scratch || random.Next(3) == 0)
         {
@@ -128,7 +136,7 @@ public static class Simulation
             cluster.Finish(buckets.DropAsync());
         }
 
-        return Summary(world, history, Check(cluster, workload, scenario)) with
+        return Summary(world, history, [.. refusals.Select(v => $"{v}"), .. Check(cluster, workload, scenario)]) with
         {
             RingChanges = operators.Sum(o => o.Commits),
             EarlyReaps = early,
@@ -136,6 +144,18 @@ public static class Simulation
             Meetings = chaos.Meetings.Counts,
             LoadedTrees = cluster.Nodes.Count(n => n.HadTrees),
         };
+    }
+
+    // As after a mistake in the seeds.
+    private static void RestartFoundersApart(SimCluster cluster)
+    {
+        foreach (var node in cluster.Members)
+            foreach (var other in cluster.Members) cluster.World.Network.Cut(node.Id.Name, other.Id.Name);
+        cluster.World.RunFor(TimeSpan.FromSeconds(1));
+        foreach (var node in cluster.Members) cluster.Kill(node, losesTail: false);
+        foreach (var node in cluster.Members) node.Disk.Losses.Clear();
+        cluster.World.Network.Heal();
+        foreach (var node in cluster.Members) cluster.Start(node);
     }
 
     internal static SimulationRun Summary(SimWorld world, History history, string[] faults) => new(world.Seed, faults)
@@ -192,7 +212,8 @@ public static class Simulation
             ];
         }
         convergence.ReadAll();
-        var violations = HistoryChecker.Check(history).Concat(obstacles.Select(text => new Violation(Rule.Convergence, text)));
+        var violations = HistoryChecker.Check(history).Concat(obstacles.Select(text => new Violation(Rule.Convergence, text)))
+            .Concat(convergence.ReportedLosses());
         return [.. violations.Select(violation => $"{violation}"), .. obstacles.Length > 0 ? Views(cluster) : []];
     }
 

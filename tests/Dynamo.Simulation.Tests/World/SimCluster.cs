@@ -8,6 +8,7 @@ using Dynamo.Core.Background;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Wire;
 using Dynamo.Protocol;
 
@@ -31,6 +32,12 @@ public sealed record SimOptions(int Nodes = 5, int Spares = 0, int Partitions = 
     /// <summary>The data centre, which names the cluster and prefixes its processes; empty: the only cluster.</summary>
     public string Site { get; init; } = "";
 
+    /// <summary>The memory engine: a store ends with its process.</summary>
+    public bool IsVolatile { get; init; }
+
+    /// <summary>The last founder does not start by itself.</summary>
+    public bool HasLateFounder { get; init; }
+
     public Shape Shape { get; init; } = new(Nodes, Spares, Partitions, BucketOptions.Default);
 }
 
@@ -50,7 +57,7 @@ public sealed class SimCluster : IDisposable
         world.Enter();
         _watchers = world.Random.Next(2, 5);
         for (var i = 1; i <= Shape.Nodes; i++) _nodes.Add(Made($"n{i}"));
-        foreach (var node in _nodes) Start(node);
+        foreach (var node in _nodes.SkipLast(_options.HasLateFounder ? 1 : 0)) Start(node);
         for (var i = 1; i <= Shape.Spares; i++)
             _nodes.Add(Made($"n{Shape.Nodes + i}"));
         if (Shape.Spares > 0) BuryTheGone();
@@ -60,6 +67,8 @@ public sealed class SimCluster : IDisposable
     public SimWorld World { get; }
 
     public Shape Shape => _options.Shape;
+
+    public bool IsVolatile => _options.IsVolatile;
 
     public IReadOnlyList<SimNode> Nodes => _nodes;
 
@@ -114,7 +123,8 @@ public sealed class SimCluster : IDisposable
         node.NoteFailure();
         node.Process.Kill();
         node.Reaps += node.Engine!.Reaps;
-        if (losesTail) node.Disk.LoseTail(World.Now);
+        if (IsVolatile) node.Disk.Wipe();
+        else if (losesTail) node.Disk.LoseTail(World.Now);
         World.Note($"kill {node.Id}");
     }
 
@@ -260,6 +270,15 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
         if (saved is null) return ClusterState.Empty;
         var from = new ByteReader(saved);
         return StateCodec.ReadState(ref from);
+    }
+
+    /// <summary>Damages one of the store's records, if it has any.</summary>
+    public void DamageRecord(Random random)
+    {
+        if (Engine!.ScanSummaries(KeyRange.All.First, KeyRange.All.Last, null, 1000) is not { Count: > 0 } held) return;
+        Disk.Damage(held[random.Next(held.Count)].Key);
+        // The simulated writer has no health timer, and starts the repair with its next commit.
+        _ = Engine.SetMetaAsync("scrubbed", []);
     }
 
     public void NoteFailure()

@@ -46,6 +46,7 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
     private MemoryBackend _rows = new();
     private Func<TimeSpan> _now = () => TimeSpan.Zero;
     private RowBatch? _inLog;
+    private DamagedRange? _damage;
     private StoreId _id;
     private bool _isMarkedCopy;
     private bool _hasFailed;
@@ -64,6 +65,18 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
     /// <summary>Scans of the summaries fail at the key with this token, as at a damaged block.</summary>
     public Token? DamagedSummaries { get; set; }
 
+    /// <summary>Other files have taken the disk down to the store's reserve.</summary>
+    public DiskRoom Room { get; set; }
+
+    public bool TakesWrites => !IsFull && Room < DiskRoom.Full;
+
+    /// <summary>The truth for the oracle: all that this disk has ever lost, or may have lost without a trace.</summary>
+    public List<KeyRange> Losses { get; } = [];
+
+    DiskSpace IBackend.Space => Room == DiskRoom.Enough ? DiskSpace.Unlimited : new(Room, 1, "the disk is full");
+
+    DamagedRange? IBackend.RangeToRewrite => _damage;
+
     /// <returns>Whether the store is marked as a copy.</returns>
     public bool Mount(Func<TimeSpan> now)
     {
@@ -81,29 +94,47 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
     }
 
     /// <summary>The machine crashes: some of the unsynced tail is lost.</summary>
-    public void LoseTail(TimeSpan now) => TakeBack(_tail.Count(u => !u.IsSynced && now - u.At < flushAge));
+    public void LoseTail(TimeSpan now)
+    {
+        if (StoreState.Read(_rows) is { MayLackTail: true }) Losses.Add(KeyRange.All);
+        TakeBack(_tail.Count(u => !u.IsSynced && now - u.At < flushAge));
+    }
+
+    /// <summary>A record becomes unreadable, until the store has rewritten its range.</summary>
+    public void Damage(StorageKey key)
+    {
+        if (_damage is not null) return;
+        var row = RowKeys.Of(new RecordKey(key));
+        _damage = new DamagedRange("a table file", Table.Records, row, row, 0);
+        Losses.Add(new KeyRange(key.Token, key.Token));
+    }
 
     /// <summary>Replaces the store by an old copy that is marked as one.</summary>
     public void Restore(TimeSpan now)
     {
         TakeBack(_tail.Count(u => now - u.At < flushAge));
         _isMarkedCopy = true;
+        Losses.Add(KeyRange.All);
     }
 
     public void Wipe()
     {
         _tail.Clear();
         (_rows, _inLog, _id, _isMarkedCopy) = (new MemoryBackend(), null, default, false);
+        _damage = null;
+        Losses.Add(KeyRange.All);
     }
 
     /// <summary>A clean shutdown: everything is on disk.</summary>
     void IDisposable.Dispose() => _tail.Clear();
 
-    byte[]? IRowReader.Get(Table table, byte[] key) => _rows.Get(table, key);
+    byte[]? IRowReader.Get(Table table, byte[] key) => IsDamaged(table, key) ? throw Damaged() : _rows.Get(table, key);
 
-    void IRowReader.Scan(Table table, byte[] from, byte[] to, RowVisitor visit) => _rows.Scan(
-        table, from, to, table != Table.Summaries || DamagedSummaries is not { } damaged ? visit : (key, value) =>
-            RowKeys.KeyIn(key).Token == damaged ? throw new StoreException("a block is damaged") : visit(key, value));
+    void IRowReader.Scan(Table table, byte[] from, byte[] to, RowVisitor visit) =>
+        _rows.Scan(table, from, to, (key, value) => IsDamaged(table, key) ? throw Damaged() : visit(key, value));
+
+    void IBackend.EndRewrite(DamagedRange range, StoreException? failure) =>
+        _damage = failure is null ? null : range with { };
 
     IRowReader IBackend.Snapshot() => _rows.Snapshot();
 
@@ -134,6 +165,12 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
     }
 
     private static StoreException Full() => new("the disk is full") { IsOfDisk = true };
+
+    private static StoreException Damaged() => new("a block is damaged");
+
+    private bool IsDamaged(Table table, ReadOnlySpan<byte> key) => table == Table.Records
+        ? _damage is not null && key.SequenceEqual(_damage.First)
+        : table == Table.Summaries && DamagedSummaries is { } token && RowKeys.KeyIn(key).Token == token;
 
     private void ReplayLog()
     {

@@ -48,7 +48,13 @@ internal static class FileSweep
         else File.Delete(file);
         var before = StoreFolder.Contents(copy);
         using var on = new SteppedStore(folder.Engine, copy);
-        if (Fails(on.Reopen) is null) return await CheckAsync(on, Workload.CheckRecords);
+        if (Fails(on.Reopen) is null)
+        {
+            var outcome = await CheckAsync(on, Workload.CheckRecords);
+            var areKeysKnown = !on.Log.Exists(line => line.Contains("the keys from token", StringComparison.Ordinal));
+            if (outcome == "has a gap" && areKeysKnown) Workload.CheckGapsAreTight(on.Store);
+            return outcome;
+        }
         Assert.Equal(before, StoreFolder.Contents(copy));
 
         await File.WriteAllTextAsync(Path.Combine(copy, "is-a-copy"), "");

@@ -44,6 +44,10 @@ internal static class Workload
         Assert.Equal([1, 2], store.GetMeta("cluster"));
     }
 
+    /// <summary>Damage to the records alone leaves their keys known, so a gap covers no record that is still there.</summary>
+    public static void CheckGapsAreTight(IStorageEngine store) =>
+        Assert.DoesNotContain(Summaries(store), kept => store.Gaps.Covers(kept.Key.Token));
+
     /// <summary>All indexes, counters and the journal of the hash trees match the records.</summary>
     public static void CheckIndexes(IStorageEngine store)
     {

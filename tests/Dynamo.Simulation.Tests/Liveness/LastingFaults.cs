@@ -1,0 +1,50 @@
+using Dynamo.Core.Storage;
+using Dynamo.Simulation.Tests.World;
+
+namespace Dynamo.Simulation.Tests.Liveness;
+
+/// <summary>Faults that follow the chaos and stay while <see cref="LivenessCheck"/> runs: dead nodes and full disks.</summary>
+public sealed class LastingFaults(SimCluster cluster)
+{
+    /// <summary>Call right after the chaos, so that its refills and hints are still in progress.</summary>
+    public static LastingFaults Strike(SimCluster cluster, Chaos chaos, Random random)
+    {
+        SimNode[] nodes = [.. cluster.Members.Where(node => node.Process.IsAlive)];
+        random.Shuffle(nodes);
+        switch (random.Next(5))
+        {
+            case 0 when !cluster.IsVolatile: Restart(nodes, _ => { }); break;
+            case 1 when chaos.TryLose(nodes[^1].Id): Restart([nodes[^1]], disk => disk.Wipe()); break;
+            case 2 when chaos.TryLose(nodes[^1].Id): nodes[^1].DamageRecord(random); break;
+        }
+        // The founders must still be a majority.
+        var dead = nodes.Length < cluster.Shape.Nodes ? 0 : random.GetItems([0, 0, 1, 1, 1, 2], 1)[0];
+        foreach (var node in nodes.Take(dead).Where(node => !cluster.IsVolatile || chaos.TryLose(node.Id)))
+            cluster.Kill(node, losesTail: false);
+        random.Shuffle(nodes);
+        foreach (var node in nodes.Take(random.GetItems([0, 0, 1, 1, 2], 1)[0]))
+        {
+            if (random.Next(3) == 0) node.Disk.IsFull = true;
+            else node.Disk.Room = DiskRoom.DeletesOnly;
+            cluster.World.Note($"{node.Id} stays full");
+        }
+        return new LastingFaults(cluster);
+
+        void Restart(SimNode[] some, Action<SimDisk> meanwhile)
+        {
+            foreach (var node in some) cluster.Kill(node, losesTail: false);
+            foreach (var node in some) meanwhile(node.Disk);
+            foreach (var node in some) cluster.Start(node);
+        }
+    }
+
+    public void Heal()
+    {
+        foreach (var node in cluster.Nodes.Take(cluster.Shape.Nodes).Where(node => !node.IsGone))
+        {
+            (node.Disk.IsFull, node.Disk.Room) = (false, DiskRoom.Enough);
+            if (!node.Process.IsAlive) cluster.Start(node);
+        }
+        cluster.World.Note("lasting faults healed");
+    }
+}

@@ -1,0 +1,139 @@
+using Dynamo.Client;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Simulation.Tests.Liveness;
+
+/// <summary>While faults last, demands every request, refill and ring change that the <see cref="Oracle"/> deems possible.</summary>
+internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos chaos, Random random)
+{
+    private const int Probes = 10;
+    private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan AdminTimeout = TimeSpan.FromSeconds(2);
+
+    // The simulation throttles moves to as little as 8 KiB/s.
+    private static readonly TimeSpan MoveLimit = TimeSpan.FromMinutes(4);
+
+    private readonly List<Violation> _found = [];
+    private Oracle _oracle = new(cluster);
+
+    private IEnumerable<SimNode> Running => cluster.Members.Where(node => node.Process.IsAlive);
+
+    public IReadOnlyList<Violation> Run()
+    {
+        cluster.World.RunFor(DetectionTime);
+        _oracle = new Oracle(cluster);
+        Demand(OpenRefills);
+        cluster.Finish(ProbeAsync());
+        if (_found.Count == 0 && cluster.State.Ring.IsSettled) ChangeRing();
+        return _found;
+    }
+
+    private IEnumerable<string> OpenRefills() =>
+        from range in _oracle.Partitions.Select(_oracle.RangeOf)
+        from node in _oracle.Primaries(range)
+        where _oracle.CanRefill(node, range) && node.Engine!.Gaps.Overlaps(range.First, range.Last)
+        select $"{node.Id} does not finish the refill from token {range.First}";
+
+    private async Task ProbeAsync()
+    {
+        var history = workload.History;
+        Key[] written = [.. history.Keys.Where(key => key.Bucket == Workload.Plain)];
+        foreach (var key in written.Length == 0 ? [] : random.GetItems(written, Probes)) await GetAsync(key);
+        for (var i = 0; i < Probes; i++) await PutAndGetAsync(workload.FreshKey(Workload.Plain));
+        for (var i = 0; i < Probes / 2; i++)
+        {
+            await ReadAndWriteAsync(Verb.Update, workload.FreshKey(Workload.Data, KeyKind.Counter));
+            await ReadAndWriteAsync(Verb.PutIfAbsent, workload.FreshKey(Workload.Plain));
+        }
+        var canList = _oracle.Partitions.All(p => _oracle.CanRead(_oracle.RangeOf(p), workload.Quorums[Workload.Plain]));
+        await SendAsync(new Operation(Verb.List, new Key(Workload.Plain, "")), canList);
+    }
+
+    private Task<Operation> GetAsync(Key key) =>
+        SendAsync(new Operation(Verb.Get, key), _oracle.CanRead(Oracle.RangeOf(key), workload.Quorums[key.Bucket]));
+
+    private async Task PutAndGetAsync(Key key)
+    {
+        var (range, quorum) = (Oracle.RangeOf(key), workload.Quorums[key.Bucket]);
+        var put = await SendAsync(new Operation(Verb.Put, key), _oracle.CanWrite(range, quorum));
+        var get = await GetAsync(key);
+        // With one primary that takes writes, the put is on that primary, and the others will never get it.
+        if (put is { IsOk: true, Primaries: > 0 } && get is { IsOk: true, Shown.Count: 0 }
+            && _oracle.Primaries(range, quorum.N).Where(Oracle.TakesWrites).ToArray() is [var only] && _oracle.Holds(only, range))
+            _found.Add(new(Rule.NotOutvoted, $"{get}: misses {put}, which {only.Id} holds"));
+    }
+
+    // Only the first running primary may check a condition, or two puts could win.
+    private Task<Operation> ReadAndWriteAsync(Verb verb, Key key)
+    {
+        var (range, quorum) = (Oracle.RangeOf(key), workload.Quorums[key.Bucket]);
+        var first = Array.Find(_oracle.Primaries(range, quorum.N), node => node.Process.IsAlive);
+        return SendAsync(new Operation(verb, key), _oracle.CanRead(range, quorum) && _oracle.CanWrite(range, quorum)
+            && (verb == Verb.Update || Oracle.TakesWrites(first!)));
+    }
+
+    private async Task<Operation> SendAsync(Operation request, bool isOwed)
+    {
+        await workload.SendAsync(workload.Endpoints[random.Next(workload.Endpoints.Count)], isStrict: false, request);
+        if (isOwed && request.Ending is not (Ending.Ok or Ending.Denied)) _found.Add(new(Rule.Available, $"{request}"));
+        return request;
+    }
+
+    // The manual's remedies: a dead node is replaced, and a full cluster grows. A node may also leave.
+    private void ChangeRing()
+    {
+        SimNode[] dead = [.. cluster.Nodes.Take(cluster.Shape.Nodes).Except(Running)];
+        if (dead is [_, _, ..] or [{ Engine: null }] || (dead is [var lost] && !chaos.TryLose(lost.Id))) return;
+        var (admin, spare) = (cluster.Admin("remedy"), cluster.Nodes[^1]);
+        var contact = Running.First().Address;
+        var leaving = dead.Length == 0 && random.Next(2) == 0 ? Running.Last() : null;
+        cluster.Start(spare);
+        cluster.World.RunFor(DetectionTime);
+        var change = workload.History.Begin(History.RingChange);
+        if (dead.Length > 0) workload.History.Begin(History.Removal);
+        try
+        {
+            cluster.Finish(dead.SingleOrDefault(leaving) is { } old
+                ? admin.ReplaceAsync(contact, old.Id, spare.Id, AdminTimeout)
+                : admin.StageAsync(contact, spare.Id, ChangeKind.Join, null, AdminTimeout));
+            var plan = cluster.Run(admin.PlanAsync(contact, AdminTimeout), MoveLimit);
+            cluster.Finish(admin.SubmitAsync(contact, plan, AdminTimeout));
+        }
+        catch (DynamoException e)
+        {
+            _found.Add(new(Rule.Progress, $"a ring change was refused: {e.Message}"));
+            return;
+        }
+        cluster.World.RunFor(TimeSpan.FromSeconds(3));
+        if (dead is [var removed]) (removed.IsGone, removed.LastWords) = (true, "replaced");
+        if (!IsPossible(cluster.State.Ring)) return;
+        Demand(() => Running.Where(node => !node.Disk.IsFull && !node.State.Ring.IsSettled)
+            .Select(node => $"{node.Id} does not finish the ring change"));
+        // A store that cannot commit cannot drop its copies either.
+        if (leaving is { Disk.IsFull: false } && HasRoomForHandOff(leaving))
+            Demand(() => leaving.IsGone ? [] : [$"{leaving.Id} does not finish its handoff"]);
+        change.End = workload.History.Now;
+    }
+
+    // Each node that gains keys must store them.
+    private bool IsPossible(RingVersion ring) => (
+        from n in workload.Quorums.Values.Append(cluster.Shape.Default.Quorum).Select(quorum => quorum.N).Distinct()
+        from partition in _oracle.Partitions
+        from id in ring.To.Primaries(partition, n).ToArray().Except(ring.From.Primaries(partition, n).ToArray())
+        select id).All(id => Oracle.TakesWrites(Node(id)));
+
+    private bool HasRoomForHandOff(SimNode leaving) => workload.Quorums.Values.All(quorum =>
+        quorum.N - Running.Count(node => node != leaving && !node.Disk.TakesWrites) >= quorum.W);
+
+    private SimNode Node(NodeId id) => cluster.Nodes.Single(node => node.Id == id);
+
+    private void Demand(Func<IEnumerable<string>> obstacles)
+    {
+        var end = cluster.World.Now + MoveLimit;
+        while (obstacles().Any() && cluster.World.Now < end) cluster.World.RunFor(TimeSpan.FromSeconds(1));
+        _found.AddRange(obstacles().Take(1).Select(text => new Violation(Rule.Progress, text)));
+    }
+}

@@ -1,0 +1,52 @@
+using System.Text;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Simulation.Tests.Liveness;
+
+/// <summary>
+/// Says what a cluster with lasting faults owes its users. It takes the ring from the product, and everything else from
+/// the processes and disks of the simulation: it reads no gap, status or failure detector.
+/// </summary>
+internal sealed class Oracle(SimCluster cluster)
+{
+    private readonly HashRing _ring = cluster.State.Ring.Serving;
+    private readonly int _maxN = cluster.Shape.Buckets.Values.Append(cluster.Shape.Default).Max(b => b.Quorum.N);
+
+    public IEnumerable<int> Partitions => Enumerable.Range(0, _ring.PartitionCount);
+
+    public static bool TakesWrites(SimNode node) => node.Process.IsAlive && node.Disk.TakesWrites;
+
+    public KeyRange RangeOf(int partition) => new(_ring.Tokens(partition).First, _ring.Tokens(partition).Last);
+
+    public static KeyRange RangeOf(Key key) =>
+        StorageKey.Of(key.Bucket, Encoding.UTF8.GetBytes(key.Name)).Token is var token ? new(token, token) : default;
+
+    /// <param name="n">Null: the owners under the largest N.</param>
+    public SimNode[] Primaries(KeyRange range, int? n = null) =>
+        [.. _ring.Primaries(_ring.PartitionOf(range.First), n ?? _maxN).ToArray().Select(Node)];
+
+    /// <summary>A lost write may be on any other owner, full or not. A founder that never ran holds nothing.</summary>
+    public bool CanRefill(SimNode node, KeyRange range) =>
+        TakesWrites(node) && Primaries(range).All(owner => owner.Process.IsAlive || owner.Engine is null);
+
+    public bool CanRead(KeyRange range, QuorumRules quorum) => Primaries(range, quorum.N).Count(n => Holds(n, range)) >= quorum.R;
+
+    /// <summary>The write needs a coordinator that is a primary, or else a fallback for a dead primary.</summary>
+    public bool CanWrite(KeyRange range, QuorumRules quorum)
+    {
+        var primaries = Primaries(range, quorum.N);
+        var fallbacks = _ring.Nodes.Select(Node).Except(primaries).Where(node => node.Process.IsAlive).ToArray();
+        var hasCoordinator = primaries.Any(TakesWrites)
+            || (primaries.Any(node => !node.Process.IsAlive) && fallbacks.Length > 0 && fallbacks.All(TakesWrites));
+        return hasCoordinator && primaries.Concat(fallbacks).Count(TakesWrites) >= quorum.W;
+    }
+
+    public bool Holds(SimNode node, KeyRange range) => node.Process.IsAlive && (CanRefill(node, range)
+        || !node.Disk.Losses.Exists(lost => lost.First.Value <= range.Last.Value && range.First.Value <= lost.Last.Value));
+
+    private SimNode Node(NodeId id) => cluster.Nodes.Single(node => node.Id == id);
+}
