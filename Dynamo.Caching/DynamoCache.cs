@@ -14,6 +14,9 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
     private const int MaxConflicts = 4;
     private const int MaxFailures = 3;
 
+    // A cache has no way to say that an entry may have been removed.
+    private static readonly RequestSettings NeverStale = new() { AllowStale = false };
+
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public byte[]? Get(string key) => BlockingCalls.Run(() => GetAsync(key));
@@ -42,7 +45,7 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
 
     private async Task<CacheEntry?> ReadAsync(DynamoKey key, CancellationToken token)
     {
-        var got = await client.GetAsync(key, null, token).ConfigureAwait(false);
+        var got = await client.GetAsync(key, NeverStale, token).ConfigureAwait(false);
         var nowMs = NowMs;
         var entry = CacheEntry.Current(got.Values, nowMs);
         if (entry is null || (got.Values.Count == 1 && !entry.NeedsRenewal(nowMs))) return entry;
@@ -58,7 +61,7 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
     {
         for (int conflicts = 0, failures = 0; ;)
         {
-            var got = await client.GetAsync(key, null, token).ConfigureAwait(false);
+            var got = await client.GetAsync(key, NeverStale, token).ConfigureAwait(false);
             if (entry is null && !got.IsFound) return;
             var next = entry ?? CacheEntry.RemovalOf(got.Values);
             // Renewals are rare. Repeated conflicts are with other sets, and any of those may win.

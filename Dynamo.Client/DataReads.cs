@@ -16,35 +16,35 @@ public static class DataReads
     public static async Task<long> GetCounterAsync(
         this IDynamoClient client, DynamoKey key, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
-        (await client.GetAsync(key, settings, cancellation).ConfigureAwait(false)).AsCounter();
+        (await client.GetAsync(key, RequestSettings.Unmarked(settings), cancellation).ConfigureAwait(false)).AsCounter();
 
     /// <summary>Reads a set; a missing key gives the empty set.</summary>
     /// <inheritdoc cref="GetCounterAsync"/>
     public static async Task<SetData> GetSetAsync(
         this IDynamoClient client, DynamoKey key, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
-        (await client.GetAsync(key, settings, cancellation).ConfigureAwait(false)).AsSet();
+        (await client.GetAsync(key, RequestSettings.Unmarked(settings), cancellation).ConfigureAwait(false)).AsSet();
 
     /// <summary>Reads a map; a missing key gives the empty map.</summary>
     /// <inheritdoc cref="GetCounterAsync"/>
     public static async Task<MapData> GetMapAsync(
         this IDynamoClient client, DynamoKey key, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
-        (await client.GetAsync(key, settings, cancellation).ConfigureAwait(false)).AsMap();
+        (await client.GetAsync(key, RequestSettings.Unmarked(settings), cancellation).ConfigureAwait(false)).AsMap();
 
     /// <summary>Reads a register; a missing key gives an unset register.</summary>
     /// <inheritdoc cref="GetCounterAsync"/>
     public static async Task<RegisterData> GetRegisterAsync(
         this IDynamoClient client, DynamoKey key, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
-        (await client.GetAsync(key, settings, cancellation).ConfigureAwait(false)).AsRegister();
+        (await client.GetAsync(key, RequestSettings.Unmarked(settings), cancellation).ConfigureAwait(false)).AsRegister();
 
     /// <summary>Reads a flag; a missing key gives false.</summary>
     /// <inheritdoc cref="GetCounterAsync"/>
     public static async Task<bool> GetFlagAsync(
         this IDynamoClient client, DynamoKey key, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
-        (await client.GetAsync(key, settings, cancellation).ConfigureAwait(false)).AsFlag();
+        (await client.GetAsync(key, RequestSettings.Unmarked(settings), cancellation).ConfigureAwait(false)).AsFlag();
 
     /// <summary>The counter in the result of a get; a missing key gives 0.</summary>
     /// <exception cref="DynamoFormatException">The key holds a plain value or another data type.</exception>

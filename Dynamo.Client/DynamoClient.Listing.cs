@@ -28,6 +28,7 @@ public sealed partial class DynamoClient
     public async IAsyncEnumerable<DynamoKey> ListAsync(
         string bucket, ReadOnlyMemory<byte> prefix = default, RequestSettings? settings = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
+        settings = RequestSettings.Unmarked(settings);
         for (string? token = ""; token is not null;)
         {
             (var keys, token) = await ListPageAsync(bucket, prefix, token, KeysPerPage, settings, cancellation).ConfigureAwait(false);
@@ -49,7 +50,7 @@ public sealed partial class DynamoClient
     {
         if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new DynamoBadRequestException(reason);
         if (max is < 1 or > KeysPerPage) throw new DynamoBadRequestException($"the page size must be between 1 and {KeysPerPage} (got {max})");
-        var (keys, began) = (new List<DynamoKey>(), Now);
+        var (keys, began, mayBeStale) = (new List<DynamoKey>(), Now, false);
         ListPlace? place = PlaceOf(token);
         do
         {
@@ -58,7 +59,7 @@ public sealed partial class DynamoClient
                 // A node answers for one partition at a time.
                 var reply = await PageAsync(place.Value, bucket, prefix, max - keys.Count, settings, cancellation).ConfigureAwait(false);
                 keys.AddRange(reply.Keys.Select(k => new DynamoKey(k.Key.ToArray(), bucket)));
-                place = reply.Next;
+                (place, mayBeStale) = (reply.Next, mayBeStale || reply.MayBeStale);
             }
             catch (DynamoException) when (keys.Count > 0)
             {
@@ -67,7 +68,7 @@ public sealed partial class DynamoClient
             }
         }
         while (place is not null && keys.Count < max && Now - began < PageTime);
-        return new ListPage(keys, place is { } next ? TokenOf(next) : null);
+        return new ListPage(keys, place is { } next ? TokenOf(next) : null) { MayBeStale = mayBeStale };
     }
 
     /// <summary>Lists the names of all buckets with a key, in no order.</summary>
@@ -77,6 +78,7 @@ public sealed partial class DynamoClient
     public async IAsyncEnumerable<string> ListBucketsAsync(RequestSettings? settings = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         var met = new HashSet<string>();
+        settings = RequestSettings.Unmarked(settings);
         for (ListPlace? place = ListPlace.Start; place is { } at;)
         {
             var reply = await PageAsync(at, "", default, KeysPerPage, settings, cancellation).ConfigureAwait(false);
@@ -101,7 +103,7 @@ public sealed partial class DynamoClient
     private Task<ListReply> PageAsync(ListPlace place, string bucket, ReadOnlyMemory<byte> prefix, int max, RequestSettings? settings, CancellationToken cancellation)
     {
         var asked = settings ?? RequestSettings.Default;
-        return AskAsync(ResultForm.List, new ListRequest(0, place, bucket, prefix, max, asked, 0), asked, cancellation);
+        return AskAsync(ResultForm.List, new ListRequest(0, place, bucket, prefix, max, asked, 0) { Stale = asked.Stale }, asked, cancellation);
     }
 
     internal static string TokenOf(ListPlace place)
@@ -132,4 +134,8 @@ public sealed partial class DynamoClient
 /// <summary>One page of a listing.</summary>
 /// <param name="Keys">The keys.</param>
 /// <param name="Next">The token of the next page; null: this is the last one.</param>
-public sealed record ListPage(IReadOnlyList<DynamoKey> Keys, string? Next);
+public sealed record ListPage(IReadOnlyList<DynamoKey> Keys, string? Next)
+{
+    /// <summary>A partition of this page missed its quorum: see <see cref="RequestSettings.AllowStale"/>.</summary>
+    public bool MayBeStale { get; init; }
+}

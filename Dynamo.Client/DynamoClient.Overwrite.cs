@@ -46,7 +46,7 @@ public sealed partial class DynamoClient
     /// <summary>A get of which only the context is valid.</summary>
     internal Task<DynamoResult<GetResult>> TryGetContextAsync(
         DynamoKey key, RequestSettings? settings, CancellationToken cancellation) =>
-        ReadAsync(ResultForm.TryGet, key, settings, cancellation, isContextOnly: Level >= FeatureLevel.V060);
+        ReadAsync(ResultForm.TryGet, key, RequestSettings.Fresh(settings), cancellation, isContextOnly: Level >= FeatureLevel.V060);
 
     /// <summary>Deletes the values that R replicas hold. A concurrent write stays.</summary>
     /// <remarks>A get, then a delete with its context. Each has its own timeout.</remarks>
@@ -56,7 +56,7 @@ public sealed partial class DynamoClient
     public async Task<bool> RemoveAsync(
         DynamoKey key, RequestSettings? settings = null, CancellationToken cancellation = default)
     {
-        var got = await GetAsync(key, settings, cancellation).ConfigureAwait(false);
+        var got = await GetAsync(key, RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
         if (got.IsFound) await DeleteAsync(key, got.Context, settings, cancellation).ConfigureAwait(false);
         return got.IsFound;
     }

@@ -227,7 +227,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         var asked = settings ?? RequestSettings.Default;
         try
         {
-            var get = new GetRequest(0, Stored(key), asked, 0) { WantsMetadata = true, IsContextOnly = isContextOnly };
+            var get = new GetRequest(0, Stored(key), asked, 0)
+            { WantsMetadata = true, IsContextOnly = isContextOnly, Stale = asked.Stale };
             return AskAsync(form, get, asked, cancellation);
         }
         catch (Exception e)

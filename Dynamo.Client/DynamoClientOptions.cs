@@ -151,4 +151,24 @@ public sealed record RequestSettings(
     /// Gets ignore it.
     /// </summary>
     public DatacenterWait WaitFor { get; init; }
+
+    /// <summary>
+    /// Whether a get or listing that misses its quorum is served from the replicas that respond, and marked as
+    /// <see cref="GetResult.MayBeStale"/>. Null: as the bucket says, unless the request sets R or PR. Writes, and the reads
+    /// that they make first, ignore it.
+    /// </summary>
+    public bool? AllowStale { get; init; }
+
+    internal StaleReads Stale => AllowStale switch
+    {
+        true => StaleReads.Allowed,
+        null when R is null && PR is null => StaleReads.AsBucket,
+        _ => StaleReads.Never,
+    };
+
+    /// <summary>The settings of a read on which a write depends.</summary>
+    internal static RequestSettings Fresh(RequestSettings? settings) => (settings ?? Default) with { AllowStale = false };
+
+    /// <summary>The settings of a read whose result cannot say that it may be stale, so that only its caller may allow that.</summary>
+    internal static RequestSettings Unmarked(RequestSettings? settings) => settings is { AllowStale: true } ? settings : Fresh(settings);
 }

@@ -28,6 +28,9 @@ public sealed record GetResult(IReadOnlyList<ReadOnlyMemory<byte>> Values, Dynam
     /// <summary>False if a node of an older release answered: content types and TTLs are unknown, and null.</summary>
     public bool HasMetadata { get; init; } = true;
 
+    /// <summary>The get missed its quorum, and may lack acknowledged writes: see <see cref="RequestSettings.AllowStale"/>.</summary>
+    public bool MayBeStale { get; init; }
+
     /// <summary>True when there is at least one value.</summary>
     public bool IsFound => Values.Count + Data.Count > 0;
 }

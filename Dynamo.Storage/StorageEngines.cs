@@ -40,6 +40,7 @@ public static class StorageEngines
             IsDurable = true,
             SyncsCommits = disk.SyncsCommits,
             IsCopy = File.Exists(folder.CopyMark),
+            Witness = new SharedMemoryWitness(folder, options.Owner),
             MaxCommit = (disk.CommitWrites, Math.Min(disk.CommitBytes, memory.CommitBytes)),
             MaxQueue = (disk.QueueWrites, Math.Min(disk.QueueBytes, memory.QueueBytes)),
             ReserveBytes = settings.ReserveBytes,

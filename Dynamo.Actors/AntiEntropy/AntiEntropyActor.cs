@@ -36,7 +36,6 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private readonly Queue<Asker> _askers = [];
     private Placement _owners;
     private OpenExchange? _open;
-    private IReadOnlySet<int> _refilling = ImmutableHashSet<int>.Empty;
     private long _keysDiffering;
 
     public AntiEntropyActor(DynamoSettings settings, IStorageEngine engine, IActorRef replica, BackgroundPace pace)
@@ -69,8 +68,8 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     protected override void PreRestart(Exception reason, object message)
     {
         IEnumerable<Asker> waiting = _open?.Asker is { } asker ? [asker, .. _askers] : _askers;
-        foreach (var (question, by) in message is Reconcile inHand ? waiting.Append(new Asker(inHand, Sender)) : waiting)
-            by.Tell(new Reconciled(question, "this node's anti-entropy begins anew"));
+        foreach (var (question, by, _) in message is Reconcile inHand ? waiting.Append(new Asker(inHand, Sender)) : waiting)
+            by.Tell(new Reconciled(question, Comparison.Failed, "this node's anti-entropy begins anew"));
     }
 
     protected override void PostStop() => _trees.Stop();
@@ -89,7 +88,6 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case ScanCame came: OnScan(came); break;
             case Due.Scan: _trees.ScanOn(); break;
             case ViewChanged changed: OnView(changed.View); break;
-            case Refilling refilling: _refilling = refilling.Partitions; break;
             case Due.Round: OnRound(); break;
             case Reconcile question: OnReconcile(question); break;
             case TreeRoots roots: Sender.Tell(Compare(roots)); break;
@@ -121,7 +119,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     // A new owner takes the comparison as proof that it has all acknowledged writes, which an incomplete store cannot give.
     private TreeDifferences Compare(TreeRoots roots) =>
         roots.Roots is [{ Partition: var p }] && p < View.Ring.PartitionCount && _owners.NeedsCompleteSource(roots.From, p)
-        && View.Ring.Tokens(p) is var (first, last) && _engine.Gaps.Overlaps(first, last)
+        && View.Ring.Tokens(p) is var (first, last) && !Completeness.Counts(_engine.Gaps, first, last)
             ? new TreeDifferences([], [p]) : _trees.Compare(roots, _owners);
 
     // The request does not name its node, so the sender's address does.
@@ -139,14 +137,18 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private void OnRound()
     {
         if (_open is not null) return;
-        if (_turns.Next(_owners, _trees.Forest) is { } turn) Open(turn.Peer, turn.Roots.Select(r => r.Partition).Except(_refilling), null);
+        // A running refill compares its partitions itself.
+        var copies = new Completeness(View, _settings.Bucket, _engine.Gaps);
+        var refilling = copies.Refilling.Where(p => copies.RefillSources(p) is not null);
+        if (_turns.Next(_owners, _trees.Forest) is { } turn) Open(turn.Peer, turn.Roots.Select(r => r.Partition).Except(refilling), null);
         else Wait();
     }
 
     // A transfer is waiting for the result, so its comparison does not queue behind the regular rounds.
     private void OnReconcile(Reconcile question)
     {
-        _askers.Enqueue(new Asker(question, Sender));
+        var isUrgent = question.Partition < View.Ring.PartitionCount && _owners.IsIncoming(question.Partition);
+        _askers.Enqueue(new Asker(question, Sender, isUrgent));
         if (_open is null) OpenAsked();
     }
 
@@ -155,8 +157,8 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         while (_open is null && _askers.TryDequeue(out var asker))
         {
             var (peer, partition) = asker.Question;
-            if (ExchangeTurns.WhyNot(peer, partition, View, _trees.Forest) is { } why) asker.By.Tell(new Reconciled(asker.Question, why));
-            else if (asker.Question.IsRefill && _refilling.Contains(partition)) asker.By.Tell(new Reconciled(asker.Question, "a stream is running"));
+            if (ExchangeTurns.WhyNot(peer, partition, View, _trees.Forest) is { } why)
+                asker.By.Tell(new Reconciled(asker.Question, Comparison.Failed, why));
             else Open(peer, [partition], asker);
         }
     }
@@ -165,12 +167,11 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     {
         var address = View.AddressOf(peer)!.Value;
         var shared = _trees.SharedWith(peer, View);
-        var node = Context.Parent;
-        // During a ring change, a stream would store only the keys that this node is going to own.
-        Action<int>? refill = asker is not { IsUrgent: true } && View.State.Ring.IsSettled
-            ? p => node.Tell(new Refill(peer, p)) : null;
         var exchange = new Exchange(
-            peer, [.. partitions.Select(shared.Root)], asker is not null, shared, _trees.TryRead, _limits, refill);
+            peer, [.. partitions.Select(shared.Root)], asker is not null, shared, _trees.TryRead, _limits,
+            // During a ring change, a stream would store only the keys that this node is going to own.
+            mayStream: asker is null or { Question.MayStream: true } && View.State.Ring.IsSettled,
+            isOneWay: asker is { Question.IsTwoWay: false });
         _open = new OpenExchange(
             exchange, NodePaths.Of(Context.System, peer, address, NodePaths.AntiEntropy), NodePaths.Of(Context.System, peer, address, NodePaths.Replica),
             NodePaths.Of(Context.System, peer, address, NodePaths.Scanner), asker);
@@ -183,8 +184,11 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     {
         _open = null;
         var peer = open.Exchange.Peer;
-        var why = failure ?? (open is { Asker.Question.IsRefill: true, Exchange.HasSkipped: true } ? "has more keys" : null);
-        open.Asker?.By.Tell(new Reconciled(open.Asker.Question, why is null ? null : $"node {peer} {why}"));
+        var result = failure is null ? open.Exchange.Result : Comparison.Failed;
+        var reason = result == Comparison.Equal ? "" : $"node {peer} {failure ?? "has more keys"}";
+        open.Asker?.By.Tell(new Reconciled(open.Asker.Question, result, reason));
+        if (open.Asker is null or { Question.IsTwoWay: true })
+            foreach (var partition in open.Exchange.ToStream) Context.Parent.Tell(new PartitionLags(partition, peer));
         OpenAsked();
         // A refill that retries must not keep postponing the regular rounds.
         if (_open is null && !(open.Asker is { IsUrgent: false } && Timers.IsTimerActive("round"))) Wait(open.Exchange.Walked);
@@ -275,11 +279,8 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     }
 
     /// <summary>A local actor that waits for the outcome of an exchange.</summary>
-    private sealed record Asker(Reconcile Question, IActorRef By)
-    {
-        /// <summary>A ring change waits for the outcome.</summary>
-        public bool IsUrgent => !Question.IsRefill;
-    }
+    /// <param name="IsUrgent">A ring change waits for the outcome.</param>
+    private sealed record Asker(Reconcile Question, IActorRef By, bool IsUrgent = false);
 
     /// <param name="AntiEntropy">The peer's anti-entropy actor; Replica and Scanner are the peer's too.</param>
     /// <param name="Asker">Null: the exchange is a regular round.</param>

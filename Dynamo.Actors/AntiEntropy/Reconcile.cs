@@ -1,19 +1,20 @@
+using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Actors.AntiEntropy;
 
-/// <summary>Asks the node's anti-entropy to compare one partition with a peer now. Never leaves the process.</summary>
+/// <summary>Asks the node's anti-entropy to pull one partition's differences from a peer now. Never leaves the process.</summary>
 public sealed record Reconcile(NodeId Peer, int Partition)
 {
-    /// <summary>The comparison is throttled, and fails if it skips a record or leaves the partition to a stream.</summary>
-    internal bool IsRefill { get; init; }
+    /// <summary>The peer gets this node's keys too.</summary>
+    internal bool IsTwoWay { get; init; }
+
+    /// <summary>The comparison may end early, with <see cref="Comparison.NeedsStream"/>.</summary>
+    internal bool MayStream { get; init; }
 }
 
-/// <param name="Failure">Null: this node now has every key that the peer held when the comparison began, and vice versa.</param>
-public sealed record Reconciled(Reconcile Question, string? Failure);
+/// <param name="Reason">For the operator, unless the result is <see cref="Comparison.Equal"/>.</param>
+public sealed record Reconciled(Reconcile Question, Comparison Result, string Reason = "");
 
-/// <summary>Asks the node's transfers to stream a partition of which this node lacks most keys.</summary>
-internal sealed record Refill(NodeId From, int Partition);
-
-/// <summary>The partitions that the node's transfers refill now. Anti-entropy leaves them out meanwhile.</summary>
-internal sealed record Refilling(IReadOnlySet<int> Partitions);
+/// <summary>A two-way exchange has found that this node lacks most of a peer's keys, and has left them to a stream.</summary>
+internal sealed record PartitionLags(int Partition, NodeId Behind);

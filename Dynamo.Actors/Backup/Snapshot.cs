@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -54,7 +55,7 @@ internal sealed class Snapshot(
     private IReadOnlyList<StoredRecord> Scan(int partition, StorageKey? after, int max)
     {
         var (first, last) = partitions.Tokens(partition);
-        if (records.Gaps.Overlaps(first, last)) MarkIncomplete(partition);
+        if (!Completeness.Counts(records.Gaps, first, last)) MarkIncomplete(partition);
         try
         {
             return records.Scan(first, last, after, max);

@@ -15,26 +15,28 @@ namespace Dynamo.Actors.Coordinator;
 /// One page of a listing, within one partition: R replicas list their next keys, and keys on which they differ are
 /// read and merged. The node keeps no state between pages.
 /// </summary>
-internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeSpan timeout, long nowMs)
+internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeSpan timeout, long nowMs, bool allowsStale)
 {
     private const int ConcurrentReads = 32;
     private readonly List<(Replica Replica, ReplicaPage Page)> _listed = [];
     private string _refusal = "";
+    private bool _hasMetRefuser;
 
     public static Task<ClientReply> StartAsync(RequestContext context, ListRequest request)
     {
         var (view, partition) = (context.View, context.View.Ring.PartitionOf(request.Place.From));
         QuorumGroup[] groups = [.. BucketsOf(context, request).SelectMany(GroupsOf)];
+        var allowsStale = request.Stale.Allow(view.State, request.Bucket);
         Replica[] replicas =
         [
             .. from node in groups.SelectMany(quorum => quorum.Nodes).Distinct()
                let actor = context.Replicas.ActorOf(node, NodePaths.Replica)
-               where actor is not null && (groups.Length == 1 || view.IsHealthy(node))
+               where actor is not null && ((groups.Length == 1 && !allowsStale) || view.IsHealthy(node))
                orderby !view.IsHealthy(node), node != view.Self
-               select new Replica(node, actor),
+               select new Replica(node, actor, view.IsHealthy(node)),
         ];
         var conflicts = context.OptionsOf(request.Bucket).Conflicts;
-        return new Listing(request, conflicts, context.Settings.Request.ReplicaTimeout, context.Clock.NowMs)
+        return new Listing(request, conflicts, context.Settings.Request.ReplicaTimeout, context.Clock.NowMs, allowsStale)
             .PageAsync(replicas, groups, view.Ring, partition);
 
         IEnumerable<QuorumGroup> GroupsOf(string bucket)
@@ -43,7 +45,7 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
             var placed = Placement.For(view.State, bucket, partition, quorum.N);
             yield return new([.. placed.Holders], quorum.R);
             foreach (var former in placed.FormerGroups(view, isStrict: false)) yield return former;
-            if (placed.NextPrimaries is { IsEmpty: false } next) yield return new(next, Math.Min(quorum.R, next.Length));
+            if (placed.NextPrimaries is { IsEmpty: false } next) yield return QuorumGroup.Of(next, quorum.R);
         }
     }
 
@@ -58,18 +60,19 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
         var ((first, last), max) = (ring.Tokens(partition), Math.Clamp(request.Max, 1, PageMerge.MaxKeys));
         var keys = new KeysRequest(first, last, request.Place.After, request.Bucket, request.Prefix, max)
         { SpansBuckets = request.SpansBuckets };
-        var wanted = groups is [var only] ? only.Needed : replicas.Length;
-        for (var asked = 0; _listed.Count < wanted && asked < replicas.Length;)
-        {
-            Replica[] round = [.. replicas.Skip(asked).Take(wanted - _listed.Count)];
-            asked += round.Length;
-            foreach (var (replica, page) in round.Zip(await Task.WhenAll(round.Select(to => ListAsync(to.Actor, keys)))))
-                if (page is not null) _listed.Add((replica, page));
-        }
-        if (QuorumGroup.Shortfall(groups, [.. _listed.Select(listed => listed.Replica.Node)], min: 1) is var (needed, had))
+        var (wanted, asked) = (groups is [var only] ? only.Needed : replicas.Length, 0);
+        while (_listed.Count < wanted && asked < replicas.Length)
+            asked += await ListAsync([.. replicas.Skip(asked).Take(wanted - _listed.Count)], keys);
+        // Replicas that refuse writes must not outvote the others.
+        if (_hasMetRefuser) await ListAsync([.. replicas.Skip(asked).Where(replica => replica.IsHealthy)], keys);
+        var shortfall = QuorumGroup.Shortfall(groups, HasListed, min: 1);
+        if (shortfall is not null && allowsStale)
+            await ListAsync([.. replicas.Where(replica => !HasListed(replica.Node))], keys with { AllowsStale = true });
+        if (shortfall is var (needed, had) && (!allowsStale || _listed.Count == 0))
         {
             var reason = (groups.Length > 1 && !request.SpansBuckets ? "the ring or N is changing, and " : "")
-                + $"{had} of the {needed} replicas needed listed partition {partition}{_refusal}";
+                + $"{had} of the {needed} replicas needed listed partition {partition}{_refusal}"
+                + (request.Stale == StaleReads.AsBucket && !allowsStale ? $"; {StaleReadRules.Hint}" : "");
             return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, needed, had);
         }
 
@@ -83,16 +86,30 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
         }
         ListPlace? next = !merged.IsEnd ? new ListPlace(first, merged.ScannedTo)
             : last.Value == ulong.MaxValue ? null : new ListPlace(new Token(last.Value + 1), null);
-        return new ListReply(request.Id, [.. merged.Keys.Select(key => key.Key).Except(dead)], next);
+        return new ListReply(request.Id, [.. merged.Keys.Select(key => key.Key).Except(dead)], next)
+        { MayBeStale = shortfall is not null };
     }
 
-    private async Task<ReplicaPage?> ListAsync(IActorRef replica, KeysRequest keys)
+    private bool HasListed(NodeId node) => _listed.Exists(listed => listed.Replica.Node == node);
+
+    /// <returns>The number of replicas asked.</returns>
+    private async Task<int> ListAsync(Replica[] round, KeysRequest keys)
+    {
+        foreach (var (replica, response) in round.Zip(await Task.WhenAll(round.Select(to => AskAsync(to.Actor, keys)))))
+        {
+            if (response is AdminRefused refused) _refusal = $"; {refused.Reason}";
+            if (response is not KeysPage listed) continue;
+            _listed.Add((replica, listed.Page));
+            _hasMetRefuser |= listed.RefusesWrites;
+        }
+        return round.Length;
+    }
+
+    private async Task<object?> AskAsync(IActorRef replica, KeysRequest keys)
     {
         try
         {
-            var response = await replica.Ask<object>(keys, timeout);
-            if (response is AdminRefused refused) _refusal = $"; {refused.Reason}";
-            return (response as KeysPage)?.Page;
+            return await replica.Ask<object>(keys, timeout);
         }
         catch (AskTimeoutException)
         {
@@ -108,5 +125,5 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
         return !merged.IsGone(nowMs);
     }
 
-    private sealed record Replica(NodeId Node, IActorRef Actor);
+    private sealed record Replica(NodeId Node, IActorRef Actor, bool IsHealthy);
 }

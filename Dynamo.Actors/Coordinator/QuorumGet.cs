@@ -1,3 +1,4 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
@@ -12,6 +13,8 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
 
     private bool IsContextOnly => Call.Request is GetRequest { IsContextOnly: true };
 
+    private bool AllowsStale => Call.Request.Stale.Allow(Context.View.State, Key.Bucket);
+
     /// <param name="call">A get, or a put that has to read first.</param>
     /// <param name="read">Null: read with the request's own quorum.</param>
     public static void Start(RequestContext context, ClientCall call, GetCoordination? read = null)
@@ -21,7 +24,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
         var get = new QuorumGet(context, call, read);
         if (!context.Spares.TakeFullRead(context.Now)) read.ChooseSpares(context.Spares, context.View);
         if (read.HasSpares) context.GetsWithSpares.Enqueue(get);
-        read.Begun(get.Effects);
+        read.Begun(get.Effects, skipped: context.View.Unreachable.IsEmpty || !get.AllowsStale ? null : context.View.Unreachable);
         get.Begin();
     }
 
@@ -65,11 +68,12 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
         else if (!Context.Replicas.TryRead(from.Node, item, OnRead, Coordination.IsAwaited(place)))
             Coordination.NoRoom(place, Context.Now, Context.View, Effects);
 
-        void OnRead(ReadAnswer? response, bool isLate)
+        void OnRead(ReadAnswer? response, bool isLate, bool refusesWrites)
         {
             var (answer, asked) = (response ?? ReadAnswer.Failed, Coordination.Participants[place]);
-            if (answer.IsFailed) Context.Spares.Avoid(asked.Node, Context.Now);
+            if (answer.IsFailed || refusesWrites) Context.Spares.Avoid(asked.Node, Context.Now);
             if (!Resume(span, answer.IsFailed)) return;
+            if (refusesWrites && asked.IsPrimary) Coordination.HeardRefuser(Context.View, Effects);
             if (Coordination.IsReplied && Context.LastWrites.MayBeSince(Key, StartedAt)) Coordination.Overtaken(Effects);
             else if (response is { IsFailed: true } && asked.IsPrimary) Coordination.Abstained(place, Effects);
             else if (answer.IsFailed) Coordination.Failed(place, isLate, Context.Now, Context.View, Effects);
@@ -93,8 +97,23 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
                 Reply(notMet, Context.Replies.FailureOf(put.Id, notMet) with { Reason = $"{cause}: {notMet.Reason}", IsBeforeWrite = true });
                 break;
             case (_, Outcome.Found found): Reply(found, ReplyOf(found, Context.Clock.NowMs)); break;
+            case (_, Outcome.NotMet notMet) when AllowsStale: ReadStale(notMet); break;
+            case (GetRequest { Stale: StaleReads.AsBucket }, Outcome.NotMet notMet):
+                Reply(notMet with { Reason = $"{notMet.Reason}; {StaleReadRules.Hint}" });
+                break;
             default: Reply(outcome); break;
         }
+    }
+
+    private void ReadStale(Outcome.NotMet notMet)
+    {
+        Context.Admission.Delegated.Add(Call);
+        Context.Asks.Await(Call, StaleGet.ReadAsync(Context, Key, Coordination.Replicas, Coordination.Merged), (found, _) =>
+        {
+            Context.Admission.Delegated.Remove(Call);
+            if (found is null) Reply(notMet);
+            else Reply(found, ReplyOf(found, Context.Clock.NowMs) with { MayBeStale = true });
+        });
     }
 
     private GetReply ReplyOf(Outcome.Found found, long nowMs) => IsContextOnly

@@ -5,6 +5,7 @@ using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.DataTypes;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -47,7 +48,7 @@ internal sealed class QuorumPut : QuorumRequest
         var read = request.Terms?.Operation is null || put.Coordination.Participants[0].Node != view.Self ? null
             : GetCoordination.BeforeUpdate(
                 request.Key, request.Quorum.Over(bucket.Quorum), call.Deadline, view,
-                isComplete: !context.Node.Gaps().Covers(request.Key.Token));
+                isComplete: Completeness.Counts(context.Node.Gaps(), request.Key.Token));
         var checksHere = put.IsConditional && (request.IsForwarded || put.Coordination.First == view.Self);
         if (checksHere || read is not null) QuorumGet.Start(context, call, read);
         else if (context.Admission.HeavyKeys.IsBusy(request.Key)) context.Admission.WaitForKey(call);

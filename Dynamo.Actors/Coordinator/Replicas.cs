@@ -46,7 +46,8 @@ internal sealed class Replicas
 
     /// <param name="answer">Null: no valid response came.</param>
     /// <param name="isLate">The ask timed out.</param>
-    public delegate void ReadHandler(ReadAnswer? answer, bool isLate);
+    /// <param name="refusesWrites">See <see cref="ReadAnswers.RefusesWrites"/>.</param>
+    public delegate void ReadHandler(ReadAnswer? answer, bool isLate, bool refusesWrites);
 
     /// <param name="isLate">The ask timed out, and the replica may still store the write.</param>
     public delegate void WriteHandler(WriteOutcome outcome, KeptWrite? kept, bool isLate);
@@ -66,7 +67,7 @@ internal sealed class Replicas
 
     public void ReadInSlices(NodeId node, ReadItem item, ReadHandler handle) => _asks.Await(
         item, With(node, NodePaths.Replica, replica => LargeSets.ReadAsync(replica, item.Key, item.HintFor, Timeout)),
-        (set, failure) => handle(set is null ? null : new(set, 0), failure is AskTimeoutException));
+        (set, failure) => handle(set is null ? null : new(set, 0), failure is AskTimeoutException, refusesWrites: false));
 
     public bool TryWrite(NodeId node, WriteItem item, WriteHandler? handle = null, bool isAwaited = false)
     {
@@ -116,7 +117,7 @@ internal sealed class Replicas
             if (response?.Answers.Length != batch.Length) response = null;
             Complete(queue, batch.Length, isAnswered: response is not null);
             for (var i = 0; i < batch.Length; i++)
-                batch[i].Handle(response?.Answers[i], failure is AskTimeoutException);
+                batch[i].Handle(response?.Answers[i], failure is AskTimeoutException, response is { RefusesWrites: true });
         });
     }
 

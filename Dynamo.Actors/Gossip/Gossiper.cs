@@ -54,7 +54,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _saver = new StateSaver(engine, Self, _log);
         _random = random;
         _listeners = listeners;
-        var saved = SavedState.Load(engine, settings);
+        var saved = NewStore.ForgetLonelyLife(SavedState.Load(engine, settings), engine);
         var past = saved.Members.GetValueOrDefault(self.Id);
         _self = past is null ? self : self.After(past);
         _levels = new LevelVotes(settings.Cluster.HoldsFeatureLevel, isNew: past is null);
@@ -136,8 +136,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case RefusalQuery query: Sender.Tell(new RefusalReport(_refusals.Between(query.Node, query.At))); break;
             case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
-            case StageChange or ClearChanges or CommitPlan or SetBucket or LinksChanged or DirectoryRequest when !_life.IsServing: break;
-            case StageChange or ClearChanges or CommitPlan or SetBucket: OnChange((IWireMessage)message); break;
+            case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or LinksChanged or DirectoryRequest when !_life.IsServing: break;
+            case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads: OnChange((IWireMessage)message); break;
             case PartitionReceived received: Change(_view.State.Received(_self.Id, received.Partition, received.Epoch, received.PlanId)); break;
             case HandedAllOff: Change(_view.State.With(_self = _self with { Status = MemberStatus.Left })); break;
             case BucketMoved moved: Change(_view.State.With(moved.Bucket, moved.Move)); break;

@@ -1,6 +1,5 @@
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
-using Dynamo.Core.Transfers;
 
 namespace Dynamo.Actors.Gossip;
 
@@ -14,6 +13,14 @@ internal sealed class NewStore(IStorageEngine engine, bool isRestart)
     private readonly bool _wasUndecided = engine.Gaps is { IsNewStore: true, IsEmpty: false };
     private bool _isReplacement = isRestart;
 
+    /// <summary>
+    /// The saved state of a store that is still undecided and has met no peer, without the node's own entry. Such a node
+    /// starts as on its first day, so that founders which are restarted before they meet report no loss.
+    /// </summary>
+    public static ClusterState ForgetLonelyLife(ClusterState saved, IStorageEngine engine) =>
+        engine.Gaps is { IsNewStore: true, IsEmpty: false } && saved.Members.Count == 1 && !Completeness.KnowsMajority(saved)
+            ? saved with { Members = saved.Members.Clear() } : saved;
+
     /// <summary>A peer knows an earlier life of this node.</summary>
     public void MetFormerLife() => _isReplacement = true;
 
@@ -23,6 +30,6 @@ internal sealed class NewStore(IStorageEngine engine, bool isRestart)
         var (gaps, all) = (engine.Gaps, KeyRange.All);
         if (!_wasUndecided || !gaps.IsNewStore) return;
         if (_isReplacement) _ = engine.OpenGapAsync(all.First, all.Last);
-        else if (!gaps.IsEmpty && Refills.KnowsMajority(state)) _ = engine.CloseGapAsync(all.First, all.Last, gaps.Generation);
+        else if (!gaps.IsEmpty && Completeness.KnowsMajority(state)) _ = engine.CloseGapAsync(all.First, all.Last, gaps.Generation);
     }
 }

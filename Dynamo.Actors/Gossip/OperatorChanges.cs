@@ -12,6 +12,7 @@ internal static class OperatorChanges
     public static (ClusterState State, IWireMessage Answer) Apply(ClusterView view, Member self, BucketOptions fallback, IWireMessage change)
     {
         if (change is SetBucket set) return Apply(view.State, self, set);
+        if (change is SetStaleReads stale) return Apply(view.State, stale);
         try
         {
             var state = change switch
@@ -27,6 +28,12 @@ internal static class OperatorChanges
         {
             return (view.State, new AdminRefused(e.Message));
         }
+    }
+
+    private static (ClusterState State, IWireMessage Answer) Apply(ClusterState state, SetStaleReads set)
+    {
+        var (changed, refused) = StaleReadRules.Set(state, set.Bucket, set.IsAllowed);
+        return (changed, refused is null ? new BucketSet(set.Bucket, 0) : new AdminRefused(refused));
     }
 
     private static (ClusterState State, IWireMessage Answer) Apply(ClusterState state, Member self, SetBucket set)

@@ -148,7 +148,7 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
         var hints = NextOf(owner);
         if (hints.Count == 0) return false;
 
-        // A hint for a node that is gone, or no longer owns the key, goes to the current primaries.
+        // A hint for a node that is gone or no longer owns the key goes to the current primaries, as do all of a leaving node.
         var recipients = hints.Select(hint => Recipients(owner, isGone, hint.Key)).ToArray();
         var stay = Enumerable.Range(0, hints.Count).Where(place => recipients[place].Any(h => _view.AddressOf(h) is null || !_view.IsHealthy(h))).ToHashSet();
         _handedTo[owner] = hints[^1].Key;
@@ -160,14 +160,26 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
             var replica = NodePaths.Of(Context.System, s.Key, _view.AddressOf(s.Key)!.Value, NodePaths.Replica);
             var items = s.Select(h => new WriteItem(h.hint.Key, h.hint.Record.Versions, null, ModeOf(h.hint.Key), WriteCause.Hint)).ToArray();
             var outcomes = await LargeSets.WriteAsync(replica, items, settings.Limits.BatchBytes, settings.Request.Timeout);
-            return s.Where((_, i) => outcomes[i] == WriteOutcome.Refused).Select(h => h.place);
+            return s.Where((_, i) => outcomes[i] == WriteOutcome.Refused).Select(h => (Place: h.place, By: s.Key));
         });
-        Await(Task.WhenAll(asks), refused => OnHandedOver(owner, hints, stay, [.. refused.SelectMany(r => r)]), e =>
+        Await(Task.WhenAll(asks), refused => OnHandedOver(owner, hints, stay, Unsafe(refused.SelectMany(r => r))), e =>
         {
             _handOvers.Failed(owner, e.GetBaseException().Message, Now);
             Rest();
         });
         return true;
+
+        // A hint that went to all primaries need not wait for a full one.
+        HashSet<int> Unsafe(IEnumerable<(int Place, NodeId By)> refusals) =>
+        [
+            .. from refusal in refusals
+               group refusal.By by refusal.Place into refusers
+               let key = hints[refusers.Key].Key
+               let replicas = ReplicasOf(key)
+               where !replicas.Primaries.SequenceEqual(recipients[refusers.Key])
+                   || !replicas.IsSafeWithout([.. refusers], _view.State.OptionsOf(key.Bucket, settings.Bucket).Quorum.W)
+               select refusers.Key,
+        ];
     }
 
     // Continues after the last hint offered, then wraps around: a hint that its owner always refuses must not block the others.
@@ -187,12 +199,15 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
 
     private NodeId[] Recipients(NodeId owner, bool isGone, StorageKey key)
     {
-        var replicas = Placement.For(_view.State, key, _view.State.ReplicasOf(key, settings.Bucket));
+        var replicas = ReplicasOf(key);
         var isOwner = replicas.Primaries.Contains(owner) || replicas.Incoming.Contains(owner);
-        return isGone || !isOwner ? replicas.Primaries.ToArray() : [owner];
+        var isLeaving = _view.State.Ring.IsSettled && _view.State.Ring.Standings.GetValueOrDefault(_view.Self) == MemberStatus.Leaving;
+        return isGone || !isOwner || isLeaving ? replicas.Primaries.ToArray() : [owner];
     }
 
-    // A hint stays if any recipient refused it, or if it was written to meanwhile.
+    private ReplicaSet ReplicasOf(StorageKey key) => Placement.For(_view.State, key, _view.State.ReplicasOf(key, settings.Bucket));
+
+    // A hint stays if too many recipients refused it, or if it was written to meanwhile.
     private void OnHandedOver(NodeId owner, IReadOnlyList<StoredRecord> hints, HashSet<int> unsent, HashSet<int> refused)
     {
         if (refused.Count > 0) _handOvers.Failed(owner, $"{refused.Count} of {hints.Count - unsent.Count} hints were refused", Now);

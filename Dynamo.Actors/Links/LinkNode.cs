@@ -5,6 +5,7 @@ using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
+using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -158,7 +159,7 @@ internal sealed class LinkNode(
         if (store != engine.Store || !Owners.IsOwner(View.Self, partition))
             throw new LinkException("the owners of a partition have changed");
         var (first, last) = View.Ring.Tokens(partition);
-        if (engine.Gaps.Overlaps(first, last)) throw new LinkException($"node {View.Self} of {Name} is refilling");
+        if (!Completeness.Counts(engine.Gaps, first, last)) throw new LinkException($"node {View.Self} of {Name} is refilling");
     }
 
     public async Task<LinkHashes> HashesAsync(LinkTree request)
@@ -175,9 +176,9 @@ internal sealed class LinkNode(
         foreach (var owner in owners.Where(owner => owner != View.Self))
         {
             var outcome = await AskAsync<Reconciled>(
-                ActorOf(View.Self, NodePaths.AntiEntropy), new Reconcile(owner, partition) { IsRefill = true },
+                ActorOf(View.Self, NodePaths.AntiEntropy), new Reconcile(owner, partition) { IsTwoWay = true, MayStream = true },
                 settings.Transfers.CompareTimeout);
-            if (outcome.Failure is { } failure) throw new LinkException($"in {Name}, {failure}");
+            if (outcome.Result != Comparison.Equal) throw new LinkException($"in {Name}, {outcome.Reason}");
         }
     }
 

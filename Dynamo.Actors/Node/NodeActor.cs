@@ -37,9 +37,9 @@ namespace Dynamo.Actors.Node;
 ///             /hints        writes kept for nodes that are down
 ///             /anti-entropy compares hash trees with the other owners, repairs differences
 ///             /reaper       removes tombstones that all primaries hold
-///             /transfers    receives partitions that a plan assigns to the node, and serves them to others
+///             /transfers    fills partitions that a plan assigns to the node or that have a gap, and serves them to others
 ///             /hand-off     drops data that the node no longer owns, once all owners have it
-///             /refill       completes partitions in which the store may lack writes
+///             /refill       reports the store's gaps, and finds out whether it is an old copy
 ///             /links        replicates to and from other data centres
 ///             /upkeep       compacts the store and reports bucket sizes, for an operator
 ///             /snapshots    fixes what the store holds, for a backup that reads it
@@ -142,12 +142,12 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             case GaugesDue:
                 _pace.Tick();
                 _siblingWarnings.Tick(NowMs);
-                if (_last is { } last) _gauges.Take(Status(), last.View);
+                if (_last is { } last) _gauges.Take(Status(), last.View, Copies(last.View));
                 break;
             case LinksMeasured links: _gauges.Links = links; break;
             case ServesHttp serves: _http = serves.Address; break;
             case PartitionReceived or HandedAllOff or BucketMoved: Context.Child(NodePaths.Gossiper).Tell(message); break;
-            case Refill or MoveRateRaised: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
+            case PartitionLags or MoveRateRaised: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
             case DrainRequest drain: Drain(drain); break;
             case ReceptionistRestarted restarted: OnRestarted(Sender, restarted.Cause); break;
             case Terminated ended: Fail(_failures.Stopped(ended.ActorRef), null); break;
@@ -182,9 +182,9 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         });
         var antiEntropy = Start(NodePaths.AntiEntropy, NearStore(AntiEntropyActor.Props(_settings, _engine, replica, _pace)));
         var reaper = Start(NodePaths.Reaper, NearStore(ReaperActor.Props(_settings, _engine, _pace)));
-        var transfers = Start(NodePaths.Transfers, NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace)));
+        var transfers = Start(NodePaths.Transfers, NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace, _losses)));
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
-        var refill = Start(NodePaths.Refill, RefillActor.Props(_settings, _engine, antiEntropy, _losses));
+        var refill = Start(NodePaths.Refill, CompletenessActor.Props(_settings, _engine, _losses, new RollbackWatch(_self.Id, _engine)));
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));
         var snapshots = Start(NodePaths.Snapshots, NearStore(
             SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _losses, _pace, _settings.Limits.BatchBytes)));
@@ -308,6 +308,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             .PipeTo(Sender, success: all => new DrainState(drain.IsOn, all.Sum(s => s.InFlight), _engine.Figures.Hints));
     }
 
+    private Completeness Copies(ClusterView view) => new(view, _settings.Bucket, _engine.Gaps) { Losses = _losses.UpToN };
+
     private NodeStatus Status()
     {
         var figures = _engine.Figures;
@@ -317,7 +319,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         [
             .. _warnings, .. _siblingWarnings.All, .. _gauges.Links.Warnings, _engine.Warning, _storeDamage.Warning,
             StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfMoves(_last?.View),
-            StatusWarnings.OfRefills(_last?.View, _settings, _engine.Gaps), StatusWarnings.OfLosses(_losses.UpToN),
+            StatusWarnings.OfRefills(_last is null ? null : Copies(_last.View)), StatusWarnings.OfLosses(_losses.UpToN),
             StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),
         ];
         return new NodeStatus(

@@ -49,6 +49,10 @@ internal sealed class NodeGauges : IDisposable
         Show("dynamo.ring.epoch", "{epoch}", "Epoch of the ring that the node uses; 0: none yet.", now => now.Status.RingEpoch);
         Show("dynamo.transfers.waiting", "{partition}", "Partitions that the node is still to receive.",
             now => Placement.IncomingPartitions(now.View).Count());
+        Show("dynamo.partitions.refilling", "{partition}", "Owned partitions in which the store may lack writes, and counts in no read.",
+            now => now.Copies.Refilling.Count());
+        Show("dynamo.partitions.lost", "{partition}", "Partitions that had no complete replica left, until the loss is accepted.",
+            now => now.Copies.Losses.Count);
         ShowLinks("dynamo.link.lag", "s", "Age of the recovery point, by data centre.", (_, lag) => lag.TotalSeconds);
         ShowLinks("dynamo.link.up", "{link}", "1 while the node can send to the data centre.", (link, _) =>
             link.Failure == "" ? 1 : 0);
@@ -61,7 +65,7 @@ internal sealed class NodeGauges : IDisposable
     public LinksMeasured Links { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new([], []);
 
     /// <summary>Takes over the node's state; call it now and then.</summary>
-    public void Take(NodeStatus status, ClusterView view) => _now = new Reading(status, view);
+    public void Take(NodeStatus status, ClusterView view, Completeness copies) => _now = new Reading(status, view, copies);
 
     public void Dispose() => _meter.Dispose();
 
@@ -78,5 +82,5 @@ internal sealed class NodeGauges : IDisposable
     private IEnumerable<Measurement<double>> OfLinks(Func<LinkProgress, TimeSpan, double> read) => Links.Links.Select(link =>
         new Measurement<double>(read(link.Of, link.Lag), new KeyValuePair<string, object?>("datacenter", link.Of.Peer)));
 
-    private sealed record Reading(NodeStatus Status, ClusterView View);
+    private sealed record Reading(NodeStatus Status, ClusterView View, Completeness Copies);
 }

@@ -3,7 +3,6 @@ using Dynamo.Actors.Settings;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
-using Dynamo.Core.Transfers;
 
 namespace Dynamo.Actors.Node;
 
@@ -44,11 +43,11 @@ internal static class StatusWarnings
                 + (state.Level < FeatureLevel.V060 ? " (for every N once the feature level has risen)" : "")
             : null;
 
-    public static string? OfRefills(ClusterView? view, DynamoSettings settings, StoreGaps gaps)
+    // Below feature level 0.7.0, `admin can-stop` knows a refill by a warning that starts with "refilling ".
+    public static string? OfRefills(Completeness? copies)
     {
-        if (view is null || gaps.IsEmpty) return null;
-        var refills = new Refills(view, settings.Bucket, gaps);
-        var (count, awaited) = (refills.Incomplete.Count(), string.Join(", ", refills.Awaited.Take(MaxNamed)));
+        if (copies is null) return null;
+        var (count, awaited) = (copies.Refilling.Count(), string.Join(", ", copies.Awaited.Take(MaxNamed)));
         return count == 0 ? null : $"refilling {count} partitions, for which this node takes writes but counts in no read"
             + (awaited.Length == 0 ? "" : $"; waiting for {awaited}: start, replace or force-remove these nodes");
     }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -59,7 +60,8 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
     {
         var after = engine.Gaps;
         for (var i = 0; isWitness && !(before.IsEmpty && after.IsEmpty) && i < answers.Count; i++)
-            if (reads.Items[i] is { HintFor: null, Key.Token: var token } && (before.Covers(token) || after.Covers(token)))
+            if (reads.Items[i] is { HintFor: null, Key.Token: var token }
+                && !(Completeness.Counts(before, token) && Completeness.Counts(after, token)))
                 answers[i] = ReadAnswer.Failed;
         return new ReadAnswers(answers.MoveToImmutable());
     }

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -12,6 +13,9 @@ namespace Dynamo.Actors.Storage;
 
 /// <summary>A question about a key, and when and how it was last repaired (<see cref="RepairLog.LastOf"/>).</summary>
 internal sealed record ExplainHere(StorageKey Key, (long AgoMs, WriteCause Cause) Repair);
+
+/// <summary>A read or listing whose response must say that the store refuses writes.</summary>
+internal sealed record WhileRefusing(IWireMessage Request);
 
 /// <summary>Answers for the storage replica whatever may have to wait for the disk: reads of records that are not in memory, and all that looks at many.</summary>
 internal sealed class ReplicaReader : UntypedActor
@@ -48,7 +52,9 @@ internal sealed class ReplicaReader : UntypedActor
             case SliceRequest asked: Sender.Tell(SliceOf(asked)); break;
             case KeyStatesRequest asked: Sender.Tell(StatesOf(asked)); break;
             case ExplainHere asked: Sender.Tell(Explain(asked)); break;
-            case KeysRequest asked: List(asked); break;
+            case KeysRequest asked: List(asked, refusesWrites: false); break;
+            case WhileRefusing(KeysRequest asked): List(asked, refusesWrites: true); break;
+            case WhileRefusing(ReadBatch reads): Sender.Tell(_reads.Answer(reads, _damaged) with { RefusesWrites = true }); break;
             case ScanRequest scan: Sender.Tell(Scan(scan)); break;
             case ViewChanged changed: _clock.Use(changed); break;
             default: Unhandled(message); break;
@@ -56,11 +62,11 @@ internal sealed class ReplicaReader : UntypedActor
     }
 
     // Without an answer, the coordinator asks another replica.
-    private void List(KeysRequest asked)
+    private void List(KeysRequest asked, bool refusesWrites)
     {
         try
         {
-            var page = HasGap() ? null : KeyScan.Answer(asked, _engine, _clock.NowMs);
+            var page = HasGap() ? null : KeyScan.Answer(asked, _engine, _clock.NowMs) with { RefusesWrites = refusesWrites };
             Sender.Tell(page is null || HasGap() ? new AdminRefused($"node {_self} is refilling the partition") : page);
         }
         catch (StoreException e)
@@ -68,7 +74,7 @@ internal sealed class ReplicaReader : UntypedActor
             _failures.Note("a listing", e);
         }
 
-        bool HasGap() => _engine.Gaps.Overlaps(asked.First, asked.Last);
+        bool HasGap() => !asked.AllowsStale && !Completeness.Counts(_engine.Gaps, asked.First, asked.Last);
     }
 
     private SetSlice SliceOf(SliceRequest asked)

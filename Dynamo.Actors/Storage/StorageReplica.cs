@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
@@ -24,6 +25,7 @@ internal sealed class StorageReplica : UntypedActor
     private readonly RemovedPeers _removed = new();
     private readonly TimeSpan? _requestTimeout;
     private int _lastReader;
+    private FeatureLevel _level;
 
     public StorageReplica(
         NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes, TimeSpan? requestTimeout)
@@ -34,6 +36,8 @@ internal sealed class StorageReplica : UntypedActor
         (_readers, _scanner) = (readers, scanner);
         _reads = new RecordReads(self, engine, answerBytes);
     }
+
+    private bool TellsRefusal => _level >= FeatureLevel.V070 && (_engine.Failure ?? _engine.Space.Refusal) is not null;
 
     /// <param name="readers"><see cref="ReplicaReader"/>s that take turns with the reads of gets.</param>
     /// <param name="scanner">A <see cref="ReplicaReader"/> for all other reads, so that no scan delays a get.</param>
@@ -47,11 +51,18 @@ internal sealed class StorageReplica : UntypedActor
     {
         switch (message)
         {
-            case ReadBatch reads when _reads.AnswerFromMemory(reads) is { } answers: Sender.Tell(answers); break;
-            case ReadBatch or SliceRequest: _readers[_lastReader = (_lastReader + 1) % _readers.Length].Forward(message); break;
+            case ReadBatch reads when _reads.AnswerFromMemory(reads) is { } answers:
+                Sender.Tell(TellsRefusal ? answers with { RefusesWrites = true } : answers);
+                break;
+            case ReadBatch reads when TellsRefusal: NextReader().Forward(new WhileRefusing(reads)); break;
+            case ReadBatch or SliceRequest: NextReader().Forward(message); break;
+            case KeysRequest keys when TellsRefusal: _scanner.Forward(new WhileRefusing(keys)); break;
             case KeyStatesRequest or KeysRequest or ScanRequest: _scanner.Forward(message); break;
             case ExplainRequest asked: _scanner.Forward(new ExplainHere(asked.Key, _repairs.LastOf(asked.Key, Context.System.Scheduler.MonotonicClock))); break;
-            case ViewChanged changed: _removed.Use(changed.View.State); break;
+            case ViewChanged changed:
+                _removed.Use(changed.View.State);
+                _level = changed.View.Level;
+                break;
             case WriteBatch writes when _removed.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
             case WriteBatch writes when _engine.Space.Room >= DiskRoom.Full: WriteOnFullDisk(writes); break;
             case WriteBatch writes:
@@ -74,6 +85,8 @@ internal sealed class StorageReplica : UntypedActor
             default: Unhandled(message); break;
         }
     }
+
+    private IActorRef NextReader() => _readers[_lastReader = (_lastReader + 1) % _readers.Length];
 
     private void Mint(MintBatch mints) => Write(
         StoreBatches.Mints(mints), applied => new Minted(applied, _engine.IsSynced), e => new Status.Failure(e),

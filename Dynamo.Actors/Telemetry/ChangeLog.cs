@@ -32,6 +32,7 @@ internal static class ChangeLog
         AcceptLosses => "accept-losses",
         CommitPlan commit => $"commit {commit.PlanId:x16}",
         SetBucket set => InWords(set.Bucket, set.Options),
+        SetStaleReads set => $"bucket {set.Bucket} (allow-stale={(set.IsAllowed ? "on" : "off")})",
         UpkeepRequest upkeep => upkeep.Compact ? "compact" : $"rate {upkeep.MoveRate} bytes/s",
         DrainRequest drain => drain.IsOn ? "drain" : "drain --off",
         LinkOrder link => $"link {link.Address}",

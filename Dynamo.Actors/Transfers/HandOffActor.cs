@@ -15,7 +15,7 @@ namespace Dynamo.Actors.Transfers;
 
 /// <summary>
 /// Ownership handoff: drops records of keys that this node does not own (any more), whatever the cause: a plan that moved the partition away, a superseded
-/// plan, a late write, a bucket whose N was lowered. A record is dropped only after every owner has confirmed that it holds the same, or has stored it.
+/// plan, a late write, a bucket whose N was lowered. A record is dropped once every owner has responded, and enough of them hold it.
 /// Dynamo.Core/Transfers decides each step.
 /// </summary>
 public sealed class HandOffActor : BackgroundJob

@@ -20,11 +20,11 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Transfers;
 
 /// <summary>
-/// Receives the partitions that a plan assigns to this node, and those that it has lost: several at a time, in chunks, at the rate
-/// that the foreground allows. A partition of a plan counts as received when every old owner that answers has proved, by hash tree, that it holds
-/// nothing that this node lacks. Dynamo.Core/Transfers decides each step. Also serves chunks to others.
+/// Fills the partitions that a plan assigns to this node, and those in which it has lost writes: several at a time, in chunks, at the rate
+/// that the foreground allows. A partition is complete when its sources have proved, by hash tree, that they hold nothing that this node
+/// lacks. Dynamo.Core/Transfers decides each step. Also serves chunks to others.
 /// </summary>
-public sealed class TransferActor : UntypedActor, IWithTimers
+internal sealed class TransferActor : UntypedActor, IWithTimers
 {
     private const int RecordsPerRead = 128;
 
@@ -37,7 +37,8 @@ public sealed class TransferActor : UntypedActor, IWithTimers
     private readonly DynamoSettings _settings;
     private readonly IStorageEngine _engine;
     private readonly IActorRef _replica;
-    private readonly IActorRef _antiEntropy;
+    private readonly SourceComparer _comparer;
+    private readonly LossRecord _losses;
     private readonly BackgroundPace _pace;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly DamagedRecords _damaged = new(Context.Parent);
@@ -46,16 +47,17 @@ public sealed class TransferActor : UntypedActor, IWithTimers
     private readonly Receiving[] _streams;
     private readonly List<ReceiveEffect> _effects = [];
     private Placement _owners;
-    private int _refills;
     private TimeSpan _sourceAskedAgainAt;
     private Pace? _sourcePace;
 
-    public TransferActor(DynamoSettings settings, IStorageEngine engine, IActorRef replica, IActorRef antiEntropy, BackgroundPace pace)
+    public TransferActor(
+        DynamoSettings settings, IStorageEngine engine, IActorRef replica, IActorRef antiEntropy, BackgroundPace pace, LossRecord? losses)
     {
         _settings = settings;
         _engine = engine;
         _replica = replica;
-        _antiEntropy = antiEntropy;
+        _comparer = new SourceComparer(settings, antiEntropy, Context.System);
+        _losses = losses ?? new LossRecord(engine, _log);
         _pace = pace;
         var view = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
         _owners = new Placement(view, settings.Bucket);
@@ -64,6 +66,7 @@ public sealed class TransferActor : UntypedActor, IWithTimers
             {
                 Handles = partition => StreamOf(partition) == stream,
                 Defaults = settings.Bucket,
+                Gaps = () => engine.Gaps,
             })];
     }
 
@@ -73,18 +76,14 @@ public sealed class TransferActor : UntypedActor, IWithTimers
 
     private ClusterView View => _owners.View;
 
-    public static Props Props(DynamoSettings settings, IStorageEngine engine, IActorRef replica, IActorRef antiEntropy, BackgroundPace pace) =>
-        Akka.Actor.Props.Create(() => new TransferActor(settings, engine, replica, antiEntropy, pace));
+    public static Props Props(
+        DynamoSettings settings, IStorageEngine engine, IActorRef replica, IActorRef antiEntropy, BackgroundPace pace,
+        LossRecord? losses = null) =>
+        Akka.Actor.Props.Create(() => new TransferActor(settings, engine, replica, antiEntropy, pace, losses));
 
     protected override void PreStart()
     {
         for (var stream = 0; stream < _streams.Length; stream++) StepAfter(stream, _settings.Transfers.RetryInterval);
-    }
-
-    protected override void PostRestart(Exception reason)
-    {
-        base.PostRestart(reason);
-        TellRefills();
     }
 
     protected override void OnReceive(object message)
@@ -97,7 +96,7 @@ public sealed class TransferActor : UntypedActor, IWithTimers
                 Sender.Tell(Reports.Answer(asked, reports, _settings.Limits.BatchBytes));
                 break;
             case ViewChanged changed: OnView(changed.View); break;
-            case Refill refill: Run(StreamOf(refill.Partition), s => s.Refill(refill.Partition, refill.From)); break;
+            case PartitionLags lags: _streams[StreamOf(lags.Partition)].Lags(lags.Partition, lags.Behind); break;
             case Step step: Run(step.Stream, s => s.Stepped(Now, _effects)); break;
             case MoveRateRaised:
                 for (var stream = 0; stream < _streams.Length; stream++)
@@ -113,7 +112,8 @@ public sealed class TransferActor : UntypedActor, IWithTimers
                 _chunks.Failed(failed.From, failed.Cause, Now);
                 Run(StreamOf(failed.Of.Partition), s => s.NotStored(failed.Of, _effects));
                 break;
-            case Compared done: Run(StreamOf(done.Of.Partition), s => s.Compared(done.Of, done.Failure, _effects)); break;
+            case Compared done: Run(StreamOf(done.Of.Partition), s => s.Compared(done.Of, done.Source, _effects)); break;
+            case Recorded done: Run(StreamOf(done.Of.Partition), s => s.Committed(done.Of, done.IsDone, _effects)); break;
             case NodeStatus source: _sourcePace = new Pace(source.BackgroundShare, source.ForegroundP99Ms); break;
             case CursorNotSaved failed: _failures.Note("saving how far a transfer has come", failed.Cause.ReplaceLineEndings(" ")); break;
             default: Unhandled(message); break;
@@ -131,15 +131,6 @@ public sealed class TransferActor : UntypedActor, IWithTimers
         handle(_streams[stream]);
         for (var i = 0; i < _effects.Count; i++) CarryOut(_effects[i], stream, pause);
         _effects.Clear();
-        if (_streams.Sum(s => s.Refills.Count) != _refills) TellRefills();
-    }
-
-    private void TellRefills()
-    {
-        var partitions = _streams.SelectMany(s => s.Refills).ToHashSet();
-        if (_refills == 0 && partitions.Count > 0) _log.Info("refilling partitions: see `dynamo admin transfers`");
-        _refills = partitions.Count;
-        _antiEntropy.Tell(new Refilling(partitions));
     }
 
     // By a hash: a plan gives a node partitions at regular intervals, which could all fall to one stream.
@@ -194,9 +185,9 @@ public sealed class TransferActor : UntypedActor, IWithTimers
                 NodeMetrics.PartitionsReceived.Add(1);
                 Context.Parent.Tell(new PartitionReceived(received.Epoch, received.PlanId, received.Partition));
                 break;
-            case ReceiveEffect.TellLost lost:
-                _log.Error("partition {0}: none of its former owners is left, so data that only they held is lost", lost.Partition);
-                Context.Parent.Tell(new PartitionReceived(lost.Epoch, lost.PlanId, lost.Partition));
+            case ReceiveEffect.Commit commit:
+                CommitAsync(commit, View.Ring).PipeTo(
+                    Self, success: isDone => new Recorded(commit.Of, isDone), failure: _ => new Recorded(commit.Of, IsDone: false));
                 break;
             // A timer would wait for the scheduler's next tick.
             case ReceiveEffect.GoOn when pause == TimeSpan.Zero:
@@ -243,9 +234,22 @@ public sealed class TransferActor : UntypedActor, IWithTimers
         return answers.Outcomes.Contains(WriteOutcome.Refused) ? null : stored;
     }
 
-    private void Compare(IncomingPartition incoming, NodeId owner) =>
-        _antiEntropy.Ask<Reconciled>(new Reconcile(owner, incoming.Partition), _settings.Transfers.CompareTimeout)
-            .PipeTo(Self, success: done => new Compared(incoming, done.Failure), failure: _ => new Compared(incoming, $"the comparison with node {owner} took too long"));
+    private void Compare(IncomingPartition incoming, NodeId owner) => _comparer.CompareAsync(incoming, owner, View).PipeTo(
+        Self, success: source => new Compared(incoming, source),
+        failure: _ => new Compared(incoming, ComparedSource.Failed($"the comparison with node {owner} took too long")));
+
+    // The loss comes first, so that no crash leaves the partition looking complete.
+    private async Task<bool> CommitAsync(ReceiveEffect.Commit commit, HashRing ring)
+    {
+        var (fill, n) = commit;
+        if (n > 0)
+        {
+            await _losses.AddAsync(fill.Partition, n);
+            _log.Error("partition {0}: no complete replica was left, so buckets with N <= {1} may lack writes", fill.Partition, n);
+        }
+        var (first, last) = ring.Tokens(fill.Partition);
+        return fill.Cause != FillCause.Gap || await _engine.CloseGapAsync(first, last, fill.OwnGaps.Generation);
+    }
 
     private sealed record Step(int Stream);
 
@@ -256,5 +260,7 @@ public sealed class TransferActor : UntypedActor, IWithTimers
 
     private sealed record CursorNotSaved(string Cause);
 
-    private sealed record Compared(IncomingPartition Of, string? Failure);
+    private sealed record Compared(IncomingPartition Of, ComparedSource Source);
+
+    private sealed record Recorded(IncomingPartition Of, bool IsDone);
 }

@@ -45,7 +45,7 @@ internal sealed class BulkOptions
 
     public TimeSpan Timeout(ParseResult parsed) => _cluster.Timeout(parsed, DefaultTimeout);
 
-    public RequestSettings Settings(ParseResult parsed) => new(R: parsed.GetValue(_r), Timeout: Timeout(parsed));
+    public RequestSettings Settings(ParseResult parsed) => new(R: parsed.GetValue(_r), Timeout: Timeout(parsed)) { AllowStale = false };
 
     public async Task<DynamoClient> ConnectAsync(ParseResult parsed, CancellationToken cancellation)
     {

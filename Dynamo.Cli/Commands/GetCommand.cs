@@ -12,13 +12,14 @@ internal static class GetCommand
 {
     public static Command Create()
     {
-        var key = new KeyOptions();
+        var key = new KeyOptions(isPlainRead: true);
         var raw = CommandLine.Flag("--raw", "Print only the value's bytes; fails if there are siblings.");
         var command = key.AddTo(new Command("get", "Prints a key's value, or all its siblings. Any remaining TTL goes to stderr.") { raw });
         command.SetAction(async (parsed, cancellation) =>
         {
             var dynamo = await Connections.ClientAsync(await key.ClientAsync(parsed, cancellation), cancellation);
             var got = await dynamo.GetAsync(key.Key(parsed), key.Settings(parsed), cancellation);
+            StaleOption.Warn(got.MayBeStale);
             if (parsed.GetValue(key.Json)) DataText.PrintJson(key.KeyText(parsed), got);
             else if (!got.IsFound) key.PrintNotFound(parsed);
             else if (parsed.GetValue(raw)) PrintRaw(got);

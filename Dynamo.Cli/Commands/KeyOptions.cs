@@ -7,7 +7,7 @@ using Dynamo.Client;
 namespace Dynamo.Cli.Commands;
 
 /// <summary>What put, get and delete have in common: the key, the quorum, the contacts.</summary>
-internal sealed class KeyOptions(bool isWrite = false)
+internal sealed class KeyOptions(bool isWrite = false, bool isPlainRead = false)
 {
     private readonly Argument<string> _key = new("key") { Description = "The key, as text (or as hex with --hex)." };
     private readonly Option<bool> _hex = CommandLine.Hex();
@@ -17,6 +17,7 @@ internal sealed class KeyOptions(bool isWrite = false)
     private readonly Option<string?> _hostname = CommandLine.Hostname();
     private readonly Option<TimeSpan?> _timeout = CommandLine.Timeout();
     private readonly QuorumFlags _quorum = new();
+    private readonly StaleOption _stale = new();
 
     private readonly Option<string?> _waitFor = new Option<string?>("--wait-for")
     {
@@ -30,6 +31,7 @@ internal sealed class KeyOptions(bool isWrite = false)
         command.Arguments.Insert(0, _key);
         foreach (var option in (Option[])[_hex, _bucket, .. _quorum.All, _timeout, _contact, _dir, _hostname, Json]) command.Options.Add(option);
         if (isWrite) command.Options.Add(_waitFor);
+        if (isPlainRead) command.Options.Add(_stale.Flag);
         return command;
     }
 
@@ -45,8 +47,11 @@ internal sealed class KeyOptions(bool isWrite = false)
 
     public string KeyText(ParseResult parsed) => parsed.GetValue(_key)!;
 
-    public RequestSettings Settings(ParseResult parsed) => isWrite && parsed.GetValue(_waitFor) is { } wait
-        ? _quorum.Of(parsed) with { WaitFor = Enum.Parse<DatacenterWait>(wait, ignoreCase: true) } : _quorum.Of(parsed);
+    public RequestSettings Settings(ParseResult parsed) => _quorum.Of(parsed) with
+    {
+        WaitFor = isWrite && parsed.GetValue(_waitFor) is { } wait ? Enum.Parse<DatacenterWait>(wait, ignoreCase: true) : default,
+        AllowStale = isPlainRead ? _stale.Of(parsed) : false,
+    };
 
     /// <inheritdoc cref="CommandLine.ContactsAsync"/>
     public async Task<DynamoClientOptions> ClientAsync(ParseResult parsed, CancellationToken cancellation)

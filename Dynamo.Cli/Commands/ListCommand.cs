@@ -21,16 +21,17 @@ internal static class ListCommand
         var limit = CommandLine.Number("--limit", "Print about this many keys, then a token for --after on stderr.");
         var hex = CommandLine.Flag("--hex", "Print every key in hex, for 'get --hex'. Default: only binary keys.");
         var r = CommandLine.Number("--r", "Read quorum for each partition.");
-        var cluster = new ClusterOptions();
-        var command = cluster.AddTo(new Command("list", "Lists the keys of a bucket, one per line, in hash order.") { bucket, prefix, buckets, after, limit, hex, r });
+        var (stale, cluster) = (new StaleOption(), new ClusterOptions());
+        var command = cluster.AddTo(new Command("list", "Lists the keys of a bucket, one per line, in hash order.") { bucket, prefix, buckets, after, limit, hex, r, stale.Flag });
         command.SetAction(async (parsed, cancellation) =>
         {
             if (parsed.GetValue(buckets) && (parsed.GetValue(bucket) ?? parsed.GetValue(prefix) ?? parsed.GetValue(after)) is not null)
                 throw new UsageException("--buckets cannot be combined with --bucket, --prefix or --after");
+            if (parsed.GetValue(buckets) && parsed.GetValue(stale.Flag)) throw new UsageException("--buckets cannot be combined with --allow-stale");
             if (parsed.GetValue(limit) < 1) throw new UsageException($"--limit must be at least 1 (got {parsed.GetValue(limit)})");
             var options = cluster.Client(parsed) with { Contacts = [.. await cluster.ContactsAsync(parsed, cancellation)], Timeout = cluster.Timeout(parsed) };
             var dynamo = await Connections.ClientAsync(options, cancellation);
-            var settings = new RequestSettings(R: parsed.GetValue(r));
+            var settings = new RequestSettings(R: parsed.GetValue(r)) { AllowStale = stale.Of(parsed) };
             // A line at a time would be a system call for each key.
             await using var output = new StreamWriter(Console.OpenStandardOutput(), new UTF8Encoding(false), 64 << 10);
             if (parsed.GetValue(buckets))
@@ -40,9 +41,12 @@ internal static class ListCommand
             }
             var prefixBytes = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
             var left = parsed.GetValue(limit) ?? long.MaxValue;
+            var hasWarned = false;
             for (var token = parsed.GetValue(after) ?? ""; ;)
             {
                 var page = await dynamo.ListPageAsync(parsed.GetValue(bucket) ?? "default", prefixBytes, token, (int)Math.Min(left, 1000), settings, cancellation);
+                StaleOption.Warn(page.MayBeStale && !hasWarned);
+                hasWarned |= page.MayBeStale;
                 foreach (var key in page.Keys)
                     output.WriteLine(cluster.IsJson(parsed) ? JsonLine.Of(j => Write(j, key)) : KeySyntax.Format(key.Bytes.Span, parsed.GetValue(hex)));
                 left -= page.Keys.Count;

@@ -37,6 +37,7 @@ internal static class DataText
             json.WriteEndArray();
         }
         json.WriteString("context", got.Context.ToString());
+        if (got.MayBeStale) json.WriteBoolean("mayBeStale", true);
         if (got.DataTtl is { } ttl) json.WriteNumber("dataTtlMs", (long)ttl.TotalMilliseconds);
         if (got.Metadata.All(ValueMetadata.None.Equals)) return;
         json.WriteStartArray("metadata");

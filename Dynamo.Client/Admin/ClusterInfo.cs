@@ -145,6 +145,9 @@ public sealed class ClusterInfo
     /// <summary>True for a founder that has partitions in the ring but has never joined.</summary>
     public bool IsUnmet(NodeId node) => Directory.State.IsUnmetOwner(node);
 
+    /// <summary>Whether the bucket allows stale reads: see <see cref="RequestSettings.AllowStale"/>.</summary>
+    public bool AllowsStale(string bucket) => Directory.State.AllowsStale(bucket);
+
     /// <summary>The options of a bucket.</summary>
     public BucketInfo Bucket(string bucket) =>
         new(Directory.State.Buckets.GetValueOrDefault(bucket)?.Version ?? 0, Directory.State.OptionsOf(bucket, Directory.Defaults));

@@ -18,8 +18,14 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
     {
         Open[++_lastId] = call.Open = new Attempt(_lastId, node, call, call.Open);
         call.Tries++;
-        var wantsCodes = cluster.Directory?.State.Level >= FeatureLevel.V060;
-        var request = call.Request with { Id = _lastId, TimeoutMs = (int)timeout.TotalMilliseconds, WantsCodes = wantsCodes };
+        var level = cluster.Directory?.State.Level;
+        var request = call.Request with
+        {
+            Id = _lastId,
+            TimeoutMs = (int)timeout.TotalMilliseconds,
+            WantsCodes = level >= FeatureLevel.V060,
+            Stale = level >= FeatureLevel.V070 ? call.Request.Stale : StaleReads.Never,
+        };
         outbox.Add(node, isAgain && request is PutRequest { Terms: { Operation: not null } terms } update
             ? update with { Terms = terms with { IsAgain = true } } : request);
     }

@@ -49,6 +49,7 @@ internal static class ResultForm
                 ? [.. values.Select(v => new ValueMetadata(v.Content?.Type, v.Content?.Encoding, TtlOf(v.TtlMs)))] : [],
             DataTtl = TtlOf(got.Metadata?.DataTtlMs ?? 0),
             HasMetadata = got.Metadata is not null,
+            MayBeStale = got.MayBeStale,
         };
     }
 

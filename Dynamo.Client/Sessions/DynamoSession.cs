@@ -78,7 +78,7 @@ public sealed class DynamoSession
     {
         bool isKnown;
         lock (_gate) isKnown = _keys.ContainsKey(DynamoClient.Stored(key));
-        if (!isKnown) await GetAsync(key, settings, cancellation).ConfigureAwait(false);
+        if (!isKnown) await GetAsync(key, RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
         return await SeenAsync(key, _client.DeleteAsync(key, ContextOf(key), settings, cancellation), isFound: false)
             .ConfigureAwait(false);
     }

@@ -149,7 +149,7 @@ public sealed class DynamoBucket<T>
         for (var tries = 1; ; tries++)
         {
             var started = Stopwatch.GetTimestamp();
-            var got = await _client.GetAsync(Key(key), settings, cancellation).ConfigureAwait(false);
+            var got = await _client.GetAsync(Key(key), RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
             var next = mutate(Resolved(key, got).Value);
             var write = WithType(KeptMetadata.WithContent(settings ?? RequestSettings.Default, got.Metadata))!;
             if (keepsTtl && got.IsFound)
@@ -207,11 +207,12 @@ public sealed class DynamoBucket<T>
     {
         if (got.Data.Count > 0) throw new DynamoFormatException($"the key {key} holds a value of a data type", got.Context);
         var siblings = Decoded(key, got);
-        if (siblings.Length == 0) return new Versioned<T>(false, default, got.Context, 0);
+        if (siblings.Length == 0) return new Versioned<T>(false, default, got.Context, 0) { MayBeStale = got.MayBeStale };
         // Equal siblings are no conflict. An application's own resolver still gets them all: it may add them up.
         var isSettled = siblings.Length == 1
             || (_resolver is ConflictResolver.Refusal<T> && got.Values.All(v => v.Span.SequenceEqual(got.Values[0].Span)));
-        return new Versioned<T>(true, isSettled ? siblings[0] : _resolver.Resolve(siblings), got.Context, siblings.Length);
+        return new Versioned<T>(true, isSettled ? siblings[0] : _resolver.Resolve(siblings), got.Context, siblings.Length)
+        { MayBeStale = got.MayBeStale };
     }
 
     private RequestSettings? WithType(RequestSettings? settings) =>

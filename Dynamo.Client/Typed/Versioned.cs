@@ -8,7 +8,11 @@ namespace Dynamo.Client.Typed;
 /// <param name="Context">Has seen all siblings, so that a put with it replaces them. A deleted key has a context too.</param>
 /// <param name="Siblings">How many siblings there were.</param>
 /// <typeparam name="T">The type of the value.</typeparam>
-public sealed record Versioned<T>([property: MemberNotNullWhen(true, "Value")] bool IsFound, T? Value, DynamoContext Context, int Siblings);
+public sealed record Versioned<T>([property: MemberNotNullWhen(true, "Value")] bool IsFound, T? Value, DynamoContext Context, int Siblings)
+{
+    /// <inheritdoc cref="GetResult.MayBeStale"/>
+    public bool MayBeStale { get; init; }
+}
 
 /// <summary>What became of one key of several.</summary>
 /// <param name="Key">The key.</param>

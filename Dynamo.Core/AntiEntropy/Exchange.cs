@@ -34,17 +34,18 @@ public sealed class Exchange
     /// <param name="roots">Roots of the partitions to compare.</param>
     /// <param name="isForTransfer">The exchange serves a transfer, which needs every key compared: it fails where another exchange passes over keys.</param>
     /// <param name="read">Reads the node's current set of a key; null: the record cannot be read.</param>
-    /// <param name="refill">See <see cref="TreeWalk.Refill"/>.</param>
+    /// <param name="mayStream">See <see cref="TreeWalk.MayStream"/>.</param>
+    /// <param name="isOneWay">Nothing is sent to the peer, so a peer with a full disk can serve as a source.</param>
     public Exchange(
         NodeId peer, ImmutableArray<RootHash> roots, bool isForTransfer, Forest forest,
-        Func<StorageKey, VersionSet?> read, PullLimits limits, Action<int>? refill = null)
+        Func<StorageKey, VersionSet?> read, PullLimits limits, bool mayStream = false, bool isOneWay = false)
     {
         Peer = peer;
         _roots = roots;
         _isForTransfer = isForTransfer;
         _read = read;
         _limits = limits;
-        _walk = new TreeWalk(forest) { Refill = refill };
+        _walk = new TreeWalk(forest) { MayStream = mayStream, IsOneWay = isOneWay };
     }
 
     public NodeId Peer { get; }
@@ -60,8 +61,12 @@ public sealed class Exchange
     /// <summary>No key was passed over.</summary>
     public bool IsWhole => _movesFailed == 0;
 
-    /// <summary>An unreadable record was skipped, or a partition was left to a stream.</summary>
-    internal bool HasSkipped => _metUnreadable || _walk.HasSkipped;
+    /// <inheritdoc cref="TreeWalk.ToStream"/>
+    public ImmutableArray<int> ToStream => _walk.ToStream;
+
+    /// <summary>The result of an exchange that has closed without a failure.</summary>
+    public Comparison Result => !ToStream.IsEmpty ? Comparison.NeedsStream
+        : _metUnreadable || _walk.HasSkipped ? Comparison.Skipped : Comparison.Equal;
 
     public void Begun(List<ExchangeEffect> effects) => effects.Add(new ExchangeEffect.AskRoots(_roots));
 
@@ -126,7 +131,7 @@ public sealed class Exchange
                 continue;
             }
             if (!mine.Includes(theirs)) here.Add(new HeldSet(key, theirs));
-            if (!theirs.Includes(mine)) there.Add(new HeldSet(key, mine));
+            if (!_walk.IsOneWay && !theirs.Includes(mine)) there.Add(new HeldSet(key, mine));
         }
         BytesMoved += here.Concat(there).Sum(held => held.Set.ValueBytes);
         effects.Add(new ExchangeEffect.Move(here.ToImmutable(), there.ToImmutable()));

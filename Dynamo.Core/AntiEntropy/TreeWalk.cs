@@ -33,8 +33,14 @@ public sealed class TreeWalk(Forest forest)
     // Of the current partition, until its first keys are compared: the leaves seen in use, and those that differ.
     private (int Used, int Differing) _leaves;
 
-    /// <summary>Told each partition of which this node lacks most keys; the walk skips it. Null: skips none.</summary>
-    public Action<int>? Refill { get; init; }
+    /// <summary>The walk skips a partition of which one side lacks most keys, because a stream copies it faster.</summary>
+    public bool MayStream { get; init; }
+
+    /// <summary>Keys that only this node has do not count as differing.</summary>
+    public bool IsOneWay { get; init; }
+
+    /// <summary>The skipped partitions of which this node lacks most keys.</summary>
+    public ImmutableArray<int> ToStream { get; private set; } = [];
 
     /// <summary>A partition was left to a stream, in either direction.</summary>
     internal bool HasSkipped { get; private set; }
@@ -97,9 +103,9 @@ public sealed class TreeWalk(Forest forest)
         foreach (var (key, digest) in theirs) all[key] = digest;
         _figures.KeysCompared += all.Count + ours.Keys.Count(k => !all.ContainsKey(k));
         var differing = ours.Where(o => all.GetValueOrDefault(o.Key) != o.Value).Select(o => o.Key)
-            .Concat(all.Keys.Where(k => !ours.ContainsKey(k))).Where(isShared).ToList();
+            .Concat(all.Keys.Where(k => !ours.ContainsKey(k))).Where(k => isShared(k) && (!IsOneWay || all.ContainsKey(k))).ToList();
         _figures.KeysDiffering += differing.Count;
-        if (TrySkipForRefill(differing, ours, all)) return [];
+        if (TrySkipForStream(differing, ours, all)) return [];
         if (differing.Count > 0) _partitionsLeft = _mostInVain;
         return differing;
     }
@@ -114,15 +120,15 @@ public sealed class TreeWalk(Forest forest)
     }
 
     // The first leaves are a sample of the partition. A peer that lacks most keys streams them in its own exchange.
-    private bool TrySkipForRefill(
+    private bool TrySkipForStream(
         List<StorageKey> differing, IReadOnlyDictionary<StorageKey, ulong> ours, Dictionary<StorageKey, ulong> theirs)
     {
         var isMostlyDifferent = _leaves.Differing >= Math.Max(MinLeavesToStream, _leaves.Used / 2);
         _leaves = default;
-        if (Refill is null || !isMostlyDifferent) return false;
+        if (!MayStream || !isMostlyDifferent) return false;
         if (2 * differing.Count(key => !ours.ContainsKey(key)) > theirs.Count)
         {
-            Refill(_partition);
+            ToStream = ToStream.Add(_partition);
             _partitionsLeft = _mostInVain;
         }
         else if (2 * differing.Count(key => !theirs.ContainsKey(key)) <= ours.Count)

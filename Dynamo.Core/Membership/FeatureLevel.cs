@@ -5,13 +5,19 @@ public enum FeatureLevel
 {
     V050 = 2,
     V060 = 3,
+    V070 = 4,
 }
 
 public static class FeatureLevels
 {
     /// <summary>The name that operators see.</summary>
-    public static string Release(this FeatureLevel level) =>
-        level switch { FeatureLevel.V050 => "0.5.0", FeatureLevel.V060 => "0.6.0", _ => $"protocol {(int)level}" };
+    public static string Release(this FeatureLevel level) => level switch
+    {
+        FeatureLevel.V050 => "0.5.0",
+        FeatureLevel.V060 => "0.6.0",
+        FeatureLevel.V070 => "0.7.0",
+        _ => $"protocol {(int)level}",
+    };
 }
 
 /// <summary>Cluster-wide values that only rise, so merging takes the maximum of each.</summary>

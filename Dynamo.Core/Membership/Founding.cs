@@ -22,7 +22,7 @@ public sealed class Founding(ImmutableArray<NodeId> founders, int partitions, in
     /// <returns>The state with the first ring, if it is time for this node to make one.</returns>
     public ClusterState Found(ClusterState state, NodeId self) =>
         state.Ring.Serving.IsNone && founders.Contains(self) && (_rounds >= RoundsToWait || HasMetAll(state))
-            ? state.With(new ClusterHeader(state.Header.Level ?? FeatureLevel.V060, Id)).With(FirstRing(state)) : state;
+            ? state.With(new ClusterHeader(state.Header.Level ?? (FeatureLevel)NodeProtocol.Current, Id)).With(FirstRing(state)) : state;
 
     /// <summary>Equal weights, and no two zones of which one is shared: any even table suits these nodes.</summary>
     internal static bool AreAlike(IReadOnlyCollection<Claimant> nodes) => nodes.DistinctBy(node => node.Weight).Count() == 1

@@ -14,18 +14,19 @@ internal sealed class LevelVotes(bool isHeld, bool isNew)
 
     public FeatureLevel Announced(ClusterState state) => isHeld && state.Level < Latest ? state.Level : Latest;
 
-    /// <summary>A held node founds its cluster at the previous level.</summary>
+    /// <summary>A held node founds its cluster at the oldest level.</summary>
     public ClusterState Start(ClusterState saved) => isHeld ? saved.With(new ClusterHeader(FeatureLevel.V050)) : saved;
 
     public bool IsTooOld(Origin peer, ClusterState state) => peer.Protocol < (int)state.Level && !IsAlone(state);
 
-    /// <summary>Counts an admitted peer's vote. Before the founding, one old peer decides the first level.</summary>
+    /// <summary>Counts an admitted peer's vote. Before the founding, one old peer makes the level start at the oldest.</summary>
+    /// <remarks>The peer's own cluster may be below the level that the peer accepts, and a merge only raises the level.</remarks>
     public ClusterHeader Heard(Origin peer, ClusterState state)
     {
         _hasPeers = true;
         if (state.Level < Latest && state.Members.ContainsKey(peer.Node)) _votes[peer.Node] = peer;
         return peer.Protocol < (int)Latest && (IsAlone(state) || (state.Ring.To.IsNone && state.Header.Level is null))
-            ? state.Header with { Level = (FeatureLevel)peer.Protocol } : state.Header;
+            ? state.Header with { Level = (FeatureLevel)NodeProtocol.Oldest } : state.Header;
     }
 
     /// <summary>A lone founder that meets a running cluster drops its own header, and receives the cluster's.</summary>

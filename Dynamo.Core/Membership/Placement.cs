@@ -54,10 +54,10 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
 
     /// <summary>
     /// The peer receives the partition, and must wait for this node's refill. Two owners that both move forward do not
-    /// wait, because each one's refill needs the other.
+    /// wait, because each one's refill needs the other. From feature level 0.7.0 on, the receiver decides.
     /// </summary>
-    internal bool NeedsCompleteSource(NodeId peer, int partition) =>
-        view.State.Ring.IsIncoming(peer, partition) && !(IsIncoming(partition) && Listed(partition).Contains(peer));
+    internal bool NeedsCompleteSource(NodeId peer, int partition) => view.Level < FeatureLevel.V070
+        && view.State.Ring.IsIncoming(peer, partition) && !(IsIncoming(partition) && Listed(partition).Contains(peer));
 
     /// <summary>For each N under which a plan makes this node a primary, the current primaries that are not gone.</summary>
     internal NodeId[][] SourcesOf(int partition) =>

@@ -45,10 +45,21 @@ public readonly struct ReplicaSet
 
     private int MaxN => Math.Max(N, Move?.MaxN ?? 0);
 
+    /// <summary>The joint quorum of the primaries, before and after the partition's move.</summary>
+    /// <param name="needed">Of each table; all, where a table has fewer.</param>
+    internal QuorumGroup[] Groups(int needed) => IsMoving
+        ? [QuorumGroup.Of([.. Primaries], needed), QuorumGroup.Of(NextPrimaries, needed)]
+        : [QuorumGroup.Of([.. Primaries], needed)];
+
     /// <summary>The nodes are a write quorum without fallbacks.</summary>
-    internal bool IsWritten(IReadOnlyCollection<NodeId> nodes, int w) =>
-        Primaries.ToArray().Count(nodes.Contains) >= Math.Min(w, Primaries.Length)
-        && NextPrimaries.Count(nodes.Contains) >= Math.Min(w, NextPrimaries.Length);
+    internal bool IsWritten(IReadOnlyCollection<NodeId> nodes, int w) => QuorumGroup.Shortfall(Groups(w), nodes.Contains) is null;
+
+    /// <summary>
+    /// A record may leave a node although some primaries refuse it, as full ones do, if W and a majority of the primaries
+    /// hold it. Anti-entropy then brings it to the others.
+    /// </summary>
+    internal bool IsSafeWithout(IReadOnlyCollection<NodeId> refusers, int w) =>
+        QuorumGroup.Shortfall(Groups(Math.Max(w, (Primaries.Length / 2) + 1)), node => !refusers.Contains(node)) is null;
 
     /// <summary>The node holds the keys once the ring is settled.</summary>
     internal bool WillHold(NodeId node) => _ring.To.IsPrimary(node, Partition, MaxN);

@@ -28,7 +28,7 @@ public struct RequestQuorum
     private ulong _excused;
 
     // The other groups of a joint quorum; null unless the partition moves.
-    private Group[]? _groups;
+    private QuorumGroup[]? _groups;
 
     public RequestQuorum(ImmutableArray<Participant> participants, Needed needed)
     {
@@ -55,7 +55,8 @@ public struct RequestQuorum
     public readonly bool IsComplete => _pending == 0;
 
     public readonly Verdict Verdict => !IsReachable ? Verdict.Unreachable
-        : Suffice(_acked, _synced) && (_pending & _awaited) == 0 ? VerdictOfGroups() : Verdict.Pending;
+        : !Suffice(_acked, _synced) || (_pending & _awaited) != 0 ? Verdict.Pending
+        : _groups is null ? Verdict.Met : VerdictOf(_groups);
 
     /// <summary>Those that have acknowledged so far.</summary>
     public readonly Acks Acks => new(Participants, _acked, _synced);
@@ -100,12 +101,12 @@ public struct RequestQuorum
     /// Demands the quorum of these nodes too. PR or PW of them are required. The rest of R or W is only waited for, so a
     /// sloppy request never fails for the group.
     /// </summary>
-    internal void AddGroup(ImmutableArray<NodeId> nodes)
-    {
-        var places = Participants.Index().Where(p => p.Item.IsPrimary && nodes.Contains(p.Item.Node))
-            .Aggregate(0UL, (bits, p) => bits | Bit(p.Index));
-        _groups = [.. _groups ?? [], new Group(places, Math.Min(Needed.Primaries, nodes.Length))];
-    }
+    internal void AddGroup(ImmutableArray<NodeId> nodes) => _groups = [.. _groups ?? [], QuorumGroup.Of(nodes, Needed.Primaries)];
+
+    /// <summary>Counts the acknowledgements of primaries and observers against other groups than the request's own.</summary>
+    /// <inheritdoc cref="QuorumGroup.Shortfall"/>
+    internal readonly (int Needed, int Had)? ShortfallOf(IEnumerable<QuorumGroup> groups, int min = 0) =>
+        QuorumGroup.Shortfall(groups, NodesAt(_acked | _observed), min);
 
     /// <summary>Adds a participant that counts only in the groups that name it.</summary>
     internal void AddObserver(NodeId node)
@@ -126,24 +127,23 @@ public struct RequestQuorum
         var parts = new List<string>(3) { $"{AckCount} of the {Needed.Answers} needed answered" };
         if (Needed.Primaries > 0) parts.Add($"{PrimaryCount} of {Needed.Primaries} primaries");
         if (Needed.Synced > 0) parts.Add($"{BitOperations.PopCount(_synced)} of {Needed.Synced} synced");
-        foreach (var group in _groups ?? [])
-            if (AcksOf(group) < group.Required) parts.Add($"{AcksOf(group)} of {group.Required} primaries of the new ring");
+        if (ShortfallOf(_groups ?? []) is var (needed, had)) parts.Add($"{had} of {needed} primaries of the new ring");
         return string.Join(", ", parts);
     }
 
     private static ulong Bit(int place) => 1UL << place;
 
-    private readonly int AcksOf(Group group) => BitOperations.PopCount((_acked | _observed) & group.Places);
+    private readonly Func<NodeId, bool> NodesAt(ulong places) =>
+        Participants.Where((participant, place) => participant.IsPrimary && (places & Bit(place)) != 0)
+            .Select(participant => participant.Node).ToHashSet().Contains;
 
-    private readonly Verdict VerdictOfGroups()
+    private readonly Verdict VerdictOf(QuorumGroup[] groups)
     {
-        foreach (var group in _groups.AsSpan())
-        {
-            var (acks, pending) = (AcksOf(group), _pending & group.Places);
-            if (acks + BitOperations.PopCount(pending) < group.Required) return Verdict.Unreachable;
-            if (acks < group.Required || (acks < Needed.Answers && (pending & ~_excused) != 0)) return Verdict.Pending;
-        }
-        return Verdict.Met;
+        var (responded, awaited, answers) = (NodesAt(_acked | _observed), NodesAt(_pending & ~_excused), Needed.Answers);
+        return QuorumGroup.Shortfall(groups, NodesAt(_acked | _observed | _pending)) is not null ? Verdict.Unreachable
+            : QuorumGroup.Shortfall(groups, responded) is not null
+                || groups.Any(group => group.Nodes.Count(responded) < answers && group.Nodes.Any(awaited)) ? Verdict.Pending
+            : Verdict.Met;
     }
 
     private void Await(int place)
@@ -154,6 +154,4 @@ public struct RequestQuorum
 
     private readonly bool Suffice(ulong acked, ulong synced) =>
         BitOperations.PopCount(acked) >= Needed.Answers && BitOperations.PopCount(acked & _primaries) >= Needed.Primaries && BitOperations.PopCount(synced) >= Needed.Synced;
-
-    private readonly record struct Group(ulong Places, int Required);
 }

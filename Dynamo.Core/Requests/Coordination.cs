@@ -95,7 +95,12 @@ public abstract class Coordination
     {
         foreach (var node in Replicas.Holders.ToArray().Skip(Replicas.N).Where(view.IsHealthy))
             Quorum.AddObserver(node);
-        if (!awaitsAll) return;
+        if (awaitsAll) AwaitPrimaries(view);
+    }
+
+    /// <summary>The verdict waits for every healthy primary to respond or time out.</summary>
+    private protected void AwaitPrimaries(ClusterView view)
+    {
         for (var place = 0; place < Participants.Length; place++)
             Quorum.SetAwaited(place, Participants[place].IsPrimary && view.IsHealthy(Participants[place].Node));
     }

@@ -26,8 +26,8 @@ public sealed class GetCoordination : Coordination
     private readonly int _first;
     private readonly bool _overlapsWrites;
 
-    // The rest of the joint quorum while N changes, and the primaries that have responded; otherwise null.
-    private readonly (QuorumGroup[] Groups, List<NodeId> Responded)? _former;
+    // The rest of the joint quorum while N changes; otherwise null.
+    private readonly QuorumGroup[]? _former;
     private int _uncounted;
     private ulong _emptyHanded;
     private ulong _askedWhole;
@@ -45,7 +45,7 @@ public sealed class GetCoordination : Coordination
         if (Replicas.Move is not null)
         {
             Widen(view, awaitsAll: true);
-            _former = (Replicas.FormerGroups(view, isStrict: rules.PR > 0), []);
+            _former = Replicas.FormerGroups(view, isStrict: rules.PR > 0);
         }
         JoinNextRing(Replicas, view);
         _known = new List<Known>(Participants.Length);
@@ -75,8 +75,8 @@ public sealed class GetCoordination : Coordination
 
     // A new primary may still be empty, so "not found" always needs a former one. Sloppy updates stay available.
     private (int Needed, int Had)? FormerShortfall =>
-        _former is not var (groups, responded) || (IsBeforeUpdate && Quorum.Needed.Primaries == 0) ? null
-        : QuorumGroup.Shortfall(groups, responded, min: Merged.IsEmpty ? 1 : 0);
+        _former is null || (IsBeforeUpdate && Quorum.Needed.Primaries == 0) ? null
+        : Quorum.ShortfallOf(_former, min: Merged.IsEmpty ? 1 : 0);
 
     private bool LacksFormer => FormerShortfall is not null;
 
@@ -138,10 +138,21 @@ public sealed class GetCoordination : Coordination
         AskSpares(effects);
     }
 
-    public void Begun(List<Effect> effects)
+    /// <param name="skipped">Nodes that are believed down, if the get would rather be stale than wait for their timeout.</param>
+    public void Begun(List<Effect> effects, IReadOnlySet<NodeId>? skipped = null)
     {
         for (var place = 0; place < Participants.Length; place++)
-            if ((_spares & Bit(place)) == 0) effects.Add(Question(place));
+        {
+            if (skipped?.Contains(Participants[place].Node) == true)
+            {
+                _spares &= ~Bit(place);
+                Quorum.Fail(place);
+            }
+            else if ((_spares & Bit(place)) == 0)
+            {
+                effects.Add(Question(place));
+            }
+        }
         // With too many primaries down, PR cannot be met from the start.
         Settle(effects);
     }
@@ -189,6 +200,17 @@ public sealed class GetCoordination : Coordination
         Abstainers = Abstainers.Add(Participants[place].Node);
         Fail(place, effects);
         Settle(effects);
+    }
+
+    /// <summary>
+    /// Call before the response of a replica that refuses writes. Such replicas miss every write for as long as their
+    /// disks are full, so the get waits for all healthy primaries, and the full ones cannot outvote the others.
+    /// </summary>
+    public void HeardRefuser(ClusterView view, List<Effect> effects)
+    {
+        if (IsReplied) return;
+        AwaitPrimaries(view);
+        AskSpares(effects);
     }
 
     /// <summary>A write of the key has overtaken this get, which is answered: what replicas hold now does not show what they had missed.</summary>
@@ -273,7 +295,6 @@ public sealed class GetCoordination : Coordination
 
     private void Count(int place)
     {
-        if (Participants[place].IsPrimary) _former?.Responded.Add(Participants[place].Node);
         if (!Merged.IsEmpty || Participants[place].IsPrimary || IsBeforeUpdate) Quorum.Ack(place);
         else _emptyHanded |= Bit(place);
     }

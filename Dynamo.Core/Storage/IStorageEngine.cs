@@ -59,6 +59,9 @@ public interface IStorageEngine : IDisposable
 
     StoreId Store { get; }
 
+    /// <summary>The id and the last commit that the store had on disk when the node started.</summary>
+    (StoreId Store, long Commit) OpenedAt => default;
+
     /// <summary>True when an acknowledged write is on disk.</summary>
     bool IsSynced { get; }
 
@@ -120,6 +123,9 @@ public interface IStorageEngine : IDisposable
 
     /// <summary>Records durably that the store may lack acknowledged writes between two tokens.</summary>
     Task OpenGapAsync(Token first, Token last) => Task.CompletedTask;
+
+    /// <summary>The store has been rolled back: it takes a new id, and opens a gap over all tokens.</summary>
+    Task MarkAsOldCopyAsync() => Task.CompletedTask;
 
     /// <summary>Returns the disk space of overwritten and deleted records. Reads and writes go on meanwhile.</summary>
     Task CompactAsync();

@@ -35,6 +35,15 @@ public sealed class StoreGaps
         return false;
     }
 
+    /// <summary>Some token between two tokens is in a gap of each of the stores.</summary>
+    public static bool HaveCommonToken(IEnumerable<StoreGaps> stores, Token first, Token last)
+    {
+        StoreGaps[] all = [.. stores];
+        // An intersection of ranges begins where one of them begins.
+        return all.SelectMany(gaps => gaps.Ranges).Select(gap => gap.First).Append(first)
+            .Any(token => token.Value >= first.Value && token.Value <= last.Value && all.All(gaps => gaps.Covers(token)));
+    }
+
     public StoreGaps Open(Token first, Token last) =>
         new([.. Without(first, last).Append((First: first, Last: last)).Order()], Generation + 1, isNewStore: false);
 

@@ -79,7 +79,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     public void Proved(HandOffEffect.Prove asked, IReadOnlyList<ImmutableArray<StorageKey>>? missing, List<HandOffEffect> effects)
     {
         var giving = asked.Of;
-        if (giving.Bucket is not null) BucketProved(asked, isProved: missing?.All(keys => keys.IsEmpty) == true, effects);
+        if (giving.Bucket is not null) BucketProved(asked, isProved: missing is not null && Unproved(asked, missing).Count == 0, effects);
         if (giving != _giving) return;
         // Under another ring the partition may be this node's again, or have other owners.
         if (missing is null || !asked.Parts.Select(p => p.Owner).SequenceEqual(_owners.Owners(giving.Partition)))
@@ -89,7 +89,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
             effects.Add(HandOffEffect.Rest.Instance);
             return;
         }
-        var unproved = missing.SelectMany(m => m).ToHashSet();
+        var unproved = Unproved(asked, missing);
         var proved = Strays(giving.Partition, asked.Strays).Where(r => !unproved.Contains(r.Key)).ToImmutableArray();
         if (asked.Strays.Length > 0) giving.Gave(proved.Length, proved.Sum(r => (long)r.Bytes));
         effects.Add(proved.IsEmpty ? HandOffEffect.GoOn.Instance : new HandOffEffect.Drop(proved));
@@ -112,6 +112,15 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
                 : PartitionProgress.Waits(giving?.Partition ?? 0, $"bucket {name}: {why}");
         }
     }
+
+    private HashSet<StorageKey> Unproved(HandOffEffect.Prove asked, IReadOnlyList<ImmutableArray<StorageKey>> missing) =>
+    [
+        .. from part in asked.Parts.Zip(missing)
+           from key in part.Second
+           group part.First.Owner by key into refusers
+           where !_owners.For(refusers.Key).IsSafeWithout([.. refusers], View.State.OptionsOf(refusers.Key.Bucket, bucket).Quorum.W)
+           select refusers.Key,
+    ];
 
     // ---- finding records that are not this node's
 

@@ -1,27 +1,37 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 
 namespace Dynamo.Core.Transfers;
 
 /// <summary>
-/// One partition that this node receives, with its progress: first in chunks from one owner, then, by comparing hash trees, whatever else any owner has.
+/// The fill of one partition, with its progress. Chunks from one source bring the bulk, and a comparison of hash trees
+/// with each source brings the rest.
 /// </summary>
-/// <param name="owners">The owners to compare with; the first of them sends the chunks.</param>
-public sealed class IncomingPartition(int partition, HashRing ring, ImmutableArray<NodeId> owners, StorageKey? resumeAfter, TimeSpan began)
+/// <param name="owners">The sources. The first sends the chunks of a move.</param>
+public sealed class IncomingPartition(
+    int partition, HashRing ring, ImmutableArray<NodeId> owners, StorageKey? resumeAfter, TimeSpan began,
+    FillCause cause = FillCause.Move)
 {
-    private readonly Queue<NodeId> _toCompare = new(owners);
+    private readonly Queue<NodeId> _toCompare = new(cause == FillCause.Lag ? [] : owners);
+    private readonly Dictionary<NodeId, StoreGaps> _compared = [];
+    private NodeId? _streamedFrom;
 
     public int Partition => partition;
 
-    /// <summary>The node owns the partition already and has lost most of it. No plan waits for it.</summary>
-    public bool IsRefill { get; init; }
+    public FillCause Cause => cause;
 
-    public NodeId Source => owners[0];
+    /// <summary>The store's gaps when the fill began. A gap that opens later needs another fill.</summary>
+    public StoreGaps OwnGaps { get; init; } = StoreGaps.None;
+
+    public NodeId Source => NextToCompare ?? owners.FirstOrDefault();
 
     /// <summary>The last key received; null before the first.</summary>
     public StorageKey? Cursor { get; private set; } = resumeAfter;
 
-    public bool IsCopied { get; private set; }
+    /// <summary>No stream is running. A refill may lack little, so it begins with a comparison.</summary>
+    public bool IsCopied { get; private set; } = cause == FillCause.Gap || owners.IsEmpty;
 
     public long Keys { get; private set; }
 
@@ -29,6 +39,12 @@ public sealed class IncomingPartition(int partition, HashRing ring, ImmutableArr
 
     /// <summary>The owner to compare with next; null when all have been compared.</summary>
     public NodeId? NextToCompare => _toCompare.TryPeek(out var owner) ? owner : null;
+
+    /// <summary>The next comparison may end early and ask for a stream, once for each source of a refill.</summary>
+    public bool MayStream => cause == FillCause.Gap && _streamedFrom != NextToCompare;
+
+    /// <summary>The gaps that each source had during its comparison.</summary>
+    public IReadOnlyDictionary<NodeId, StoreGaps> SourceGaps => _compared;
 
     public void Stored(StoredChunk chunk)
     {
@@ -38,10 +54,13 @@ public sealed class IncomingPartition(int partition, HashRing ring, ImmutableArr
         IsCopied = chunk.IsLast;
     }
 
-    public void Compared() => _toCompare.Dequeue();
+    /// <summary>Streams the partition from the source that is being compared, before that comparison is repeated.</summary>
+    public void BeginStream() => (_streamedFrom, Cursor, IsCopied) = (NextToCompare, null, false);
 
-    public PartitionProgress Progress(TimeSpan now) =>
-        new(partition, Source, Keys, Bytes, IsCopied ? 1 : ring.Covered(partition, Cursor), now - began, "");
+    public void Compared(StoreGaps sourceGaps) => _compared[_toCompare.Dequeue()] = sourceGaps;
+
+    public PartitionProgress Progress(TimeSpan now) => new(
+        partition, owners.IsEmpty ? null : Source, Keys, Bytes, IsCopied ? 1 : ring.Covered(partition, Cursor), now - began, "");
 }
 
 /// <summary>A received chunk; those of its records that belong to this node are stored.</summary>

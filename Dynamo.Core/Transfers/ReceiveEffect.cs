@@ -23,8 +23,9 @@ public abstract record ReceiveEffect
     /// <summary>Tell the cluster that this node holds all of the partition.</summary>
     public sealed record TellReceived(long Epoch, ulong PlanId, int Partition, long Keys, long Bytes) : ReceiveEffect;
 
-    /// <summary>As <see cref="TellReceived"/>, for a partition that begins empty; also tell the operator that data that only its owners held is lost.</summary>
-    public sealed record TellLost(long Epoch, ulong PlanId, int Partition) : ReceiveEffect;
+    /// <summary>Record any loss, and then close the gap of a refill: <see cref="Receiving.Committed"/>.</summary>
+    /// <param name="LostUpToN">The largest N whose buckets had no complete replica left; 0: nothing is lost.</param>
+    public sealed record Commit(IncomingPartition Of, int LostUpToN) : ReceiveEffect;
 
     /// <summary>Take the next step after the usual pause.</summary>
     public sealed record GoOn : ReceiveEffect

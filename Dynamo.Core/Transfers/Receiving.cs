@@ -1,12 +1,16 @@
+using System.Collections.Immutable;
+using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 
 namespace Dynamo.Core.Transfers;
 
 /// <summary>
-/// Receives the partitions that a plan gives this node, one after the other: decides which is next, from which owner, and when it counts as received. Each
-/// event appends its effects to a list that the caller owns. Late answers have no effect.
+/// Fills the partitions that a plan gives this node and those in which its store has a gap, one after the other: decides
+/// which is next, from which owner, and when it is complete. Each event appends its effects to a list that the caller
+/// owns. Late responses have no effect. The cases are in tests/Dynamo.Core.Tests/Transfers/Cases/receive.txt.
 /// </summary>
 /// <param name="view">The view until another is known.</param>
 /// <param name="savedCursor">The position of an earlier life of this node, if it was receiving a partition.</param>
@@ -15,16 +19,14 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
 {
     // Members that a report of progress names: there is one for each partition.
     private const int MaxNamed = 10;
-    private readonly Dictionary<int, string> _waiting = [];
+    private readonly Dictionary<(int Partition, FillCause Cause), string> _waiting = [];
 
     // What an earlier life of this node received is received again: its store may be lost.
     private readonly HashSet<int> _received = [];
-    private readonly SortedDictionary<int, NodeId> _refills = [];
+    private readonly SortedDictionary<int, NodeId> _lagging = [];
     private ClusterView _view = view;
     private IncomingPartition? _current;
-    private int _lastTried = -1;
-
-    private RingVersion Ring => _view.State.Ring;
+    private (int Partition, FillCause Cause) _lastTried = (-1, default);
 
     /// <summary>The partitions of this stream. A node runs several streams, each with one chunk in flight.</summary>
     public Func<int, bool> Handles { get; init; } = _ => true;
@@ -32,11 +34,13 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     /// <summary>The options of a bucket that has none of its own.</summary>
     public BucketOptions Defaults { get; init; } = BucketOptions.Default;
 
-    /// <summary>The partitions that wait for a refill, or are being refilled.</summary>
-    public IReadOnlyCollection<int> Refills => _refills.Keys;
+    /// <summary>Reads the store's gaps.</summary>
+    public Func<StoreGaps> Gaps { get; init; } = () => StoreGaps.None;
 
-    /// <summary>Queues a copy of a whole partition from a peer. If the copy fails, anti-entropy asks again.</summary>
-    public void Refill(int partition, NodeId from) => _refills.TryAdd(partition, from);
+    private RingVersion Ring => _view.State.Ring;
+
+    /// <summary>Queues a stream of a partition that has missed most writes. If the stream fails, anti-entropy asks again.</summary>
+    public void Lags(int partition, NodeId behind) => _lagging.TryAdd(partition, behind);
 
     /// <summary>Takes over a new view; with a new plan, everything starts over.</summary>
     public void ViewChanged(ClusterView view, List<ReceiveEffect> effects)
@@ -46,7 +50,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
         if (!isNewPlan) return;
         _waiting.Clear();
         _received.Clear();
-        _refills.Clear();
+        _lagging.Clear();
         _current = null;
         effects.Add(ReceiveEffect.GoOn.Instance);
     }
@@ -54,7 +58,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     /// <summary>The pause is over.</summary>
     public void Stepped(TimeSpan now, List<ReceiveEffect> effects)
     {
-        _current ??= Begin(now, effects) ?? BeginRefill(now);
+        _current ??= Begin(now, effects);
         if (_current is not { } incoming) effects.Add(ReceiveEffect.Rest.Instance);
         else Next(incoming, effects);
     }
@@ -64,7 +68,8 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     {
         if (of != _current) return;
         of.Stored(chunk);
-        if (!of.IsRefill && of.Cursor is { } cursor) effects.Add(new ReceiveEffect.SaveCursor(new TransferCursor(Ring.PlanId, of.Partition, cursor)));
+        if (of is { Cause: FillCause.Move, Cursor: { } cursor })
+            effects.Add(new ReceiveEffect.SaveCursor(new TransferCursor(Ring.PlanId, of.Partition, cursor)));
         // Pauses are for data: a ring may have thousands of partitions with hardly any.
         if (chunk is { Keys: 0, IsLast: true }) Next(of, effects);
         else effects.Add(ReceiveEffect.GoOn.Instance);
@@ -76,121 +81,165 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
         if (of == _current) GiveUp(of, $"node {of.Source} sent nothing, or it could not be stored here", effects);
     }
 
-    /// <param name="failure">Null: this node holds all that the owner holds of the partition.</param>
-    public void Compared(IncomingPartition of, string? failure, List<ReceiveEffect> effects)
+    public void Compared(IncomingPartition of, ComparedSource source, List<ReceiveEffect> effects)
     {
         if (of != _current) return;
-        if (failure is not null)
+        switch (source.Result, of.Cause)
         {
-            GiveUp(of, failure, effects);
-            return;
+            // A move does not wait for a damaged record, which its other sources have. A gap may be that very record.
+            case (Comparison.Equal, _) or (Comparison.Skipped, FillCause.Move): of.Compared(source.Gaps); break;
+            case (Comparison.NeedsStream, _): of.BeginStream(); break;
+            default:
+                GiveUp(of, source.Reason, effects);
+                return;
         }
-        of.Compared();
         Next(of, effects);
     }
 
-    /// <summary>The progress of each partition that is still to be received.</summary>
+    /// <param name="isDone">False: the store failed, or has opened another gap since the refill began.</param>
+    public void Committed(IncomingPartition of, bool isDone, List<ReceiveEffect> effects)
+    {
+        if (of != _current) return;
+        if (isDone) Finish(of, effects);
+        else GiveUp(of, "the store did not record the partition as complete", effects);
+    }
+
+    /// <summary>The progress of each partition that is still to be filled.</summary>
     public IEnumerable<PartitionProgress> Progress(TimeSpan now)
     {
         NodeId[] all = [.. _view.State.UnawareOfChange];
         var unaware = string.Join(", ", all.Take(MaxNamed)) + (all.Length > MaxNamed ? $" and {all.Length - MaxNamed} more" : "");
-        return Incoming().Union(Refills).Select(p => p == _current?.Partition
-            ? _current.Progress(now)
-            : PartitionProgress.Waits(p, unaware.Length > 0 ? $"not heard of the plan yet: {unaware}" : ReasonOf(p)));
+        return Fills(CompletenessOf(Gaps())).DistinctBy(fill => fill.Partition).Select(fill =>
+            fill.Partition == _current?.Partition ? _current.Progress(now) : PartitionProgress.Waits(
+                fill.Partition, unaware.Length > 0 ? $"not heard of the plan yet: {unaware}" : ReasonOf(fill)));
     }
 
-    private string ReasonOf(int partition) => _refills.ContainsKey(partition) ? "its turn to be refilled"
-        : _received.Contains(partition) ? "received, but not by all of its new owners" : _waiting.GetValueOrDefault(partition, "its turn");
+    private Completeness CompletenessOf(StoreGaps gaps) => new(_view, Defaults, gaps);
 
-    private IEnumerable<int> Incoming() => Placement.IncomingPartitions(_view).Where(Handles);
+    private string ReasonOf((int Partition, FillCause Cause) fill) =>
+        fill.Cause != FillCause.Move ? _waiting.GetValueOrDefault(fill, "its turn to be refilled")
+        : _received.Contains(fill.Partition) ? "received, but not by all of its new owners"
+        : _waiting.GetValueOrDefault(fill, "its turn");
 
-    // In turn, so that a partition which has to wait does not hold up the others.
+    private IEnumerable<(int Partition, FillCause Cause)> Fills(Completeness copies) =>
+        Placement.IncomingPartitions(_view).Select(p => (Partition: p, Cause: FillCause.Move))
+            .Concat(copies.Refilling.Select(p => (Partition: p, Cause: FillCause.Gap)))
+            .Concat(_lagging.Keys.Select(p => (Partition: p, Cause: FillCause.Lag)))
+            .Where(fill => Handles(fill.Partition));
+
+    // In turn, so that a fill which has to wait does not hold up the others.
     private IncomingPartition? Begin(TimeSpan now, List<ReceiveEffect> effects)
     {
-        var missing = Incoming().Where(p => !_received.Contains(p)).ToArray();
-        if (missing.Length == 0 || _view.State.UnawareOfChange.Any()) return null;
-        foreach (var partition in missing.OrderBy(p => p <= _lastTried).ToArray())
+        var (gaps, mayMove) = (Gaps(), !_view.State.UnawareOfChange.Any());
+        var copies = CompletenessOf(gaps);
+        foreach (var fill in Fills(copies).OrderBy(fill => (fill.CompareTo(_lastTried) <= 0, fill)).ToArray())
         {
-            _lastTried = partition;
-            if (TryBegin(partition, now, effects) is { } incoming) return incoming;
+            var (partition, cause) = fill;
+            var incoming = cause switch
+            {
+                FillCause.Move => mayMove && !_received.Contains(partition) ? BeginMove(partition, copies, now, effects) : null,
+                FillCause.Gap => BeginRefill(partition, copies, gaps, now),
+                _ => new IncomingPartition(partition, _view.Ring, [_lagging[partition]], null, now, cause),
+            };
+            if (incoming is null) continue;
+            _lastTried = fill;
+            return incoming;
         }
         return null;
     }
 
-    private IncomingPartition? TryBegin(int partition, TimeSpan now, List<ReceiveEffect> effects)
+    private IncomingPartition? BeginRefill(int partition, Completeness copies, StoreGaps gaps, TimeSpan now)
+    {
+        if (copies.RefillSources(partition) is { } sources)
+            return new(partition, _view.Ring, Rotated(sources, partition), null, now, FillCause.Gap) { OwnGaps = gaps };
+        _waiting[(partition, FillCause.Gap)] = "another owner is down, and may hold writes that this node has lost";
+        return null;
+    }
+
+    private IncomingPartition? BeginMove(int partition, Completeness copies, TimeSpan now, List<ReceiveEffect> effects)
     {
         var placement = new Placement(_view, Defaults);
-        var owners = placement.SendersOf(partition);
-        if (owners.Length == 0)
+        var (owners, gained) = (placement.SendersOf(partition), placement.SourcesOf(partition));
+        if (WhyMoveWaits(partition, placement, [owners, .. gained]) is { } why)
         {
-            effects.Add(new ReceiveEffect.TellLost(Ring.Epoch, Ring.PlanId, partition));
+            _waiting[(partition, FillCause.Move)] = why;
             return null;
         }
-        // An acknowledged write might be on none of a minority of its key's primaries.
-        var gained = placement.SourcesOf(partition);
-        if (gained.Prepend(owners).FirstOrDefault(group => group.Count(_view.IsHealthy) * 2 < group.Length) is { } few)
+        _waiting.Remove((partition, FillCause.Move));
+        if (owners.Length == 0 || (owners.Contains(_view.Self) && gained.All(group => group.Length == 0)))
         {
-            _waiting[partition] = $"{few.Count(_view.IsHealthy)} of its {few.Length} owners answer ({string.Join(", ", few)})";
+            // No other node has keys for this one: they are lost, or this owner only moves forward in the list.
+            var empty = new IncomingPartition(partition, _view.Ring, [], null, now);
+            if (copies.LostUpToN(partition, FillCause.Move, empty.SourceGaps) > 0) return empty;
+            TellReceived(empty, effects);
             return null;
         }
-        if (placement.AwaitedSourceOf(partition) is { } awaited)
-        {
-            _waiting[partition] = $"node {awaited} is down, and may hold writes that no other owner has";
-            return null;
-        }
-        _waiting.Remove(partition);
-        var healthy = owners.Where(owner => owner != _view.Self && _view.IsHealthy(owner)).ToArray();
-        if (owners.Contains(_view.Self) && gained.All(group => group.Length == 0))
-        {
-            // This owner only moves forward in the list, and no other node has keys for it.
-            _received.Add(partition);
-            effects.Add(new ReceiveEffect.TellReceived(Ring.Epoch, Ring.PlanId, partition, 0, 0));
-            return null;
-        }
-        if (healthy.Length == 0) return null;
-        // The source differs by partition and by receiver, so that no owner has to send everything.
-        var first = (partition + placement.ReceiversOf(partition).IndexOf(_view.Self)) % healthy.Length;
+        ImmutableArray<NodeId> healthy = [.. owners.Where(owner => owner != _view.Self && _view.IsHealthy(owner))];
+        if (healthy.IsEmpty) return null;
         var saved = savedCursor() is { } cursor && cursor.PlanId == Ring.PlanId && cursor.Partition == partition ? cursor.After : (StorageKey?)null;
-        return new IncomingPartition(partition, _view.Ring, [.. healthy.Skip(first), .. healthy.Take(first)], saved, now);
+        var sources = Rotated(healthy, partition + placement.ReceiversOf(partition).IndexOf(_view.Self));
+        return new IncomingPartition(partition, _view.Ring, sources, saved, now);
     }
+
+    // An acknowledged write might be on none of a minority of its key's primaries.
+    private string? WhyMoveWaits(int partition, Placement placement, NodeId[][] groups) =>
+        Array.Find(groups, group => group.Count(_view.IsHealthy) * 2 < group.Length) is { } few
+            ? $"{few.Count(_view.IsHealthy)} of its {few.Length} owners answer ({string.Join(", ", few)})"
+        : placement.AwaitedSourceOf(partition) is { } awaited ? $"node {awaited} is down, and may hold writes that no other owner has"
+        : null;
+
+    // The first source differs by partition and by receiver, so that no owner has to send everything.
+    private static ImmutableArray<NodeId> Rotated(ImmutableArray<NodeId> sources, int by) =>
+        sources.IsEmpty ? sources : [.. sources[(by % sources.Length)..], .. sources[..(by % sources.Length)]];
 
     private void Next(IncomingPartition incoming, List<ReceiveEffect> effects)
     {
         if (!incoming.IsCopied) AskChunk(incoming, effects);
-        else if (incoming.IsRefill) End(incoming, ReceiveEffect.GoOn.Instance, effects);
         else if (incoming.NextToCompare is { } owner) effects.Add(new ReceiveEffect.Compare(incoming, owner));
-        else Finish(incoming, effects);
+        else Conclude(incoming, effects);
     }
 
     private void AskChunk(IncomingPartition incoming, List<ReceiveEffect> effects)
     {
-        var isLost = incoming.IsRefill ? !_view.IsHealthy(incoming.Source) : _view.AddressOf(incoming.Source) is null;
+        var isLost = incoming.Cause == FillCause.Move ? _view.AddressOf(incoming.Source) is null : !_view.IsHealthy(incoming.Source);
         if (isLost) GiveUp(incoming, $"node {incoming.Source} is not known", effects);
         else effects.Add(new ReceiveEffect.AskChunk(incoming, incoming.Source, incoming.Cursor));
     }
 
+    // Every source is compared.
+    private void Conclude(IncomingPartition incoming, List<ReceiveEffect> effects)
+    {
+        var (copies, partition, cause) = (CompletenessOf(incoming.OwnGaps), incoming.Partition, incoming.Cause);
+        var lostUpToN = copies.LostUpToN(partition, cause, incoming.SourceGaps);
+        if (cause == FillCause.Move && copies.IncompleteSourceOfMove(partition, incoming.SourceGaps) is { } source)
+            GiveUp(incoming, $"node {source} is refilling, and another owner is down", effects);
+        else if (cause == FillCause.Gap || lostUpToN > 0) effects.Add(new ReceiveEffect.Commit(incoming, lostUpToN));
+        else Finish(incoming, effects);
+    }
+
     private void Finish(IncomingPartition incoming, List<ReceiveEffect> effects)
     {
-        _current = null;
+        if (incoming.Cause == FillCause.Move) TellReceived(incoming, effects);
+        _waiting.Remove((incoming.Partition, incoming.Cause));
+        End(incoming, ReceiveEffect.GoOn.Instance, effects);
+    }
+
+    private void TellReceived(IncomingPartition incoming, List<ReceiveEffect> effects)
+    {
         _received.Add(incoming.Partition);
         effects.Add(new ReceiveEffect.TellReceived(Ring.Epoch, Ring.PlanId, incoming.Partition, incoming.Keys, incoming.Bytes));
-        effects.Add(ReceiveEffect.GoOn.Instance);
     }
 
     private void GiveUp(IncomingPartition incoming, string why, List<ReceiveEffect> effects)
     {
-        if (!incoming.IsRefill) _waiting[incoming.Partition] = why;
+        _waiting[(incoming.Partition, incoming.Cause)] = why;
         End(incoming, ReceiveEffect.Rest.Instance, effects);
     }
 
     private void End(IncomingPartition incoming, ReceiveEffect then, List<ReceiveEffect> effects)
     {
-        _refills.Remove(incoming.Partition);
+        _lagging.Remove(incoming.Partition);
         _current = null;
         effects.Add(then);
     }
-
-    private IncomingPartition? BeginRefill(TimeSpan now) => _refills.Count > 0 && _refills.First() is var (partition, from)
-        ? new IncomingPartition(partition, _view.Ring, [from], resumeAfter: null, now) { IsRefill = true }
-        : null;
 }

@@ -11,6 +11,7 @@ namespace Dynamo.Http.Answers;
 internal static class Answer
 {
     public const string ContextHeader = "X-Dynamo-Context";
+    public const string StaleHeader = "X-Dynamo-Stale";
     public const string TtlHeader = "X-Dynamo-TTL-Ms";
     private const int RetryAfterSeconds = 1;
 
@@ -36,10 +37,16 @@ internal static class Answer
     /// <summary>Adds the context of a read, and the entity tag and TTL if the key has a value.</summary>
     public static void AddContext(HttpResponse response, GetResult got, bool isDocument = false)
     {
+        MarkStale(response, got.MayBeStale);
         if (!got.Context.IsNone) response.Headers[ContextHeader] = got.Context.ToString();
         if (EntityTags.Of(got, isDocument) is { } tag) response.Headers.ETag = $"\"{tag}\"";
         if (got.Values.Count + got.Data.Count == 1 && (got.Metadata is [var one] ? one.Ttl : got.DataTtl) is { } ttl)
             response.Headers[TtlHeader] = $"{(long)ttl.TotalMilliseconds}";
+    }
+
+    public static void MarkStale(HttpResponse response, bool mayBeStale)
+    {
+        if (mayBeStale) response.Headers[StaleHeader] = "true";
     }
 
     public static Task ProblemAsync(HttpContext http, Problem problem)

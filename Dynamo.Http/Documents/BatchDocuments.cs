@@ -20,12 +20,13 @@ internal sealed record BatchDocument(IReadOnlyList<KeyResult> Results);
 internal sealed record KeyResult(
     ByteText Key, int Status, IReadOnlyList<ByteText>? Values = null, IReadOnlyList<MetadataDocument>? Metadata = null,
     IReadOnlyList<TypedValue>? Data = null, long? DataTtlMs = null, string? Context = null, Problem? Problem = null,
-    IReadOnlyList<string>? Datacenters = null)
+    IReadOnlyList<string>? Datacenters = null, bool? MayBeStale = null)
 {
     public static KeyResult Of(DynamoKey key, GetResult got)
     {
         var held = KeyDocument.Of(key, got);
         var status = held.Siblings switch { 0 => 404, 1 => 200, _ => 300 };
-        return new KeyResult(held.Key, status, held.Values, held.Metadata, held.Data, held.DataTtlMs, held.Context);
+        return new KeyResult(held.Key, status, held.Values, held.Metadata, held.Data, held.DataTtlMs, held.Context)
+        { MayBeStale = got.MayBeStale ? true : null };
     }
 }

@@ -1,5 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Ring;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;
@@ -9,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Dynamo.Http.Health;
 
-/// <summary>For a supervisor (live) and a load balancer (ready).</summary>
+/// <summary>For a supervisor (live), a load balancer (ready) and a rolling restart (can-stop).</summary>
 internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPeers)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(1);
@@ -23,9 +24,20 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
         },
         new("GET", "/health/ready", "getReady", "health", "Readiness check", ReadyAsync)
         {
-            Description = "The node responds within a second, has a ring, is not drained or being seeded, and its store accepts writes.",
+            Description = "The node responds within a second, has a ring, and is not drained or being seeded. "
+                + "A node whose store refuses writes is ready only while no other node takes them.",
             HasHead = true,
             Answers = [new(200, "The process serves HTTP.", typeof(HealthDocument), MediaTypes.Json), Failures.Problem(503, "Not ready; the problem gives the reason.")],
+        },
+        new("GET", "/health/can-stop", "getCanStop", "health", "Whether the node may stop now", CanStopAsync)
+        {
+            Description = "The other nodes are up and complete enough to keep every bucket's quorums and data without this node.",
+            HasHead = true,
+            Answers =
+            [
+                new(200, "The node may stop.", typeof(HealthDocument), MediaTypes.Json),
+                Failures.Problem(503, "The node must not stop yet; the problem gives the reasons."),
+            ],
         },
     ];
 
@@ -35,15 +47,17 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
         null => $"node {node} did not answer within {Limit.TotalSeconds:0}s",
         { RingEpoch: 0 } => $"node {node} has no ring yet, or is confirming its membership",
         { IsDraining: true } => $"node {node} is drained",
-        { StoreFailure: { Length: > 0 } why } => $"the store of node {node} rejects writes: {why}",
         { Members: <= 1 } when expectsPeers => $"node {node} has met no other node yet",
         _ => null,
     };
 
-    private async Task<string?> WhyNoReadsAsync(CancellationToken aborted)
+    private async Task<string?> WhyElsewhereAsync(NodeStatus status, CancellationToken aborted)
     {
         try
         {
+            // A full node still serves reads and deletes, so a load balancer must keep it if it has no better one.
+            if (status.StoreFailure.Length > 0 && await HasWritablePeerAsync(aborted))
+                return $"the store of node {name} rejects writes: {status.StoreFailure}";
             return await node.Admin.Nodes.IsSeedingAsync(node.Self, Limit, aborted)
                 ? $"node {name} refuses reads until its data centre is seeded" : null;
         }
@@ -53,12 +67,27 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
         }
     }
 
+    private async Task<bool> HasWritablePeerAsync(CancellationToken aborted)
+    {
+        var cluster = await node.Admin.ClusterAsync(node.Self, Limit, aborted);
+        var peers = cluster.Present.Where(peer => peer.Status == MemberState.Up && !cluster.Unreachable.Contains(peer.Id));
+        var statuses = await Task.WhenAll(peers.Select(peer => node.Admin.StatusOfAsync(peer, Limit, aborted)));
+        return statuses.Any(status => status is { StoreFailure: "" } && WhyNot(name, status) is null);
+    }
+
+    private async Task CanStopAsync(HttpContext http)
+    {
+        if (await node.Admin.StopObstaclesAsync(node.Self, new NodeId(name), Limit, http.RequestAborted) is [_, ..] obstacles)
+            throw new ProblemException(503, $"node {name} must not stop yet: {string.Join("; ", obstacles)}");
+        await Answer.JsonAsync(http, new HealthDocument("can-stop", name), HttpJson.Plain.HealthDocument);
+    }
+
     private Task LiveAsync(HttpContext http) => Answer.JsonAsync(http, new HealthDocument("live", name), HttpJson.Plain.HealthDocument);
 
     private async Task ReadyAsync(HttpContext http)
     {
         var status = await node.Admin.TryStatusAsync(node.Self, Limit, http.RequestAborted);
-        if ((WhyNot(name, status) ?? await WhyNoReadsAsync(http.RequestAborted)) is { } reason)
+        if ((WhyNot(name, status) ?? await WhyElsewhereAsync(status!, http.RequestAborted)) is { } reason)
             throw new ProblemException(503, reason);
         await Answer.JsonAsync(http, new HealthDocument("ready", name), HttpJson.Plain.HealthDocument);
     }

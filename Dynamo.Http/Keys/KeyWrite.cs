@@ -57,7 +57,7 @@ internal sealed class KeyWrite(DynamoClient client, CountedReads reads, HttpCont
 
     private async Task<GetResult> ReadAsync(bool mustExist)
     {
-        var got = await reads.GetAsync(http, _key, settings);
+        var got = await reads.GetAsync(http, _key, RequestSettings.Fresh(settings));
         if (got.IsFound || !mustExist) return got;
         Answer.AddContext(http.Response, got);
         throw Failures.NoValue(_key);

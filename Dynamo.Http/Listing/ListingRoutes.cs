@@ -18,7 +18,7 @@ internal sealed class ListingRoutes(NodeAccess node)
     private const int KeysPerPage = PageMerge.MaxKeys;
     private const int KeyOverhead = 48;
     private static readonly string[] Buckets = ["r", "timeout"];
-    private static readonly string[] Keys = ["prefix", "after", "limit", "values", "r", "timeout"];
+    private static readonly string[] Keys = ["prefix", "after", "limit", "values", "r", "timeout", "allow-stale"];
 
     private static readonly RouteParameter R = new("r", ParameterPlace.Query, typeof(int), "Replicas of each partition that must answer, 1 to N. Default: the bucket's.");
 
@@ -39,7 +39,7 @@ internal sealed class ListingRoutes(NodeAccess node)
                 new("after", ParameterPlace.Query, typeof(string), "The `next` token of the previous page. Default: from the start."),
                 new("limit", ParameterPlace.Query, typeof(int), $"Maximum keys per page, 1 to {KeysPerPage}. Any page may be short or empty. Default {KeysPerPage}."),
                 new("values", ParameterPlace.Query, typeof(bool), "true: add each key's result, as in batch-get."),
-                R, .. RequestOptions.Timeout,
+                R, .. RequestOptions.Timeout, RequestOptions.AllowStale,
             ],
             Answers = [new(200, "A page, or a line for each key.", typeof(KeysDocument), MediaTypes.Json, MediaTypes.Lines), .. Failures.Request],
         },
@@ -74,10 +74,13 @@ internal sealed class ListingRoutes(NodeAccess node)
         http.Response.Headers.Vary = "Accept";
         if (MediaTypes.Preferred(http.Request, MediaTypes.Json, MediaTypes.Lines) == MediaTypes.Lines)
         {
-            await LinesAsync(http, bucket, prefix, token, limit ?? KeysPerPage, hasValues, settings);
+            // The headers precede all pages.
+            Answer.MarkStale(http.Response, settings.AllowStale == true);
+            await LinesAsync(http, bucket, prefix, token, limit ?? KeysPerPage, hasValues, RequestSettings.Unmarked(settings));
             return;
         }
         var page = await node.Client.ListPageAsync(bucket, prefix, token, limit ?? KeysPerPage, settings, http.RequestAborted);
+        Answer.MarkStale(http.Response, page.MayBeStale);
         var document = JsonSerializer.SerializeToUtf8Bytes(
             new KeysDocument([.. page.Keys.Select(k => new ByteText(k.Bytes))], page.Next), HttpJson.Plain.KeysDocument);
         // The keys, and their JSON twice.

@@ -55,7 +55,7 @@ internal sealed class BrowseRoutes(NodeAccess node)
     {
         var query = new QueryText(http.Request, "bucket", "key");
         var key = new DynamoKey(query.Bytes("key"), query.Text("bucket") ?? "default");
-        var got = await node.Reads.GetAsync(http, key, settings: null);
+        var got = await node.Reads.GetAsync(http, key, RequestSettings.Fresh(null));
         var values = got.Values.Zip(got.Metadata, Preview).Concat(got.Data.Select(data => Preview(data, got.DataTtl)));
         http.Response.Headers.CacheControl = "no-store";
         await Answer.JsonAsync(http, new([.. values], got.HasMetadata), HttpJson.Plain.PreviewDocument);

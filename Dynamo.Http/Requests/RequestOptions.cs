@@ -14,7 +14,11 @@ internal static class RequestOptions
     public static readonly ImmutableArray<RouteParameter> Timeout =
         [Query("timeout", typeof(string), "Timeout: 500ms, 3s, 1m; from 1ms to 60m. Default: dynamo.request.timeout, 3s.")];
 
-    public static readonly ImmutableArray<RouteParameter> Read =
+    public static readonly RouteParameter AllowStale = Query(
+        "allow-stale", typeof(bool),
+        "true: without a quorum, read from the replicas that respond, and mark the response. Default: the bucket's, unless r or pr is given.");
+
+    private static readonly ImmutableArray<RouteParameter> ReadQuorum =
     [
         Query("r", typeof(int), "Replicas that must answer, 1 to N. Default: the bucket's."),
         Query("pr", typeof(int), "Primaries that must answer, 0 to N. Default: the bucket's."),
@@ -22,13 +26,15 @@ internal static class RequestOptions
         .. Timeout,
     ];
 
+    public static readonly ImmutableArray<RouteParameter> Read = [.. ReadQuorum, AllowStale];
+
     public static readonly ImmutableArray<RouteParameter> Delete =
     [
         Query("w", typeof(int), "Nodes that must store the write, 1 to N. Default: the bucket's."),
         Query("pw", typeof(int), "Primaries that must store the write, 0 to N. Default: the bucket's."),
         Query("dw", typeof(int), "Nodes that must have the write on disk, 0 to N. Default: the bucket's."),
         Query("wait-for", typeof(string), "Other data centres that must have the write: none, one or all. Default: none."),
-        .. Read,
+        .. ReadQuorum,
     ];
 
     public static readonly ImmutableArray<RouteParameter> Write =
@@ -61,6 +67,7 @@ internal static class RequestOptions
         query.Number("pr", 0, QuorumRules.MaxN), query.Number("pw", 0, QuorumRules.MaxN), query.Number("dw", 0, QuorumRules.MaxN),
         TimeoutOf(query), TtlOf(query.Text("ttl")))
     {
+        AllowStale = query.Text("allow-stale") is null ? null : query.Flag("allow-stale"),
         WaitFor = query.Text("wait-for") switch
         {
             null or "none" => DatacenterWait.None,

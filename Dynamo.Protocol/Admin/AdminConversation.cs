@@ -94,6 +94,9 @@ public sealed record ScanPage(ImmutableArray<KeyDigest> Keys, bool IsLast) : IWi
 /// <summary>Sets a bucket's options, for the whole cluster.</summary>
 public sealed record SetBucket(string Bucket, BucketOptions Options) : IWireMessage;
 
+/// <summary>Allows or forbids stale reads of a bucket, for the whole cluster. Needs feature level 0.7.0.</summary>
+internal sealed record SetStaleReads(string Bucket, bool IsAllowed) : IWireMessage;
+
 /// <param name="Version">The number of times the bucket was set; gossip spreads the options to all nodes.</param>
 public sealed record BucketSet(string Bucket, long Version) : IWireMessage;
 

@@ -4,6 +4,7 @@ using Dynamo.Core.Calls;
 using Dynamo.Core.DataTypes;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Listing;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -23,6 +24,9 @@ public abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides Qu
 
     /// <summary>The client reads coded failures. Needs feature level 0.6.0.</summary>
     public bool WantsCodes { get; init; }
+
+    /// <summary>For gets and listings. Anything but <see cref="StaleReads.Never"/> needs feature level 0.7.0.</summary>
+    public StaleReads Stale { get; init; }
 }
 
 public sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded = false)
@@ -80,6 +84,9 @@ public sealed record ClientBatch(ImmutableArray<ClientRequest> Requests) : IWire
 
 public abstract record ClientReply(long Id)
 {
+    /// <summary>The get or listing missed its quorum, and was served because it allows that.</summary>
+    public bool MayBeStale { get; init; }
+
     /// <summary>Why the node did nothing of the request, so that another one may; null: the reply is the client's.</summary>
     public virtual RefusalKind? Refusal() => null;
 }

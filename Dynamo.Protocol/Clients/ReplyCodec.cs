@@ -16,6 +16,9 @@ internal static class ReplyCodec
     // Prefix of a get's reply.
     private const byte WithMetadata = 9;
 
+    // Prefix of a get's or a listing's reply, before any other prefix.
+    private const byte MayBeStale = 11;
+
     public static void Write(ByteWriter to, ClientReplies replies)
     {
         to.Fixed64(replies.StateHash);
@@ -28,12 +31,18 @@ internal static class ReplyCodec
         var hash = from.Fixed64();
         var replies = Arrays.New(from.ListLength(3), out Span<ClientReply> places);
         var receipts = default(ReceiptReader);
-        foreach (ref var place in places) place = ReadReply(ref from, ref receipts);
+        foreach (ref var place in places)
+        {
+            var isStale = from.TrySkip([MayBeStale]);
+            place = ReadReply(ref from, ref receipts);
+            if (isStale) place = place with { MayBeStale = true };
+        }
         return new ClientReplies(replies, hash);
     }
 
     private static void WriteReply(ByteWriter to, ClientReply reply)
     {
+        if (reply.MayBeStale) to.Byte(MayBeStale);
         switch (reply)
         {
             case GetReply got:

@@ -1,6 +1,7 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.DataTypes;
 using Dynamo.Core.Listing;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
@@ -12,8 +13,9 @@ internal static class RequestCodec
 {
     private const byte Get = 1, Put = 2, Delete = 3, PutOnTerms = 4, List = 5, Traced = 6, GetContext = 7, ListAll = 8;
 
-    // A flag in the kind.
+    // A flag in the kind, and the two bits below it, which hold StaleReads.
     private const byte WantsCodes = 0x80;
+    private const int StaleShift = 5, KindMask = (1 << StaleShift) - 1;
 
     // Keep-expiry travels in the TTL field: this value, plus 1 + TTL if there is one. Older nodes refuse that one
     // request for its TTL, whereas an unknown flag would make them drop its whole batch.
@@ -56,7 +58,7 @@ internal static class RequestCodec
             to.Byte(Traced);
             trace.Write(to);
         }
-        var flags = request.WantsCodes ? WantsCodes : 0;
+        var flags = (request.WantsCodes ? WantsCodes : 0) | ((int)request.Stale << StaleShift);
         if (request is ListRequest list)
         {
             to.Byte((byte)(flags | (list.SpansBuckets ? ListAll : List)));
@@ -133,20 +135,21 @@ internal static class RequestCodec
 
     private static ClientRequest ReadRequest(ref ByteReader from, byte flagged)
     {
-        var (kind, wantsCodes) = (flagged & ~WantsCodes, flagged >= WantsCodes);
-        if (kind is < Get or Traced or > ListAll) throw new MalformedBytesException($"unknown request kind {flagged}");
+        var (kind, wantsCodes, stale) = (flagged & KindMask, flagged >= WantsCodes, (StaleReads)((flagged & ~WantsCodes) >> StaleShift));
+        if (kind is < Get or Traced or > ListAll || stale > (kind is Get or List ? StaleReads.Allowed : StaleReads.Never))
+            throw new MalformedBytesException($"unknown request kind {flagged}");
         var id = from.Count();
         if (kind is List or ListAll)
             return new ListRequest(
                 id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int())
-            { WantsCodes = wantsCodes, SpansBuckets = kind == ListAll };
+            { WantsCodes = wantsCodes, SpansBuckets = kind == ListAll, Stale = stale };
         var key = from.Key();
         var timeout = from.Int();
         var forwarded = from.Bool();
         var quorum = ReadQuorum(ref from);
         if (kind is Get or GetContext)
             return new GetRequest(id, key, quorum, timeout)
-            { WantsMetadata = forwarded, WantsCodes = wantsCodes, IsContextOnly = kind == GetContext };
+            { WantsMetadata = forwarded, WantsCodes = wantsCodes, IsContextOnly = kind == GetContext, Stale = stale };
         var writeId = from.Fixed64();
         var context = from.Bytes();
         var (isDelete, hasContent) = (kind == Delete, false);

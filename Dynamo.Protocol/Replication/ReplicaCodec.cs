@@ -16,8 +16,11 @@ internal static class ReplicaCodec
     // Flags of a read.
     private const byte DigestOnly = 1, OmitsValues = 2;
 
-    // A flag in the page size of a listing.
-    private const int SpansBuckets = 1 << 30;
+    // Flags in the page size of a listing.
+    private const int SpansBuckets = 1 << 30, AllowsStale = 1 << 29;
+
+    // Precedes the answers to a read, or the last byte of a listing's page.
+    private const byte RefusesWrites = 3;
 
     // Added to an item's last byte: its trace follows.
     private const byte Traced = 0x80;
@@ -64,6 +67,7 @@ internal static class ReplicaCodec
     public static void Write(ByteWriter to, ReadAnswers answers)
     {
         to.Count(answers.Answers.Length);
+        if (answers.RefusesWrites) to.Byte(RefusesWrites);
         foreach (var answer in answers.Answers)
         {
             to.Byte(answer.IsFailed ? FailedRead : answer.Set is null ? DigestRead : WholeRead);
@@ -75,8 +79,9 @@ internal static class ReplicaCodec
     public static ReadAnswers ReadReadAnswers(ref ByteReader from)
     {
         var answers = ImmutableArray.CreateBuilder<ReadAnswer>(from.ListLength());
+        var refusesWrites = from.TrySkip([RefusesWrites]);
         while (answers.Count < answers.Capacity) answers.Add(ReadReadAnswer(ref from));
-        return new ReadAnswers(answers.MoveToImmutable());
+        return new ReadAnswers(answers.MoveToImmutable()) { RefusesWrites = refusesWrites };
     }
 
     private static ReadAnswer ReadReadAnswer(ref ByteReader from) => from.Byte() switch
@@ -112,14 +117,19 @@ internal static class ReplicaCodec
         to.MaybeKey(asked.After);
         to.Text(asked.Bucket);
         to.Bytes(asked.Prefix.Span);
-        to.Count(asked.Max | (asked.SpansBuckets ? SpansBuckets : 0));
+        to.Count(asked.Max | (asked.SpansBuckets ? SpansBuckets : 0) | (asked.AllowsStale ? AllowsStale : 0));
     }
 
     public static KeysRequest ReadKeysRequest(ref ByteReader from)
     {
         var asked = new KeysRequest(
             new Token(from.Fixed64()), new Token(from.Fixed64()), from.MaybeKey(), from.Text(), from.Bytes(), from.Int());
-        return asked with { Max = asked.Max & ~SpansBuckets, SpansBuckets = asked.Max >= SpansBuckets };
+        return asked with
+        {
+            Max = asked.Max & ~(SpansBuckets | AllowsStale),
+            SpansBuckets = (asked.Max & SpansBuckets) != 0,
+            AllowsStale = (asked.Max & AllowsStale) != 0,
+        };
     }
 
     public static void Write(ByteWriter to, KeysPage page)
@@ -132,6 +142,7 @@ internal static class ReplicaCodec
             to.Bool(held.IsLive);
         }
         to.MaybeKey(page.Page.ScannedTo);
+        if (page.RefusesWrites) to.Byte(RefusesWrites);
         to.Bool(page.Page.IsEnd);
     }
 
@@ -139,8 +150,11 @@ internal static class ReplicaCodec
     {
         var keys = ImmutableArray.CreateBuilder<ListedKey>(from.ListLength(12));
         while (keys.Count < keys.Capacity) keys.Add(new ListedKey(from.Key(), from.Fixed64(), from.Bool()));
-        var page = new ReplicaPage(keys.MoveToImmutable(), from.MaybeKey(), from.Bool());
-        return page.IsEnd || page.ScannedTo is not null ? new KeysPage(page) : throw new MalformedBytesException("a page that neither ends nor says how far it goes");
+        var (scannedTo, refusesWrites) = (from.MaybeKey(), from.TrySkip([RefusesWrites]));
+        var page = new ReplicaPage(keys.MoveToImmutable(), scannedTo, from.Bool());
+        return page.IsEnd || page.ScannedTo is not null
+            ? new KeysPage(page) { RefusesWrites = refusesWrites }
+            : throw new MalformedBytesException("a page that neither ends nor says how far it goes");
     }
 
     public static void Write(ByteWriter to, WriteBatch batch)

@@ -27,7 +27,11 @@ public readonly record struct ReadAnswer(VersionSet? Set, ulong Digest, bool IsF
     public static readonly ReadAnswer Failed = new(null, 0, IsFailed: true);
 }
 
-public sealed record ReadAnswers(ImmutableArray<ReadAnswer> Answers) : IWireMessage;
+public sealed record ReadAnswers(ImmutableArray<ReadAnswer> Answers) : IWireMessage
+{
+    /// <summary>The replica refuses writes, and so may lack recent ones for a long time. Needs feature level 0.7.0.</summary>
+    public bool RefusesWrites { get; init; }
+}
 
 /// <summary>Reads one record in slices, each of which fits one message; answered by <see cref="SetSlice"/>.</summary>
 /// <param name="HintFor">As in <see cref="ReadItem"/>.</param>
@@ -96,9 +100,16 @@ public sealed record KeysRequest(Token First, Token Last, StorageKey? After, str
 {
     /// <inheritdoc cref="ListRequest.SpansBuckets"/>
     public bool SpansBuckets { get; init; }
+
+    /// <summary>An incomplete replica lists the keys that it has. Needs feature level 0.7.0.</summary>
+    public bool AllowsStale { get; init; }
 }
 
-public sealed record KeysPage(ReplicaPage Page) : IWireMessage;
+public sealed record KeysPage(ReplicaPage Page) : IWireMessage
+{
+    /// <inheritdoc cref="ReadAnswers.RefusesWrites"/>
+    public bool RefusesWrites { get; init; }
+}
 
 /// <summary>Asks one node for the state of some keys.</summary>
 public sealed record KeyStatesRequest(ImmutableArray<StorageKey> Keys) : IWireMessage;

@@ -109,8 +109,8 @@ internal interface IBackend : IRowReader
     }
 
     /// <summary>Makes the back end writable: after opening, and after a fault.</summary>
-    /// <param name="mayLackWrites">Called before any read can miss a write that the back end had.</param>
-    void Recover(Action mayLackWrites)
+    /// <param name="mayLackWrites">Told each range in which the back end has lost writes, before a read can miss one.</param>
+    void Recover(Action<KeyRange> mayLackWrites)
     {
     }
 }

@@ -165,7 +165,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         _faults.EndRewrite(failure);
     }
 
-    public void Recover(Action mayLackWrites)
+    public void Recover(Action<KeyRange> mayLackWrites)
     {
         try
         {
@@ -216,7 +216,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     // A method of its own, so that a read that succeeds allocates no closure.
     private static Action<IRowReader> GetAgain(Table table, byte[] key) => rows => rows.Get(table, key);
 
-    private void Reopen(Action mayLackWrites)
+    private void Reopen(Action<KeyRange> mayLackWrites)
     {
         // A writable open discards the rest of a damaged log, so the inspection comes first.
         if (!Interlocked.Exchange(ref _isInspected, false)) Inspected(mayLackWrites).Dispose();
@@ -231,11 +231,11 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         }
     }
 
-    private IBackend Inspected(Action mayLackWrites)
+    private IBackend Inspected(Action<KeyRange> mayLackWrites)
     {
         var (backend, commits) = new StoreOpener(folder, options).Open(StorePhase.Reopening, _hasCopyMark);
         // The inspection does not cover commits that were not synced.
-        if (commits < _lastWritten) mayLackWrites();
+        if (commits < _lastWritten) mayLackWrites(KeyRange.All);
         return backend;
     }
 

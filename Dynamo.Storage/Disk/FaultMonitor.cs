@@ -82,8 +82,8 @@ internal sealed class FaultMonitor(DataFolder folder, StoreOptions options)
     }
 
     /// <summary>Stages a copy of a failed back end, if reopening cannot heal it.</summary>
-    /// <param name="mayLackWrites">Called before a copy that lacks records replaces the store.</param>
-    public void PrepareReopen(IBackend backend, Action mayLackWrites, CancellationToken closing)
+    /// <param name="mayLackWrites">Told the ranges that the copy lacks, before the copy replaces the store.</param>
+    public void PrepareReopen(IBackend backend, Action<KeyRange> mayLackWrites, CancellationToken closing)
     {
         Rewriting = null;
         try

@@ -18,17 +18,23 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
     private const int BatchBytes = 1 << 20;
     private const int IndexBytesPerKey = 100;
     private const int MaxLoggedSkips = 100;
+    private const int MaxGaps = 1000;
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(5);
 
     private readonly ByteWriter _scratch = new();
     private readonly Stopwatch _sinceProgress = Stopwatch.StartNew();
+    private readonly List<KeyRange> _lost = [];
     private long _skipped;
+    private bool _wasLastSkipped;
 
     /// <summary>The source lacks writes, even if all of its records can be read.</summary>
     public bool IsSalvage { get; init; }
 
-    /// <summary>Called before a copy that lacks writes is committed.</summary>
-    public Action? OnLoss { get; init; }
+    /// <summary>See <see cref="StoreOptions.MayHaveLostTail"/>.</summary>
+    public bool MayLackTail { get; init; }
+
+    /// <summary>Told each range that the copy lacks, before the copy is committed.</summary>
+    public Action<KeyRange>? OnLoss { get; init; }
 
     private bool HasLoss => IsSalvage || _skipped > 0;
 
@@ -67,7 +73,7 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
             Directory.CreateDirectory(folder.Staging.Path);
             FormatMarker.Write(folder.Staging.At(FormatMarker.FileName));
             build();
-            if (HasLoss) OnLoss?.Invoke();
+            foreach (var range in _lost) OnLoss?.Invoke(range);
             folder.CommitStaging(keepsOld: HasLoss);
         }
         finally
@@ -90,7 +96,12 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
             transaction.Import(key, record);
             if (transaction.Batch.Values.Length >= BatchBytes) Commit(sync: false);
         });
-        transaction.State.Gaps = HasLoss || source.State.MayLackTail ? source.State.Gaps.OpenAll() : source.State.Gaps;
+        if (IsSalvage || MayLackTail || _lost.Count > MaxGaps)
+        {
+            _lost.Clear();
+            _lost.Add(KeyRange.All);
+        }
+        transaction.State.Gaps = _lost.Aggregate(source.State.Gaps, (gaps, lost) => gaps.Open(lost.First, lost.Last));
         Commit(sync: true);
         return written;
 
@@ -111,6 +122,7 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
         foreach (var (key, record) in store.Records(Skip))
         {
             stopping.ThrowIfCancellationRequested();
+            _wasLastSkipped = false;
             visit(key, record);
             _scratch.Clear();
             _scratch.Bytes(RowKeys.Of(key));
@@ -123,8 +135,12 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
         return (records, hash);
     }
 
-    private void Skip(string reason)
+    private void Skip(string reason, KeyRange range)
     {
         if (++_skipped <= MaxLoggedSkips) options.Log($"not copied: {reason}");
+        // The records of one damaged block share a gap.
+        if (_wasLastSkipped && _lost[^1].Last.Value <= range.First.Value) _lost[^1] = _lost[^1] with { Last = range.Last };
+        else if (_lost.Count <= MaxGaps) _lost.Add(range);
+        _wasLastSkipped = true;
     }
 }

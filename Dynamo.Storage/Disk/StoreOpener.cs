@@ -48,7 +48,10 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
         try
         {
             var (finding, source, refusal) = Inspect(ref opened, isMarked);
-            var builder = new StoreBuilder(folder, options);
+            var builder = new StoreBuilder(folder, options)
+            {
+                MayLackTail = source is not null && options.MayHaveLostTail(source.State),
+            };
             var canCopy = source is not null && builder.WhyNoRoom(source.State.Figures) is null;
             switch (Recovery.Next(phase, finding, isMarked, canCopy))
             {

@@ -26,7 +26,10 @@ internal sealed class LegacyStore(Connection connection, int format) : IStoreSou
     public IEnumerable<(string Name, byte[] Value)> NamedValues() =>
         Meta("cluster") is { } cluster ? [("cluster", cluster)] : [];
 
-    public IEnumerable<(RecordKey Key, Record Record)> Records(Action<string> skipped)
+    public IEnumerable<(RecordKey Key, Record Record)> Records(Action<string, KeyRange> skipped) =>
+        Records(reason => skipped(reason, KeyRange.All));
+
+    private IEnumerable<(RecordKey Key, Record Record)> Records(Action<string> skipped)
     {
         var latest = new Dictionary<RecordKey, int>();
         foreach (var (position, (key, value)) in Log().Index())

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
 using Dynamo.Storage.Backend;
 
 namespace Dynamo.Storage.Store;
@@ -36,7 +37,8 @@ internal sealed class GroupCommit
         _state = StoreState.Read(backend) ?? new StoreState(options.Owner);
         Queue = new CommitQueue(options);
         _repairer = new Repairer(backend, Queue, options.Log);
-        if (options.IsCopy || _state.MayLackTail) OpenGap();
+        OpenedAt = (_state.Id, _state.Commits);
+        if (options.IsCopy || options.MayHaveLostTail(_state)) OpenGap(KeyRange.All);
         _metrics = options.IsDurable ? new CommitMetrics(Queue) : null;
         Resume(keepsId: _state.IsClean && !options.IsCopy);
     }
@@ -44,6 +46,9 @@ internal sealed class GroupCommit
     public CommitQueue Queue { get; }
 
     public ChangeMarks Changes { get; } = new();
+
+    /// <inheritdoc cref="IStorageEngine.OpenedAt"/>
+    public (StoreId Store, long Commit) OpenedAt { get; }
 
     /// <inheritdoc cref="IWriteJournal.IsOn"/>
     public bool IsJournaling { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
@@ -171,10 +176,11 @@ internal sealed class GroupCommit
         if (_transaction.State.Id != _state.Id)
         {
             _options.Log($"other nodes have writes of the store {_state.Id} that it lacks, so it is an old copy. It now "
-                + $"writes as {_transaction.State.Id} and loses nothing, but keys deleted since the copy may come back");
+                + $"writes as {_transaction.State.Id} and refills, but keys deleted since the copy may come back");
         }
         _transaction.UpdateCache();
         _state = _transaction.State;
+        if (_state.IsUnsynced) _options.Witness?.Last = (_state.Id, _state.Commits);
         _observer?.Invoke(commit);
         _metrics?.Committed(_began, _jobs.Sum(job => job.Mutations.Length));
     }
@@ -209,7 +215,7 @@ internal sealed class GroupCommit
             _options.Log($"the disk has lost the last {known - stored.Commits} commits; the node's peers refill them");
             // Commit numbers tell the age of tombstones, so they must not go back.
             stored.Commits = known + 2;
-            OpenGap();
+            OpenGap(KeyRange.All);
         }
         if (_state.Gaps.Generation > stored.Gaps.Generation) stored.Gaps = _state.Gaps;
         _state = stored;
@@ -219,7 +225,7 @@ internal sealed class GroupCommit
     }
 
     // In memory. Resume saves the gap before the store takes a write, and until then its cause is still on disk.
-    private void OpenGap() => _state = _state with { Gaps = _state.Gaps.OpenAll() };
+    private void OpenGap(KeyRange lost) => _state = _state with { Gaps = _state.Gaps.Open(lost.First, lost.Last) };
 
     private void Save(StoreState state)
     {
@@ -227,6 +233,7 @@ internal sealed class GroupCommit
         state.Write(batch);
         _backend.Write(batch, sync: true);
         _state = state;
+        _options.Witness?.Last = state.MayLackTail ? (state.Id, state.Commits) : null;
     }
 
     private void Fail(Exception cause)

@@ -14,8 +14,8 @@ internal interface IStoreSource
     IEnumerable<(string Name, byte[] Value)> NamedValues();
 
     /// <summary>Each readable record and hint, once.</summary>
-    /// <param name="skipped">Told the reason for each record or key range that cannot be read.</param>
-    IEnumerable<(RecordKey Key, Record Record)> Records(Action<string> skipped);
+    /// <param name="skipped">Told the reason and the tokens of each record or key range that cannot be read.</param>
+    IEnumerable<(RecordKey Key, Record Record)> Records(Action<string, KeyRange> skipped);
 }
 
 /// <summary>A store of the current format, which nobody writes to meanwhile.</summary>
@@ -36,14 +36,14 @@ internal sealed class BackendSource(IRowReader rows, StoreState state) : IStoreS
         return values;
     }
 
-    public IEnumerable<(RecordKey Key, Record Record)> Records(Action<string> skipped)
+    public IEnumerable<(RecordKey Key, Record Record)> Records(Action<string, KeyRange> skipped)
     {
         foreach (var hintFor in state.Hints.Keys.Select(owner => (NodeId?)owner).Prepend(null))
             for (var page = Page(hintFor, null, skipped); page.Count > 0; page = Page(hintFor, page[^1].Key, skipped))
                 foreach (var (key, record) in page) yield return (new RecordKey(key, hintFor), record);
     }
 
-    private List<StoredRecord> Page(NodeId? hintFor, StorageKey? after, Action<string> skipped)
+    private List<StoredRecord> Page(NodeId? hintFor, StorageKey? after, Action<string, KeyRange> skipped)
     {
         while (true)
         {
@@ -51,10 +51,12 @@ internal sealed class BackendSource(IRowReader rows, StoreState state) : IStoreS
             {
                 return rows.ScanRecords(hintFor, KeyRange.All.First, KeyRange.All.Last, after, PageRecords);
             }
-            catch (StoreException e) when (e is { Damaged: not null, IsOfDisk: false })
+            catch (StoreException e) when (e is { Damaged: { } damaged, IsOfDisk: false })
             {
-                skipped(e.Message);
-                after = e.Damaged;
+                // A placeholder ends a range whose keys are unknown.
+                var first = damaged == StorageKey.At(damaged.Token) ? after?.Token ?? KeyRange.All.First : damaged.Token;
+                skipped(e.Message, new KeyRange(first, damaged.Token));
+                after = damaged;
             }
         }
     }

@@ -33,6 +33,8 @@ public class ReplicaStore : IStorageEngine
 
     public StoreId Store => _writer.State.Id;
 
+    public (StoreId Store, long Commit) OpenedAt => _writer.OpenedAt;
+
     public bool IsSynced => _options.SyncsCommits;
 
     public string? Warning => _backend.Warning;
@@ -155,6 +157,8 @@ public class ReplicaStore : IStorageEngine
 
     public Task OpenGapAsync(Token first, Token last) =>
         Exclusively(open => open.State.Gaps = open.State.Gaps.Open(first, last));
+
+    public Task MarkAsOldCopyAsync() => Exclusively(open => open.MarkAsOldCopy());
 
     public async Task<bool> CloseGapAsync(Token first, Token last, long generation)
     {

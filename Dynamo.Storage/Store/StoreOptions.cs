@@ -14,6 +14,8 @@ internal sealed record StoreOptions(string Engine, StoreOwner Owner, Func<StoreI
     /// <summary>The operator has marked the store as a copy, which must not keep the id of its original.</summary>
     public bool IsCopy { get; init; }
 
+    public ICommitWitness? Witness { get; init; }
+
     /// <summary>A commit that has reached either limit takes no further job.</summary>
     public (int Writes, long Bytes) MaxCommit { get; init; } = (int.MaxValue, long.MaxValue);
 
@@ -31,4 +33,8 @@ internal sealed record StoreOptions(string Engine, StoreOwner Owner, Func<StoreI
 
     /// <summary>Receives a line for the operator about each fault, recovery and conversion.</summary>
     public Action<string> Log { get; init; } = _ => { };
+
+    /// <summary>For a state that was read at the start: a crash may have cost acknowledged commits.</summary>
+    public bool MayHaveLostTail(StoreState stored) =>
+        stored.MayLackTail && !(Witness?.Last is { } last && last.Store == stored.Id && last.Commit <= stored.Commits);
 }

@@ -51,7 +51,7 @@ internal sealed record StoreState(StoreOwner Owner)
     /// <summary>See <see cref="IWriteJournal.Head"/>. In a row that only linked clusters have.</summary>
     public long JournalHead { get; set; }
 
-    /// <summary>For a state that was read at the start: a crash may have cost acknowledged commits.</summary>
+    /// <summary>For a state that was read at the start: the files alone cannot prove that the last commits are there.</summary>
     public bool MayLackTail => IsUnsynced && !IsClean;
 
     /// <returns>Null: the store is new.</returns>

@@ -47,7 +47,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
             record.Before = record.After = Prefetch.Get(key);
 
         // Another node has seen a dot of this store that the store lacks: under the same id it would be minted again.
-        if (record.After.IsBehind(mutation.Seen, State.Id, State.Sequence)) State.Id = options.NewId();
+        if (record.After.IsBehind(mutation.Seen, State.Id, State.Sequence)) MarkAsOldCopy();
         if (_minting?.Store != State.Id)
             _minting = new MintingStore(State.Id, () => ++State.Sequence) { FormerIds = State.FormerIds };
         var applied = mutation.Apply(record.After, _minting);
@@ -59,6 +59,9 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         _records[key] = (record.Before, applied.After);
         return applied;
     }
+
+    /// <inheritdoc cref="IStorageEngine.MarkAsOldCopyAsync"/>
+    public void MarkAsOldCopy() => (State.Id, State.Gaps) = (options.NewId(), State.Gaps.OpenAll());
 
     /// <summary>Adds a record of another store, whose key this store does not have.</summary>
     public void Import(RecordKey key, Record record)

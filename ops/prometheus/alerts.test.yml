@@ -13,6 +13,8 @@ tests:
       - { series: 'dynamo_request_duration_seconds_bucket{node="n1", operation="get", le="0.005"}', values: "0+6000x60" }
       - { series: 'dynamo_request_duration_seconds_bucket{node="n1", operation="get", le="+Inf"}', values: "0+6000x60" }
       - { series: 'dynamo_store_refusing{node="n1"}', values: "0x60" }
+      - { series: 'dynamo_partitions_refilling{node="n1"}', values: "200-1x60" }
+      - { series: 'dynamo_partitions_lost{node="n1"}', values: "0x60" }
       - { series: 'dynamo_store_disk_free_bytes{node="n1"}', values: "900x60" }
       - { series: 'dynamo_store_disk_reserve_bytes{node="n1"}', values: "100x60" }
       - { series: 'dynamo_store_disk_slow{node="n1"}', values: "0x60" }
@@ -46,6 +48,8 @@ tests:
       - { series: 'dynamo_request_duration_seconds_bucket{node="n1", operation="put", le="1"}', values: "0+6000x90" }
       - { series: 'dynamo_request_duration_seconds_bucket{node="n1", operation="put", le="+Inf"}', values: "0+6000x90" }
       - { series: 'dynamo_store_refusing{node="n1"}', values: "1x90" }
+      - { series: 'dynamo_partitions_refilling{node="n1"}', values: "7x90" }
+      - { series: 'dynamo_partitions_lost{node="n1"}', values: "2x90" }
       - { series: 'dynamo_store_disk_free_bytes{node="n1"}', values: "300x90" }
       - { series: 'dynamo_store_disk_reserve_bytes{node="n1"}', values: "100x90" }
       - { series: 'dynamo_store_disk_slow{node="n1"}', values: "1x90" }
@@ -86,6 +90,8 @@ tests:
           - { labels: '{alertname="DynamoWritesStall"}', value: 1 }
           - { labels: '{alertname="DynamoTombstonesPileUp"}', value: 1 }
           - { labels: '{alertname="DynamoStoreRefusesWrites"}', value: 1 }
+          - { labels: '{alertname="DynamoRefillStalled"}', value: 1 }
+          - { labels: '{alertname="DynamoDataLost"}', value: 1 }
           - { labels: '{alertname="DynamoTransferStuck"}', value: 1 }
           - { labels: '{alertname="DynamoRecoveryPointLags"}', value: 1 }
           - { labels: '{alertname="DynamoViewsDiffer"}', value: 1 }

@@ -30,6 +30,17 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "one {{ $labels.operation }} in a hundred takes over {{ $value | humanizeDuration }}" }
 
+      - alert: DynamoRefillStalled
+        expr: dynamo_partitions_refilling > 0 and dynamo_partitions_refilling >= dynamo_partitions_refilling offset 15m
+        for: 1m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.node }} has completed none of its {{ $value }} incomplete partitions in 15 minutes" }
+
+      - alert: DynamoDataLost
+        expr: dynamo_partitions_lost > 0
+        labels: { severity: critical }
+        annotations: { summary: "{{ $value }} partitions of {{ $labels.node }} had no complete replica left" }
+
       - alert: DynamoStoreRefusesWrites
         expr: dynamo_store_refusing > 0
         labels: { severity: critical }

@@ -20,6 +20,7 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
         var asked = new RequestSettings(R: quorum.R, W: quorum.W, PR: quorum.PR, PW: quorum.PW, Timeout: timeout, Ttl: ttl)
         {
             WaitFor = o.WaitFor,
+            AllowStale = o.AllowsStale,
         };
         o.MayRepeat = resendsPuts && o is { IsWrite: true, Verb: not (Verb.Update or Verb.Retract) };
         try
@@ -30,10 +31,13 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
                 case Verb.Get:
                     var got = await (o.Session is null ? client.GetAsync(key, asked) : _session.GetAsync(key, asked));
                     Values.Show(o, got.Values, got.Data);
-                    (o.Context, o.TtlShown) = ($"{got.Context}", got.DataTtl?.TotalSeconds);
+                    (o.Context, o.TtlShown, o.MayBeStale) = ($"{got.Context}", got.DataTtl?.TotalSeconds, got.MayBeStale);
                     break;
                 case Verb.List when o.SpansBuckets:
-                    await ListInOnePassAsync(o);
+                    await ListPagesAsync(o, token => client.ListAllPageAsync(default, token, new(Timeout: timeout)));
+                    break;
+                case Verb.List when o.AllowsStale:
+                    await ListPagesAsync(o, token => client.ListPageAsync(o.Key.Bucket, default, token, settings: asked));
                     break;
                 case Verb.List:
                     await foreach (var listed in client.ListAsync(o.Key.Bucket, default, asked))
@@ -59,11 +63,13 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
         }
     }
 
-    private async Task ListInOnePassAsync(Operation o)
+    private static async Task ListPagesAsync(Operation o, Func<string, Task<ListPage>> list)
     {
         for (var token = ""; token is not null;)
         {
-            (var keys, token) = await client.ListAllPageAsync(default, token, new RequestSettings(Timeout: timeout));
+            var page = await list(token);
+            (var keys, token) = page;
+            o.MayBeStale |= page.MayBeStale;
             var names = keys.Where(key => key.Bucket == o.Key.Bucket).Select(key => Encoding.UTF8.GetString(key.Bytes.Span));
             o.Names = [.. o.Names, .. names];
         }

@@ -28,6 +28,7 @@ public sealed class HistoryChecker
 
     private void Check(Operation o)
     {
+        if (o is { MayBeStale: true, AllowsStale: false }) Report(Rule.ReadsSeeWrites, o, "nobody allowed a stale response");
         switch (o.Verb, o.Ending)
         {
             case (Verb.Get, Ending.Ok) when _key.Kind == KeyKind.Flag && o.Shown is [0]:

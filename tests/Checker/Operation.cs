@@ -96,6 +96,12 @@ public sealed class Operation(Verb verb, Key key)
 
     public int? Session { get; set; }
 
+    /// <summary>A get or listing asks to be served without its quorum too.</summary>
+    public bool AllowsStale { get; init; }
+
+    /// <summary>The response said that it may lack acknowledged writes.</summary>
+    public bool MayBeStale { get; set; }
+
     public bool IsInBatch { get; init; }
 
     /// <summary>
@@ -147,7 +153,7 @@ public sealed class Operation(Verb verb, Key key)
         + $"{(IsFinal ? "final " : "")}{(SpansBuckets ? "one-pass " : "")}"
         + $"{verb} {key}{(Number > 0 ? $" #{Number}" : "")} {Start:0.000}-{End:0.000} s {Ending}"
         + $" (r {Quorum.R}/{Quorum.PR}, on {Primaries} of {Quorum.N})" + (Ttl is null ? "" : $" ttl {Ttl}")
-        + (Saw.Count > 0 ? $" saw {string.Join(',', Saw)}" : "") + (MayRepeat ? " resends" : "")
+        + (Saw.Count > 0 ? $" saw {string.Join(',', Saw)}" : "") + (MayRepeat ? " resends" : "") + (MayBeStale ? " stale" : "")
         + (Reached.Count > 0 ? $" reached {string.Join(',', Reached)}" : "")
         + (verb == Verb.Get && IsOk ? $" shows [{string.Join(',', Shown)}]" : "")
         + $" {string.Join(',', Names)}{Error}".TrimEnd();

@@ -24,6 +24,7 @@ public enum Rule
     Progress,
     TrueLosses,
     NotOutvoted,
+    SafeStops,
     RecoveryPoint,
     AwaitedWrites,
     SeededReads,

@@ -144,7 +144,7 @@ public sealed class Worker(Workload workload, int number, Random random)
         .Select(i => new Key(Workload.Data, $"{workload.Prefix}shared-{kind}-{i}", kind))
         .First(key => workload.History.WritesOf(key) < Values.MaxUpdates / 2);
 
-    private Task<Operation> GetAsync(Key key) => SendAsync(new Operation(Verb.Get, key));
+    private Task<Operation> GetAsync(Key key) => SendAsync(new Operation(Verb.Get, key) { AllowsStale = OneIn(8) });
 
     private Task<Operation> SendAsync(params Operation[] operations)
     {

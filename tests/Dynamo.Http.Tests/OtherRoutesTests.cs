@@ -141,11 +141,15 @@ public sealed class OtherRoutesTests(HttpNode node) : IClassFixture<HttpNode>
     }
 
     [Fact]
+    public async Task The_only_node_of_a_store_in_memory_must_not_stop() =>
+        HttpNode.AssertProblem(await node.GetAsync("/health/can-stop"), 503, "the only copy");
+
+    [Fact]
     public async Task The_document_describes_each_route()
     {
         var paths = (await node.GetAsync("/openapi/v1.json")).Json.GetProperty("paths");
         var operations = paths.EnumerateObject().SelectMany(p => p.Value.EnumerateObject()).ToArray();
-        Assert.Equal(34, operations.Length);
+        Assert.Equal(35, operations.Length);
         Assert.All(operations, o => Assert.NotEqual("", o.Value.GetProperty("summary").GetString()));
         Assert.Contains(
             "dynamo.limits.value-bytes (65536", paths.GetProperty("/buckets/{bucket}/keys/{key}").GetProperty("put").GetProperty("requestBody").GetProperty("description").GetString(),

@@ -74,6 +74,16 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         key states request    | R5.1 | 0205006361727406046c6f677300
         key states            | R6.1 | 02000000000000000000ffffffffffffffff01
         reap                  | R7.2 | 01050063617274010807060504030201010100010008070605040302010101056170706c65
+        gaps request | R12.1 |
+        gaps | R13.1 | 070000000000000012010001000000000000000200000000000000
+        commit note | R14.1 | 026e3107000000000000000800000000000000ac02
+        commit noted | R15.1 | ac02
+        set stale reads | A22.1 | 046c6f677301
+        read answers of a full node | R2.2 | 010302
+        keys page of a full node | R11.1 | 00000301
+        keys request, stale | R10.1 | 000000000000000000000000000000000000008180808002
+        get, stale | C1.1 | 014101050063617274000000
+        got, stale | C2.1 | 0000000000000000010b0101010000
         slice request         | R8.1 | 0500636172740000
         slice request, the next | R8.1 | 050063617274026e3201efcdab00000000000203
         slice                 | R9.1 | 01010807060504030201010101ffffffffffffffffffffffffffffffff7fffffffffffffffff7f00020308070605040302010101090000000000000006ffffffffffffffffffffffffffffffff7fffffffffffffffff7fffffffffffffffff0068e5cf8b0100000200ff01efcdab00000000000203

@@ -96,7 +96,7 @@ public sealed class Chaos
 
     /// <summary>The columns of the coverage table.</summary>
     public static IReadOnlyList<string> FaultNames =>
-        [.. Enum.GetNames<Fault>(), Refill, BucketOperator.ChangeOfN, History.RingChange, WanCut, SlowWan, SiteLoss];
+        [.. Enum.GetNames<Fault>(), Refill, Liveness.RollingRestart.Name, BucketOperator.ChangeOfN, History.RingChange, WanCut, SlowWan, SiteLoss];
 
     /// <summary>No new faults for some seconds, so that work which needs every node gets done.</summary>
     public bool IsCalm { get; private set; }

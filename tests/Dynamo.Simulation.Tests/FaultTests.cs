@@ -38,12 +38,16 @@ public sealed class FaultTests(ITestOutputHelper output) : Judging(output)
     [Fact]
     public void While_nodes_refill_every_promise_holds() => Judged(20, "refills");
 
+    [Fact]
+    public void While_faults_last_every_refusal_is_justified() => Judged(20, "lasting");
+
     [Theory]
     [InlineData("changes-n")]
     [InlineData("data-types")]
     [InlineData("drops")]
     [InlineData("exports")]
     [InlineData("locks")]
+    [InlineData("restarts")]
     [InlineData("sessions")]
     [InlineData("sheds-load")]
     public void Every_promise_holds(string scenario) => Judged(3, scenario);

@@ -62,6 +62,51 @@ public sealed class RefillTests
     });
 
     [Fact]
+    public void A_store_that_was_rolled_back_learns_it_from_its_peers_and_refills() => Run((cluster, client, _) =>
+    {
+        var (world, rolledBack) = (cluster.World, cluster.Nodes[1]);
+        for (var i = 0; i < 10; i++) cluster.Finish(client.PutAsync($"k{i}", new byte[1], DynamoContext.None, new RequestSettings(W: 3)));
+        world.RunFor(TimeSpan.FromSeconds(2));
+        world.StallsRepair = true;
+        cluster.Kill(rolledBack, losesTail: false);
+        rolledBack.Disk.RollBack(commits: 5);
+        cluster.Start(rolledBack);
+        world.RunFor(TimeSpan.FromSeconds(3));
+        Assert.False(rolledBack.Engine!.Gaps.IsEmpty);
+
+        world.StallsRepair = false;
+        Assert.True(world.RunUntil(() => rolledBack.Engine.Gaps.IsEmpty, Limit));
+        Assert.Equal(11, rolledBack.Engine.Figures.Keys);
+        cluster.Kill(rolledBack, losesTail: false);
+        cluster.Start(rolledBack);
+        Assert.False(world.RunUntil(() => !rolledBack.Engine.Gaps.IsEmpty, TimeSpan.FromSeconds(5)));
+    });
+
+    [Fact]
+    public void A_bucket_or_a_request_may_choose_a_stale_read_to_a_refusal() => Run((cluster, client, admin) =>
+    {
+        cluster.Kill(cluster.Nodes[2], losesTail: false);
+        Wipe(cluster, 1);
+        cluster.World.RunFor(TimeSpan.FromSeconds(15));
+        Assert.Contains("allow-stale", cluster.Run(client.TryGetAsync("k"), Limit).Error!.Message, StringComparison.Ordinal);
+        var began = cluster.World.Now;
+        Assert.True(cluster.Run(client.GetAsync("k", new() { AllowStale = true }), Limit) is { IsFound: true, MayBeStale: true });
+        Assert.InRange(cluster.World.Now - began, TimeSpan.Zero, TimeSpan.FromMilliseconds(100));
+
+        cluster.Finish(admin.SetStaleReadsAsync(cluster.Nodes[1].Address, "default", isAllowed: true, Limit));
+        Assert.True(cluster.Run(client.GetAsync("k"), Limit) is { IsFound: true, MayBeStale: true });
+        Assert.True(cluster.Run(client.ListPageAsync("default", default, ""), Limit) is { Keys.Count: 1, MayBeStale: true });
+        Assert.False(cluster.Run(client.TryGetAsync("k", new() { AllowStale = false }), Limit).IsDone);
+        Assert.False(cluster.Run(client.TryGetAsync("k", new(R: 2)), Limit).IsDone);
+        Assert.False(cluster.Run(client.TryOverwriteAsync("k", new byte[1]), Limit).IsDone);
+        Assert.False(cluster.Run(client.TryPutIfAbsentAsync("other", new byte[1], new() { AllowStale = true }), Limit).IsDone);
+        Assert.Throws<DynamoQuorumException>(() => cluster.Finish(client.RemoveAsync("k")));
+
+        cluster.Finish(admin.SetStaleReadsAsync(cluster.Nodes[0].Address, "default", isAllowed: false, Limit));
+        Assert.False(cluster.Run(client.TryGetAsync("k"), Limit).IsDone);
+    });
+
+    [Fact]
     public void An_empty_node_that_knows_no_cluster_yet_acknowledges_no_change_of_a_bucket() => Run((cluster, _, _) =>
     {
         foreach (var node in new[] { "n2", "n3" }) cluster.World.Network.Cut("n1", node);

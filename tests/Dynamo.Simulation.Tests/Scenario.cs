@@ -29,6 +29,7 @@ public sealed record Scenario
         ["bursts"] = new() { Focus = Step.Batch, ChangesRing = true },
         ["exports"] = new() { Focus = Step.Export, ChangesN = true },
         ["lasting"] = new() { HasLastingFaults = true },
+        ["restarts"] = new() { RestartsNodes = true, Faults = [Fault.SlowDisk, Fault.ClockJump] },
         ["linked"] = new() { IsLinked = true },
         ["everything"] = new() { IsEverything = true },
     };
@@ -68,6 +69,9 @@ public sealed record Scenario
 
     /// <inheritdoc cref="Liveness.LastingFaults"/>
     public bool HasLastingFaults { get; init; }
+
+    /// <inheritdoc cref="Liveness.RollingRestart"/>
+    public bool RestartsNodes { get; init; }
 
     /// <inheritdoc cref="SimOptions.IsVolatile"/>
     public bool IsVolatile { get; init; }
@@ -119,6 +123,7 @@ public sealed record Scenario
             IsVolatile = random.Next(6) == 0,
             HasLateFounder = random.Next(8) == 0,
         }
+        : RestartsNodes ? this with { Nodes = random.Next(3, 6), IsVolatile = random.Next(4) > 0 }
         : IsCrowded ? this with { Nodes = 3, Focus = Step.Modify, Faults = [Fault.LostTail, Fault.Cut, Fault.CutOff] }
         : this;
 

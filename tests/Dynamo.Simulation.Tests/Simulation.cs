@@ -118,6 +118,8 @@ public static class Simulation
         ];
         var operating = Task.WhenAll(operators.Select(o => o.RunAsync()).Append(buckets.RunAsync()));
         if (scenario.SplitsViews) operating = Task.WhenAll(operating, new ViewSplitter(cluster, workload).RunAsync());
+        var restarts = scenario.RestartsNodes ? new RollingRestart(cluster, workload) : null;
+        if (restarts is not null) operating = Task.WhenAll(operating, restarts.RunAsync());
         chaos.Begin();
         var working = Task.WhenAll(Enumerable.Range(0, Workers)
             .Select(i => new Worker(workload, i, new Random(world.Random.Next())).RunAsync()));
@@ -127,7 +129,8 @@ public static class Simulation
         var early = cluster.Reaps;
         var lasting = scenario.HasLastingFaults ? LastingFaults.Strike(cluster, chaos, random) : null;
         cluster.Finish(Task.WhenAll(working, operating));
-        Violation[] refusals = lasting is null ? [] : [.. new LivenessCheck(cluster, workload, chaos, random).Run()];
+        Violation[] refusals = lasting is null ? [.. restarts?.UnsafeStops ?? []]
+            : [.. new LivenessCheck(cluster, workload, chaos, random).Run()];
         lasting?.Heal();
         // Hints are still draining now.
         if (scenario.Focus == Step.Scratch || random.Next(3) == 0)

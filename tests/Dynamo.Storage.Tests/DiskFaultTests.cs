@@ -95,6 +95,7 @@ public abstract class DiskFaultTests(string engineName) : IDisposable
         {
             await first.StoreAsync([.. Enumerable.Range(0, Keys).Select(i => Put(i, 1000))]);
             await first.NameAsync("cluster", [1, 2]);
+            await first.CloseGapAsync(KeyRange.All.First, KeyRange.All.Last, first.Gaps.Generation);
         }
         // RocksDB flushes to level 0, where damage takes a copy of the store.
         _folder.Open().Dispose();
@@ -115,6 +116,7 @@ public abstract class DiskFaultTests(string engineName) : IDisposable
         Assert.InRange(lost.Length, 1, 5);
         Assert.All(lost, i => Assert.Equal(0UL, store.Digest(KeyOf(i))));
         Assert.False(store.Gaps.IsNewStore);
+        Assert.Equal(lost, Enumerable.Range(0, Keys).Where(i => store.Gaps.Covers(KeyOf(i).Key.Token)));
         Assert.Equal(Keys - lost.Length, store.Figures.Keys);
         Assert.Equal([1, 2], store.GetMeta("cluster"));
         Assert.True(Assert.Single(commits).IsReset);

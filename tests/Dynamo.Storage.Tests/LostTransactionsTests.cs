@@ -86,6 +86,28 @@ public abstract class LostTransactionsTests(string engineName) : IDisposable
         Assert.False(again.Gaps.IsEmpty);
     }
 
+    [LinuxFact]
+    public async Task Without_syncs_a_crash_of_the_process_opens_no_gap_unless_the_last_commit_is_missing()
+    {
+        using var engine = _folder.Open(settings: StoreFolder.Settings with { SyncsCommits = false });
+        await engine.CloseGapAsync(KeyRange.All.First, KeyRange.All.Last, engine.Gaps.Generation);
+        var earlier = _folder.CrashCopy();
+        await engine.StoreAsync([Put("last")]);
+
+        Assert.False(MayHaveLostTail(_folder.CrashCopy()));
+        Assert.True(MayHaveLostTail(earlier));
+
+        // The files as a crash leaves them, judged by the witness of the running store.
+        bool MayHaveLostTail(string copy)
+        {
+            var memory = new Backend.MemoryBudget(128 << 20);
+            using var rows = new Disk.DataFolder(copy, memory).OpenBackend(_folder.Engine, Backend.OpenMode.ReadOnly);
+            var stored = Store.StoreState.Read(rows)!;
+            var witness = new Disk.SharedMemoryWitness(new Disk.DataFolder(_folder.Data, memory), stored.Owner);
+            return new Store.StoreOptions("", stored.Owner, () => default) { Witness = witness }.MayHaveLostTail(stored);
+        }
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -144,7 +144,7 @@ public sealed class MigrationTests : IDisposable
         using var connection = Connection.Open(file, mayCreate: false);
         connection.KeepsLog = true;
         var old = new LegacyStore(connection, FormatMarker.Read(file)!.Value);
-        return new OldStore(old.State.Figures, [.. old.Records(Assert.Fail)], old.NamedValues().Single().Value);
+        return new OldStore(old.State.Figures, [.. old.Records((reason, _) => Assert.Fail(reason))], old.NamedValues().Single().Value);
     }
 
     private sealed record OldStore(StoreFigures Figures, (RecordKey Key, Record Record)[] Records, byte[] Cluster);

@@ -20,9 +20,13 @@ internal static class BucketCommand
         var warn = CommandLine.Number("--warn-siblings", "Log a key with more siblings than this.");
         var ttl = CommandLine.Ttl("Default TTL: a number with ms, s, m, h or d, or never.");
         var sites = new Option<string?>("--datacenters") { Description = "Keep the bucket in these data centres (east,west), or in all." };
+        var stale = new Option<string?>("--allow-stale")
+        {
+            Description = "on: gets and listings that miss their quorum are served from the replicas that respond.",
+        }.AcceptOnlyFromAmong("on", "off");
         var confirm = new Confirmation();
         var command = new Command("bucket", "Sets the given options of a bucket, or shows them if none are given.") { name };
-        foreach (var option in (Option[])[.. quorum.All, conflicts, warn, ttl, sites, confirm.Yes])
+        foreach (var option in (Option[])[.. quorum.All, conflicts, warn, ttl, sites, stale, confirm.Yes])
             command.Options.Add(option);
         return AdminCall.Make(command, async call =>
         {
@@ -46,9 +50,12 @@ internal static class BucketCommand
                     call.Get(warn) ?? from.WarnSiblings, (long?)call.Get(ttl)?.TotalMilliseconds ?? from.TtlMs);
             });
             var scope = await call.AnyAsync(contact => ScopeAsync(call, contact, bucket, call.Get(sites)));
+            var (allowsStale, unaware) = await call.AnyAsync(contact => StaleAsync(call, contact, bucket, call.Get(stale)));
+            unreached = [.. unreached.Union(unaware)];
             UnreachedNodes.Warn(unreached);
-            if (call.IsJson) PrintJson(bucket, version, options, unreached, scope);
+            if (call.IsJson) PrintJson(bucket, version, options, unreached, scope, allowsStale);
             else Print(bucket, version, options);
+            if (allowsStale && !call.IsJson) Console.Out.WriteLine("it allows stale reads");
             if (scope.Count > 0 && !call.IsJson)
                 Console.Out.WriteLine(TerminalText.Line($"it stays in {string.Join(", ", scope)}"));
             if (options.Quorum.N != former.Quorum.N && !call.IsJson)
@@ -69,6 +76,11 @@ internal static class BucketCommand
             .Buckets.GetValueOrDefault(bucket) ?? [];
     }
 
+    private static async Task<(bool IsAllowed, IReadOnlyList<NodeId> Unreached)> StaleAsync(
+        AdminCall call, NodeAddress contact, string bucket, string? given) => given is null
+        ? ((await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation)).AllowsStale(bucket), [])
+        : (given == "on", await call.Admin.SetStaleReadsAsync(contact, bucket, given == "on", call.Timeout, call.Cancellation));
+
     private static void Print(string bucket, long version, BucketOptions options) => Console.Out.WriteLine(
         $"bucket {TerminalText.Line(bucket)}: N {options.Quorum.N}, R {options.Quorum.R}, W {options.Quorum.W}, {Strict("PR", options.Quorum.PR)}{Strict("PW", options.Quorum.PW)}{Strict("DW", options.Quorum.DW)}{ConflictWords.Of(options.Conflicts)}, warns above {options.WarnSiblings} siblings{Life(options.TtlMs)} "
         + (version == 0 ? "(the defaults)" : $"(version {version})"));
@@ -79,7 +91,7 @@ internal static class BucketCommand
 
     private static void PrintJson(
         string bucket, long version, BucketOptions options, IReadOnlyList<NodeId> unreached,
-        IReadOnlyList<string> scope) => JsonLine.Print(json =>
+        IReadOnlyList<string> scope, bool allowsStale) => JsonLine.Print(json =>
     {
         json.WriteString("bucket", bucket);
         json.WriteNumber("version", version);
@@ -94,5 +106,6 @@ internal static class BucketCommand
         json.WriteNumber("ttlMs", options.TtlMs);
         json.WriteUnreached(unreached);
         if (scope.Count > 0) json.WriteStrings("datacenters", scope);
+        if (allowsStale) json.WriteBoolean("allowStale", true);
     });
 }

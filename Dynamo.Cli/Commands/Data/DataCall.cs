@@ -38,12 +38,13 @@ internal static class DataCall
     public static Command Get<T>(string type)
         where T : DynamoData
     {
-        var key = new KeyOptions();
+        var key = new KeyOptions(isPlainRead: true);
         var command = key.AddTo(new Command("get", $"Prints the {type}."));
         command.SetAction(async (parsed, cancellation) =>
         {
             var dynamo = await Connections.ClientAsync(await key.ClientAsync(parsed, cancellation), cancellation);
             var got = await dynamo.GetAsync(key.Key(parsed), key.Settings(parsed), cancellation);
+            StaleOption.Warn(got.MayBeStale);
             if (got.IsFound && (got.Values.Count > 0 || got.Data is not [T]))
                 throw new FailedException($"the key {key.KeyText(parsed)} holds something other than a {type}: see 'dynamo get'");
             if (parsed.GetValue(key.Json)) DataText.PrintJson(key.KeyText(parsed), got);

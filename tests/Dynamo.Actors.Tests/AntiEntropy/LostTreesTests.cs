@@ -45,7 +45,7 @@ public sealed class LostTreesTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<
         // n2 restarts here and loses its trees.
         n2.ExpectMsg<TreeNodes>(Given.Long);
         n2.Reply(new TreeHashes([]));
-        Assert.NotNull(ExpectMsg<Reconciled>(Given.Long).Failure);
+        Assert.Equal(Comparison.Failed, ExpectMsg<Reconciled>(Given.Long).Result);
     }
 
     [Fact]

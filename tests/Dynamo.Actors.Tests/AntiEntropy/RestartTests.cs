@@ -2,6 +2,7 @@ using Akka.Actor;
 using Dynamo.Actors.AntiEntropy;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Tests.Storage;
+using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
@@ -43,7 +44,7 @@ public sealed class RestartTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pe
 
         _antiEntropy.Tell(Broken, TestActor);
         foreach (var question in questions)
-            Assert.Equal(new Reconciled(question, "this node's anti-entropy begins anew"), ExpectMsg<Reconciled>(Given.Long));
+            Assert.Equal(new Reconciled(question, Comparison.Failed, "this node's anti-entropy begins anew"), ExpectMsg<Reconciled>(Given.Long));
     }
 
     [Fact]

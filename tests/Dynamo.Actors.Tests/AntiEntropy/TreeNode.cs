@@ -70,7 +70,7 @@ internal sealed class TreeNode : IDisposable
         protected override void OnReceive(object message)
         {
             if (message is DamagedRecord damaged) _damage.Note(damaged);
-            else if (message is Refill or ViewChanged) _transfers.Tell(message);
+            else if (message is PartitionLags or ViewChanged) _transfers.Tell(message);
             else if (message is string actor) Sender.Tell(Context.Child(NodePaths.NameOf(actor, settings.Node.Id)));
         }
     }

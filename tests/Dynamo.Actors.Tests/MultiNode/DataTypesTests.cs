@@ -72,7 +72,8 @@ public sealed class DataTypesTests : MultiNodeTest
 
         Assert.Equal([new CounterData(200)], (await clients[0].GetAsync(key)).Data);
         cluster.Start(victim);
-        await AwaitAssertAsync(() => Assert.Equal(200L, CounterAt(cluster, victim)), Limit);
+        await AwaitAssertAsync(
+            () => Assert.Equal((200L, true), (CounterAt(cluster, victim), cluster.EngineOf(victim).Gaps.IsEmpty)), Limit);
         Assert.Equal([new CounterData(200)], (await clients[7].GetAsync(key, new RequestSettings(R: 3))).Data);
         foreach (var client in clients) await client.DisposeAsync();
     }

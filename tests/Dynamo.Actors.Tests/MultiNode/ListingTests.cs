@@ -73,8 +73,9 @@ public sealed class ListingTests : MultiNodeTest
         await using var cluster = await TestCluster.StartAsync(
             2, new() { Hocon = "dynamo { tombstones.grace = 1h, anti-entropy.interval = 1m }" });
         await using var dynamo = await cluster.ConnectAsync();
-        var value = Given.Value("v", 1);
-        var tombstone = value.Put(Given.Delete(value.Clock), Given.Dot(1, 1, 2));
+        // Of a third store: a store that meets an unknown dot of its own takes itself for an old copy.
+        var value = Given.Value("v", 99);
+        var tombstone = value.Put(Given.Delete(value.Clock), Given.Dot(99, 1, 2));
         var ring = cluster.Ring;
         var keys = Enumerable.Range(0, int.MaxValue).Select(
             i => StorageKey.Of(i % 2 == 0 ? "done" : "queue", BitConverter.GetBytes(i)))

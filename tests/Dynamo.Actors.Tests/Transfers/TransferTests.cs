@@ -5,6 +5,7 @@ using Dynamo.Actors.AntiEntropy;
 using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Transfers;
+using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Background;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
@@ -209,7 +210,7 @@ public sealed class TransferTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
     private NodeId Compared(string? failure)
     {
         var question = _antiEntropy.ExpectMsg<Reconcile>(Given.Long);
-        _antiEntropy.Reply(new Reconciled(question, failure));
+        _antiEntropy.Reply(new Reconciled(question, failure is null ? Comparison.Equal : Comparison.Failed, failure ?? ""));
         return question.Peer;
     }
 }

@@ -1,5 +1,7 @@
+using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Tests.Requests;
 using Dynamo.Core.Transfers;
 
@@ -13,8 +15,12 @@ public sealed class ReceivingTests
     private readonly Receiving _receiving;
     private TransferCursor? _saved;
     private IncomingPartition? _asked;
+    private StoreGaps _gaps = StoreGaps.None;
 
-    public ReceivingTests() => _receiving = new Receiving(new ClusterView(new NodeId("n1"), ClusterState.Empty, []), () => _saved);
+    public ReceivingTests() => _receiving = new Receiving(new ClusterView(new NodeId("n1"), ClusterState.Empty, []), () => _saved)
+    {
+        Gaps = () => _gaps,
+    };
 
     public static TheoryData<string> Cases => [.. Case.Read("receive.txt").Select(c => c.Title)];
 
@@ -51,6 +57,10 @@ public sealed class ReceivingTests
     {
         if (words is ["saved", "plan", var plan, "partition", var partition, "after", var key])
             _saved = new TransferCursor(ulong.Parse(plan), int.Parse(partition), StorageKey.Of(key));
+        else if (words is ["gap", .. var places])
+            _gaps = GapsAt(places);
+        else if (words is ["lags", var lagging, "behind", var peer])
+            _receiving.Lags(int.Parse(lagging), new NodeId(peer));
         else
             _around.Change(words);
     }
@@ -65,8 +75,12 @@ public sealed class ReceivingTests
             case ["chunk", .. var keys, "more"]: Stored(keys, isLast: false); break;
             case ["chunk", .. var keys, "last"]: Stored(keys, isLast: true); break;
             case ["not-stored"]: _receiving.NotStored(_asked!, _effects); break;
-            case ["equal"]: _receiving.Compared(_asked!, null, _effects); break;
-            case ["not-compared", .. var why]: _receiving.Compared(_asked!, string.Join(' ', why), _effects); break;
+            case ["equal"]: Compared(new(Comparison.Equal, StoreGaps.None)); break;
+            case ["equal", "with", "gap", .. var places]: Compared(new(Comparison.Equal, GapsAt(places))); break;
+            case ["needs-stream"]: Compared(new(Comparison.NeedsStream, StoreGaps.None)); break;
+            case ["skipped"]: Compared(new(Comparison.Skipped, StoreGaps.None, "a record was skipped")); break;
+            case ["not-compared", .. var why]: Compared(ComparedSource.Failed(string.Join(' ', why))); break;
+            case ["committed" or "not-committed"]: _receiving.Committed(_asked!, words[0] == "committed", _effects); break;
             case ["progress"]: return string.Join("; ", _receiving.Progress(_around.Now).Select(Show));
             default: throw new FormatException(string.Join(' ', words));
         }
@@ -75,6 +89,12 @@ public sealed class ReceivingTests
         _effects.Clear();
         return shown;
     }
+
+    private void Compared(ComparedSource source) => _receiving.Compared(_asked!, source, _effects);
+
+    // Places are keys as in Around, or "all".
+    private StoreGaps GapsAt(string[] places) => places is ["all"] ? StoreGaps.None.OpenAll()
+        : places.Select(place => _around.Key(place).Token).Aggregate(StoreGaps.None, (gaps, token) => gaps.Open(token, token));
 
     private void Stored(string[] keys, bool isLast) =>
         _receiving.Stored(_asked!, new StoredChunk(keys.Length, 100 * keys.Length, StorageKey.Of(keys[^1]), isLast), _effects);
@@ -85,6 +105,7 @@ public sealed class ReceivingTests
         {
             case ReceiveEffect.AskChunk ask: _asked = ask.Of; break;
             case ReceiveEffect.Compare compare: _asked = compare.Of; break;
+            case ReceiveEffect.Commit commit: _asked = commit.Of; break;
             case ReceiveEffect.SaveCursor save: _saved = save.Cursor; break;
         }
     }
@@ -96,7 +117,8 @@ public sealed class ReceivingTests
         ReceiveEffect.SaveCursor(var cursor) => $"save {cursor.Partition} after {cursor.After}",
         ReceiveEffect.Compare(var of, var owner) => $"compare {of.Partition} with {owner}",
         ReceiveEffect.TellReceived(var epoch, var plan, var partition, var keys, _) => $"received {partition} by plan {plan} of epoch {epoch}, {keys} keys",
-        ReceiveEffect.TellLost(var epoch, var plan, var partition) => $"lost {partition} by plan {plan} of epoch {epoch}",
+        ReceiveEffect.Commit(var of, 0) => $"close {of.Partition}",
+        ReceiveEffect.Commit(var of, var n) => $"lost {of.Partition} up to N={n}",
         ReceiveEffect.GoOn => "go on",
         ReceiveEffect.Rest => "rest",
         _ => throw new NotSupportedException(effect.ToString()),

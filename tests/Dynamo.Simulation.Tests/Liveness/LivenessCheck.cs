@@ -1,6 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -50,6 +51,15 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         }
         var canList = _oracle.Partitions.All(p => _oracle.CanRead(_oracle.RangeOf(p), workload.Quorums[Workload.Plain]));
         await SendAsync(new Operation(Verb.List, new Key(Workload.Plain, "")), canList);
+        if (canList) return;
+        foreach (var key in written.Take(Probes))
+            await SendAsync(new Operation(Verb.Get, key) { AllowsStale = true }, HasPrimary(Oracle.RangeOf(key)));
+        await SendAsync(
+            new Operation(Verb.List, new Key(Workload.Plain, "")) { AllowsStale = true },
+            _oracle.Partitions.Select(_oracle.RangeOf).All(HasPrimary));
+
+        bool HasPrimary(KeyRange range) =>
+            _oracle.Primaries(range, workload.Quorums[Workload.Plain].N).Any(node => node.Process.IsAlive);
     }
 
     private Task<Operation> GetAsync(Key key) =>
@@ -126,7 +136,7 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         select id).All(id => Oracle.TakesWrites(Node(id)));
 
     private bool HasRoomForHandOff(SimNode leaving) => workload.Quorums.Values.All(quorum =>
-        quorum.N - Running.Count(node => node != leaving && !node.Disk.TakesWrites) >= quorum.W);
+        quorum.N - Running.Count(node => node != leaving && !node.Disk.TakesWrites) >= Math.Max(quorum.W, (quorum.N / 2) + 1));
 
     private SimNode Node(NodeId id) => cluster.Nodes.Single(node => node.Id == id);
 

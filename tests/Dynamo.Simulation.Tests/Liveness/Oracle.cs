@@ -16,6 +16,9 @@ internal sealed class Oracle(SimCluster cluster)
     private readonly HashRing _ring = cluster.State.Ring.Serving;
     private readonly int _maxN = cluster.Shape.Buckets.Values.Append(cluster.Shape.Default).Max(b => b.Quorum.N);
 
+    // The row starts with the number of open moves.
+    private readonly bool _isChangingN = cluster.Members.Any(node => node.Engine!.GetMeta("resizes") is [> 0, ..]);
+
     public IEnumerable<int> Partitions => Enumerable.Range(0, _ring.PartitionCount);
 
     public static bool TakesWrites(SimNode node) => node.Process.IsAlive && node.Disk.TakesWrites;
@@ -33,7 +36,14 @@ internal sealed class Oracle(SimCluster cluster)
     public bool CanRefill(SimNode node, KeyRange range) =>
         TakesWrites(node) && Primaries(range).All(owner => owner.Process.IsAlive || owner.Engine is null);
 
-    public bool CanRead(KeyRange range, QuorumRules quorum) => Primaries(range, quorum.N).Count(n => Holds(n, range)) >= quorum.R;
+    /// <summary>While N changes, a write may be on any majority of the primaries under the former N.</summary>
+    public bool CanRead(KeyRange range, QuorumRules quorum)
+    {
+        var former = _isChangingN ? Primaries(range, cluster.Shape.Default.Quorum.N) : [];
+        var needed = _isChangingN ? Math.Clamp(former.Count(node => node.Process.IsAlive), 1, (former.Length / 2) + 1) : 0;
+        return Primaries(range, quorum.N).Count(node => Holds(node, range)) >= quorum.R
+            && former.Count(node => Holds(node, range)) >= needed;
+    }
 
     /// <summary>The write needs a coordinator that is a primary, or else a fallback for a dead primary.</summary>
     public bool CanWrite(KeyRange range, QuorumRules quorum)

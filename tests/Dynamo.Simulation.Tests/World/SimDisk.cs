@@ -31,13 +31,16 @@ public enum StorageMutation
     /// <summary>The transaction checks a condition without the versions that the read quorum held.</summary>
     ChecksOwnRecordOnly = 32,
 
+    /// <summary>A store that does not sync takes the crash of its process for a crash of its machine.</summary>
+    EveryCrashLosesTail = 64,
+
     /// <summary>A store keeps its id after a failed commit, and mints that commit's dots again.</summary>
     KeepsIdAfterFailedCommit = 1 << 10,
 }
 
 /// <summary>The back end of a simulated store: rows that outlive the process, and how to undo the last writes.</summary>
 /// <param name="flushAge">Older writes are on disk whether they were synced or not, and in every copy.</param>
-public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
+public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommitWitness
 {
     // How many commits back an old copy may be.
     private const int MaxKept = 20;
@@ -68,10 +71,20 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
     /// <summary>Other files have taken the disk down to the store's reserve.</summary>
     public DiskRoom Room { get; set; }
 
+    /// <inheritdoc cref="SimOptions.IsVolatile"/>
+    public bool IsVolatile { get; init; }
+
     public bool TakesWrites => !IsFull && Room < DiskRoom.Full;
 
     /// <summary>The truth for the oracle: all that this disk has ever lost, or may have lost without a trace.</summary>
     public List<KeyRange> Losses { get; } = [];
+
+    /// <summary>The machine's memory, which outlives a process.</summary>
+    public (StoreId Store, long Commit)? Last
+    {
+        get => Mutation.HasFlag(StorageMutation.EveryCrashLosesTail) ? null : field;
+        set;
+    }
 
     DiskSpace IBackend.Space => Room == DiskRoom.Enough ? DiskSpace.Unlimited : new(Room, 1, "the disk is full");
 
@@ -97,6 +110,8 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
     public void LoseTail(TimeSpan now)
     {
         if (StoreState.Read(_rows) is { MayLackTail: true }) Losses.Add(KeyRange.All);
+        // Otherwise only the disk has lost its cache.
+        if (random.Next(2) == 0) Last = null;
         TakeBack(_tail.Count(u => !u.IsSynced && now - u.At < flushAge));
     }
 
@@ -114,6 +129,14 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
     {
         TakeBack(_tail.Count(u => now - u.At < flushAge));
         _isMarkedCopy = true;
+        Losses.Add(KeyRange.All);
+    }
+
+    /// <summary>Replaces the store by a snapshot, which nothing marks as one.</summary>
+    public void RollBack(int commits)
+    {
+        foreach (var (_, _, undo) in _tail.TakeLast(commits).Reverse()) _rows.Write(undo, sync: true);
+        _tail.Clear();
         Losses.Add(KeyRange.All);
     }
 
@@ -138,7 +161,7 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend
 
     IRowReader IBackend.Snapshot() => _rows.Snapshot();
 
-    void IBackend.Recover(Action mayLackWrites)
+    void IBackend.Recover(Action<KeyRange> mayLackWrites)
     {
         if (IsFull) throw Full();
         ReplayLog();

@@ -30,11 +30,12 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
     private static StoreOptions Options(SimProcess process, SimDisk disk, bool syncsCommits)
     {
         var isCopy = disk.Mount(() => process.World.Now);
-        return new StoreOptions("simulated", new StoreOwner("", process.Name), disk.NewId)
+        return new StoreOptions(disk.IsVolatile ? "memory" : "simulated", new StoreOwner("", process.Name), disk.NewId)
         {
             IsDurable = true,
             SyncsCommits = syncsCommits,
             IsCopy = isCopy,
+            Witness = disk,
             // A few records, so that runs have hits, misses and evictions.
             CacheBytes = 4096,
             Log = line => process.World.Note($"{process.Name}: {line}"),

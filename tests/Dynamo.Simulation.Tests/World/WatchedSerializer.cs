@@ -38,6 +38,14 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
         (WireMutation.AllAgreeToReap, KeyStates states) when _lastAsked?.Keys.Length == states.States.Length => new KeyStates([.. _lastAsked.Keys.Select(StateWanted)]),
         (WireMutation.ReadsOfOthersEmpty, ReadAnswers answers) => new ReadAnswers([.. answers.Answers.Select(a => a.Set is null ? a : new ReadAnswer(VersionSet.Empty, 0))]),
         (_, TreeDifferences) when _world.StallsRepair => new TreeDifferences([], [0]),
+        (WireMutation.FullNodesVote, ReadAnswers answers) => answers with { RefusesWrites = false },
+        (WireMutation.FullNodesBlockFills, TreeDifferences) when Own() is { Disk.TakesWrites: false } => new TreeDifferences([], [0]),
+        (WireMutation.GapsNotReported, GapsReport report) => report with { Gaps = StoreGaps.None },
+        (WireMutation.GapsOverstated, GapsReport report) => report with { Gaps = StoreGaps.OfNewStore },
+        (WireMutation.StaleNotMarked, ClientReplies replies) =>
+            replies with { Replies = [.. replies.Replies.Select(reply => reply with { MayBeStale = false })] },
+        (WireMutation.StaleNotAllowed, ClientBatch batch) =>
+            new ClientBatch([.. batch.Requests.Select(request => request with { Stale = StaleReads.Never })]),
         (WireMutation.TreesAgree, TreeDifferences differences) => differences with { Partitions = [] },
         (WireMutation.AllReceivedAtOnce, GossipDelta delta) => delta with { Difference = delta.Difference with { Ring = Received(delta.Difference.Ring) } },
         _ => message,
@@ -116,8 +124,9 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
     // A plan for the epoch that this node has another plan for.
     private bool IsRival(RingVersion ring) => OwnRing() is { } own && own.Epoch == ring.Epoch && own.PlanId != ring.PlanId;
 
-    private RingVersion? OwnRing() =>
-        _world.Cluster!.Nodes.FirstOrDefault(n => n.Process == _process && n.Engine is not null)?.State.Ring;
+    private RingVersion? OwnRing() => Own()?.State.Ring;
+
+    private SimNode? Own() => _world.Cluster!.Nodes.FirstOrDefault(n => n.Process == _process && n.Engine is not null);
 
     private static RingVersion Received(RingVersion ring)
     {

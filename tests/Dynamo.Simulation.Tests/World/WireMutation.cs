@@ -35,6 +35,24 @@ public enum WireMutation
     /// <summary>Nodes that hear of a plan by gossip have another table than the node that committed it.</summary>
     TablesDiffer,
 
+    /// <summary>A replica with a full disk does not say so in its reads.</summary>
+    FullNodesVote,
+
+    /// <summary>A replica with a full disk refuses to be compared.</summary>
+    FullNodesBlockFills,
+
+    /// <summary>A node tells administrators and peers that it has no gaps.</summary>
+    GapsNotReported,
+
+    /// <summary>A node tells peers that it lacks everything.</summary>
+    GapsOverstated,
+
+    /// <summary>A get that missed its quorum does not say so.</summary>
+    StaleNotMarked,
+
+    /// <summary>A request for a stale read counts as an ordinary one.</summary>
+    StaleNotAllowed,
+
     /// <summary>The hash trees of two owners never differ.</summary>
     TreesAgree,
 

@@ -1,0 +1,90 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+
+namespace Dynamo.Core.Membership;
+
+/// <summary>
+/// Says whether a node's copies are complete, and what completes them (docs/decisions/refills.md). Replicas, fills,
+/// status, backups and links ask here, and do not interpret gaps themselves.
+/// </summary>
+internal sealed class Completeness(ClusterView view, BucketOptions defaults, StoreGaps gaps)
+{
+    private readonly Placement _owners = new(view, defaults);
+
+    /// <summary>By partition, the largest N whose buckets had no complete replica left.</summary>
+    public IReadOnlyDictionary<int, int> Losses { get; init; } = ImmutableDictionary<int, int>.Empty;
+
+    /// <summary>The partitions that this node owns and must refill.</summary>
+    public IEnumerable<int> Refilling => IsRefillDue ? Enumerable.Range(0, view.Ring.PartitionCount).Where(HasGap) : [];
+
+    /// <summary>The nodes that are down and hold up a refill.</summary>
+    public IEnumerable<NodeId> Awaited => Refilling.SelectMany(p => PeersOf(p)).Distinct().Where(n => !view.IsHealthy(n)).Order();
+
+    /// <summary>The remaining gaps are in partitions that this node can get only through a move.</summary>
+    public bool MayCloseAll => IsRefillDue && view.State.Ring.IsSettled && !view.State.OpenMoves.Any() && !Refilling.Any();
+
+    // A new store first learns whether it replaces a lost one.
+    private bool IsRefillDue => gaps is { IsEmpty: false, IsNewStore: false } && !view.IsInDoubt && KnowsMajority(view.State);
+
+    /// <summary>Whether a store's records between two tokens count in a read, listing, backup or comparison. Cheap.</summary>
+    public static bool Counts(StoreGaps gaps, Token first, Token last) => !gaps.Overlaps(first, last);
+
+    /// <inheritdoc cref="Counts(StoreGaps, Token, Token)"/>
+    public static bool Counts(StoreGaps gaps, Token token) => Counts(gaps, token, token);
+
+    /// <summary>False for a founder that has made a ring on its own, perhaps unaware of the cluster that it was in.</summary>
+    public static bool KnowsMajority(ClusterState state) => 2 * state.UnmetOwners.Count() < state.Ring.To.Nodes.Count();
+
+    public CopyState For(int partition) =>
+        HasGap(partition) ? new CopyState.Filling(PeersOf(partition), FillCause.Gap)
+        : _owners.IsIncoming(partition) ? new CopyState.Filling([.. _owners.SendersOf(partition)], FillCause.Move)
+        : Losses.TryGetValue(partition, out var n) ? new CopyState.Lost(n)
+        : CopyState.Complete.Instance;
+
+    /// <summary>A lost write may have only one other copy, so a refill needs every source.</summary>
+    /// <returns>The sources; null: the partition has no gap, or its refill must wait.</returns>
+    public ImmutableArray<NodeId>? RefillSources(int partition) =>
+        IsRefillDue && For(partition) is CopyState.Filling { Cause: FillCause.Gap, Sources: var all } && all.All(view.IsHealthy)
+            ? all : null;
+
+    /// <summary>
+    /// A move may skip a minority of its sources, unless a compared source is incomplete: the writes that this source has
+    /// lost may be on the skipped one alone.
+    /// </summary>
+    /// <param name="compared">The gaps of each source during its comparison.</param>
+    /// <returns>The incomplete source that the move must wait for, or null.</returns>
+    public NodeId? IncompleteSourceOfMove(int partition, IReadOnlyDictionary<NodeId, StoreGaps> compared)
+    {
+        var (first, last) = view.Ring.Tokens(partition);
+        return _owners.SendersOf(partition).All(node => node == view.Self || compared.ContainsKey(node)) ? null
+            : compared.Where(source => !Counts(source.Value, first, last)).Select(source => (NodeId?)source.Key).FirstOrDefault();
+    }
+
+    /// <summary>The largest N under which some token of a fill was on no complete primary; 0: nothing is lost.</summary>
+    /// <param name="compared">The gaps of each source during its comparison.</param>
+    public int LostUpToN(int partition, FillCause cause, IReadOnlyDictionary<NodeId, StoreGaps> compared)
+    {
+        var (first, last) = view.Ring.Tokens(partition);
+        return _owners.Sizes.LastOrDefault(n =>
+        {
+            var replicas = Placement.For(view.State, partition, n);
+            var isFilled = replicas.Primaries.Contains(view.Self) ? cause == FillCause.Gap
+                : cause == FillCause.Move && replicas.WillHold(view.Self);
+            // A founder that never started has held nothing.
+            NodeId[] held = [.. replicas.Primaries.ToArray().Where(view.State.Members.ContainsKey)];
+            return isFilled && held.Length > 0 && StoreGaps.HaveCommonToken(held.Select(GapsOf), first, last);
+        });
+
+        // A source that was skipped may be complete. Any other node gives nothing.
+        StoreGaps GapsOf(NodeId node) => node == view.Self ? gaps : compared.GetValueOrDefault(node)
+            ?? (_owners.SendersOf(partition).Contains(node) ? StoreGaps.None : StoreGaps.OfNewStore);
+    }
+
+    private bool HasGap(int partition) =>
+        view.Ring.Tokens(partition) is var (first, last) && !Counts(gaps, first, last) && _owners.IsInList(partition);
+
+    private ImmutableArray<NodeId> PeersOf(int partition) =>
+        _owners.Owners(partition).RemoveAll(n => n == view.Self || view.State.IsGone(n) || view.State.IsUnmetOwner(n));
+}
