@@ -36,7 +36,8 @@ spec:
   template:
     metadata: { labels: { app: dynamo } }
     spec:
-      terminationGracePeriodSeconds: 60
+      # Five minutes for the preStop hook, and one for the drain.
+      terminationGracePeriodSeconds: 360
       securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
       affinity:
         podAntiAffinity:
@@ -77,6 +78,9 @@ spec:
               }
               EOF
           ports: [{ name: remoting, containerPort: 7100 }, { name: http, containerPort: 8100 }]
+          # A pod stops only once the others can do without it, which a ready pod that refills cannot. Allow the longest refill.
+          lifecycle:
+            preStop: { exec: { command: [dynamo, admin, can-stop, --wait, 5m, --contact, "127.0.0.1:7100"] } }
           # A rolling update waits until the node serves before it restarts the next one.
           readinessProbe: { httpGet: { path: /health/ready, port: http }, periodSeconds: 2, timeoutSeconds: 5 }
           volumeMounts: [{ name: data, mountPath: /data }]
