@@ -26,6 +26,9 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
     private DynamoClient _client = null!;
     private DynamoAdmin _admin = null!;
 
+    /// <summary>The backups of 0.5.0 and 0.6.0 are of clusters into which that of 0.4.0 was restored.</summary>
+    public static TheoryData<string> Releases => ["e485c56", "3e7b019f", "5a4d7f9f"];
+
     public async Task InitializeAsync()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -48,7 +51,7 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("e485c56")]
+    [MemberData(nameof(Releases))]
     public async Task The_backup_of_a_release_restores(string release)
     {
         using var target = BackupTargets.Open(Path.Combine(AppContext.BaseDirectory, "Backups", release));
@@ -67,6 +70,29 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
         Assert.Equal("last", Text((await GetAsync("line", "logs")).Values));
         var cluster = await _admin.ClusterAsync(_node, Limit);
         Assert.Equal(ConflictMode.LastWriteWins, cluster.Bucket("logs").Options.Conflicts);
+    }
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task The_backup_of_a_release_is_kept_whole_and_then_pruned(string release)
+    {
+        var (source, copy) = (Path.Combine(AppContext.BaseDirectory, "Backups", release), Directory.CreateTempSubdirectory());
+        foreach (var folder in new[] { "backups", "parts" })
+            foreach (var file in new DirectoryInfo(Path.Combine(source, folder)).GetFiles())
+                file.CopyTo(Path.Combine(copy.CreateSubdirectory(folder).FullName, file.Name));
+        using var target = BackupTargets.Open(copy.FullName);
+        var (catalog, pruning) = (new BackupCatalog(target), new OldBackups(target, default));
+        var name = Assert.Single(await catalog.NamesAsync(default));
+        var old = await catalog.ReadAsync(name, default);
+        var newer = old with { Taken = old.Taken.AddDays(1), Parts = [old.Parts[0]] };
+        await File.WriteAllBytesAsync(Path.Combine(copy.FullName, "backups", $"{newer.Write().Name}.json"), newer.Write().Content);
+
+        Assert.Empty((await pruning.RemoveAsync(old.Cluster, keep: 2))!.Backups);
+        Assert.Empty(await catalog.CheckAsync(old, null, default));
+        var removal = await pruning.RemoveAsync(old.Cluster, keep: 1);
+        Assert.Equal((name, old.Parts.Count - 1), (Assert.Single(removal!.Backups), removal.Parts));
+        Assert.Empty(await catalog.CheckAsync(newer, null, default));
+        copy.Delete(recursive: true);
     }
 
     [Fact]
