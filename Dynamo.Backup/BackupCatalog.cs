@@ -92,8 +92,8 @@ public sealed class BackupCatalog(IBackupTarget target)
     internal async Task<string> WriteAsync(Manifest backup, CancellationToken cancellation)
     {
         var files = new ConcurrentBag<StoredFile?>();
-        await Concurrently.ForEachAsync(backup.Parts.DistinctBy(p => p.Hash), LookupsAtOnce, cancellation,
-            async part => files.Add(await target.InspectAsync(Parts, part.Hash, cancellation)));
+        await Concurrently.ForEachAsync(backup.Parts.DistinctBy(p => p.Hash), LookupsAtOnce,
+            async part => files.Add(await target.InspectAsync(Parts, part.Hash, cancellation)), cancellation);
         if (files.Count(file => file is not { IsArchived: false }) is > 0 and var gone)
             throw new BackupException($"{gone} parts were removed or archived during the backup: run it again");
         var (name, content) = backup.Write();

@@ -71,7 +71,8 @@ public sealed class ClusterBackup(
         await stores.AskAllAsync(store => store.TakeSnapshotAsync(stores.Ring.PartitionCount));
         CheckCoverage(stores);
         // What a node has handed over to a newcomer by now is with that one only.
-        var now = await admin.DirectoryAsync(contact, timeout, cancellation);
+        var now = await new ClusterTracker(admin.Nodes, contact, stores.Cluster, "Run the backup again", timeout, cancellation)
+            .RefreshAsync();
         if (Coverage.Holders(now.State).Except(Coverage.Holders(stores.Cluster.State)).ToArray() is [var newcomer, ..])
             throw new BackupException($"node {newcomer} joined as the backup started: run it again");
         var shares = new ConcurrentDictionary<NodeId, double>();

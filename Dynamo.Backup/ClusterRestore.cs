@@ -39,6 +39,8 @@ public sealed class ClusterRestore(
 {
     private const int BatchesAtOnce = 4;
 
+    internal Random Random { get; init; } = Random.Shared;
+
     /// <param name="name">The backup's name.</param>
     /// <exception cref="BackupException">The backup is damaged, or the cluster cannot take it. Unless nodes or the target failed midway, nothing was written.</exception>
     public Task<RestoreReport> RunAsync(string name) => RunAsync(name, new RestoreOptions());
@@ -56,7 +58,8 @@ public sealed class ClusterRestore(
         // The cluster is inspected after the survey, which may take long.
         await CheckDatacenterAsync(survey.Buckets.Select(bucket => options.Into ?? bucket));
         var contents = await ClusterContents.ReadAsync(admin, contact, cluster.Defaults.Quorum.W, timeout, cancellation);
-        var plan = BucketPlan.Of(backup, survey.Buckets, await DirectoryAsync(), contents.Buckets, options);
+        cluster = await DirectoryAsync();
+        var plan = BucketPlan.Of(backup, survey.Buckets, cluster, contents.Buckets, options);
         options.Approve?.Invoke(plan.Adopted);
         if (!options.IsDryRun)
             foreach (var (bucket, own) in plan.Adopted) await admin.SetBucketAsync(contact, bucket, own, timeout, cancellation);
@@ -64,9 +67,10 @@ public sealed class ClusterRestore(
         var reader = options.Bucket is null && contents.Buckets is { Count: 0 } ? null
             : new LiveRecords(admin.Nodes, contents.Down, timeout, cancellation);
         var resume = options.Bucket is null ? "Resume the restore with --merge" : "Run the restore again";
-        var writer = new ReplicaWriter(admin.Nodes, contents.Down, resume, timeout, cancellation);
-        var restorer = new RecordRestorer(options, survey, reader, writer);
-        await RestoreAsync(name, backup, options, restorer);
+        var tracker = new ClusterTracker(admin.Nodes, contact, cluster, resume, timeout, cancellation);
+        var writer = new ReplicaWriter(admin.Nodes, tracker, contents.Down, resume, timeout, cancellation);
+        var restorer = new RecordRestorer(options, survey, reader, writer, Random.NextInt64(1, 1L << 56));
+        await RestoreAsync(name, backup, options, restorer, tracker);
         return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
         {
             Outcomes = restorer.Outcomes,
@@ -131,16 +135,13 @@ public sealed class ClusterRestore(
             + $"{options.Bucket}: check the spelling, or choose an older backup with --backup");
     }
 
-    private async Task RestoreAsync(string name, Manifest backup, RestoreOptions options, RecordRestorer restorer)
+    private async Task RestoreAsync(string name, Manifest backup, RestoreOptions options, RecordRestorer restorer, ClusterTracker tracker)
     {
-        // Undeleting follows ring changes: a former owner would report live keys as absent.
-        var fixedRing = options.Bucket is null ? await DirectoryAsync() : null;
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = BatchesAtOnce, CancellationToken = cancellation };
         try
         {
-            await Parallel.ForEachAsync(
-                Batches.OfAsync(RecordsAsync(backup, options, options.IsDryRun ? "comparing" : "restoring")), parallel,
-                async (batch, _) => await restorer.RestoreAsync(fixedRing ?? await DirectoryAsync(), batch));
+            await Concurrently.ForEachAsync(
+                Batches.OfAsync(RecordsAsync(backup, options, options.IsDryRun ? "comparing" : "restoring")), BatchesAtOnce,
+                async batch => await restorer.RestoreAsync(await tracker.RefreshAsync(), batch), cancellation);
         }
         catch (MalformedBytesException e)
         {

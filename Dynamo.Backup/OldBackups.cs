@@ -35,11 +35,11 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
             .Where(p => TargetLayout.PartFile.IsMatch(p) && !needed.Contains(p)).ToArray();
 
         foreach (var name in old) await catalog.RemoveAsync(name, cancellation);
-        await Concurrently.ForEachAsync(parts, RemovalsAtOnce, cancellation, part =>
+        await Concurrently.ForEachAsync(parts, RemovalsAtOnce, async part =>
         {
             use.ThrowIfLapsed();
-            return target.RemoveAsync(BackupCatalog.Parts, part, cancellation);
-        });
+            await target.RemoveAsync(BackupCatalog.Parts, part, cancellation);
+        }, cancellation);
         return new Removal(old, parts.Length);
     }
 

@@ -20,12 +20,11 @@ internal sealed class PartitionParts(ClusterStores stores, IReadOnlyList<StoreCo
     public async Task<IReadOnlyCollection<ManifestPart>> SaveAsync()
     {
         var (count, done) = (stores.Ring.PartitionCount, 0);
-        var limits = new ParallelOptions { MaxDegreeOfParallelism = PartitionsAtOnce, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(Enumerable.Range(0, count), limits, async (partition, _) =>
+        await Concurrently.ForEachAsync(Enumerable.Range(0, count), PartitionsAtOnce, async partition =>
         {
             await stores.WithoutLostAsync(() => SaveAsync(partition));
             progress?.Report(new BackupProgress("reading partitions", (double)Interlocked.Increment(ref done) / count, BytesRead));
-        });
+        }, cancellation);
         return _saved;
     }
 

@@ -15,7 +15,8 @@ internal sealed class TargetUse : IAsyncDisposable
     private static readonly TimeSpan Silence = TimeSpan.FromMinutes(10);
     private readonly IBackupTarget _target;
     private readonly string _mark;
-    private readonly CancellationTokenSource _ended = new();
+    private readonly Lock _gate = new();
+    private Timer? _timer;
     private Task _renewal = Task.CompletedTask;
     private long _renewedAtTicks;
 
@@ -65,37 +66,36 @@ internal sealed class TargetUse : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _ended.CancelAsync();
+        lock (_gate)
+        {
+            _timer?.Dispose();
+            _timer = null;
+        }
         await _renewal;
-        _ended.Dispose();
         await _target.TryRemoveAsync(Marks, _mark);
     }
 
     private async Task MarkAsync(CancellationToken cancellation)
     {
         await WriteAsync(cancellation);
-        _renewal = RenewAsync();
+        _timer = new Timer(_ => Renew(), null, RenewEvery, RenewEvery);
+
+        void Renew()
+        {
+            lock (_gate)
+                if (_timer is not null && _renewal.IsCompleted) _renewal = RenewAsync(cancellation);
+        }
     }
 
-    private async Task RenewAsync()
+    private async Task RenewAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(RenewEvery);
         try
         {
-            while (await timer.WaitForNextTickAsync(_ended.Token))
-            {
-                try
-                {
-                    await WriteAsync(_ended.Token);
-                }
-                catch (BackupException)
-                {
-                    // The next time, perhaps; whatever needs the target fails by itself.
-                }
-            }
+            await WriteAsync(cancellation);
         }
-        catch (OperationCanceledException)
+        catch (Exception e) when (e is BackupException or OperationCanceledException)
         {
+            // The next renewal may succeed. A command that needs the target fails by itself.
         }
     }
 

@@ -9,4 +9,10 @@ internal static class PrivateFile
         if (!OperatingSystem.IsWindows()) open.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         return new FileStream(path, open);
     }
+
+    public static void Write(string path, byte[] content)
+    {
+        using var file = Create(path);
+        file.Write(content);
+    }
 }

@@ -1,27 +1,47 @@
 using Dynamo.Core.Membership;
+using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
 namespace Dynamo.Backup.Nodes;
 
-/// <summary>The primaries and quorums of a batch of keys, by index in the batch.</summary>
-internal sealed class BatchReplicas(ClusterDirectory cluster, IEnumerable<StorageKey> keys)
+/// <summary>The replicas and quorums of a batch of keys, by index in the batch. Quorums are joint while the ring or N changes.</summary>
+internal sealed class BatchReplicas
 {
-    private readonly (NodeId[] Primaries, int W)[] _keys = [.. keys.Select(key => Place(cluster, key))];
+    private readonly Owners[] _keys;
 
-    public IEnumerable<NodeId> Nodes => _keys.SelectMany(key => key.Primaries).Distinct();
+    public BatchReplicas(ClusterDirectory cluster, IEnumerable<StorageKey> keys)
+    {
+        var (view, shared) = (new ClusterView(cluster.Node, cluster.State, []), new Dictionary<(string, int), Owners>());
+        _keys = [.. keys.Select(key =>
+        {
+            var place = (key.Bucket, view.Ring.PartitionOf(key.Token));
+            return shared.GetValueOrDefault(place) ?? (shared[place] = OwnersOf(view, key, cluster));
+        })];
+    }
+
+    public IEnumerable<NodeId> Nodes => _keys.Distinct().SelectMany(key => key.Recipients).Distinct();
 
     public List<int> KeysOf(NodeId node) =>
-        [.. Enumerable.Range(0, _keys.Length).Where(i => _keys[i].Primaries.Contains(node))];
+        [.. Enumerable.Range(0, _keys.Length).Where(i => _keys[i].Recipients.Contains(node))];
 
-    public int WriteQuorum(int index) => _keys[index].W;
+    public int WriteQuorum(int index) => Math.Min(_keys[index].W, _keys[index].Replicas.Primaries.Length);
 
-    public int ReadQuorum(int index) => _keys[index].Primaries.Length - _keys[index].W + 1;
+    public bool IsChanging(int index) => _keys[index].Replicas.IsChanging;
 
-    private static (NodeId[], int) Place(ClusterDirectory cluster, StorageKey key)
+    public bool IsWritten(int index, IReadOnlyCollection<NodeId> stored) => _keys[index].Replicas.IsWritten(stored, _keys[index].W);
+
+    /// <summary>The responses that a read has and needs in order to overlap every write quorum, in the group that lacks the most.</summary>
+    public (int Responses, int Needed) ReadQuorum(int index, IReadOnlyCollection<NodeId> responded) => _keys[index].ReadGroups
+        .Select(group => (Responses: group.Nodes.Count(responded.Contains), group.Needed)).MinBy(g => g.Responses - g.Needed);
+
+    private static Owners OwnersOf(ClusterView view, StorageKey key, ClusterDirectory cluster)
     {
         var quorum = cluster.State.OptionsOf(key.Bucket, cluster.Defaults).Quorum;
-        var primaries = Placement.For(cluster.State, key, quorum.N).Primaries.ToArray();
-        return (primaries, Math.Min(quorum.W, primaries.Length));
+        var replicas = Placement.For(cluster.State, key, quorum.N);
+        var overlapping = replicas.Groups(quorum.W).Select(write => write with { Needed = write.Nodes.Length - write.Needed + 1 });
+        return new Owners(replicas, quorum.W, replicas.Recipients, [.. overlapping, .. replicas.FormerGroups(view, isStrict: true)]);
     }
+
+    private sealed record Owners(ReplicaSet Replicas, int W, NodeId[] Recipients, QuorumGroup[] ReadGroups);
 }

@@ -18,7 +18,7 @@ internal sealed class ClusterStores : IDisposable
 
     // Assumed from the contact's state until a node gives its own account.
     private readonly ConcurrentDictionary<NodeId, ReplicaCoverage> _replicas = [];
-    private readonly Timer _keep;
+    private readonly CancellationTokenSource _ended = new();
 
     public ClusterStores(NodeQuestions nodes, ClusterDirectory cluster, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -28,7 +28,7 @@ internal sealed class ClusterStores : IDisposable
         foreach (var node in Coverage.Holders(cluster.State).Except(_stores.Select(s => s.Node))) _lost[node] = "it is gone";
         foreach (var store in _stores)
             _replicas[store.Node] = ReplicaCoverage.Of(new ClusterView(store.Node, cluster.State, []), cluster.Defaults);
-        _keep = new Timer(_ => Array.ForEach(_stores, s => s.KeepSnapshot()), null, KeepEvery, KeepEvery);
+        _ = KeepSnapshotsAsync(nodes, _ended.Token);
     }
 
     public ClusterDirectory Cluster { get; }
@@ -80,8 +80,19 @@ internal sealed class ClusterStores : IDisposable
     /// <summary>Lets the nodes remove their snapshots.</summary>
     public void Dispose()
     {
-        _keep.Dispose();
+        _ended.Cancel();
+        _ended.Dispose();
         foreach (var store in _stores) store.DropSnapshot();
+    }
+
+    // Ends as cancelled.
+    private async Task KeepSnapshotsAsync(NodeQuestions nodes, CancellationToken ended)
+    {
+        while (true)
+        {
+            await nodes.Pause(KeepEvery, ended);
+            foreach (var store in _stores) store.KeepSnapshot();
+        }
     }
 
     private async Task<bool> TryAsync(Func<Task> act)

@@ -15,7 +15,7 @@ internal readonly record struct LiveRecord(VersionSet Set, int Responses, int Ne
     public bool HasQuorum => Responses >= Needed;
 }
 
-/// <summary>Reads version sets from all primaries. A get would hide their tombstones and timestamps.</summary>
+/// <summary>Reads version sets from all owners. A get would hide their tombstones and timestamps.</summary>
 /// <param name="down">Nodes that are known not to respond.</param>
 internal sealed class LiveRecords(
     NodeQuestions nodes, IEnumerable<NodeId> down, TimeSpan timeout, CancellationToken cancellation)
@@ -25,26 +25,32 @@ internal sealed class LiveRecords(
     public async Task<LiveRecord[]> ReadAsync(ClusterDirectory cluster, StorageKey[] keys, bool needsQuorum)
     {
         var placement = new BatchReplicas(cluster, keys);
-        var records = keys.Select((_, i) => new LiveRecord(VersionSet.Empty, 0, placement.ReadQuorum(i))).ToArray();
+        var (sets, responded) = (Array.ConvertAll(keys, _ => VersionSet.Empty), Array.ConvertAll(keys, _ => new List<NodeId>()));
         var members = placement.Nodes.Select(node => cluster.State.Members.GetValueOrDefault(node)).OfType<Member>();
         var byDown = members.Where(member => !member.IsGone).ToLookup(member => _down.ContainsKey(member.Id));
         await AddAsync(byDown[false]);
         // Asking a node that is down costs a timeout, so it is the last resort.
-        if (needsQuorum && records.Any(record => !record.HasQuorum)) await AddAsync(byDown[true]);
-        return records;
+        if (needsQuorum && Records().Any(record => !record.HasQuorum)) await AddAsync(byDown[true]);
+        return [.. Records()];
+
+        IEnumerable<LiveRecord> Records() => sets.Select((set, i) =>
+        {
+            var (responses, needed) = placement.ReadQuorum(i, responded[i]);
+            return new LiveRecord(set, responses, needed);
+        });
 
         async Task AddAsync(IEnumerable<Member> replicas)
         {
             var responses = await Task.WhenAll(replicas.Select(async member =>
             {
                 var indexes = placement.KeysOf(member.Id);
-                return indexes.Zip(await ReadAsync(member, [.. indexes.Select(i => keys[i])]));
+                return indexes.Zip(await ReadAsync(member, [.. indexes.Select(i => keys[i])]), (i, set) => (i, member.Id, set));
             }));
-            foreach (var (i, set) in responses.SelectMany(response => response))
+            foreach (var (i, node, set) in responses.SelectMany(response => response))
             {
                 if (set is null) continue;
-                var merged = records[i].Set.Merge(set, cluster.State.ModeOf(keys[i], cluster.Defaults));
-                records[i] = records[i] with { Set = merged, Responses = records[i].Responses + 1 };
+                sets[i] = sets[i].Merge(set, cluster.State.ModeOf(keys[i], cluster.Defaults));
+                responded[i].Add(node);
             }
         }
     }

@@ -8,12 +8,15 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Backup.Nodes;
 
-/// <summary>Sends records to all their primaries, which merge them in. W of them must store each; anti-entropy brings the others up to date.</summary>
+/// <summary>
+/// Sends records to all their owners, which merge them in. W primaries must store each, during a ring change in both the
+/// old and the new ring. Anti-entropy brings the others up to date.
+/// </summary>
 /// <param name="down">Nodes that are known not to respond.</param>
 /// <param name="resume">The advice in an error message.</param>
 /// <param name="timeout">Of each answer.</param>
 internal sealed class ReplicaWriter(
-    NodeQuestions nodes, IEnumerable<NodeId> down, string resume, TimeSpan timeout, CancellationToken cancellation)
+    NodeQuestions nodes, ClusterTracker tracker, IEnumerable<NodeId> down, string resume, TimeSpan timeout, CancellationToken cancellation)
 {
     private const int Attempts = 5;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
@@ -29,29 +32,43 @@ internal sealed class ReplicaWriter(
         await foreach (var batch in Batches.OfAsync(slices.ToAsyncEnumerable())) await WriteBatchAsync(cluster, batch);
     }
 
+    // The quorum is counted in a ring that is read after the writes. A move that this ring does not show yet has not
+    // begun, and so will copy the records.
     private async Task WriteBatchAsync(ClusterDirectory cluster, IReadOnlyList<BackupItem> items)
     {
+        var (asked, stored) = (NodesByItem(), NodesByItem());
         var placement = new BatchReplicas(cluster, items.Select(item => item.Key));
-        var stored = new int[items.Count];
-        var byBehind = placement.Nodes.ToLookup(_behind.ContainsKey);
-        await SendAsync(byBehind[false]);
-        // Asking a node that is down costs a timeout, so it is the last resort.
-        if (FirstWithoutQuorum() >= 0) await SendAsync(byBehind[true]);
+        while (Unasked() is { Length: > 0 } requests)
+        {
+            var responses = await Task.WhenAll(requests.Select(r => StoredAsync(cluster, r.Node, items, r.Places)));
+            foreach (var ((node, places), storedPlaces) in requests.Zip(responses))
+            {
+                foreach (var i in places) asked[i].Add(node);
+                foreach (var i in storedPlaces) stored[i].Add(node);
+            }
+            var latest = await tracker.RefreshAsync();
+            if (!ReferenceEquals(latest, cluster)) (cluster, placement) = (latest, new(latest, items.Select(item => item.Key)));
+        }
         if (FirstWithoutQuorum() is >= 0 and var failed)
         {
-            throw new BackupException(
-                $"only {stored[failed]} of the {placement.WriteQuorum(failed)} nodes needed stored the key "
-                + $"{items[failed].Key}: {string.Join(", ", Behind)} did not. {resume}");
+            var (key, w) = (items[failed].Key, placement.WriteQuorum(failed));
+            var shortfall = placement.IsChanging(failed)
+                ? $"the key {key} is moving, and must be stored by {w} of its old and {w} of its new owners"
+                : $"only {stored[failed].Count} of the {w} nodes needed stored the key {key}";
+            throw new BackupException($"{shortfall}: {string.Join(", ", Behind)} did not. {resume}");
         }
 
-        int FirstWithoutQuorum() =>
-            Enumerable.Range(0, items.Count).FirstOrDefault(i => stored[i] < placement.WriteQuorum(i), -1);
+        List<NodeId>[] NodesByItem() => [.. items.Select(_ => new List<NodeId>())];
 
-        Task SendAsync(IEnumerable<NodeId> replicas) => Task.WhenAll(replicas.Select(async node =>
+        int FirstWithoutQuorum() => Enumerable.Range(0, items.Count).FirstOrDefault(i => !placement.IsWritten(i, stored[i]), -1);
+
+        // Asking a node that is down costs a timeout, so it is the last resort.
+        (NodeId Node, List<int> Places)[] Unasked()
         {
-            foreach (var i in await StoredAsync(cluster, node, items, placement.KeysOf(node)))
-                Interlocked.Increment(ref stored[i]);
-        }));
+            var byBehind = placement.Nodes.Select(node => (Node: node, Places: placement.KeysOf(node).FindAll(i => !asked[i].Contains(node))))
+                .Where(request => request.Places.Count > 0).ToLookup(request => _behind.ContainsKey(request.Node));
+            return [.. byBehind[!byBehind.Contains(false) && FirstWithoutQuorum() >= 0]];
+        }
     }
 
     /// <returns>The places of the items that the node has stored.</returns>

@@ -9,11 +9,11 @@ namespace Dynamo.Backup.Restore;
 
 /// <summary>Compares batches of saved records with the cluster, writes them and counts outcomes. Thread-safe.</summary>
 /// <param name="reader">Null: the cluster was empty, so there is nothing to compare with.</param>
-internal sealed class RecordRestorer(RestoreOptions options, BackupSurvey survey, LiveRecords? reader, ReplicaWriter writer)
+/// <param name="run">Positive and unique to this restore.</param>
+internal sealed class RecordRestorer(RestoreOptions options, BackupSurvey survey, LiveRecords? reader, ReplicaWriter writer, long run)
 {
     // Bounds memory: the live values may be much larger than the saved ones.
     private const int KeysPerRead = 256;
-    private readonly long _run = Random.Shared.NextInt64(1, 1L << 56);
     private readonly long[] _counts = new long[Enum.GetValues<RestoreOutcome>().Length];
 
     public Dictionary<RestoreOutcome, long> Outcomes =>
@@ -55,6 +55,6 @@ internal sealed class RecordRestorer(RestoreOptions options, BackupSurvey survey
         // The saved clock is the history of the source key, and says nothing about a key of another bucket.
         var set = key == saved.Key ? saved.Set
             : new VersionSet(CausalContext.Empty, saved.Set.Siblings) { Updates = saved.Set.Updates };
-        return KeyRestore.Undelete(set, live.Set, _run, nowMs);
+        return KeyRestore.Undelete(set, live.Set, run, nowMs);
     }
 }

@@ -59,7 +59,7 @@ public static class BackupTargets
         var file = target.NewFile();
         try
         {
-            await using (var stream = PrivateFile.Create(file)) await stream.WriteAsync(content, cancellation);
+            PrivateFile.Write(file, content);
             await target.StoreAsync(folder, name, file, cancellation);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -78,7 +78,7 @@ internal sealed class BucketModel(History history, string bucket)
         [.. Quorums(site, from, to).Select(quorum => quorum.N).Distinct()];
 
     // Quorums are local, and the operator works in one data centre.
-    private IEnumerable<QuorumRules> Quorums(Site? site, double from, double to) => _changes.All(change => change.Site == site)
+    public IEnumerable<QuorumRules> Quorums(Site? site, double from, double to) => _changes.All(change => change.Site == site)
         ? InForce(Verb.SetQuorum, from, to, QuorumIn(site), change => change.Quorum) : [QuorumIn(site)];
 
     // The value of the last change that held everywhere, and of every change begun since.

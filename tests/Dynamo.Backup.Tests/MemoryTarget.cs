@@ -4,7 +4,7 @@ using Dynamo.Backup.Targets;
 
 namespace Dynamo.Backup.Tests;
 
-/// <summary>A backup target in memory. Its clock advances with each write, and all its calls complete at once.</summary>
+/// <summary>A backup target in memory. Its clock advances with each write, and it starts no thread.</summary>
 internal sealed class MemoryTarget : IBackupTarget
 {
     private ImmutableDictionary<(string Folder, string Name), Entry> _files =
@@ -13,6 +13,9 @@ internal sealed class MemoryTarget : IBackupTarget
 
     /// <summary>The state of files that are written from now on.</summary>
     public StoredFile NewFiles { get; set; } = new();
+
+    /// <summary>Delays each read of a folder's file.</summary>
+    public Func<string, Task> OnOpen { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>An independent copy of the present state.</summary>
     public MemoryTarget Copy() => new() { _files = _files, _seconds = _seconds };
@@ -42,10 +45,12 @@ internal sealed class MemoryTarget : IBackupTarget
         return Task.CompletedTask;
     }
 
-    public Task<Stream> OpenAsync(string folder, string name, CancellationToken cancellation) =>
-        _files.GetValueOrDefault((folder, name)) is { State.IsArchived: false } file
-            ? Task.FromResult<Stream>(new MemoryStream(file.Content))
-            : throw new BackupException($"{folder}/{name} cannot be read");
+    public async Task<Stream> OpenAsync(string folder, string name, CancellationToken cancellation)
+    {
+        await OnOpen(folder);
+        return _files.GetValueOrDefault((folder, name)) is { State.IsArchived: false } file
+            ? new MemoryStream(file.Content) : throw new BackupException($"{folder}/{name} cannot be read");
+    }
 
     public Task RemoveAsync(string folder, string name, CancellationToken cancellation)
     {

@@ -21,6 +21,8 @@ public sealed record Scenario
         ["clock-bucket"] = new() { Nodes = 3, Focus = Step.LastWrite, Faults = [Fault.Crash, Fault.FullDisk] },
         ["data-types"] = new() { Nodes = 3, Focus = Step.OwnData },
         ["drops"] = new() { Focus = Step.Scratch, Faults = [Fault.Crash, Fault.CutOff] },
+        ["backups"] = new() { BacksUp = true, ChangesRing = true, ChangesN = true },
+        ["restores"] = new() { BacksUp = true, ChangesRing = true, ChangesN = true, Faults = [Fault.SlowDisk, Fault.Crash] },
         ["sessions"] = new() { HasSessions = true },
         ["locks"] = new() { Nodes = 3, Focus = Step.Lock, Faults = [Fault.Crash, Fault.FullDisk, Fault.Cut] },
         ["refills"] = new() { Nodes = 3, Faults = [Fault.LostDisk, Fault.Crash, Fault.Cut] },
@@ -84,6 +86,9 @@ public sealed record Scenario
     public bool ChangesN { get; init; }
 
     public bool HasSessions { get; init; }
+
+    /// <inheritdoc cref="Backups.BackupWorkload"/>
+    public bool BacksUp { get; init; }
 
     public int MaxSkewMs => Focus == Step.LastWrite ? 60_000 : 5000;
 

@@ -121,6 +121,8 @@ public static class Simulation
         var restarts = scenario.RestartsNodes ? new RollingRestart(cluster, workload) : null;
         if (restarts is not null) operating = Task.WhenAll(operating, restarts.RunAsync());
         chaos.Begin();
+        var backups = scenario.BacksUp ? new Backups.BackupWorkload(cluster, workload) : null;
+        if (backups is not null) operating = Task.WhenAll(operating, backups.RunAsync());
         var working = Task.WhenAll(Enumerable.Range(0, Workers)
             .Select(i => new Worker(workload, i, new Random(world.Random.Next())).RunAsync()));
         world.RunFor(scenario.Length);
@@ -139,7 +141,8 @@ public static class Simulation
             cluster.Finish(buckets.DropAsync());
         }
 
-        return Summary(world, history, [.. refusals.Select(v => $"{v}"), .. Check(cluster, workload, scenario)]) with
+        string[] faults = [.. refusals.Select(v => $"{v}"), .. Check(cluster, workload, scenario)];
+        return Summary(world, history, backups?.Check(faults) ?? faults) with
         {
             RingChanges = operators.Sum(o => o.Commits),
             EarlyReaps = early,

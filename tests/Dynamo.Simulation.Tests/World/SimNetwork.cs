@@ -42,6 +42,8 @@ public sealed class SimNetwork(SimWorld world)
 
     public void Heal() => _cuts.Clear();
 
+    public void Heal(string a, string b) => _cuts.ExceptWith([(a, b), (b, a)]);
+
     internal bool IsCut(SimProcess a, SimProcess b) =>
         (_cuts.Count > 0 && _cuts.Contains((a.Name, b.Name))) || Wan.IsCut(a, b);
 

@@ -15,6 +15,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
     private readonly DynamoSerializer _real;
     private readonly SimProcess _process;
     private readonly SimWorld _world;
+    private readonly BackupMutations _backups;
     private KeyStatesRequest? _lastAsked;
 
     public WatchedSerializer(ExtendedActorSystem system)
@@ -23,6 +24,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
         _real = new DynamoSerializer(system);
         _process = SimWorld.ProcessOf(system.Settings.Config);
         _world = _process.World;
+        _backups = new BackupMutations(_process);
     }
 
     public override int Identifier => DynamoSerializer.SerializerId;
@@ -99,7 +101,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
                 new ClientBatch([.. batch.Requests.Select(r => r with { Quorum = r.Quorum with { PR = 0, PW = 0 } })]),
             (WireMutation.BothPlansWin, GossipDelta delta) when IsRival(delta.Difference.Ring) => delta with { Difference = delta.Difference with { Ring = RingVersion.None } },
             (WireMutation.TablesDiffer, GossipDelta delta) => delta with { Difference = delta.Difference with { Ring = Turned(delta.Difference.Ring) } },
-            _ => LinkMutations.Apply(_world.Mutation, message),
+            _ => LinkMutations.Apply(_world.Mutation, _backups.Apply(_world.Mutation, message)),
         };
     }
 

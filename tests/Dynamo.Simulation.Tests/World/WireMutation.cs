@@ -98,6 +98,18 @@ public enum WireMutation
     /// <summary>A drop sees no hints.</summary>
     DropSkipsHints,
 
+    /// <summary>A backup sees no hints.</summary>
+    BackupsSkipHints,
+
+    /// <summary>No snapshot announces its first partition.</summary>
+    SnapshotsLackAPartition,
+
+    /// <summary>A backup refuses to do without a single node.</summary>
+    BackupsNeedEveryNode,
+
+    /// <summary>A restore writes to the owners of the first ring that it saw.</summary>
+    RestoresKeepTheirRing,
+
     /// <summary>A restarted process uses the reply addresses of its predecessor.</summary>
     ReplyAddressesRepeat,
 

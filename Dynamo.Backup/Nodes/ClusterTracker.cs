@@ -1,0 +1,38 @@
+using Dynamo.Backup.Format;
+using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
+using Dynamo.Protocol;
+
+namespace Dynamo.Backup.Nodes;
+
+/// <summary>Follows the ring and the bucket options during a command, through any member if the contact fails. Thread-safe.</summary>
+/// <param name="resume">The advice in an error message.</param>
+internal sealed class ClusterTracker(
+    NodeQuestions nodes, NodeAddress contact, ClusterDirectory first, string resume, TimeSpan timeout, CancellationToken cancellation)
+{
+    private readonly Lock _gate = new();
+    private (NodeAddress Contact, ClusterDirectory Directory) _latest = (contact, first);
+
+    /// <returns>The same object as before if nothing has changed.</returns>
+    /// <exception cref="BackupException">No member responds.</exception>
+    public async Task<ClusterDirectory> RefreshAsync()
+    {
+        (NodeAddress Contact, ClusterDirectory Directory) known;
+        lock (_gate) known = _latest;
+        var request = new DirectoryRequest(known.Directory.StateHash);
+        foreach (var node in known.Directory.State.Present.Select(member => member.Address).Prepend(known.Contact).Distinct())
+        {
+            var response = await NodeQuestions.MaybeAsync(() => nodes.AskGossiperAsync<IWireMessage>(node, request, timeout, cancellation));
+            lock (_gate)
+            {
+                var directory = _latest.Directory;
+                if (response is ClusterDirectory { State.Ring.Serving.IsNone: false } fresh && fresh.ClusterName == first.ClusterName)
+                    directory = fresh with { State = directory.State.Merge(fresh.State) };
+                else if (response is not DirectoryUnchanged) continue;
+                _latest = (node, directory);
+                return directory;
+            }
+        }
+        throw new BackupException($"no node of the cluster {first.ClusterName} responds. {resume}");
+    }
+}
