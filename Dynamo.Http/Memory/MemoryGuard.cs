@@ -21,10 +21,13 @@ internal sealed class MemoryGuard(InFlightBudget budget, TimeSpan maxWait)
     // Bytes of a body that HTTP/2 lets a client send before the route reads them. The maximum is Kestrel's default.
     private readonly int _streamWindow = (int)Math.Clamp(budget.Limit / 512, SocketBufferBytes, 768 << 10);
 
-    /// <summary>Streams that wait for room must not use up the connection's window: a stream that has room would stall.</summary>
+    /// <summary>
+    /// Kestrel renews the connection's window only once half of it has been read. So streams that wait for room must hold less
+    /// than half, or a stream that has room would stall.
+    /// </summary>
     public void SetWindows(Http2Limits limits) =>
         (limits.InitialStreamWindowSize, limits.InitialConnectionWindowSize) =
-            (_streamWindow, _streamWindow * (limits.MaxStreamsPerConnection + 1));
+            (_streamWindow, 2 * _streamWindow * (limits.MaxStreamsPerConnection + 1));
 
     public RequestDelegate Guarding(RequestDelegate next) => http =>
         http.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal) ? next(http) : GuardAsync(http, next);
