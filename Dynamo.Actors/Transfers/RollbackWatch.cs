@@ -16,7 +16,9 @@ internal sealed class RollbackWatch(NodeId self, IStorageEngine engine)
 
     // The last commit that each peer has noted. A peer's first response tells what it knew before this node started.
     private readonly Dictionary<NodeId, long> _noted = [];
-    private Task? _marking;
+
+    // A store that starts with a gap over all tokens refills anyway.
+    private Task? _marking = engine.Gaps.Ranges.SequenceEqual(StoreGaps.OfNewStore.Ranges) ? Task.CompletedTask : null;
 
     // A new store had no id, and must not inherit the commits of the node's earlier new stores.
     private StoreId OpenedAs => engine.OpenedAt.Store == default ? engine.Store : engine.OpenedAt.Store;
