@@ -20,7 +20,8 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
     private const int ConcurrentReads = 32;
     private readonly List<(Replica Replica, ReplicaPage Page)> _listed = [];
     private string _refusal = "";
-    private bool _hasMetRefuser;
+    private int _refusers;
+    private bool _isHealthyOneLate;
 
     public static Task<ClientReply> StartAsync(RequestContext context, ListRequest request)
     {
@@ -64,8 +65,9 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
         while (_listed.Count < wanted && asked < replicas.Length)
             asked += await ListAsync([.. replicas.Skip(asked).Take(wanted - _listed.Count)], keys);
         // Replicas that refuse writes must not outvote the others.
-        if (_hasMetRefuser) await ListAsync([.. replicas.Skip(asked).Where(replica => replica.IsHealthy)], keys);
-        var shortfall = QuorumGroup.Shortfall(groups, HasListed, min: 1);
+        if (_refusers == _listed.Count) await ListAsync([.. replicas.Skip(asked).Where(replica => replica.IsHealthy)], keys);
+        var shortfall = QuorumGroup.Shortfall(groups, HasListed, min: 1)
+            ?? (_refusers == _listed.Count && _isHealthyOneLate ? (_refusers + 1, _refusers) : null);
         if (shortfall is not null && allowsStale)
             await ListAsync([.. replicas.Where(replica => !HasListed(replica.Node))], keys with { AllowsStale = true });
         if (shortfall is var (needed, had) && (!allowsStale || _listed.Count == 0))
@@ -98,9 +100,10 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
         foreach (var (replica, response) in round.Zip(await Task.WhenAll(round.Select(to => AskAsync(to.Actor, keys)))))
         {
             if (response is AdminRefused refused) _refusal = $"; {refused.Reason}";
+            _isHealthyOneLate |= response is null && replica.IsHealthy;
             if (response is not KeysPage listed) continue;
             _listed.Add((replica, listed.Page));
-            _hasMetRefuser |= listed.RefusesWrites;
+            if (listed.RefusesWrites) _refusers++;
         }
         return round.Length;
     }

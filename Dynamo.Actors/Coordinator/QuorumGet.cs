@@ -73,7 +73,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
             var (answer, asked) = (response ?? ReadAnswer.Failed, Coordination.Participants[place]);
             if (answer.IsFailed || refusesWrites) Context.Spares.Avoid(asked.Node, Context.Now);
             if (!Resume(span, answer.IsFailed)) return;
-            if (refusesWrites && asked.IsPrimary) Coordination.HeardRefuser(Context.View, Effects);
+            if (refusesWrites && asked.IsPrimary) Coordination.HeardRefuser(place, Context.View, Effects);
             if (Coordination.IsReplied && Context.LastWrites.MayBeSince(Key, StartedAt)) Coordination.Overtaken(Effects);
             else if (response is { IsFailed: true } && asked.IsPrimary) Coordination.Abstained(place, Effects);
             else if (answer.IsFailed) Coordination.Failed(place, isLate, Context.Now, Context.View, Effects);

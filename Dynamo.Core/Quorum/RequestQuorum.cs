@@ -65,6 +65,9 @@ public struct RequestQuorum
 
     public readonly bool HasAnswered(int place) => (_pending & Bit(place)) == 0;
 
+    /// <param name="places">A bit for each.</param>
+    internal readonly bool IsAnyPending(ulong places) => (_pending & places) != 0;
+
     public readonly bool HasAcked(int place) => ((_acked | _observed) & Bit(place)) != 0;
 
     /// <summary>Whether the verdict may depend on this participant. As long as none fails, the first ones that suffice decide it.</summary>

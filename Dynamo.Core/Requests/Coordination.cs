@@ -65,8 +65,8 @@ public abstract class Coordination
         var isObserver = Quorum.IsObserver(place);
         var fallback = isObserver ? null : NextFallback(now, view);
         // If no fallback is left, a participant that is only late is asked again: a read and a store may both be repeated.
-        if (fallback is null && !isObserver && isLate && !IsReplied && IsInTime(now) && view.IsHealthy(failed.Node)
-            && CanWaitFor(place))
+        if (!isObserver && isLate && !IsReplied && IsInTime(now) && view.IsHealthy(failed.Node)
+            && (IsIrreplaceable(place) || (fallback is null && CanWaitFor(place))))
         {
             effects.Add(Question(place));
             Settle(effects);
@@ -95,12 +95,7 @@ public abstract class Coordination
     {
         foreach (var node in Replicas.Holders.ToArray().Skip(Replicas.N).Where(view.IsHealthy))
             Quorum.AddObserver(node);
-        if (awaitsAll) AwaitPrimaries(view);
-    }
-
-    /// <summary>The verdict waits for every healthy primary to respond or time out.</summary>
-    private protected void AwaitPrimaries(ClusterView view)
-    {
+        if (!awaitsAll) return;
         for (var place = 0; place < Participants.Length; place++)
             Quorum.SetAwaited(place, Participants[place].IsPrimary && view.IsHealthy(Participants[place].Node));
     }
@@ -154,6 +149,9 @@ public abstract class Coordination
     private protected abstract Outcome NotMet(string when);
 
     private protected virtual bool CanWaitFor(int place) => true;
+
+    /// <summary>No fallback can answer in this participant's place.</summary>
+    private protected virtual bool IsIrreplaceable(int place) => false;
 
     private protected virtual void Fail(int place, List<Effect> effects) => Quorum.Fail(place);
 

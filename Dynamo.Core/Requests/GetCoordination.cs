@@ -35,6 +35,10 @@ public sealed class GetCoordination : Coordination
     private ulong _spares;
     private bool _hadSpares;
 
+    // Both empty until a primary refuses writes: those primaries, and the other healthy ones.
+    private ulong _refusers;
+    private ulong _takers;
+
     /// <param name="view">The current view; its ring is not empty.</param>
     public GetCoordination(StorageKey key, QuorumRules rules, ConflictMode conflicts, TimeSpan deadline, ClusterView view)
         : base(key, rules.N, Needed.ForGet(rules), deadline, view)
@@ -67,6 +71,7 @@ public sealed class GetCoordination : Coordination
     private protected override Verdict CurrentVerdict => Quorum.Verdict switch
     {
         Verdict.Met when LacksFormer => Quorum.IsComplete ? Verdict.Unreachable : Verdict.Pending,
+        Verdict.Met when AwaitsTaker => Verdict.Pending,
         // A fallback's answer says nothing about the writes that the primaries hold.
         Verdict.Met when IsBeforeUpdate && Quorum.IsPrimaryPending && Quorum.PrimaryCount < Quorum.Needed.Answers =>
             Verdict.Pending,
@@ -79,6 +84,8 @@ public sealed class GetCoordination : Coordination
         : Quorum.ShortfallOf(_former, min: Merged.IsEmpty ? 1 : 0);
 
     private bool LacksFormer => FormerShortfall is not null;
+
+    private bool AwaitsTaker => (Quorum.Acks.Acked & _takers) == 0 && Quorum.IsAnyPending(_takers);
 
     private bool IsBeforeUpdate { get; init; }
 
@@ -203,13 +210,15 @@ public sealed class GetCoordination : Coordination
     }
 
     /// <summary>
-    /// Call before the response of a replica that refuses writes. Such replicas miss every write for as long as their
-    /// disks are full, so the get waits for all healthy primaries, and the full ones cannot outvote the others.
+    /// Call before the response of a primary that refuses writes. Such replicas miss every write for as long as their disks
+    /// are full, so they make no quorum among themselves while a healthy primary that takes writes may still respond.
     /// </summary>
-    public void HeardRefuser(ClusterView view, List<Effect> effects)
+    public void HeardRefuser(int place, ClusterView view, List<Effect> effects)
     {
         if (IsReplied) return;
-        AwaitPrimaries(view);
+        for (var other = 0; _refusers == 0 && other < _first; other++)
+            if (Participants[other].IsPrimary && view.IsHealthy(Participants[other].Node)) _takers |= Bit(other);
+        (_refusers, _takers) = (_refusers | Bit(place), _takers & ~Bit(place));
         AskSpares(effects);
     }
 
@@ -226,6 +235,8 @@ public sealed class GetCoordination : Coordination
     private protected override Outcome NotMet(string when)
     {
         if (!Abstainers.IsEmpty) when += $"; refilling the partition or unable to read the key: {string.Join(", ", Abstainers)}";
+        if (Quorum.Verdict == Verdict.Met && AwaitsTaker)
+            return new Outcome.NotMet($"only primaries that refuse writes answered{when}", Quorum.AckCount + 1, Quorum.AckCount);
         if (Quorum.Verdict == Verdict.Met && FormerShortfall is var (needed, had))
         {
             var reason = $"N is changing, and {had} of the {needed} former primaries needed answered";
@@ -237,6 +248,8 @@ public sealed class GetCoordination : Coordination
 
     // The others' digests cannot be compared before the first place is settled: it must not keep them waiting.
     private protected override bool CanWaitFor(int place) => place > 0 && (Quorum.Verdict != Verdict.Met || LacksFormer);
+
+    private protected override bool IsIrreplaceable(int place) => (_takers & Bit(place)) != 0 && AwaitsTaker;
 
     private protected override void Fail(int place, List<Effect> effects)
     {

@@ -80,7 +80,7 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
         cluster.State.Members.GetValueOrDefault(node.Id)?.Status is not (MemberStatus.Up or MemberStatus.Joining);
 
     /// <returns>The reason why no backup was made, or null.</returns>
-    private async Task<string?> TryBackUpAsync(IEnumerable<SimNode> contacts)
+    public async Task<string?> TryBackUpAsync(IEnumerable<SimNode> contacts)
     {
         if (contacts.Where(node => node.Process.IsAlive).ToArray() is not { Length: > 0 } alive) return "no node runs";
         var (start, contact) = (workload.History.Now, alive[random.Next(alive.Length)].Address);

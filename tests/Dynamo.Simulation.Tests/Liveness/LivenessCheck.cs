@@ -2,12 +2,13 @@ using Dynamo.Client;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Simulation.Tests.Backups;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Liveness;
 
-/// <summary>While faults last, demands every request, refill and ring change that the <see cref="Oracle"/> deems possible.</summary>
+/// <summary>While faults last, demands every request, refill, backup and ring change that the <see cref="Oracle"/> deems possible.</summary>
 internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos chaos, Random random)
 {
     private const int Probes = 10;
@@ -28,6 +29,7 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         _oracle = new Oracle(cluster);
         Demand(OpenRefills);
         cluster.Finish(ProbeAsync());
+        BackUp();
         if (_found.Count == 0 && cluster.State.Ring.IsSettled) ChangeRing();
         return _found;
     }
@@ -90,6 +92,14 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         await workload.SendAsync(workload.Endpoints[random.Next(workload.Endpoints.Count)], isStrict: false, request);
         if (isOwed && request.Ending is not (Ending.Ok or Ending.Denied)) _found.Add(new(Rule.Available, $"{request}"));
         return request;
+    }
+
+    private void BackUp()
+    {
+        var backups = new BackupOperator(cluster, workload, random);
+        if (cluster.Run(backups.TryBackUpAsync(Running), MoveLimit) is { } failure && _oracle.CanBackUp)
+            _found.Add(new(Rule.BackupEnds, failure));
+        _found.AddRange(backups.CheckContents());
     }
 
     // The manual's remedies: a dead node is replaced, and a full cluster grows. A node may also leave.

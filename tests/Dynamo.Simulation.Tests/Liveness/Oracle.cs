@@ -21,6 +21,18 @@ internal sealed class Oracle(SimCluster cluster)
 
     public IEnumerable<int> Partitions => Enumerable.Range(0, _ring.PartitionCount);
 
+    /// <summary>Any W nodes may be the ones that hold a write. While N changes, nobody knows the W of earlier writes.</summary>
+    public bool CanBackUp
+    {
+        get
+        {
+            var copies = _isChangingN ? 1 : cluster.Shape.MaxLosses + 1;
+            var down = _ring.Nodes.Count(id => !Node(id).Process.IsAlive);
+            return Partitions.Select(RangeOf).All(range =>
+                down + Primaries(range).Count(node => node.Process.IsAlive && !Holds(node, range)) < copies);
+        }
+    }
+
     public static bool TakesWrites(SimNode node) => node.Process.IsAlive && node.Disk.TakesWrites;
 
     public KeyRange RangeOf(int partition) => new(_ring.Tokens(partition).First, _ring.Tokens(partition).Last);
