@@ -20,7 +20,7 @@ internal sealed class BatchReplicas
         })];
     }
 
-    public IEnumerable<NodeId> Nodes => _keys.Distinct().SelectMany(key => key.Recipients).Distinct();
+    public IEnumerable<NodeId> Nodes => _keys.SelectMany(key => key.Recipients).Distinct();
 
     public List<int> KeysOf(NodeId node) =>
         [.. Enumerable.Range(0, _keys.Length).Where(i => _keys[i].Recipients.Contains(node))];
@@ -29,11 +29,13 @@ internal sealed class BatchReplicas
 
     public bool IsChanging(int index) => _keys[index].Replicas.IsChanging;
 
-    public bool IsWritten(int index, IReadOnlyCollection<NodeId> stored) => _keys[index].Replicas.IsWritten(stored, _keys[index].W);
+    public bool IsWritten(int index, IReadOnlyCollection<NodeId> stored) =>
+        IsAll(index, stored) || _keys[index].Replicas.IsWritten(stored, _keys[index].W);
 
     /// <summary>The responses that a read has and needs in order to overlap every write quorum, in the group that lacks the most.</summary>
-    public (int Responses, int Needed) ReadQuorum(int index, IReadOnlyCollection<NodeId> responded) => _keys[index].ReadGroups
-        .Select(group => (Responses: group.Nodes.Count(responded.Contains), group.Needed)).MinBy(g => g.Responses - g.Needed);
+    public (int Responses, int Needed) ReadQuorum(int index, IReadOnlyCollection<NodeId> responded) =>
+        IsAll(index, responded) ? (responded.Count, responded.Count) : _keys[index].ReadGroups
+            .Select(group => (Responses: group.Nodes.Count(responded.Contains), group.Needed)).MinBy(g => g.Responses - g.Needed);
 
     private static Owners OwnersOf(ClusterView view, StorageKey key, ClusterDirectory cluster)
     {
@@ -41,6 +43,14 @@ internal sealed class BatchReplicas
         var replicas = Placement.For(cluster.State, key, quorum.N);
         var overlapping = replicas.Groups(quorum.W).Select(write => write with { Needed = write.Nodes.Length - write.Needed + 1 });
         return new Owners(replicas, quorum.W, replicas.Recipients, [.. overlapping, .. replicas.FormerGroups(view, isStrict: true)]);
+    }
+
+    // The usual case, which needs no counting.
+    private bool IsAll(int index, IReadOnlyCollection<NodeId> nodes)
+    {
+        foreach (var recipient in _keys[index].Recipients)
+            if (!nodes.Contains(recipient)) return false;
+        return true;
     }
 
     private sealed record Owners(ReplicaSet Replicas, int W, NodeId[] Recipients, QuorumGroup[] ReadGroups);
