@@ -14,7 +14,8 @@ namespace Dynamo.Backup;
 /// <param name="BytesRead">Bytes of records that came from the nodes' snapshots.</param>
 /// <param name="Lost">Nodes that are not in it, with the reason.</param>
 /// <param name="Unreadable">Damaged records that were skipped; other replicas may have them.</param>
-public sealed record BackupReport(string Name, Manifest Backup, int NewParts, long BytesRead, IReadOnlyDictionary<NodeId, string> Lost, int Unreadable)
+public sealed record BackupReport(
+    string Name, Manifest Backup, int NewParts, long BytesRead, IReadOnlyDictionary<NodeId, string> Lost, int Unreadable)
 {
     /// <summary>Lifecycle rules of the target that endanger backups, one sentence each.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];

@@ -5,7 +5,10 @@ using Dynamo.Core.Backup;
 
 namespace Dynamo.Backup;
 
-/// <summary>The parts in a target. What is there already, of former backups or of one that was interrupted, is reused if it is intact and no lifecycle rule affects it.</summary>
+/// <summary>
+/// The parts in a target. What is there already, of former backups or of one that was interrupted, is reused if it is
+/// intact and no lifecycle rule affects it.
+/// </summary>
 internal sealed class PartStore
 {
     private readonly IBackupTarget _target;

@@ -103,7 +103,8 @@ public sealed partial class DynamoClient
     private Task<ListReply> PageAsync(ListPlace place, string bucket, ReadOnlyMemory<byte> prefix, int max, RequestSettings? settings, CancellationToken cancellation)
     {
         var asked = settings ?? RequestSettings.Default;
-        return AskAsync(ResultForm.List, new ListRequest(0, place, bucket, prefix, max, asked, 0) { Stale = asked.Stale }, asked, cancellation);
+        return AskAsync(
+            ResultForm.List, new ListRequest(0, place, bucket, prefix, max, asked, 0) { Stale = asked.Stale }, asked, cancellation);
     }
 
     internal static string TokenOf(ListPlace place)

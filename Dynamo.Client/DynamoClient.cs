@@ -16,8 +16,8 @@ namespace Dynamo.Client;
 /// enough, and concurrent requests share messages.
 /// </summary>
 /// <remarks>
-/// Requests that are answered together complete one after the other on a pool thread. If a continuation blocks or computes for a millisecond or two,
-/// other threads take over. For synchronous callers, see <see cref="BlockingCalls"/>.
+/// Requests that are answered together complete one after the other on a pool thread. If a continuation blocks or
+/// computes for a millisecond or two, other threads take over. For synchronous callers, see <see cref="BlockingCalls"/>.
 /// </remarks>
 /// <example><code>
 /// await using var dynamo = await DynamoClient.ConnectAsync("127.0.0.1:7100");
@@ -214,7 +214,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     {
         var inline = options.ContinuesInline ? _system.Dispatchers.Lookup(WireConfig.Dispatcher) : null;
         // A simulation's virtual time allows no real thread.
-        var isWatched = inline is null && !options.NeverBlocks && _system.Scheduler is HashedWheelTimerScheduler or Remoting.TicklessScheduler;
+        var isWatched = inline is null && !options.NeverBlocks
+            && _system.Scheduler is HashedWheelTimerScheduler or Remoting.TicklessScheduler;
         var completions = new CompletionQueue(_system.Dispatchers.DefaultGlobalDispatcher, inline, isWatched ? Watchdog.Watch : null);
         _actors.Add(_system.ActorOf(ClientProxy.Props(options, new Random(_random.Next()), completions)));
         completions.Attach(_actors[^1]);

@@ -30,10 +30,13 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
             ?? services.GetRequiredService<ActorSystem>();
         var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
         var self = new NodeAddress(address.Host, address.Port ?? 0);
-        _client = DynamoClient.In(system, new DynamoClientOptions { Contacts = [self], Timeout = settings.Request.Timeout, NeverBlocks = true });
+        _client = DynamoClient.In(system,
+            new DynamoClientOptions { Contacts = [self], Timeout = settings.Request.Timeout, NeverBlocks = true });
         try
         {
-            _app = HttpApp.Build(new NodeAccess(_client, DynamoAdmin.In(system), self, settings.Limits.Requests.MaxValueBytes, settings.Request.Timeout), settings, InFlightBudget.Of(system), loggers);
+            _app = HttpApp.Build(
+                new NodeAccess(_client, DynamoAdmin.In(system), self, settings.Limits.Requests.MaxValueBytes, settings.Request.Timeout),
+                settings, InFlightBudget.Of(system), loggers);
             await _app.StartAsync(cancellationToken);
         }
         catch (Exception e) when (e is not OperationCanceledException)

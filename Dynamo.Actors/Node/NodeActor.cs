@@ -182,7 +182,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         });
         var antiEntropy = Start(NodePaths.AntiEntropy, NearStore(AntiEntropyActor.Props(_settings, _engine, replica, _pace)));
         var reaper = Start(NodePaths.Reaper, NearStore(ReaperActor.Props(_settings, _engine, _pace)));
-        var transfers = Start(NodePaths.Transfers, NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace, _losses)));
+        var transfers = Start(NodePaths.Transfers,
+            NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace, _losses)));
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
         var refill = Start(NodePaths.Refill, CompletenessActor.Props(_settings, _engine, _losses, new RollbackWatch(_self.Id, _engine)));
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));

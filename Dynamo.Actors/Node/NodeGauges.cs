@@ -41,7 +41,8 @@ internal sealed class NodeGauges : IDisposable
         Show("dynamo.memory.in_flight", "By", "Memory held for clients' requests and responses.", () => memory.Used);
         Show("dynamo.memory.in_flight_limit", "By", "Its limit: an eighth of dynamo.memory.", () => memory.Limit);
         _meter.CreateObservableCounter("dynamo.memory.refusals", () => memory.Refused, "{refusal}", "Times that a request got no memory.");
-        _meter.CreateObservableCounter("dynamo.memory.evictions", () => memory.Evicted, "{transfer}", "Slow transfers that were ended to free memory.");
+        _meter.CreateObservableCounter("dynamo.memory.evictions", () => memory.Evicted, "{transfer}",
+            "Slow transfers that were ended to free memory.");
         Show("dynamo.background.share", "1", "Background work throttle, from 0.125 to 1 (full speed).", now => now.Status.BackgroundShare);
         Show("dynamo.clock.lead", "s", "Wall clock offset from the cluster median; negative if behind.", now => now.Status.ClockLeadMs / 1000.0);
         Show("dynamo.members", "{node}", "Current cluster members.", now => now.View.State.Members.Keys.Count(n => !now.View.State.IsGone(n)));

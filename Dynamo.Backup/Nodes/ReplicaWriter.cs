@@ -65,7 +65,8 @@ internal sealed class ReplicaWriter(
         // Asking a node that is down costs a timeout, so it is the last resort.
         (NodeId Node, List<int> Places)[] Unasked()
         {
-            var byBehind = placement.Nodes.Select(node => (Node: node, Places: placement.KeysOf(node).FindAll(i => !asked[i].Contains(node))))
+            var byBehind = placement.Nodes
+                .Select(node => (Node: node, Places: placement.KeysOf(node).FindAll(i => !asked[i].Contains(node))))
                 .Where(request => request.Places.Count > 0).ToLookup(request => _behind.ContainsKey(request.Node));
             return [.. byBehind[!byBehind.Contains(false) && FirstWithoutQuorum() >= 0]];
         }

@@ -234,7 +234,8 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
                 var pause = Math.Clamp(waited.TotalSeconds, 0.2, 8) * (0.5 + (Random.Shared.NextDouble() / 2));
                 await Task.Delay(TimeSpan.FromSeconds(pause), cancellation);
             }
-            catch (Exception e) when (e is AmazonClientException or AmazonServiceException or WebException or HttpRequestException or XmlException)
+            catch (Exception e)
+                when (e is AmazonClientException or AmazonServiceException or WebException or HttpRequestException or XmlException)
             {
                 throw new BackupException(S3Errors.Describe(e, bucket), e);
             }

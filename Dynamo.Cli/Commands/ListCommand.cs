@@ -22,12 +22,14 @@ internal static class ListCommand
         var hex = CommandLine.Flag("--hex", "Print every key in hex, for 'get --hex'. Default: only binary keys.");
         var r = CommandLine.Number("--r", "Read quorum for each partition.");
         var (stale, cluster) = (new StaleOption(), new ClusterOptions());
-        var command = cluster.AddTo(new Command("list", "Lists the keys of a bucket, one per line, in hash order.") { bucket, prefix, buckets, after, limit, hex, r, stale.Flag });
+        var command = cluster.AddTo(
+            new Command("list", "Lists the keys of a bucket, one per line, in hash order.") { bucket, prefix, buckets, after, limit, hex, r, stale.Flag });
         command.SetAction(async (parsed, cancellation) =>
         {
             if (parsed.GetValue(buckets) && (parsed.GetValue(bucket) ?? parsed.GetValue(prefix) ?? parsed.GetValue(after)) is not null)
                 throw new UsageException("--buckets cannot be combined with --bucket, --prefix or --after");
-            if (parsed.GetValue(buckets) && parsed.GetValue(stale.Flag)) throw new UsageException("--buckets cannot be combined with --allow-stale");
+            if (parsed.GetValue(buckets) && parsed.GetValue(stale.Flag))
+                throw new UsageException("--buckets cannot be combined with --allow-stale");
             if (parsed.GetValue(limit) < 1) throw new UsageException($"--limit must be at least 1 (got {parsed.GetValue(limit)})");
             var options = cluster.Client(parsed) with { Contacts = [.. await cluster.ContactsAsync(parsed, cancellation)], Timeout = cluster.Timeout(parsed) };
             var dynamo = await Connections.ClientAsync(options, cancellation);

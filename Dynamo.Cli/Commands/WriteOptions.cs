@@ -53,7 +53,9 @@ internal sealed class WriteOptions(bool isDelete = false)
         }
         catch (DynamoException e) when (e is DynamoQuorumException or DynamoUnavailableException or DynamoOverloadedException)
         {
-            throw new FailedException($"the key's context could not be read: {e.Message}. Nothing was written; --context{(isDelete ? "" : " or --blind")} writes without reading", e);
+            throw new FailedException(
+                $"the key's context could not be read: {e.Message}. Nothing was written; "
+                + $"--context{(isDelete ? "" : " or --blind")} writes without reading", e);
         }
     }
 }

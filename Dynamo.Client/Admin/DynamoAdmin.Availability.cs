@@ -60,7 +60,8 @@ public sealed partial class DynamoAdmin
         var spread = new StateSpread(_nodes, contact, timeout, cancellation);
         if ((await AgreeAsync().ConfigureAwait(false)).State.Level is var level and < FeatureLevel.V070)
             throw new DynamoBadRequestException($"the cluster is at feature level {level.Release()}, and stale reads need 0.7.0");
-        await _nodes.AskGossiperAsync<BucketSet>(contact, new SetStaleReads(bucket, isAllowed), timeout, cancellation).ConfigureAwait(false);
+        await _nodes.AskGossiperAsync<BucketSet>(contact, new SetStaleReads(bucket, isAllowed), timeout, cancellation)
+            .ConfigureAwait(false);
         await AgreeAsync().ConfigureAwait(false);
         return spread.Unreached;
 

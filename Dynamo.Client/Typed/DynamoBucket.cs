@@ -165,7 +165,8 @@ public sealed class DynamoBucket<T>
             }
             try
             {
-                var put = await _client.PutIfUnchangedAsync(Key(key), Encoded(next), got.Context, write, cancellation).ConfigureAwait(false);
+                var put = await _client.PutIfUnchangedAsync(Key(key), Encoded(next), got.Context, write, cancellation)
+                    .ConfigureAwait(false);
                 return new Versioned<T>(true, next, put.Context, 1);
             }
             catch (DynamoConditionException) when (tries < maxTries)

@@ -9,7 +9,9 @@ public static class TypedBuckets
     /// <param name="client">The client.</param>
     /// <param name="name">The bucket's name.</param>
     /// <param name="codec">Turns values into bytes, and back; see <see cref="DynamoCodec"/>.</param>
-    /// <param name="resolver">Makes one value of siblings; null: a read of differing siblings fails. See <see cref="ConflictResolver"/>.</param>
+    /// <param name="resolver">
+    /// Makes one value of siblings; null: a read of differing siblings fails. See <see cref="ConflictResolver"/>.
+    /// </param>
     /// <typeparam name="T">The type of the values.</typeparam>
     public static DynamoBucket<T> Bucket<T>(this DynamoClient client, string name, IDynamoCodec<T> codec, IConflictResolver<T>? resolver = null) =>
         ((IDynamoClient)client).Bucket(name, codec, resolver);

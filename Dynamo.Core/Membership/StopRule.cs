@@ -32,7 +32,8 @@ internal sealed class StopRule(ClusterState state, BucketOptions defaults, IRead
             where table.Nodes.Contains(node)
             from obstacle in Obstacles(node, table with { Nodes = table.Nodes.Remove(node) }, partition, quorum, isVolatile)
             select obstacle;
-        return obstacles.Concat(isVolatile && hints > 0 ? [$"{node} holds {hints} hints in memory"] : []).Distinct().Order(StringComparer.Ordinal);
+        return obstacles.Concat(isVolatile && hints > 0 ? [$"{node} holds {hints} hints in memory"] : [])
+            .Distinct().Order(StringComparer.Ordinal);
     }
 
     private IEnumerable<string> Obstacles(NodeId node, QuorumGroup others, int partition, QuorumRules quorum, bool isVolatile)

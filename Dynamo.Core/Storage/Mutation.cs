@@ -188,7 +188,8 @@ public sealed record Mint(
         if (!store.FormerIds.IsEmpty)
         {
             var start = begun.TenureStart;
-            begun = begun with { Versions = begun.Versions.Retire(store.FormerIds.Prepend(store.Store).Select(id => new Tenure(id, start))) };
+            var tenures = store.FormerIds.Prepend(store.Store).Select(id => new Tenure(id, start));
+            begun = begun with { Versions = begun.Versions.Retire(tenures) };
         }
         var write = LaterThan(merged, long.MinValue) with
         {

@@ -10,7 +10,10 @@ namespace Dynamo.Core.Versioning;
 /// </summary>
 internal sealed class UpdateLog
 {
-    /// <summary>Entries kept for each tenure and its predecessors together, of the updates that their clients sent to that store first.</summary>
+    /// <summary>
+    /// Entries kept for each tenure and its predecessors together, of the updates that their clients sent to that store
+    /// first.
+    /// </summary>
     public const int MaxFirst = 32;
 
     /// <summary>The same of resent updates. Their twins may appear only when a crashed node is back.</summary>

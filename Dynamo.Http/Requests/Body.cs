@@ -29,7 +29,8 @@ internal static class Body
         where T : class
     {
         var limit = (maxValueBytes * JsonFactor) + JsonExtra;
-        var bytes = await ReadAsync(http, limit, copies: 2, length => $"the body has {length} bytes: {limit} is the limit ({JsonFactor} times {ValueLimit}, and {JsonExtra})");
+        var bytes = await ReadAsync(http, limit, copies: 2,
+            length => $"the body has {length} bytes: {limit} is the limit ({JsonFactor} times {ValueLimit}, and {JsonExtra})");
         if (bytes.IsEmpty) return otherwise ?? throw new ProblemException(400, $"the body is empty: expected {example}", "body", example);
         if (!MediaTypeHeaderValue.TryParse(http.Request.ContentType, out var given) || !given.MediaType.Equals(MediaTypes.Json, StringComparison.OrdinalIgnoreCase))
             throw new ProblemException(415, $"Content-Type: '{http.Request.ContentType}' is not {MediaTypes.Json}", "Content-Type", MediaTypes.Json);

@@ -16,7 +16,8 @@ internal static class RequestOptions
 
     public static readonly RouteParameter AllowStale = Query(
         "allow-stale", typeof(bool),
-        "true: without a quorum, read from the replicas that respond, and mark the response. Default: the bucket's, unless r or pr is given.");
+        "true: without a quorum, read from the replicas that respond, and mark the response. "
+        + "Default: the bucket's, unless r or pr is given.");
 
     private static readonly ImmutableArray<RouteParameter> ReadQuorum =
     [

@@ -34,7 +34,8 @@ internal sealed class DirectRef(DirectRefProvider provider, Address local, Actor
 
     private bool TrySend(object message, IActorRef? sender)
     {
-        if (message is null || Connection is not { } connection || provider.Transport.System.Serialization.FindSerializerFor(message) is not IDirectSerializer serializer) return false;
+        if (message is null || Connection is not { } connection
+            || provider.Transport.System.Serialization.FindSerializerFor(message) is not IDirectSerializer serializer) return false;
         string manifest;
         DirectBytes content;
         try

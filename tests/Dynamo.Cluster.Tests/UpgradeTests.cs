@@ -92,7 +92,8 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
 
         // What the versions do not understand of each other is in the nodes' logs.
         foreach (var log in Directory.GetFiles(Path.Combine(_dynamo.Folder, ".dynamo"), "*.log"))
-            Assert.DoesNotContain(await File.ReadAllLinesAsync(log), line => line.Contains("manifest", StringComparison.Ordinal) || line.StartsWith("[ERROR]", StringComparison.Ordinal));
+            Assert.DoesNotContain(await File.ReadAllLinesAsync(log),
+                line => line.Contains("manifest", StringComparison.Ordinal) || line.StartsWith("[ERROR]", StringComparison.Ordinal));
     }
 
     private async Task AssertOldNodeIsRefusedAsync()

@@ -59,7 +59,8 @@ public sealed class MemoryTests : IAsyncLifetime, IDisposable
         var batch = JsonSerializer.Serialize(new { keys = Enumerable.Repeat("k", 200) });
         for (var i = 0; i < 4; i++)
         {
-            await SendAsync($"POST /buckets/large/batch-get HTTP/1.1\r\nContent-Type: application/json\r\nContent-Length: {batch.Length}", batch);
+            await SendAsync(
+                $"POST /buckets/large/batch-get HTTP/1.1\r\nContent-Type: application/json\r\nContent-Length: {batch.Length}", batch);
             await SendAsync($"PUT {Large}{i} HTTP/1.1\r\nContent-Length: {ValueBytes}", "v");
         }
         Until(() => Budget.Used > (Budget.Limit / 2) - (2 * ValueBytes));

@@ -220,7 +220,8 @@ internal static class Samples
         ["read answers of a full node"] = new ReadAnswers([ReadAnswer.Failed]) { RefusesWrites = true },
         ["keys page of a full node"] = new KeysPage(new([], null, true)) { RefusesWrites = true },
         ["keys request, stale"] = new KeysRequest(default, default, null, "", default, 1) { AllowsStale = true },
-        ["get, stale"] = new ClientBatch([new GetRequest(1, StorageKey.Of("cart"), QuorumOverrides.None, 0) { Stale = StaleReads.Allowed }]),
+        ["get, stale"] =
+            new ClientBatch([new GetRequest(1, StorageKey.Of("cart"), QuorumOverrides.None, 0) { Stale = StaleReads.Allowed }]),
         ["got, stale"] = new ClientReplies([new GetReply(1, [], default, 1) { MayBeStale = true }], 0),
         ["accept losses"] = AcceptLosses.Instance,
         ["losses accepted"] = new LossesAccepted(3),

@@ -96,7 +96,8 @@ public sealed class Chaos
 
     /// <summary>The columns of the coverage table.</summary>
     public static IReadOnlyList<string> FaultNames =>
-        [.. Enum.GetNames<Fault>(), Refill, Liveness.RollingRestart.Name, BucketOperator.ChangeOfN, History.RingChange, WanCut, SlowWan, SiteLoss];
+        [.. Enum.GetNames<Fault>(), Refill, Liveness.RollingRestart.Name, BucketOperator.ChangeOfN, History.RingChange,
+            WanCut, SlowWan, SiteLoss];
 
     /// <summary>No new faults for some seconds, so that work which needs every node gets done.</summary>
     public bool IsCalm { get; private set; }
@@ -341,7 +342,8 @@ public sealed class Chaos
     }
 
     private bool IsOtherActive(SimNode node) => _cuts.Count > 0 || _cluster.Members.Any(n =>
-        n != node && (!n.Process.IsAlive || n.Process.IsPaused || !n.Disk.TakesWrites || n.Disk.Slowness > TimeSpan.Zero || n.Process.TurnCost > TimeSpan.Zero));
+        n != node && (!n.Process.IsAlive || n.Process.IsPaused || !n.Disk.TakesWrites
+            || n.Disk.Slowness > TimeSpan.Zero || n.Process.TurnCost > TimeSpan.Zero));
 
     private TimeSpan Skew() => TimeSpan.FromMilliseconds(_random.Next(-_scenario.MaxSkewMs, _scenario.MaxSkewMs));
 

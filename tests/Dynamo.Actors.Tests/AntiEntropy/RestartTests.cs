@@ -44,7 +44,8 @@ public sealed class RestartTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pe
 
         _antiEntropy.Tell(Broken, TestActor);
         foreach (var question in questions)
-            Assert.Equal(new Reconciled(question, Comparison.Failed, "this node's anti-entropy begins anew"), ExpectMsg<Reconciled>(Given.Long));
+            Assert.Equal(new Reconciled(question, Comparison.Failed, "this node's anti-entropy begins anew"),
+                ExpectMsg<Reconciled>(Given.Long));
     }
 
     [Fact]

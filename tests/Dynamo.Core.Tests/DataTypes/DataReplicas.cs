@@ -62,21 +62,25 @@ internal sealed class DataReplicas
     public bool Flag(int replica) => View(replica).Fields.GetValueOrDefault(Open) is DataView.Flag(true);
 
     /// <summary>The sum of all increments known, each write once. Only right while the field is never removed.</summary>
-    public long CounterOfOracle(int replica) => Known(replica).Where(u => u.Field == Clicks).DistinctBy(u => u.WriteId).Sum(u => ((DataOperation.Add)u.Operation!).By);
+    public long CounterOfOracle(int replica) =>
+        Known(replica).Where(u => u.Field == Clicks).DistinctBy(u => u.WriteId).Sum(u => ((DataOperation.Add)u.Operation!).By);
 
     /// <summary>An element is there if some addition of it is known that no known removal, or later addition by the one who saw it, has seen.</summary>
     public IEnumerable<string> ElementsOfOracle(int replica) => Known(replica)
         .Where(u => u.Field == Tags).SelectMany(u => Adds(u)).Distinct()
-        .Where(element => Known(replica).Any(add => Adds(add).Contains(element) && !Known(replica).Any(r => Removes(r, element) && r.HasSeen(add))))
+        .Where(element => Known(replica).Any(add => Adds(add).Contains(element)
+            && !Known(replica).Any(r => Removes(r, element) && r.HasSeen(add))))
         .Order(StringComparer.Ordinal);
 
     public bool FlagOfOracle(int replica) => Known(replica).Any(
-        on => on.Operation is DataOperation.Switch(true) && !Known(replica).Any(off => off.Field == Open && (off.Operation is null or DataOperation.Switch { IsOn: false }) && off.HasSeen(on)));
+        on => on.Operation is DataOperation.Switch(true) && !Known(replica).Any(off =>
+            off.Field == Open && (off.Operation is null or DataOperation.Switch { IsOn: false }) && off.HasSeen(on)));
 
     /// <summary>Of the writes that no other has seen, the latest.</summary>
     public string? RegisterOfOracle(int replica)
     {
-        var left = Known(replica).Where(w => w.Field == Name && w.Operation is not null && !Known(replica).Any(o => o.Field == Name && o.HasSeen(w)));
+        var left = Known(replica)
+            .Where(w => w.Field == Name && w.Operation is not null && !Known(replica).Any(o => o.Field == Name && o.HasSeen(w)));
         return left.MaxBy(w => w.Number)?.Operation is DataOperation.Assign(var value) ? System.Text.Encoding.UTF8.GetString(value.Span) : null;
     }
 

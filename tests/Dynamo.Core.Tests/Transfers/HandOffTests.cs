@@ -55,7 +55,8 @@ public sealed class HandOffTests
             case ["step"]: _handOff.Stepped(_around.Now, _effects); break;
             case ["proved"]: _handOff.Proved(_asked!, [.. _asked!.Parts.Select(_ => ImmutableArray<StorageKey>.Empty)], _effects); break;
             case ["proved", "but", var owner, "lacks", .. var keys]:
-                _handOff.Proved(_asked!, [.. _asked!.Parts.Select(p => owner.Split(',').Contains(p.Owner.Name) ? keys.Select(_around.Key).ToImmutableArray() : [])], _effects);
+                _handOff.Proved(_asked!, [.. _asked!.Parts.Select(p =>
+                    owner.Split(',').Contains(p.Owner.Name) ? keys.Select(_around.Key).ToImmutableArray() : [])], _effects);
                 break;
             case ["unproved"]: _handOff.Proved(_asked!, null, _effects); break;
             case ["dropped"]:

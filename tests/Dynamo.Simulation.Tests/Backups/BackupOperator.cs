@@ -90,7 +90,8 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
             var records = new Dictionary<StorageKey, VersionSet>();
             await foreach (var (key, set) in new BackupRecords(_target, report.Backup, new RestoreOptions()).ReadAsync(_ => { }, default))
                 records[key] = records.GetValueOrDefault(key, VersionSet.Empty).Merge(set);
-            _complete.Add(($"{_complete.Count + 1} without [{string.Join(' ', report.Backup.Missing)}]", start, workload.History.Now, records));
+            _complete.Add(($"{_complete.Count + 1} without [{string.Join(' ', report.Backup.Missing)}]",
+                start, workload.History.Now, records));
             cluster.World.Note($"backup {_complete[^1].Name}");
             return null;
         }

@@ -8,7 +8,10 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Liveness;
 
-/// <summary>While faults last, demands every request, refill, backup and ring change that the <see cref="Oracle"/> deems possible.</summary>
+/// <summary>
+/// While faults last, demands every request, refill, backup and ring change that the <see cref="Oracle"/> deems
+/// possible.
+/// </summary>
 internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos chaos, Random random)
 {
     private const int Probes = 10;

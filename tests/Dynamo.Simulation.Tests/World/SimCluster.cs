@@ -195,7 +195,8 @@ public sealed class SimCluster : IDisposable
 
     // Commits older than half of the grace are on every disk and in every copy: a store that forgets more brings back deleted data (docs/operations.md).
     private SimNode Made(string name) =>
-        new(Add(name), new SimDisk(new Random(World.Random.Next()), _options.Grace / 2) { Mutation = _options.Mutation, IsVolatile = IsVolatile });
+        new(Add(name),
+            new SimDisk(new Random(World.Random.Next()), _options.Grace / 2) { Mutation = _options.Mutation, IsVolatile = IsVolatile });
 
     private string ZoneOf(SimNode node) => Shape.Zones == 0 ? "" : $"z{_nodes.IndexOf(node) % Shape.Zones}";
 
