@@ -53,8 +53,8 @@ public sealed class TransferPaceTests
         var asked = 0;
         Ask();
         cluster.Run(JoinAsync(), Limit);
-        // From before the new node has requests of its own.
-        var received = Rate(() => joining.Engine!.Figures.Keys, from: 1, to: 2700);
+        // Anti-entropy may deliver a partition of about 300 keys before all members know the plan and the transfer starts.
+        var received = Rate(() => joining.Engine!.Figures.Keys, from: 400, to: 2700);
         // Soon after the drop delay, the former owners have dropped their copies.
         Assert.True(world.RunUntil(() => cluster.Nodes.Sum(n => n.Engine!.Figures.Keys) == 3 * Keys, TimeSpan.FromSeconds(27)));
         return received;
