@@ -13,6 +13,11 @@ internal sealed class CommitJob(ImmutableArray<Mutation> mutations) : TaskComple
     /// <summary>Work other than mutations. It gets a transaction of its own, and so sees only committed rows.</summary>
     public Action<Transaction>? Exclusive { get; init; }
 
+    /// <summary>Work that only reads, between two commits. It also runs while the store refuses writes.</summary>
+    public Action? Read { get; init; }
+
+    public bool RunsAlone => Exclusive is not null || Read is not null;
+
     /// <summary>Receives the results before they are durable; see <see cref="IStorageEngine.WriteAsync"/>.</summary>
     public Action<ImmutableArray<Applied>>? DotsAssigned { get; init; }
 
@@ -33,6 +38,7 @@ internal sealed class CommitQueue(StoreOptions options)
     private readonly Lock _lock = new();
     private readonly Queue<CommitJob> _jobs = [];
     private StoreException? _refusal;
+    private bool _isClosed;
     private int _writes;
     private long _bytes;
 
@@ -43,7 +49,7 @@ internal sealed class CommitQueue(StoreOptions options)
     {
         lock (_lock)
         {
-            job.Failure = _refusal ?? Overflow(job);
+            job.Failure = job.Read is not null && !_isClosed ? null : _refusal ?? Overflow(job);
             if (job.Failure is not null)
             {
                 job.Complete();
@@ -62,7 +68,7 @@ internal sealed class CommitQueue(StoreOptions options)
         {
             while (writes < options.MaxCommit.Writes && bytes < options.MaxCommit.Bytes && _jobs.TryPeek(out var job))
             {
-                if (taken.Count > 0 && (job.Exclusive ?? taken[0].Exclusive) is not null) break;
+                if (taken.Count > 0 && (job.RunsAlone || taken[0].RunsAlone)) break;
                 taken.Add(_jobs.Dequeue());
                 (writes, bytes) = (writes + job.Mutations.Length, bytes + job.Bytes);
             }
@@ -71,10 +77,16 @@ internal sealed class CommitQueue(StoreOptions options)
         return taken;
     }
 
-    /// <summary>Fails new jobs for this reason; null accepts them again. Queued jobs stay.</summary>
+    /// <summary>Fails new writes for this reason; null accepts them again. Queued jobs stay.</summary>
     public void Refuse(StoreException? reason)
     {
         lock (_lock) _refusal = reason;
+    }
+
+    /// <summary>Fails all new jobs, reads too.</summary>
+    public void Close()
+    {
+        lock (_lock) (_refusal, _isClosed) = (new StoreException("the store is closed") { IsOfDisk = true }, true);
     }
 
     private StoreException? Overflow(CommitJob job)

@@ -28,6 +28,7 @@ internal sealed class GroupCommit
     private List<CommitJob> _jobs = [];
     private Committed? _prepared;
     private Committed? _inDoubt;
+    private bool _wasReadInDoubt;
     private long _began;
 
     public GroupCommit(IBackend backend, RecordCache? cache, StoreOptions options)
@@ -71,6 +72,12 @@ internal sealed class GroupCommit
         _began = Stopwatch.GetTimestamp();
         try
         {
+            if (_jobs is [{ Read: { } read }])
+            {
+                _wasReadInDoubt |= _inDoubt is not null;
+                read();
+                return true;
+            }
             if (_failure is not null) FailJobs(_failure);
             else _transaction.Prefetch.Load(_jobs);
             // Mutations are pure, so the group is applied again without a job that has thrown.
@@ -115,7 +122,7 @@ internal sealed class GroupCommit
     /// <summary>Finishes the waiting jobs and records the clean shutdown.</summary>
     public void Close()
     {
-        Queue.Refuse(new StoreException("the store is closed") { IsOfDisk = true });
+        Queue.Close();
         Drain();
         _metrics?.Dispose();
         try
@@ -202,7 +209,9 @@ internal sealed class GroupCommit
             return;
         }
         if (_failure is not null) _options.Log("the store accepts writes again");
-        (_failure, _inDoubt) = (null, null);
+        // The reader may have seen the failed commit before the observer was told its outcome.
+        if (_wasReadInDoubt) _observer?.Invoke(new Committed(_state.Commits, []) { IsReset = true });
+        (_failure, _inDoubt, _wasReadInDoubt) = (null, null, false);
         Queue.Refuse(null);
     }
 

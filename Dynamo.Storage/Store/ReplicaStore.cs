@@ -175,7 +175,7 @@ public class ReplicaStore : IStorageEngine
 
     public Task ScanInOrder(
         Token first, Token last, StorageKey? after, int max, Action<IReadOnlyList<KeySummary>> handOver) =>
-        Exclusively(_ => handOver(ScanSummaries(first, last, after, max)));
+        Submit(new CommitJob([]) { Read = () => handOver(ScanSummaries(first, last, after, max)) });
 
     public TreeCheckpoint? LoadTrees() => TreeJournal.Load(_backend);
 

@@ -12,6 +12,7 @@ public sealed class RegressionTests(ITestOutputHelper output) : Judging(output)
     [InlineData("everything", 12052, "a node that had left stayed suspected for ever")]
     [InlineData("everything", 4000036, "a hidden copy of an increment undid its delete")]
     [InlineData("everything", 4000340, "the history lacked a ring change that no operator had made")]
+    [InlineData("lasting", 6000924, "a node that restarted on a failing disk built no hash trees, and blocked a join")]
     public void A_seed_that_found_a_defect_finds_none(string scenario, int seed, string found)
     {
         var run = Simulation.Run(seed, Scenario.Named(scenario));

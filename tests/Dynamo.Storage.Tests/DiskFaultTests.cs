@@ -33,6 +33,10 @@ public abstract class DiskFaultTests(string engineName) : IDisposable
         using var store = _folder.Open(newId: 2);
         Assert.Contains("the disk is full", store.Failure);
         Assert.True(Holds(store, 0, 100_000));
+        // The hash trees are built from this scan, and a join needs them.
+        var scanned = 0;
+        await store.ScanInOrder(KeyRange.All.First, KeyRange.All.Last, null, 10, page => scanned = page.Count);
+        Assert.InRange(scanned, 1, 2);
 
         disk.Free();
         Await(() => (store.Failure ?? store.Space.Refusal) is null);
