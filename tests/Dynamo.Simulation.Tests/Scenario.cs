@@ -128,7 +128,9 @@ public sealed record Scenario
             IsVolatile = random.Next(6) == 0,
             HasLateFounder = random.Next(8) == 0,
         }
-        : RestartsNodes ? this with { Nodes = random.Next(3, 6), IsVolatile = random.Next(4) > 0 }
+        // A changed N may be four.
+        : RestartsNodes && random.Next(3, 6) is var nodes
+            ? this with { Nodes = nodes, ChangesN = nodes > 3, IsVolatile = random.Next(4) > 0 }
         : IsCrowded ? this with { Nodes = 3, Focus = Step.Modify, Faults = [Fault.LostTail, Fault.Cut, Fault.CutOff] }
         : this;
 
