@@ -35,7 +35,9 @@ public abstract class DiskFaultTests(string engineName) : IDisposable
         Assert.True(Holds(store, 0, 100_000));
         // The hash trees are built from this scan, and a join needs them.
         var scanned = 0;
-        await store.ScanInOrder(KeyRange.All.First, KeyRange.All.Last, null, 10, page => scanned = page.Count);
+        var scan = store.ScanInOrder(KeyRange.All.First, KeyRange.All.Last, null, 10, page => scanned = page.Count);
+        // An await would continue on the store's writer thread.
+        Await(() => scan.IsCompleted);
         Assert.InRange(scanned, 1, 2);
 
         disk.Free();
