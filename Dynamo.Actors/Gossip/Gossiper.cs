@@ -137,7 +137,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
             case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or LinksChanged or DirectoryRequest
-                when !_life.IsServing: break;
+                when !_life.IsServing:
+                break;
             case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads: OnChange((IWireMessage)message); break;
             case PartitionReceived received: Change(_view.State.Received(_self.Id, received.Partition, received.Epoch, received.PlanId)); break;
             case HandedAllOff: Change(_view.State.With(_self = _self with { Status = MemberStatus.Left })); break;
