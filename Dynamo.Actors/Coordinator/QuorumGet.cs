@@ -116,9 +116,12 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
         });
     }
 
+    private byte[] ContextOf(Outcome.Found found) =>
+        found.Merged.IsEmpty ? [] : Context.Tokens.Seal(found.Merged.Clock, Key, Coordination.Unsettled);
+
     private GetReply ReplyOf(Outcome.Found found, long nowMs) => IsContextOnly
-        ? new(Call.Request.Id, [], Seal(found.Merged), found.Answered)
-        : new(Call.Request.Id, found.Values(nowMs), Seal(found.Merged), found.Answered)
+        ? new(Call.Request.Id, [], ContextOf(found), found.Answered)
+        : new(Call.Request.Id, found.Values(nowMs), ContextOf(found), found.Answered)
         {
             Data = found.Data(nowMs),
             Metadata = Call.Request is GetRequest { WantsMetadata: true } ? ReadMetadata.Of(found.Merged, nowMs) : null,

@@ -96,10 +96,11 @@ internal sealed class QuorumPut : QuorumRequest
     {
         var ttlMs = put.IsDelete ? 0 : put.Terms?.TtlMs ?? bucket.TtlMs;
         return new Write(
-            context.Tokens.Open(put.Context, put.Key), put.Value, put.IsDelete, put.WriteId,
+            context.Tokens.Open(put.Context, put.Key, out var seenUpdates), put.Value, put.IsDelete, put.WriteId,
             context.System.Scheduler.Now.ToUnixTimeMilliseconds(), ttlMs == 0 ? 0 : context.Clock.TtlStartMs + ttlMs)
         {
             Content = put.Content,
+            SeenUpdates = seenUpdates,
         };
     }
 
@@ -187,7 +188,7 @@ internal sealed class QuorumPut : QuorumRequest
     }
 
     private PutReply ReplyOf(Outcome.Stored stored) =>
-        new(_put.Id, Context.Tokens.Seal(Coordination.Seen, Key), stored.Needed, stored.Receipt())
+        new(_put.Id, Context.Tokens.Seal(Coordination.Seen, Key, Coordination.Unsettled), stored.Needed, stored.Receipt())
         {
             Check = _check,
             Counter = _put.Terms?.Operation is not DataOperation.Add ? null

@@ -25,6 +25,7 @@ public sealed class GetCoordination : Coordination
     private readonly List<Known> _known;
     private readonly int _first;
     private readonly bool _overlapsWrites;
+    private readonly int _settling;
 
     // The rest of the joint quorum while N changes; otherwise null.
     private readonly QuorumGroup[]? _former;
@@ -46,6 +47,7 @@ public sealed class GetCoordination : Coordination
         _key = key;
         _conflicts = conflicts;
         _overlapsWrites = rules.R + rules.W > rules.N;
+        _settling = UnsettledUpdates.Settling(rules);
         if (Replicas.Move is not null)
         {
             Widen(view, awaitsAll: true);
@@ -63,6 +65,9 @@ public sealed class GetCoordination : Coordination
 
     /// <summary>The primaries that responded without counting: see <see cref="Abstained"/>.</summary>
     public ImmutableArray<NodeId> Abstainers { get; private set; } = [];
+
+    internal ImmutableArray<UpdateLog.Entry> Unsettled =>
+        Merged.Updates.IsEmpty ? [] : UnsettledUpdates.Of(Merged, dot => PrimariesWith(dot) >= _settling);
 
     internal bool HasSpares => _spares != 0 && !IsOver;
 
@@ -334,12 +339,27 @@ public sealed class GetCoordination : Coordination
         }
     }
 
-    // A tombstone may be a value buried too early, which another replica still has under the same digest.
     private bool IsInHand(ulong digest)
     {
         foreach (var known in _known)
-            if (known.Set is { HasTombstone: false } && known.Digest == digest) return true;
+            if (known.Set is { IsKnownByDigest: true } && known.Digest == digest) return true;
         return false;
+    }
+
+    private int PrimariesWith(Dot dot)
+    {
+        var count = 0;
+        foreach (var known in _known)
+        {
+            var holds = Participants[known.Place].IsPrimary && !Quorum.IsObserver(known.Place);
+            foreach (var same in _known)
+            {
+                if (!holds || same.Digest != known.Digest || same.Set?.Clock.Covers(dot) != true) continue;
+                count++;
+                break;
+            }
+        }
+        return count;
     }
 
     private void Know(Known known)

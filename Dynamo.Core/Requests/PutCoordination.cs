@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
@@ -14,6 +15,7 @@ namespace Dynamo.Core.Requests;
 public sealed class PutCoordination : Coordination
 {
     private readonly CausalContext _context;
+    private readonly int _settling;
     private readonly StorageKey _key;
 
     // The observers from this place on are incoming owners.
@@ -37,7 +39,7 @@ public sealed class PutCoordination : Coordination
     public PutCoordination(StorageKey key, QuorumRules rules, CausalContext context, TimeSpan deadline, ClusterView view)
         : base(key, rules.N, Needed.ForPut(rules), deadline, view)
     {
-        (_context, _key) = (context, key);
+        (_context, _key, _settling) = (context, key, UnsettledUpdates.Settling(rules));
         if (Replicas.Move is { } move) Widen(view, awaitsAll: move.Unaware(view.State).Any());
         _firstIncoming = Participants.Length;
         JoinNextRing(Replicas, view);
@@ -48,6 +50,9 @@ public sealed class PutCoordination : Coordination
 
     /// <summary>The writer's context once the write is stored.</summary>
     public CausalContext Seen => _applied?.SeenBy(_context) ?? _context;
+
+    internal ImmutableArray<UpdateLog.Entry> Unsettled =>
+        Stored is { Updates.IsEmpty: false } set && Quorum.PrimaryCount < _settling ? UnsettledUpdates.Of(set, _ => false) : [];
 
     // Even after the reply: the hint brings the write to an owner that failed.
     private protected override bool WantsFallback => true;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Buffers.Text;
+using System.Collections.Immutable;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
@@ -27,10 +28,12 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
     private readonly Blake3Seal _formerSeal = new(clusterSecret);
     private readonly ByteWriter _written = new();
 
-    public byte[] Seal(CausalContext context, StorageKey key)
+    public byte[] Seal(CausalContext context, StorageKey key) => Seal(context, key, []);
+
+    internal byte[] Seal(CausalContext context, StorageKey key, ImmutableArray<UpdateLog.Entry> unsettled)
     {
         _written.Clear();
-        VersionCodec.Write(_written, context);
+        VersionCodec.Write(_written, context, UnsettledUpdates.Encode(context, unsettled));
         var token = new byte[1 + _written.Length + TagBytes];
         token[0] = Form;
         _written.Written.CopyTo(token.AsSpan(1));
@@ -38,9 +41,12 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
         return token;
     }
 
-    /// <exception cref="BadContextException">The bytes are not a context that <see cref="Seal"/> made for this key and secret.</exception>
-    public CausalContext Open(ReadOnlyMemory<byte> token, StorageKey key)
+    /// <exception cref="BadContextException">The bytes are not a context that <see cref="Seal(CausalContext, StorageKey)"/> made for this key and secret.</exception>
+    public CausalContext Open(ReadOnlyMemory<byte> token, StorageKey key) => Open(token, key, out _);
+
+    internal CausalContext Open(ReadOnlyMemory<byte> token, StorageKey key, out ImmutableArray<UpdateLog.Entry> unsettled)
     {
+        unsettled = [];
         if (token.IsEmpty) return CausalContext.Empty;
         if (token.Length <= TagBytes) throw new BadContextException($"a context of {token.Length} bytes is truncated");
         var bytes = token.Span;
@@ -51,25 +57,26 @@ public sealed class ContextToken(ReadOnlySpan<byte> clusterSecret) : IDisposable
         // One comparison, whose time tells nothing of the bytes.
         if (BinaryPrimitives.ReadUInt64LittleEndian(tag) != BinaryPrimitives.ReadUInt64LittleEndian(bytes[^TagBytes..]))
             throw new BadContextException("the context was not issued for this key by this cluster, or was altered");
-        return Read(token[..body.Length]);
+        return Read(token[..body.Length], out unsettled);
     }
 
     /// <summary>What a client reads in a context that a node has just given it: without the secret it cannot check the seal.</summary>
     /// <exception cref="BadContextException">The bytes are not a context.</exception>
-    public static CausalContext Peek(ReadOnlyMemory<byte> token) => token.Length <= TagBytes ? CausalContext.Empty : Read(token[..^TagBytes]);
+    public static CausalContext Peek(ReadOnlyMemory<byte> token) =>
+        token.Length <= TagBytes ? CausalContext.Empty : Read(token[..^TagBytes], out _);
 
     public void Dispose() => _formerSeal.Dispose();
 
     private static byte FormOf(ReadOnlySpan<byte> body) => body[0] is var form && form is Form or FormerForm
         ? form : throw new BadContextException($"the context has unsupported format {form}: get the key again");
 
-    private static CausalContext Read(ReadOnlyMemory<byte> body)
+    private static CausalContext Read(ReadOnlyMemory<byte> body, out ImmutableArray<UpdateLog.Entry> unsettled)
     {
         FormOf(body.Span);
         var reader = new ByteReader(body[1..]);
         try
         {
-            var context = VersionCodec.ReadContext(ref reader);
+            var context = VersionCodec.ReadContext(ref reader, out unsettled);
             reader.End();
             return context;
         }

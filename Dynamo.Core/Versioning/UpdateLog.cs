@@ -38,6 +38,8 @@ internal sealed class UpdateLog
     /// <summary>Tenures that a crash ended, and whose successors have filled the window. Only their resent updates are kept.</summary>
     public ImmutableHashSet<Tenure> Retired { get; }
 
+    public ImmutableArray<Entry> Entries => _entries;
+
     public bool IsEmpty => _entries.IsEmpty;
 
     /// <summary>Approximate encoded size.</summary>

@@ -28,7 +28,7 @@ public static class VersionCodec
 
     public static void Write(ByteWriter to, CausalContext context) => Write(to, context, []);
 
-    private static void Write(ByteWriter to, CausalContext context, ImmutableArray<Dot> extraEntries)
+    internal static void Write(ByteWriter to, CausalContext context, ImmutableArray<Dot> extraEntries)
     {
         WriteDots(to, context.Vector.AddRange(extraEntries));
         to.Varint((ulong)context.Cloud.Length);
@@ -40,6 +40,14 @@ public static class VersionCodec
     }
 
     public static CausalContext ReadContext(ref ByteReader from) => ReadContext(ref from, ReadDots(ref from));
+
+    internal static CausalContext ReadContext(ref ByteReader from, out ImmutableArray<UpdateLog.Entry> unsettled)
+    {
+        var vector = ReadDots(ref from);
+        var context = ReadContext(ref from, vector);
+        unsettled = UnsettledUpdates.Decode(context, vector);
+        return context;
+    }
 
     private static CausalContext ReadContext(ref ByteReader from, ImmutableArray<Dot> vector)
     {

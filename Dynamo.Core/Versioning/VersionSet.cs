@@ -13,6 +13,9 @@ public sealed record Write(
     /// <inheritdoc cref="UpdateLog.Entry.IsAgain"/>
     internal bool IsAgain { get; init; }
 
+    /// <summary>The <see cref="UnsettledUpdates"/> that came with the context.</summary>
+    internal ImmutableArray<UpdateLog.Entry> SeenUpdates { get; init; } = [];
+
     /// <summary>The sibling that the write makes.</summary>
     public Sibling Under(Dot dot) =>
         new(dot, Value, IsTombstone, WriteId, TimestampMs, ExpiresMs, IsTyped) { Content = Content };
@@ -68,6 +71,12 @@ public sealed class VersionSet : IEquatable<VersionSet>
     /// <summary>True when a sibling is a delete or was buried.</summary>
     public bool HasTombstone => Siblings.Any(s => s.IsTombstone);
 
+    /// <summary>
+    /// Whether every set with this digest reads the same. A tombstone may be a value that was buried too early, and
+    /// another replica's update log may know that part of a once deleted value is a late twin.
+    /// </summary>
+    internal bool IsKnownByDigest => !HasTombstone && Updates.Deleted.IsEmpty;
+
     /// <summary>True when all siblings are tombstones.</summary>
     public bool IsDeleted => Siblings.All(s => s.IsTombstone);
 
@@ -112,7 +121,8 @@ public sealed class VersionSet : IEquatable<VersionSet>
         var kept = write.Context.Covers(Clock) ? [] : Siblings.RemoveAll(s => write.Context.Covers(s.Dot));
         var put = new VersionSet(Clock.Join(write.Context).With(dot), Insert(kept, write.Under(dot)));
         if (write.IsTyped) return put.With(LogOrDeleted.With(new(dot, write.WriteId, write.IsAgain)));
-        return Updates.IsEmpty ? put : put.With(Updates.WithDeleted(write.Context));
+        if (Updates.IsEmpty && write.SeenUpdates.IsEmpty) return put;
+        return put.With(write.SeenUpdates.Aggregate(LogOrDeleted, (log, seen) => log.With(seen)).WithDeleted(write.Context));
     }
 
     /// <inheritdoc cref="UpdateLog.Retire"/>

@@ -113,6 +113,20 @@ public sealed class ResentUpdateTests
         Assert.All([whole.Merge(reduced), reduced.Merge(whole)], both => Assert.Equal(new DataView.Counter(1), both.View));
     }
 
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void A_context_carries_unsettled_updates_to_a_store_that_never_held_them(DataKind kind)
+    {
+        var (hidden, acknowledged) = (Apply(VersionSet.Empty, 1, 11, Add(kind)), Apply(VersionSet.Empty, 2, 11, Add(kind)));
+        using var tokens = new ContextToken("secret"u8);
+        var token = tokens.Seal(acknowledged.Clock, Key.Key, UnsettledUpdates.Of(acknowledged, _ => false));
+        var delete = new Write(tokens.Open(token, Key.Key, out var seen), default, true, 99, 1) { SeenUpdates = seen };
+
+        Assert.Equal(acknowledged.Clock, ContextToken.Peek(token));
+        Assert.Equal(acknowledged.Updates.Entries.AsEnumerable(), seen);
+        Assert.True(Merge(hidden, Mint(VersionSet.Empty, 3, delete, null)).IsDeleted);
+    }
+
     [Fact]
     public void The_log_keeps_a_bounded_number_of_updates()
     {
