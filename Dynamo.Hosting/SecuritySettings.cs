@@ -23,6 +23,8 @@ internal static class SecuritySettings
         new($"{Tcp}.ssl", "require-mutual-authentication"),
         new($"{Tcp}.ssl", "validate-certificate-hostname"),
         new($"{Tcp}.ssl", "authorities"),
+        new($"{Tcp}.ssl", "link-authorities"),
+        new($"{Tcp}.ssl", "client-authorities"),
         new($"{Tcp}.ssl", "revoked"),
     ];
 

@@ -102,6 +102,14 @@ internal readonly ref struct MessageFrame
         return (before, to.Length - rest.Length + 1 + sizeof(ulong) - before);
     }
 
+    /// <param name="after">The bytes that <see cref="WriteAround"/> wrote after the content.</param>
+    public static ReadOnlySpan<byte> ManifestIn(ReadOnlySpan<byte> after)
+    {
+        // The serializer's tag and number, and the manifest's tag.
+        after = after[(after[1..].IndexOfAnyInRange((byte)0, (byte)0x7F) + 3)..];
+        return TryBytes(ref after, out var manifest) ? manifest : [];
+    }
+
     /// <summary>The most that <see cref="WriteAround"/> writes for these paths and this manifest.</summary>
     public static int MostAround(ReadOnlySpan<byte> recipient, ReadOnlySpan<byte> sender, ReadOnlySpan<byte> manifest) =>
         recipient.Length + sender.Length + manifest.Length + (12 * (1 + MostNumberBytes));

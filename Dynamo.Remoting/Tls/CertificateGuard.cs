@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Google.Protobuf;
@@ -48,6 +49,8 @@ internal sealed class CertificateGuard(TlsSettings tls, X509Certificate2 certifi
             _checkedAt = Environment.TickCount64;
             if (tls.Trust.WhyWithdrawn(certificate) is { } reason)
                 throw new FrameRefusedException($"its certificate ({certificate.Subject}) {reason}");
+            if (tls.RoleOf(certificate) != _role)
+                throw new FrameRefusedException($"the role of its certificate ({certificate.Subject}) has changed");
             // Nodes stay connected: that nobody renewed their certificates must not stop the whole cluster at one moment.
             if (_role is { IsFree: false } && !tls.Trust.IsSuppressed && CertificateWatch.LeftOf(certificate) < TimeSpan.Zero) throw new FrameRefusedException($"its certificate ({certificate.Subject}) has expired");
         }
@@ -69,6 +72,14 @@ internal sealed class CertificateGuard(TlsSettings tls, X509Certificate2 certifi
             throw new FrameRefusedException($"a frame is malformed: {e.Message}");
         }
     }
+
+    /// <summary>A node of another data centre is sent only what it may send, even if it has taken a member's address.</summary>
+    public bool LetsOut(ByteString frame) =>
+        _role is not { Name: Role.Link, IsFree: false } || Envelope.Of(frame) is not { } message || _role.May(message);
+
+    /// <inheritdoc cref="LetsOut(ByteString)"/>
+    public bool LetsOut(OutgoingFrame frame) => _role is not { Name: Role.Link, IsFree: false }
+        || _role.May(new Envelope(Path: "", Encoding.UTF8.GetString(MessageFrame.ManifestIn(frame.After)), Sender: ""));
 
     private bool IsGuests(string sender)
     {

@@ -21,10 +21,11 @@ internal sealed class RevocationList
     };
 
     private readonly Lock _asking = new();
-    private readonly ILookup<string, CertificateRevocationListBuilder> _byIssuer;
+    private readonly ILookup<string, (CertificateRevocationListBuilder List, X509Certificate2? Signer)> _byIssuer;
 
-    private RevocationList(IEnumerable<byte[]> lists) => _byIssuer = lists.ToLookup(
-        IssuerOf, list => CertificateRevocationListBuilder.Load(list, out _), StringComparer.OrdinalIgnoreCase);
+    private RevocationList(IEnumerable<byte[]> lists, X509Certificate2Collection? authorities) => _byIssuer = lists.ToLookup(
+        IssuerOf, list => (CertificateRevocationListBuilder.Load(list, out _), authorities is null ? null : SignerOf(list, authorities)),
+        StringComparer.OrdinalIgnoreCase);
 
     /// <param name="authorities">Each list must be signed by one of them; null: the file is trusted.</param>
     /// <exception cref="CryptographicException">There is no list, or one is malformed or a stranger's.</exception>
@@ -33,10 +34,10 @@ internal sealed class RevocationList
         try
         {
             var lists = ListsIn(file.ToText());
-            if (authorities is not null && lists.Find(list => !IsSigned(list, authorities)) is { } foreign)
+            if (authorities is not null && lists.Find(list => SignerOf(list, authorities) is null) is { } foreign)
                 throw new CryptographicException(
                     $"no authority of ssl.authorities has signed {file.Path} (the list of {IssuerOf(foreign)})");
-            return new RevocationList(lists);
+            return new RevocationList(lists, authorities);
         }
         catch (AsnContentException e)
         {
@@ -44,13 +45,15 @@ internal sealed class RevocationList
         }
     }
 
-    public bool Contains(X509Certificate2 certificate)
+    /// <param name="issuer">If known, only its own lists count: the CA of another site may have the same subject.</param>
+    public bool Contains(X509Certificate2 certificate, X509Certificate2? issuer = null)
     {
         lock (_asking)
         {
             // Serial numbers are unique only per issuer.
-            foreach (var list in _byIssuer[certificate.IssuerName.Name])
+            foreach (var (list, signer) in _byIssuer[certificate.IssuerName.Name])
             {
+                if (signer is not null && issuer is not null && !Authorities.HaveSameKey(signer, issuer)) continue;
                 // The builder has no lookup other than removal.
                 if (!list.RemoveEntry(certificate.SerialNumberBytes.Span)) continue;
                 list.AddEntry(certificate);
@@ -70,13 +73,13 @@ internal sealed class RevocationList
     }
 
     // RFC 5280, section 5.1: what is signed, the algorithm, the signature.
-    private static bool IsSigned(byte[] list, X509Certificate2Collection authorities)
+    private static X509Certificate2? SignerOf(byte[] list, X509Certificate2Collection authorities)
     {
         var fields = new AsnReader(list, AsnEncodingRules.DER).ReadSequence();
         var signed = fields.ReadEncodedValue();
         var algorithm = fields.ReadSequence().ReadObjectIdentifier();
         var signature = fields.ReadBitString(out _);
-        return Hashes.TryGetValue(algorithm, out var hash) ? authorities.Any(authority => HasSigned(authority, signed.Span, signature, hash))
+        return Hashes.TryGetValue(algorithm, out var hash) ? authorities.FirstOrDefault(authority => HasSigned(authority, signed.Span, signature, hash))
             : throw new CryptographicException($"unsupported signature algorithm {algorithm}");
     }
 

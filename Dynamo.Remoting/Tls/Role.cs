@@ -11,6 +11,8 @@ internal sealed record Role(string Name, IReadOnlyList<string> Sends)
     /// <summary>The role of another data centre's nodes. They are dialled, and call themselves nodes.</summary>
     public const string Link = "link";
 
+    public const string Client = "client";
+
     public bool IsFree { get; } = Sends.Contains(All);
 
     public bool May(Envelope message) => IsFree

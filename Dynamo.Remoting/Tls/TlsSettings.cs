@@ -48,11 +48,20 @@ internal sealed record TlsSettings(
     public static TlsSettings From(Config config, ILoggingAdapter log)
     {
         var isMutual = config.IsOn("require-mutual-authentication", usual: true);
-        var authorities = Reloaded(config, "authorities", log, ReadAuthorities);
+        var (isSuppressed, roles) = (config.IsOn("suppress-validation"), isMutual && config.IsOn("use-roles") ? ReadRoles(config) : null);
+        var authorities = Read("authorities", onlyRole: null);
+        Authorities[] limited = [.. new[] { Read("link-authorities", Role.Link), Read("client-authorities", Role.Client) }.OfType<Authorities>()];
+        if (limited.FirstOrDefault(some => isSuppressed || roles?.ContainsKey(some.OnlyRole!) != true) is { } unenforced)
+            throw new ConfigurationException($"ssl.{unenforced.Setting} needs require-mutual-authentication = on, use-roles = on, "
+                + $"suppress-validation = off, and the role {unenforced.OnlyRole} in ssl.roles");
+        var revoked = Reloaded(config, "revoked", log, file => RevocationList.Read(
+            file, authorities is null ? null : [.. limited.Prepend(authorities).SelectMany(some => some.File.Value)]));
         return new TlsSettings(
-            OwnCertificate.From(config, log),
-            new Trust(config.IsOn("suppress-validation"), authorities, Reloaded(config, "revoked", log, file => RevocationList.Read(file, authorities?.Value))),
-            isMutual, config.IsOn("validate-certificate-hostname"), isMutual && config.IsOn("use-roles") ? ReadRoles(config) : null, Refusal.From(config), Custom: null);
+            OwnCertificate.From(config, log), new Trust(isSuppressed, authorities, revoked) { Limited = limited },
+            isMutual, config.IsOn("validate-certificate-hostname"), roles, Refusal.From(config), Custom: null);
+
+        Authorities? Read(string setting, string? onlyRole) =>
+            Reloaded(config, setting, log, ReadAuthorities) is { } file ? new Authorities(setting, file, onlyRole) : null;
     }
 
     /// <summary>Judges a peer's certificate.</summary>
@@ -67,7 +76,7 @@ internal sealed record TlsSettings(
             return false;
         }
         var reason = ofServer && ValidateHostname && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? "host name mismatch"
-            : Trust.WhyNot(shown, chain, errors) ?? (Roles is null ? null : WhyNoRole(shown, ofServer));
+            : WhyUntrusted(shown, chain, errors) ?? (Roles is null ? null : WhyNoRole(shown, ofServer));
         if (reason is not null) refused($"its certificate ({shown.Subject}) is refused: {reason}");
         return reason is null;
     };
@@ -76,6 +85,7 @@ internal sealed record TlsSettings(
     public Role? RoleOf(X509Certificate2? certificate)
     {
         if (Roles is null || certificate is null) return null;
+        if (Trust.OnlyRoleOf(certificate) is { } only) return Roles[only];
         var unit = UnitOf(certificate);
         if (!unit.StartsWith(NodeOfSite, StringComparison.Ordinal)) return Roles.GetValueOrDefault(unit);
         // A node whose own certificate names no site restricts no other, so certificates can be replaced one by one.
@@ -94,6 +104,16 @@ internal sealed record TlsSettings(
         return ofServer && role is { IsFree: false, Name: not Role.Link }
             ? $"the role {role.Name} is not that of a node" : null;
     }
+
+    private string? WhyUntrusted(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors)
+    {
+        var reason = Trust.WhyNot(certificate, chain, errors, IsOfNode(certificate) ? Role.Link : UnitOf(certificate));
+        return reason == Trust.InWords(null) && IsOfNode(certificate) && IsOfNode(Own())
+            ? $"{reason}. To link another data centre, add its authority to ssl.link-authorities" : reason;
+    }
+
+    private static bool IsOfNode(X509Certificate2 certificate) =>
+        UnitOf(certificate) is var unit && (unit == "node" || unit.StartsWith(NodeOfSite, StringComparison.Ordinal));
 
     private static string UnitOf(X509Certificate2 certificate) =>
         certificate.SubjectName.EnumerateRelativeDistinguishedNames()

@@ -8,10 +8,10 @@ namespace Dynamo.Remoting;
 /// <param name="isSuppressed">A certificate needs no valid chain.</param>
 /// <param name="authorities">They replace the operating system's; null: those count.</param>
 /// <param name="revoked">Null: none are.</param>
-internal sealed class Trust(bool isSuppressed, ReloadedFile<X509Certificate2Collection>? authorities, ReloadedFile<RevocationList>? revoked)
+internal sealed class Trust(bool isSuppressed, Authorities? authorities, ReloadedFile<RevocationList>? revoked)
 {
     // The validated chain of each peer certificate, root last, to check open connections against reloaded files.
-    private readonly ConcurrentDictionary<string, X509Certificate2[]> _chains = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, (X509Certificate2[] Chain, Authorities? By)> _chains = new(StringComparer.Ordinal);
 
     /// <summary>How a chain is built: from what the peer sends and this side has. Whoever connects could have an authority looked up at an address of its choice otherwise.</summary>
     public static X509ChainPolicy NewPolicy() => new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
@@ -19,47 +19,56 @@ internal sealed class Trust(bool isSuppressed, ReloadedFile<X509Certificate2Coll
     /// <summary>Whether certificates are looked at at all.</summary>
     public bool IsSuppressed => isSuppressed;
 
+    /// <summary>CAs that are trusted for one role. They matter only for certificates that are not fully trusted.</summary>
+    public IReadOnlyList<Authorities> Limited { get; init; } = [];
+
     /// <param name="sent">The chain that came with the certificate.</param>
     /// <param name="errors">As .NET judged it.</param>
+    /// <param name="limitedRole">The role that the certificate would have under a <see cref="Limited"/> CA.</param>
     /// <returns>Null: it is accepted.</returns>
-    public string? WhyNot(X509Certificate2 certificate, X509Chain? sent, SslPolicyErrors errors)
+    public string? WhyNot(X509Certificate2 certificate, X509Chain? sent, SslPolicyErrors errors, string? limitedRole = null)
     {
-        if (IsRevoked(certificate)) return "it is revoked";
-        if (isSuppressed) return null;
-        if (authorities is not null) return WhyNotSigned(certificate, sent, authorities.Value);
-        return errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) ? InWords(sent) : Admit(certificate, sent);
+        if (isSuppressed) return IsRevoked(certificate, issuer: null) ? "it is revoked" : null;
+        var (chain, reason) = authorities?.Verify(certificate, sent)
+            ?? (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) ? (null, InWords(sent)) : ([.. CertificatesOf(sent)], ""));
+        if (chain is not null) return Admit(certificate, chain, authorities);
+        foreach (var limited in Limited)
+        {
+            var (other, why) = limited.Verify(certificate, sent);
+            if (other is not null && limited.OnlyRole == limitedRole) return Admit(certificate, other, limited);
+            if (other is not null) reason = $"its authority is trusted only for the role {limited.OnlyRole} (ssl.{limited.Setting})";
+            else if (why != InWords(null)) reason = why;
+        }
+        return reason;
     }
+
+    /// <summary>The role to which the CA of an accepted certificate is limited; null: the CA is fully trusted.</summary>
+    public string? OnlyRoleOf(X509Certificate2 certificate) => _chains.GetValueOrDefault(certificate.Thumbprint).By?.OnlyRole;
 
     /// <summary>Why a certificate that passed a handshake is no longer accepted; null: it still is.</summary>
     public string? WhyWithdrawn(X509Certificate2 certificate)
     {
-        if (IsRevoked(certificate)) return "is revoked";
-        if (_chains.GetValueOrDefault(certificate.Thumbprint) is not [.., var root] chain) return null;
-        if (chain.Skip(1).FirstOrDefault(IsRevoked) is { } issuer) return $"has a revoked issuer ({issuer.Subject})";
-        // By key: an authority's certificate may be renewed.
-        return authorities is null || authorities.Value.Any(a => a.GetPublicKey().SequenceEqual(root.GetPublicKey()))
-            ? null : $"has an issuer that was removed from ssl.authorities ({root.Subject})";
+        var (chain, by) = _chains.GetValueOrDefault(certificate.Thumbprint);
+        if (IsRevoked(certificate, chain?.ElementAtOrDefault(1))) return "is revoked";
+        if (chain is not [.., var root]) return null;
+        for (var i = 1; i < chain.Length; i++)
+            if (IsRevoked(chain[i], chain.ElementAtOrDefault(i + 1) ?? root)) return $"has a revoked issuer ({chain[i].Subject})";
+        return by is null || by.Contains(root) ? null : $"has an issuer that was removed from ssl.{by.Setting} ({root.Subject})";
     }
 
-    private string? Admit(X509Certificate2 certificate, X509Chain? chain)
+    /// <summary>Returns copies, because SslStream disposes the certificates of its chain.</summary>
+    public static IEnumerable<X509Certificate2> CertificatesOf(X509Chain? chain) =>
+        chain?.ChainElements.Select(e => X509CertificateLoader.LoadCertificate(e.Certificate.RawData)) ?? [];
+
+    public static string InWords(X509Chain? chain) =>
+        chain?.ChainStatus is [{ StatusInformation: var why }, ..] ? why.Trim() : "no trusted authority has signed it";
+
+    private string? Admit(X509Certificate2 certificate, X509Certificate2[] chain, Authorities? by)
     {
-        // Copies, because SslStream disposes the certificates of its chain.
-        _chains[certificate.Thumbprint] =
-            [.. chain?.ChainElements.Select(e => X509CertificateLoader.LoadCertificate(e.Certificate.RawData)) ?? []];
+        _chains[certificate.Thumbprint] = (chain, by);
         return WhyWithdrawn(certificate) is { } reason ? $"it {reason}" : null;
     }
 
-    private bool IsRevoked(X509Certificate2 certificate) => revoked?.Value.Contains(certificate) == true;
-
-    private string? WhyNotSigned(X509Certificate2 certificate, X509Chain? sent, X509Certificate2Collection authorities)
-    {
-        using var chain = new X509Chain { ChainPolicy = NewPolicy() };
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
-        foreach (var element in sent?.ChainElements ?? Enumerable.Empty<X509ChainElement>()) chain.ChainPolicy.ExtraStore.Add(element.Certificate);
-        return chain.Build(certificate) ? Admit(certificate, chain) : InWords(chain);
-    }
-
-    private static string InWords(X509Chain? chain) =>
-        chain?.ChainStatus is [{ StatusInformation: var why }, ..] ? why.Trim() : "no trusted authority has signed it";
+    private bool IsRevoked(X509Certificate2 certificate, X509Certificate2? issuer) =>
+        revoked?.Value.Contains(certificate, issuer) == true;
 }

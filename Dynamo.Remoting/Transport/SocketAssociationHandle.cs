@@ -88,6 +88,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     /// </returns>
     public override bool Write(ByteString payload)
     {
+        if (_guard?.LetsOut(payload) == false) return true;
         if (payload.Length <= _settings.MaximumFrameSize)
         {
             if (Handshake.IsOver(payload))
@@ -114,7 +115,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     /// False: much waits to be sent, the frame is too large, or the connection is closing. Akka.Remote knows what to do then, and finds room for what it has kept.
     /// </returns>
     public bool TryWrite(OutgoingFrame frame) =>
-        frame.Length <= _settings.MaximumPayloadBytes && _writer.Write(frame, _settings.HighWaterMark / 2);
+        frame.Length <= _settings.MaximumPayloadBytes && _guard?.LetsOut(frame) != false && _writer.Write(frame, _settings.HighWaterMark / 2);
 
     [Obsolete("Akka.Remote calls the overload with a reason, which calls this one.")]
     public override void Disassociate() => Leave();

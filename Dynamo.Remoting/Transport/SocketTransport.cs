@@ -61,7 +61,8 @@ public sealed class SocketTransport : Transport
         if (!TransportCommands.IsStock(config) || !config.IsOn($"{tcp}.enable-ssl")) return null;
         return config.IsOn($"{ssl}.use-roles") && config.IsOn($"{ssl}.require-mutual-authentication", usual: true)
             ? $"{ssl}.use-roles"
-            : Array.Find([$"{ssl}.authorities", $"{ssl}.revoked"], key => config.GetString(key, "") is { Length: > 0 });
+            : Array.Find(
+                [$"{ssl}.authorities", $"{ssl}.link-authorities", $"{ssl}.client-authorities", $"{ssl}.revoked"], key => config.GetString(key, "") is { Length: > 0 });
     }
 
     /// <summary><c>tcp</c>, and <c>ssl.tcp</c> with <c>enable-ssl</c>: as in DotNetty's transport, since a node must be known by one address.</summary>

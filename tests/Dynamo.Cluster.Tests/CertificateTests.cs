@@ -81,6 +81,38 @@ public sealed partial class CertificateTests : IDisposable
             .Replace("DNS:n1.example.org", "IP:127.0.0.1", StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Two_sites_with_their_own_authorities_replicate_and_refuse_each_others_users()
+    {
+        var page = await File.ReadAllTextAsync(Page());
+        var made = await _dynamo.PasteAsync($"""
+            set -e
+            for site in east west; do mkdir $site; cd $site
+            {Block("sh", page)}
+            cd ..; done
+            cp east/authority.pem west/peers.pem; cp west/authority.pem east/peers.pem
+            cat east/authority.pem west/authority.pem > authority.pem
+            """);
+        Assert.True(made.Status == 0, made.Errors);
+        using var west = new HostProcess();
+        await Task.WhenAll(_node.StartAsync(ConfigOf("east")), west.StartAsync(ConfigOf("west")));
+
+        Assert.Equal(0, (await AsAsync("east/ops", $"admin link {west.Address}")).Status);
+        Assert.Equal(0, (await AsAsync("east/shop", "put cart apple --wait-for all")).Status);
+        var refused = await Task.WhenAll(
+            AsAsync("west/ops", "admin status --timeout 2s"), AsAsync("west/shop", "get cart --timeout 2s"),
+            AsAsync("west/n1", "get cart --timeout 2s"));
+        Assert.All(refused, outcome => Assert.Equal((true, ""), (outcome.Status > 1, outcome.Output)));
+        await _node.AwaitLineAsync("its authority is trusted only for the role link");
+
+        string ConfigOf(string site) => $"""
+            dynamo.cluster.name = {site}
+            dynamo.cluster.secret = shared
+            {Block("", page)}
+            {Block("hocon", page)}
+            """.Replace("/etc/dynamo", $"{_dynamo.Folder.Replace('\\', '/')}/{site}", StringComparison.Ordinal);
+    }
+
     /// <summary>By a name of the host that is not the node's own.</summary>
     private Task<Outcome> AsAsync(string holder, string command) => _dynamo.PasteAsync($"""
         export DYNAMO_TLS_CERTIFICATE={holder}.p12 DYNAMO_TLS_PASSWORD=PASSWORD DYNAMO_TLS_AUTHORITIES=authority.pem

@@ -61,7 +61,7 @@ public sealed class WithdrawalTests : IDisposable
         using var peer = Issue(intermediate);
         X509Certificate2Collection trusted = [_root.Own, intermediate.Own];
         var lists = Reloaded(_root.RevokedFile, file => RevocationList.Read(file, null));
-        var trust = new Trust(isSuppressed: false, Reloaded(_root.RevokedFile, _ => trusted), lists);
+        var trust = new Trust(isSuppressed: false, new Authorities("authorities", Reloaded(_root.RevokedFile, _ => trusted)), lists);
         Assert.Null(trust.WhyNot(peer, null, default));
         if (isRevoked) _root.Revoke(intermediate.Own);
         else trusted.Remove(_root.Own);

@@ -35,6 +35,8 @@ public sealed class TestAuthority : IDisposable
 
     public X509Certificate2 Own => _own;
 
+    public string PemFile => At("authority.pem");
+
     public string RevokedFile => At("revoked.pem");
 
     public FileContent Revoked => new(RevokedFile, File.ReadAllBytes(RevokedFile));
@@ -55,7 +57,7 @@ public sealed class TestAuthority : IDisposable
               authorities = "{{_root.At("authority.pem")}}"
               revoked = "{{_root.At("revoked.pem")}}"
               use-roles = on
-              roles { node = ["*"], client = [C, "/system/receptionist"] }
+              roles { node = ["*"], link = [L], admin = [A], client = [C, "/system/receptionist"] }
             }
             """;
     }
