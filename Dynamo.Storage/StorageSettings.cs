@@ -1,5 +1,6 @@
 using Dynamo.Storage.Backend;
 using Dynamo.Storage.Sqlite;
+using Dynamo.Storage.Store;
 
 namespace Dynamo.Storage;
 
@@ -12,6 +13,9 @@ public sealed record StorageSettings(string Engine, SqliteSettings Sqlite)
 
     /// <summary>The node's memory budget. By default as for dynamo.memory = auto.</summary>
     public long MemoryBytes { get; init; } = MemoryBudget.Auto.Bytes;
+
+    /// <summary>Null: dynamo.cluster.former-name is not set.</summary>
+    public ClusterRename? Rename { get; init; }
 
     /// <summary>Bytes per second that flushes and compactions may write; 0: no limit.</summary>
     public long CompactionRate { get; init; } = 128 << 20;

@@ -10,7 +10,7 @@ public static class SavedState
 {
     private const string Name = "cluster";
     private const string MovesName = "moves";
-    private const string LinksName = "links";
+    private const string LinksName = FormerName.SavedLinks;
 
     // The open moves for 0.5.0, before an upgrade or after a rollback.
     private const string ResizesName = "resizes";
@@ -20,7 +20,8 @@ public static class SavedState
     {
         var state = Load(engine, settings, Name, StateCodec.ReadState) ?? ClusterState.Empty;
         state = Load(engine, settings, MovesName, (ref from) => MoveCodec.ReadInto(state, ref from)) ?? state;
-        state = state.With(Load(engine, settings, LinksName, LinkStateCodec.Read) ?? LinkState.Empty);
+        var links = Load(engine, settings, LinksName, LinkStateCodec.Read) ?? LinkState.Empty;
+        state = state.With(settings.Storage.Rename is { } rename ? Renaming.Apply(links, rename.FormerName, settings.Cluster.Name) : links);
         return Load(engine, settings, ResizesName, (ref from) => MoveCodec.ReadResizesInto(state, settings.Bucket, ref from)) ?? state;
     }
 

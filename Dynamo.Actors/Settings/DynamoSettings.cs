@@ -153,7 +153,7 @@ public sealed partial record DynamoSettings(
                 all.Section("background").Duration("target-latency", Millisecond, Minute),
                 new WorkLimits(all.Section("background").Fraction("work-share", 0.01, 1), all.Section("background").Duration("busy-pause", TimeSpan.Zero, Minute)))
             { Rate = all.Section("background").LongSize("rate", BackgroundSettings.MinRate, 1L << 40) },
-            WithMemory(ReadStorage(all.Section("storage")), all),
+            WithMemory(ReadStorage(all.Section("storage")), all) with { Rename = FormerName.Read(all.Section("cluster")) },
             ReadHttp(all.Section("http")),
             ReadTelemetry(all.Section("telemetry")),
             all.Number("random-seed", 0, int.MaxValue))
@@ -204,7 +204,11 @@ public sealed partial record DynamoSettings(
     {
         var name = cluster.Text("name");
         if (!NodeName().IsMatch(name)) throw cluster.Refused("name", $"a name of 1 to {NodeId.MaxLength} characters from a-z A-Z 0-9 . _ -");
-        var secret = cluster.Text("secret") is { Length: > 0 } given ? given : $"no secret: {name}";
+        var former = cluster.Text("former-name");
+        if (former.Length > 0 && (former == name || !NodeName().IsMatch(former)))
+            throw cluster.Refused("former-name", "empty, or the name that the cluster had before dynamo.cluster.name");
+        // A rename must not invalidate the contexts that clients hold.
+        var secret = cluster.Text("secret") is { Length: > 0 } given ? given : $"no secret: {(former.Length > 0 ? former : name)}";
         var founders = cluster.TextList("founders");
         foreach (var founder in founders)
             if (!NodeName().IsMatch(founder)) throw cluster.Refused("founders", $"node names (got '{founder}')");

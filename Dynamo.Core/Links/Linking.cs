@@ -97,7 +97,8 @@ internal static class Linking
         var (here, there, links) = (host.Name, newcomer.Name, host.State.Links);
         var differences = Agreement.Compare(host.Settings, newcomer.Settings).RemoveAll(d => LocalSettings.Contains(d.Key));
         var hasPast = !newcomer.State.Links.Datacenters.IsEmpty;
-        return here == there ? $"both clusters are called {here}: each data centre needs its own dynamo.cluster.name"
+        return here == there ? $"both clusters are called {here}: each data centre needs its own dynamo.cluster.name. "
+                + $"To rename one and keep its data, stop it, and start it with a new name and dynamo.cluster.former-name = {here}"
             : !differences.IsEmpty ? Agreement.InWords(differences, new NodeId(here), new NodeId(there))
             : links.IsSeeding(here) ? $"{here} is still being seeded"
             : hasPast && links.PeersOf(here).Contains(there) ? $"{there} is linked already"

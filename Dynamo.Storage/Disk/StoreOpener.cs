@@ -150,7 +150,13 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
     {
         var (found, expected) = (source.State.Owner, options.Owner);
         if (found.Cluster != expected.Cluster)
-            throw Refusal($"belongs to the cluster '{found.Cluster}', not '{expected.Cluster}' (dynamo.cluster.name)");
+        {
+            var obstacle = options.Rename is { } rename && rename.FormerName == found.Cluster
+                ? rename.WhyNot(source.NamedValues().ToDictionary())
+                : "to rename a cluster, set dynamo.cluster.former-name to the name that its stores have";
+            if (obstacle is not null)
+                throw Refusal($"belongs to the cluster '{found.Cluster}', not '{expected.Cluster}' (dynamo.cluster.name): {obstacle}");
+        }
         return found.Node == expected.Node ? source : throw Refusal(
             $"belongs to node '{found.Node}', not '{expected.Node}' (dynamo.node.name, dynamo.storage.data-dir)");
     }

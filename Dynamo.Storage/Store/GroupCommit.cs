@@ -199,7 +199,8 @@ internal sealed class GroupCommit
             _backend.Recover(OpenGap);
             Adopt(StoreState.Read(_backend) ?? new StoreState(_options.Owner));
             var id = keepsId ? _state.Id : _options.NewId();
-            Save(_state.WithId(id, _options.IsCopy) with { IsClean = false, IsUnsynced = _options.IsDurable && !_options.SyncsCommits });
+            var owned = _state with { Owner = _options.Owner };
+            Save(owned.WithId(id, _options.IsCopy) with { IsClean = false, IsUnsynced = _options.IsDurable && !_options.SyncsCommits });
         }
         catch (StoreException e)
         {

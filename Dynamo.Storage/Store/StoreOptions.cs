@@ -14,6 +14,8 @@ internal sealed record StoreOptions(string Engine, StoreOwner Owner, Func<StoreI
     /// <summary>The operator has marked the store as a copy, which must not keep the id of its original.</summary>
     public bool IsCopy { get; init; }
 
+    public ClusterRename? Rename { get; init; }
+
     public ICommitWitness? Witness { get; init; }
 
     /// <summary>A commit that has reached either limit takes no further job.</summary>
