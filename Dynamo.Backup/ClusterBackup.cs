@@ -45,6 +45,7 @@ public sealed class ClusterBackup(
         if (await admin.Nodes.IsSeedingAsync(contact, timeout, cancellation))
             throw new BackupException(
                 $"no backup was made: {cluster.ClusterName} is still being seeded. Wait, or back up another data centre");
+        var links = await BucketScopes.LinksAsync(admin.Nodes, cluster, contact, timeout, cancellation);
         var began = TimeProvider.System.GetUtcNow();
         using var stores = new ClusterStores(admin.Nodes, cluster, timeout, cancellation);
 
@@ -58,7 +59,11 @@ public sealed class ClusterBackup(
         var backup = new Manifest(
             Manifest.CurrentForm, cluster.ClusterName, began, stores.Ring.PartitionCount, cluster.Defaults, cluster.State.Buckets.ToDictionary(b => b.Key, b => b.Value.Options),
             [.. copies.Where(c => !stores.IsLost(c.Node)).Select(c => new ManifestNode(c.Node.Name, $"{c.State.Store}"))], [.. stores.Lost.Keys.Order().Select(n => n.Name)],
-            MayLackWrites: stores.Coverage.Uncovered.Any(), [.. hints.Concat(saved).OrderBy(p => p.Partition).ThenBy(p => p.Hash, StringComparer.Ordinal)]);
+            MayLackWrites: stores.Coverage.Uncovered.Any(), [.. hints.Concat(saved).OrderBy(p => p.Partition).ThenBy(p => p.Hash, StringComparer.Ordinal)])
+        {
+            BucketDatacenters = BucketScopes.Of(links),
+            AllowStale = [.. cluster.State.StaleBuckets()],
+        };
         var catalog = new BackupCatalog(target);
         var name = await catalog.WriteAsync(backup, cancellation);
         return new BackupReport(name, backup, parts.Written, partitions.BytesRead, stores.Lost, copies.Sum(c => c.State.Unreadable))

@@ -25,6 +25,10 @@ public sealed record RestoreReport(string Name, Manifest Backup, long Records, I
 
     /// <summary>Buckets that have other options in the backup, and kept those of the cluster.</summary>
     public IReadOnlyList<string> OptionsKept { get; init; } = [];
+
+    /// <summary>Buckets that the restore limited to some data centres, with their names.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> DatacentersSet { get; init; } =
+        ImmutableDictionary<string, IReadOnlyList<string>>.Empty;
 }
 
 /// <summary>
@@ -60,9 +64,15 @@ public sealed class ClusterRestore(
         var contents = await ClusterContents.ReadAsync(admin, contact, cluster.Defaults.Quorum.W, timeout, cancellation);
         cluster = await DirectoryAsync();
         var plan = BucketPlan.Of(backup, survey.Buckets, cluster, contents.Buckets, options);
+        var links = await BucketScopes.LinksAsync(admin.Nodes, cluster, contact, timeout, cancellation);
+        var scopes = ScopePlan.Of(backup, survey.Buckets, cluster.ClusterName, links, options);
         options.Approve?.Invoke(plan.Adopted);
         if (!options.IsDryRun)
+        {
+            await BucketScopes.SetAsync(admin, cluster, contact, scopes, contents.Down, timeout, cancellation);
             foreach (var (bucket, own) in plan.Adopted) await admin.SetBucketAsync(contact, bucket, own, timeout, cancellation);
+            foreach (var bucket in plan.AllowStale) await admin.SetStaleReadsAsync(contact, bucket, true, timeout, cancellation);
+        }
 
         var reader = options.Bucket is null && contents.Buckets is { Count: 0 } ? null
             : new LiveRecords(admin.Nodes, contents.Down, timeout, cancellation);
@@ -74,7 +84,8 @@ public sealed class ClusterRestore(
         return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
         {
             Outcomes = restorer.Outcomes,
-            OptionsSet = [.. plan.Adopted.Keys],
+            DatacentersSet = scopes,
+            OptionsSet = [.. plan.Adopted.Keys.Union(plan.AllowStale).Order(StringComparer.Ordinal)],
             OptionsKept = plan.Kept,
         };
     }

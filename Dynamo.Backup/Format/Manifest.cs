@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -36,6 +37,13 @@ public sealed record Manifest(
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
     };
+
+    /// <summary>The buckets that stay in chosen data centres, with their names. Empty in backups of 0.6.0 and earlier.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> BucketDatacenters { get; init; } =
+        ImmutableDictionary<string, IReadOnlyList<string>>.Empty;
+
+    /// <summary>The buckets that allow stale reads.</summary>
+    public IReadOnlyList<string> AllowStale { get; init; } = [];
 
     [JsonIgnore]
     public long Records => Parts.Sum(p => p.Records);

@@ -1,5 +1,6 @@
 using Dynamo.Backup.Format;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
 namespace Dynamo.Backup.Restore;
@@ -9,6 +10,9 @@ namespace Dynamo.Backup.Restore;
 /// <param name="Kept">Buckets that keep options which differ from their own options in the backup.</param>
 internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Adopted, IReadOnlyList<string> Kept)
 {
+    /// <summary>The buckets that are to allow stale reads.</summary>
+    public IReadOnlyList<string> AllowStale { get; private init; } = [];
+
     /// <param name="saved">The buckets with records in the backup.</param>
     /// <param name="used">The buckets with records in the cluster; null: too few nodes responded to tell.</param>
     /// <exception cref="BackupException">Conflict modes differ, or options might be set on a bucket in use.</exception>
@@ -34,7 +38,12 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
                 RequireSameMode(own ?? backup.Defaults, found, $"in the bucket {bucket}");
             if (own is not null && own != found) kept.Add(bucket);
         }
-        return new BucketPlan(adopted, kept);
+        var stale = backup.AllowStale.Where(source => isWhole || source == options.Bucket).Select(source => options.Into ?? source)
+            .Where(bucket => !cluster.State.AllowsStale(bucket)).ToLookup(MayAllowStale);
+        return new BucketPlan(adopted, [.. kept.Union(stale[false]).Order(StringComparer.Ordinal)]) { AllowStale = [.. stale[true]] };
+
+        bool MayAllowStale(string bucket) =>
+            cluster.State.Level >= FeatureLevel.V070 && !cluster.State.HasStaleChoice(bucket) && used?.Contains(bucket) == false;
 
         bool HasData(string bucket) => used?.Contains(bucket) ?? throw new BackupException(
             $"too few nodes respond to tell whether the bucket {bucket} has data: start them, or set its options first");

@@ -21,10 +21,20 @@ internal static class StaleReadRules
 {
     public const string Hint = "with allow-stale, a get or listing is served from the replicas that respond";
 
+    private const string Prefix = "#stale ";
+
     public static bool Allow(this StaleReads asked, ClusterState state, string bucket) =>
         asked == StaleReads.Allowed || (asked == StaleReads.AsBucket && state.AllowsStale(bucket));
 
     public static bool AllowsStale(this ClusterState state, string bucket) => VersionOf(state, bucket) % 2 == 1;
+
+    /// <summary>An operator has allowed stale reads of the bucket, now or earlier.</summary>
+    public static bool HasStaleChoice(this ClusterState state, string bucket) => VersionOf(state, bucket) > 0;
+
+    public static IEnumerable<string> StaleBuckets(this ClusterState state) =>
+        from entry in state.Changes.Keys
+        where entry.Name.StartsWith(Prefix, StringComparison.Ordinal) && state.AllowsStale(entry.Name[Prefix.Length..])
+        select entry.Name[Prefix.Length..];
 
     /// <returns>The state after the change, and the reason why it is refused; null: it is accepted.</returns>
     public static (ClusterState State, string? Refused) Set(ClusterState state, string bucket, bool isAllowed)
@@ -37,7 +47,7 @@ internal static class StaleReadRules
             : (state.With(EntryOf(bucket), new StagedChange(0, version + 1, ChangeKind.None)), null);
     }
 
-    private static NodeId EntryOf(string bucket) => new($"#stale {bucket}");
+    private static NodeId EntryOf(string bucket) => new(Prefix + bucket);
 
     private static long VersionOf(ClusterState state, string bucket) => state.Changes.GetValueOrDefault(EntryOf(bucket))?.Version ?? 0;
 }

@@ -8,6 +8,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
+using Dynamo.Storage.Memory;
 using Dynamo.Testing;
 using Dynamo.Tests.Support;
 
@@ -16,6 +17,8 @@ namespace Dynamo.Backup.Tests;
 /// <summary>An in-process cluster with a backup target. No repair runs unless a test reads a key.</summary>
 internal sealed class Site : IAsyncDisposable
 {
+    private static ulong _lastStore;
+
     private readonly TempFolder _folder = new();
 
     private Site(TestCluster cluster) =>
@@ -38,7 +41,8 @@ internal sealed class Site : IAsyncDisposable
         var site = new Site(await TestCluster.StartAsync(nodes, new TestClusterOptions
         {
             Hocon = $"dynamo {{ ring.partitions = 8, anti-entropy.interval = 60s }}\n{hocon}",
-            Disk = (_, engine) => new HeldEngine(engine),
+            // Test clusters number their stores alike, and a store takes another's dots under its own id for a rollback.
+            Disk = (_, _) => new HeldEngine(new MemoryEngine(new StoreId(Interlocked.Increment(ref _lastStore)))),
         }));
         foreach (var store in site.Cluster.Nodes.Select(site.Store))
             await store.CloseGapAsync(KeyRange.All.First, KeyRange.All.Last, store.Gaps.Generation);

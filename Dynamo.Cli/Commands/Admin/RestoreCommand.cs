@@ -77,6 +77,7 @@ internal static class RestoreCommand
             if (report.Outcomes[outcome] is > 0 and var keys) Line($"{keys} keys {text}");
         foreach (var bucket in report.OptionsSet) Line($"the bucket '{bucket}' takes its options from the backup");
         foreach (var bucket in report.OptionsKept) Line($"the bucket '{bucket}' keeps its options; the backup's differ");
+        foreach (var (bucket, sites) in report.DatacentersSet) Line($"the bucket '{bucket}' stays in {string.Join(", ", sites)}");
         if (report.Behind.Count > 0) Line($"incomplete on {string.Join(", ", report.Behind)}; anti-entropy will repair them");
         if (report.Backup.MayLackWrites) Line(BackupCommand.Incomplete);
 
@@ -95,5 +96,8 @@ internal static class RestoreCommand
         foreach (var (outcome, field, _) in OtherOutcomes) json.WriteNumber(field, report.Outcomes[outcome]);
         json.WriteStrings("optionsSet", report.OptionsSet);
         json.WriteStrings("optionsKept", report.OptionsKept);
+        json.WriteStartObject("datacentersSet");
+        foreach (var (bucket, sites) in report.DatacentersSet) json.WriteStrings(bucket, sites);
+        json.WriteEndObject();
     });
 }
