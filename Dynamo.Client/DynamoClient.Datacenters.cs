@@ -1,7 +1,9 @@
 using Dynamo.Client.Proxy;
+using Dynamo.Core.Calls;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
 namespace Dynamo.Client;
@@ -22,8 +24,7 @@ public sealed partial class DynamoClient
     {
         CompletionQueue[] sites =
             [_completions, .. _options.FailoverContacts().Select(c => StartProxy(_options with { Contacts = c }))];
-        var choice = new SiteChoice(
-            sites, _system.Dispatchers.DefaultGlobalDispatcher, _options.Loggers.CreateLogger("Dynamo.Client"));
+        var choice = new SiteChoice(sites, _system, _options.Loggers.CreateLogger("Dynamo.Client"));
         _actors.AddRange(sites.Select(site => _system.ActorOf(SiteProbe.Props(site, choice, _options))));
         return choice;
     }
@@ -38,19 +39,49 @@ public sealed partial class DynamoClient
         if (wait != DatacenterWait.None && Linking.WhyTooOld(site.Directory!.ClusterName, site.Directory.State) is { } reason)
             return form.OrThrow(DynamoBadRequestException.Of(new(reason, "wait-for") { Code = FailureCodes.Unsupported }));
 
-        var reply = await SubmitAsync(site, ResultForm.TryReply, request, deadline - Now, cancellation).ConfigureAwait(false);
+        var reply = await AskSiteAsync(site, request, deadline - Now, cancellation).ConfigureAwait(false);
         if (MayRepeatElsewhere(reply.Error) && Site is { } next && next != site)
         {
             (site, deadline) = (next, Now + timeout);
-            reply = await SubmitAsync(site, ResultForm.TryReply, request, timeout, cancellation).ConfigureAwait(false);
+            reply = await AskSiteAsync(site, request, timeout, cancellation).ConfigureAwait(false);
         }
         if (!reply.IsDone) return form.OrThrow(reply.Error);
+        if (request is PutRequest && _choice?.Acknowledged(site, request.Key) is { } target)
+            await AwaitFailbackAsync(site, target, request.Key, reply.Value, deadline, cancellation).ConfigureAwait(false);
         if (wait == DatacenterWait.None) return form.Of(reply.Value);
 
         var replication = new ReplicationWait(
             _system, site.Directory!, request.Key, ResultForm.Put.Of(reply.Value), wait == DatacenterWait.All);
         var put = await AwaitReplicationAsync(replication, deadline, cancellation).ConfigureAwait(false);
         return put is T tried ? tried : put.Value is T receipt ? receipt : throw put.Error!;
+    }
+
+    private async Task<DynamoResult<ClientReply>> AskSiteAsync(
+        CompletionQueue site, ClientRequest request, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var reply = await SubmitAsync(site, ResultForm.TryReply, request, timeout, cancellation).ConfigureAwait(false);
+        if (reply.Error is { MayHaveTakenEffect: true }) _choice?.Unconfirmed(site);
+        // Overload would follow the clients to the next site, and a request's own quorum may be more than a healthy site has.
+        if (reply.Error is not DynamoOverloadedException && (reply.Error is not DynamoQuorumException || request.Quorum == default))
+            _choice?.Count(site, request is PutRequest, reply.Error is DynamoUnavailableException or DynamoQuorumException);
+        return reply;
+    }
+
+    /// <summary>See <see cref="SiteRoute.Failback"/>. A write that is not confirmed in time still succeeds.</summary>
+    private async Task AwaitFailbackAsync(
+        CompletionQueue site, string target, StorageKey key, ClientReply stored, TimeSpan deadline, CancellationToken cancellation)
+    {
+        var isConfirmed = false;
+        try
+        {
+            var wait = new ReplicationWait(_system, site.Directory!, key, ResultForm.Put.Of(stored), needsAll: true);
+            var put = await AwaitReplicationAsync(wait, Now + ((deadline - Now) / 2), cancellation).ConfigureAwait(false);
+            isConfirmed = (put.Value ?? (put.Error as DynamoReplicationException)?.Receipt)?.Datacenters.Contains(target) == true;
+        }
+        finally
+        {
+            if (!isConfirmed) _choice!.Unconfirmed(site);
+        }
     }
 
     private static bool MayRepeatElsewhere(DynamoException? error) =>

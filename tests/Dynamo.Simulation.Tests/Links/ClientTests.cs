@@ -1,6 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Client.DataTypes;
 using Dynamo.Client.Sessions;
+using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 
 namespace Dynamo.Simulation.Tests.Links;
@@ -82,8 +83,85 @@ public sealed class ClientTests
         s.Wait(5);
         AssertReads(s, client, "west");
         foreach (var node in s.East.Cluster.Nodes.Take(1..3)) s.East.Cluster.Start(node);
-        s.Wait(5);
+        s.Wait(10);
         AssertReads(s, client, "east");
+    });
+
+    [Fact]
+    public void A_steady_writer_returns_only_to_a_site_that_has_all_its_writes() => TwoSites.Run(s =>
+    {
+        var client = FailedOver(s);
+        s.West.Fill(60);
+        foreach (var node in s.East.Cluster.Nodes.Take(3)) s.East.Cluster.Start(node);
+        var (start, written) = (s.World.Now, 0);
+        for (; client.Datacenter == "west"; written++)
+        {
+            Assert.InRange((s.World.Now - start).TotalSeconds, 0, 60);
+            Run(s, client.PutAsync($"mine{written}", Value, DynamoContext.None));
+        }
+        // No further write may arrive.
+        s.Cut();
+        Assert.Equal(60, s.East.Count(60));
+        Assert.All(Enumerable.Range(0, written), i => Assert.True(Run(s, client.GetAsync($"mine{i}")).IsFound));
+        Assert.Equal("east", client.Datacenter);
+    }, west: "dynamo.links.rate = 16KiB");
+
+    [Fact]
+    public void A_client_avoids_a_site_that_is_behind_until_the_other_dies() => TwoSites.Run(s =>
+    {
+        var client = FailedOver(s);
+        // At the link's rate, this value takes a minute.
+        s.West.Put("large", bytes: 1_000_000);
+        foreach (var node in s.East.Cluster.Nodes.Take(3)) s.East.Cluster.Start(node);
+        s.Wait(10);
+        AssertReads(s, client, "west");
+        foreach (var node in s.West.Cluster.Nodes.Take(3)) s.West.Cluster.Kill(node, losesTail: false);
+        AssertReads(s, client, "east");
+    }, west: "dynamo.links.rate = 16KiB");
+
+    [Fact]
+    public void An_idle_client_leaves_a_site_while_a_partition_has_no_primary() => TwoSites.Run(s =>
+    {
+        s.East.Fill(20);
+        s.Link();
+        var client = WithFailover(s, "app");
+        s.Wait(2);
+        s.East.Cluster.Kill(s.East.Cluster.Nodes[2], losesTail: false);
+        s.Wait(10);
+        for (var i = 0; i < 20; i++, s.Wait(1))
+            Assert.Equal((true, "west"), (Run(s, client.GetAsync($"k{i}")).IsFound, client.Datacenter));
+        s.East.Cluster.Start(s.East.Cluster.Nodes[2]);
+        s.Wait(15);
+        Assert.Equal("east", client.Datacenter);
+    }, both: "dynamo.bucket { n = 1, r = 1, w = 1 }");
+
+    [Fact]
+    public void A_client_leaves_a_site_that_refuses_writes_but_not_one_that_has_lost_a_node() => TwoSites.Run(s =>
+    {
+        s.East.Put("k");
+        s.Link();
+        var client = WithFailover(s, "app");
+        AssertReads(s, client, "east");
+        s.East.Cluster.Kill(s.East.Cluster.Nodes[0], losesTail: false);
+        Assert.Equal("east", Write(s, client, seconds: 12));
+        s.East.Cluster.Start(s.East.Cluster.Nodes[0]);
+        foreach (var node in s.East.Cluster.Nodes) node.Disk.Room = DiskRoom.Full;
+        Assert.Equal("east west", Write(s, client, seconds: 40));
+        foreach (var node in s.East.Cluster.Nodes) node.Disk.Room = default;
+        Assert.Equal("west east", Write(s, client, seconds: 60));
+    });
+
+    [Fact]
+    public void A_client_switches_ever_more_rarely_between_two_sites_that_fail() => TwoSites.Run(s =>
+    {
+        s.East.Put("k");
+        s.Link();
+        var client = WithFailover(s, "app");
+        AssertReads(s, client, "east");
+        foreach (var node in s.East.Cluster.Nodes.Concat(s.West.Cluster.Nodes)) node.Disk.Room = DiskRoom.Full;
+        var (early, late) = (Write(s, client, seconds: 60), Write(s, client, seconds: 60));
+        Assert.StartsWith("east west", early, StringComparison.Ordinal);
+        Assert.InRange(late.Split(' ').Length, 1, 5);
     });
 
     [Fact]
@@ -117,6 +195,30 @@ public sealed class ClientTests
 
     private static DynamoClient WithFailover(TwoSites s, string name) =>
         s.East.Cluster.Client(name, resendsPuts: true, change: options => options with { Failover = [$"{s.West.Contact}"] });
+
+    /// <summary>A client that has moved to west, while east is down.</summary>
+    private static DynamoClient FailedOver(TwoSites s)
+    {
+        s.East.Put("k");
+        s.Link();
+        var client = WithFailover(s, "app");
+        AssertReads(s, client, "east");
+        KillEast(s);
+        AssertReads(s, client, "west");
+        return client;
+    }
+
+    /// <summary>Starts five puts a second, whatever becomes of them, and returns the sites that the client went through.</summary>
+    private static string Write(TwoSites s, DynamoClient client, int seconds)
+    {
+        List<string?> sites = [client.Datacenter];
+        for (var i = 0; i < 5 * seconds; i++, s.Wait(0.2))
+        {
+            _ = client.TryPutAsync($"at {s.World.Now}", Value, DynamoContext.None);
+            if (client.Datacenter != sites[^1]) sites.Add(client.Datacenter);
+        }
+        return string.Join(' ', sites);
+    }
 
     private static void AssertReads(TwoSites s, DynamoClient client, string site) =>
         Assert.Equal((true, site), (Run(s, client.GetAsync("k")).IsFound, client.Datacenter));
