@@ -53,9 +53,11 @@ public sealed class LiveCluster : IAsyncLifetime
 
     public string AddressOf(string node) => Node(node).GetProperty("address").GetString()!;
 
-    private JsonElement Node(string name)
+    /// <param name="path">The node's name, or in a cluster of several data centres "east/n1".</param>
+    private JsonElement Node(string path)
     {
-        using var json = JsonDocument.Parse(File.ReadAllText(Path.Combine(_dynamo.Folder, ".dynamo", "cluster.json")));
+        var (site, name) = (Path.GetDirectoryName(path)!, Path.GetFileName(path));
+        using var json = JsonDocument.Parse(File.ReadAllText(Path.Combine(_dynamo.Folder, ".dynamo", site, "cluster.json")));
         return json.RootElement.GetProperty("nodes").EnumerateArray().Single(n => n.GetProperty("name").GetString() == name).Clone();
     }
 }

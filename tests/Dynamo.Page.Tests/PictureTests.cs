@@ -84,7 +84,7 @@ public sealed class PictureTests : IAsyncLifetime
     private static async Task TakeAsync(IPage page, string name) => await SaveAsync(page, await page.ScreenshotAsync(new() { FullPage = true }), name);
 
     /// <summary>Saves a picture as WebP, which has half the size. An empty page encodes it: the live page's own policy refuses such an image.</summary>
-    private static async Task SaveAsync(IPage page, byte[] png, string name, [CallerFilePath] string here = "")
+    internal static async Task SaveAsync(IPage page, byte[] png, string name, [CallerFilePath] string here = "")
     {
         var empty = await page.Context.NewPageAsync();
         var encoded = await empty.EvaluateAsync<string>(
@@ -107,5 +107,7 @@ public sealed class PictureTests : IAsyncLifetime
 public sealed class PicturesFactAttribute : FactAttribute
 {
     public PicturesFactAttribute() => Skip = Browser.Path is null ? "there is no chromium"
-        : Environment.GetEnvironmentVariable("DYNAMO_WRITE_DOCS") == "1" ? null : "DYNAMO_WRITE_DOCS=1 takes the pictures of docs/live-page.md";
+        : IsAsked ? null : "DYNAMO_WRITE_DOCS=1 takes the pictures of docs/live-page.md";
+
+    public static bool IsAsked => Environment.GetEnvironmentVariable("DYNAMO_WRITE_DOCS") == "1";
 }

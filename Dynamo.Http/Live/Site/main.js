@@ -4,13 +4,14 @@ import { chosen, mark, onChosen } from './chosen.js';
 import { chooseMoments, remember, showHistory } from './history.js';
 import { drawRing } from './ring.js';
 import { explainOn } from './explain.js';
-import { antiEntropy, datacenters, hints, transfers } from './work.js';
+import { antiEntropy, hints, transfers } from './work.js';
 import { hue, stateOf } from './nodes.js';
 import { hub } from './hub.js';
 import { judge } from './verdict.js';
 import { count, ms } from './words.js';
 import { listen } from './stream.js';
 import { nodeTable } from './node-table.js';
+import { sitesTable } from './sites.js';
 
 let [live, ring, explained] = [null, null, null];
 
@@ -27,7 +28,11 @@ function show() {
   update(byId('transfers'), transfers(live));
   update(byId('hints'), hints(live));
   update(byId('anti-entropy'), antiEntropy(live));
-  update(byId('datacenters'), datacenters(live));
+  // A status without links means that the node did not report them in time.
+  if (status.links) {
+    byId('sites').hidden = status.links.length === 0;
+    update(byId('datacenters'), sitesTable(live));
+  }
   showRing();
   showHistory(byId('plots'), byId('history'));
   mark();

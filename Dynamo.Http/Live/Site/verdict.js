@@ -2,6 +2,7 @@
 
 import { list, plural, duration } from './words.js';
 import { stateOf } from './nodes.js';
+import { judgeSites } from './sites.js';
 
 /** @returns The level (good, busy, warn or bad), a headline, and sentences. */
 export function judge({ status, transfers }, ring) {
@@ -9,14 +10,16 @@ export function judge({ status, transfers }, ring) {
   const of = word => nodes.filter(node => stateOf(node).word === word).map(node => node.node);
   const [down, suspect] = [of('down'), of('suspect')];
   const answering = nodes.filter(node => node.answers).length;
-  const said = [...nodes.flatMap(node => troubles(node, answering)), ...thin(ring, nodes), ...warnings(nodes)];
-  if (down.length > 0) said.push(`Restart ${down.length === 1 ? 'it' : 'them'} to catch up on missed writes. If permanently lost: dynamo admin replace.`);
-  const news = [];
+  const sites = judgeSites(status);
+  const said = [...sites.said, ...nodes.flatMap(node => troubles(node, answering)), ...thin(ring, nodes), ...warnings(nodes, status.warnings)];
+  if (down.length > 0) said.push(`Restart ${list(down)} to catch up on missed writes. If permanently lost: dynamo admin replace.`);
+  const news = [...sites.news];
   if (status.staged.length > 0)
     news.push(`Staged: ${list(status.staged.map(({ node, change, by }) => `${change} ${node}${by ? ` by ${by}` : ''}`))}. Nothing moves before a commit (dynamo admin plan, dynamo admin commit).`);
   if (transfers.left > 0) news.push(`${transfers.left} of ${status.partitions} partitions have yet to reach their new owners.`);
-  const level = down.length > 0 || nodes.some(node => node.report?.storeFailure) ? 'bad' : said.length > 0 ? 'warn' : news.length > 0 ? 'busy' : 'good';
-  const headline = down.length > 0 ? `${list(down)} ${down.length === 1 ? 'is' : 'are'} down`
+  const lost = [...sites.lost, ...down.length > 0 ? [`${list(down)} ${down.length === 1 ? 'is' : 'are'} down`] : []];
+  const level = lost.length > 0 || nodes.some(node => node.report?.storeFailure) ? 'bad' : said.length > 0 ? 'warn' : news.length > 0 ? 'busy' : 'good';
+  const headline = lost.length > 0 ? lost.join('. ')
     : suspect.length > 0 ? `${list(suspect)} may be down`
     : level === 'bad' || level === 'warn' ? 'All nodes are up, with warnings'
     : `${nodes.length === 1 ? 'The only node is' : `All ${nodes.length} nodes are`} up${transfers.left > 0 ? '; ring change in progress' : ''}`;
@@ -34,10 +37,10 @@ function troubles({ node, answers, unseenBy, report }, answering) {
 }
 
 /** The same warning of several nodes is one sentence. */
-function warnings(nodes) {
+function warnings(nodes, ofCluster = []) {
   const by = new Map();
   for (const { node, report } of nodes) for (const text of report?.warnings ?? []) by.set(text, [...by.get(text) ?? [], node]);
-  return [...by].map(([text, names]) => `${text} (says ${list(names)})`);
+  return [...by].filter(([text]) => !ofCluster.includes(text)).map(([text, names]) => `${text} (says ${list(names)})`);
 }
 
 /** Partitions with the fewest owners that answer. */

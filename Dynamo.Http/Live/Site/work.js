@@ -45,17 +45,3 @@ export function antiEntropy({ antiEntropy }) {
       [nodeName(node), building ? 'Building hash trees' : peer ? nodeName(peer) : 'Idle', { number: count(keysDiffering) }])),
   ];
 }
-
-export function datacenters({ status: { links = [] } }) {
-  // Rounded down, so that the promise holds.
-  const time = point => point ? `${point.slice(0, 19).replace('T', ' ')} UTC` : 'not known yet';
-  const heads = ['Data centre', 'Link', 'Has our writes before', { number: 'Lag' }, 'We have its writes before', { number: 'Journal to send' }];
-  return links.length === 0 ? [] : [
-    el('h3', {}, 'Data centres'),
-    scrolling('Recovery points', heads, links.map(link => [
-      link.datacenter, el('span', { class: 'wrap' }, link.failure ?? (link.seeding ? 'seeding' : link.comparing ? 'comparing' : 'up')),
-      time(link.recoveryPoint), { number: link.lagMs === undefined ? '–' : duration(link.lagMs) },
-      time(link.receivedUpTo), { number: bytes(link.backlogBytes) },
-    ])),
-  ];
-}
