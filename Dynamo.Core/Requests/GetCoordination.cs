@@ -147,6 +147,8 @@ public sealed class GetCoordination : Coordination
         foreach (var known in _known) silent &= ~Bit(known.Place);
         for (var place = 1; place < _first; place++)
             if ((silent & Bit(place)) != 0) peers.Avoid(Participants[place].Node, now);
+        // Digests count only against a whole set, so a spare replaces the first participant's.
+        if ((silent & Bit(0)) != 0) _askedWhole |= Bit(BitOperations.TrailingZeroCount(_spares));
         AskSpares(effects);
     }
 
