@@ -55,6 +55,12 @@ public sealed record DynamoClientOptions
     public double HedgeBudget { get; init; } = 0.02;
 
     /// <summary>
+    /// Whether gets and puts go around a replica that responds much more slowly than the others, until probes find it fast
+    /// again. Conditional puts, and requests with R + W ≤ N, always go to their first live replica.
+    /// </summary>
+    public bool AvoidsSlowNodes { get; init; } = true;
+
+    /// <summary>
     /// Requests in flight at a time, at least 1; others wait in the client, for half of their timeout at most. While requests take long, fewer are in flight: more
     /// than the nodes can answer would only make each of them slower.
     /// </summary>

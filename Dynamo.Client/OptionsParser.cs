@@ -21,6 +21,7 @@ internal static class OptionsParser
             ["RefreshInterval"] = (o, text) => o with { RefreshInterval = Duration(text) },
             ["ResendsPuts"] = (o, text) => o with { ResendsPuts = Value<bool>(text, "true or false") },
             ["ContinuesInline"] = (o, text) => o with { ContinuesInline = Value<bool>(text, "true or false") },
+            ["AvoidsSlowNodes"] = (o, text) => o with { AvoidsSlowNodes = Value<bool>(text, "true or false") },
             ["HedgeBudget"] = (o, text) => o with { HedgeBudget = Value<double>(text, "a number such as 0.02") },
             ["MaxInFlight"] = (o, text) => o with { MaxInFlight = Value<int>(text, "a whole number") },
             ["Hostname"] = (o, text) => o with { Hostname = text },

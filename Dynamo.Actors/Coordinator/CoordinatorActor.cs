@@ -111,10 +111,11 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         _isFlushQueued = false;
         while (_context.Admission.TakeWaiting() is { } call) Start(call);
         QuorumGet.AskSpares(_context);
+        _context.QueuedPuts.RelayLate();
         // The next requests await the other replicas first, which takes along the items held back for them.
         (_context.View, _alternateView) = (_alternateView, _context.View);
         var isHolding = !_context.Replicas.Flush(_context.Now) || _context.Admission.Waiting.Count > 0
-            || _context.GetsWithSpares.Count > 0 || _context.Memory.WaitingCount > 0;
+            || _context.GetsWithSpares.Count > 0 || _context.Memory.WaitingCount > 0 || _context.QueuedPuts.Count > 0;
         if (isHolding && !Timers.IsTimerActive(nameof(Flush)))
             Timers.StartSingleTimer(nameof(Flush), new Flush(), Replicas.Linger);
         _context.Replies.Flush(_stateHash, Self);

@@ -4,6 +4,7 @@ using Akka.Event;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Calls;
 using Dynamo.Core.DataTypes;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
@@ -23,19 +24,24 @@ internal sealed class QuorumPut : QuorumRequest
     private readonly PutRequest _put;
     private readonly Write _write;
     private readonly ConflictMode _conflicts;
+    private readonly Steering? _steering;
+    private Withdrawal? _withdrawal;
     private VersionSet _observed = VersionSet.Empty;
     private ConditionCheck? _check;
 
     private QuorumPut(RequestContext context, ClientCall call, BucketOptions bucket, Write write)
         : base(context, call)
     {
-        (_put, _write) = ((PutRequest)call.Request, write);
+        (_put, _write, _steering) = ((PutRequest)call.Request, write, call.Request.SteeringIn(bucket));
         // The bucket may have become last-write-wins since admission, and an update must never be restamped.
         _conflicts = _put.Terms?.Operation is null ? bucket.Conflicts : ConflictMode.Siblings;
         Coordination = new(Key, _put.Quorum.Over(bucket.Quorum), write.Context, call.Deadline, context.View);
     }
 
     public override PutCoordination Coordination { get; }
+
+    /// <summary>The local store has not applied the write yet, and another replica could take it.</summary>
+    public bool IsQueued => _withdrawal is { IsOpen: true } && !Coordination.IsReplied;
 
     private bool IsConditional => _put.Terms is { Condition: not PutCondition.None };
 
@@ -92,6 +98,26 @@ internal sealed class QuorumPut : QuorumRequest
         RunEffects();
     }
 
+    /// <summary>Takes the write out of the local store's queue and relays it, if that store lags.</summary>
+    public bool TryWithdraw()
+    {
+        if (Detour() is not { } node || !_withdrawal!.TryWithdraw()) return false;
+        Context.Admission.RecentWrites.NotStored(_put.WriteId, _put.Id);
+        Take(node);
+        RunEffects();
+        return true;
+    }
+
+    private NodeId? Detour() =>
+        _steering is { } steering ? Coordination.Detour(steering, Context.Stores.Lags, Context.Now, Context.View) : null;
+
+    private void Take(NodeId detour)
+    {
+        NodeMetrics.Detours.Add(1);
+        Coordination.PassOn(detour, Effects);
+        Context.Stores.Probe(Key);
+    }
+
     private static Write WriteOf(RequestContext context, PutRequest put, BucketOptions bucket)
     {
         var ttlMs = put.IsDelete ? 0 : put.Terms?.TtlMs ?? bucket.TtlMs;
@@ -106,7 +132,8 @@ internal sealed class QuorumPut : QuorumRequest
 
     private void Begin(bool mayRelay)
     {
-        Coordination.Begun(isForwarded: !mayRelay, IsConditional, Context.View, Effects);
+        if (Detour() is { } node) Take(node);
+        else Coordination.Begun(isForwarded: !mayRelay, IsConditional, Context.View, Effects);
         Begin();
     }
 
@@ -120,7 +147,9 @@ internal sealed class QuorumPut : QuorumRequest
             case Effect.KeepHint keep: Context.Replicas.TryWrite(Context.View.Self, Item(keep.Node)); break;
             case Effect.PassOn pass:
                 Context.Admission.RecentWrites.PassedOn(_put.WriteId, _put.Id);
-                Context.Delegate(Call, Relay.StartAsync(Context, Call, pass.Node, Coordination.Replicas));
+                var relayed = Relay.StartAsync(Context, Call, pass.Node, Coordination.Replicas);
+                Context.Stores.Time(pass.Node, relayed);
+                Context.Delegate(Call, relayed);
                 break;
             case Effect.WarnOfSiblings warning: Warn(warning.Siblings, warning.Limit); break;
             default: throw new NotSupportedException($"{effect} is not an effect of a put");
@@ -134,7 +163,10 @@ internal sealed class QuorumPut : QuorumRequest
             Context.Clock.NowMs, asked.Condition, asked.Operation, limits.Requests.MaxValueBytes, asked.IsAgain)
         { Observed = _observed, KeepsExpiry = asked.KeepsExpiry, MaxMergedBytes = Context.MaxSiblingBytes };
         var key = new RecordKey(Key, Coordination.Participants[0].FallbackFor);
-        var item = new MintItem(new Mint(key, _write, _conflicts, limits.RecordBytes, again, terms)) { Trace = trace };
+        _withdrawal = _steering is not null && again is null ? new Withdrawal() : null;
+        var mint = new Mint(key, _write, _conflicts, limits.RecordBytes, again, terms) { Withdrawal = _withdrawal };
+        var item = new MintItem(mint) { Trace = trace };
+        if (_withdrawal is not null) Context.QueuedPuts.Add(this);
         Hold(_write.Value.Length);
         Context.LastWrites.Wrote(Key, Context.Now);
         if (Context.Replicas.TryMint(item, OnAssigned, OnCommitted)) Context.Admission.RecentWrites.Begun(_put.WriteId);

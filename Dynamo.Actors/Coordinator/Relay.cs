@@ -8,7 +8,7 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Coordinator;
 
 /// <summary>
-/// Forwards a put to a node that can assign its dot. The reply returns through this node, since nodes do not dial
+/// Forwards a put to a node that can assign its dot, or sooner than this one. The reply returns through this node, since nodes do not dial
 /// clients. A node that rejects the put has stored nothing, so the next replica is tried. Conditional puts of a key
 /// must meet in one store: all nodes try the replicas in the same order, and none passes over a node that is only busy.
 /// </summary>
@@ -23,7 +23,8 @@ internal static class Relay
         var (put, view, scheduler) = (call.Request, context.View, context.System.Scheduler);
         var isConditional = put is PutRequest { Terms.Condition: not PutCondition.None };
         var coordinators = replicas.Choose(view)
-            .Select(participant => participant.Node).Except(isConditional ? [first] : [first, view.Self]).Prepend(first)
+            .Select(participant => participant.Node).Except([first])
+            .OrderBy(node => !isConditional && node == view.Self).Prepend(first)
             .Select(node => node == view.Self ? context.Asks.Owner : context.Replicas.ActorOf(node, NodePaths.Coordinator))
             .OfType<IActorRef>().ToArray();
         // Coordinators detect duplicate deliveries by request number, so each relayed attempt needs its own.

@@ -21,6 +21,7 @@ internal sealed class Replicas
     private readonly NodeServices _node;
     private readonly ActorSystem _system;
     private readonly PendingAsks _asks;
+    private readonly StoreTimes _times;
     private readonly PeerQueues<QueuedRead> _reads;
     private readonly PeerQueues<QueuedWrite> _writes, _hints;
     private readonly PeerQueues<QueuedMint> _mints, _hintMints;
@@ -28,9 +29,9 @@ internal sealed class Replicas
     private readonly Dictionary<(NodeId, string), IActorRef> _actors = [];
     private ClusterView _view;
 
-    public Replicas(NodeServices node, ActorSystem system, PendingAsks asks, ClusterView view)
+    public Replicas(NodeServices node, ActorSystem system, PendingAsks asks, StoreTimes times, ClusterView view)
     {
-        (_node, _system, _asks, _view) = (node, system, asks, view);
+        (_node, _system, _asks, _times, _view) = (node, system, asks, times, view);
         // docs/decisions/flow-control.md gives the reasons for these values.
         var remote = new PeerQueueLimits(
             node.Settings.Request.PerCoordinator(node.Settings.Limits.ReplicaQueue), node.Settings.Limits.BatchBytes,
@@ -60,6 +61,7 @@ internal sealed class Replicas
     {
         _view = view;
         _actors.Clear();
+        _times.Lags.Keep(node => view.AddressOf(node) is not null);
     }
 
     public bool TryRead(NodeId node, ReadItem item, ReadHandler handle, bool isAwaited) => _reads[node].TryAdd(
@@ -124,9 +126,11 @@ internal sealed class Replicas
     private void SendWrites(PeerQueue<QueuedWrite> queue, ImmutableArray<QueuedWrite> batch, string actor)
     {
         var request = new WriteBatch(ImmutableArray.CreateRange(batch, write => write.Item));
+        var timed = _times.Begin(queue.Node);
         var ask = With(queue.Node, actor, replica => replica.Ask<WriteAnswers>(request, Timeout));
         _asks.Await(request, ask, (response, failure) =>
         {
+            _times.End(timed);
             if (response?.Outcomes.Length != batch.Length) response = null;
             Complete(queue, batch.Length, isAnswered: response is not null);
             var isLate = failure is AskTimeoutException;
@@ -139,9 +143,11 @@ internal sealed class Replicas
     {
         var request = new MintBatch(ImmutableArray.CreateRange(batch, mint => mint.Item), _asks.Owner);
         _minting.Add(request, batch);
+        var timed = _times.Begin(_view.Self);
         // No fallback can replace the local store, so it gets the whole request timeout.
         _asks.Await(request, store.Ask<Minted>(request, _node.Settings.Request.Timeout), (response, failure) =>
         {
+            _times.End(timed);
             _minting.Remove(request);
             queue?.Complete(batch.Length);
             // A batch fails as one, but a full store still takes deletes.

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Background;
@@ -7,6 +8,7 @@ using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
@@ -20,6 +22,10 @@ public sealed record NodeServices(
     RequestMeter Meter)
 {
     internal Func<StoreGaps> Gaps { get; init; } = () => StoreGaps.None;
+
+    /// <summary>Runs a commit that changes no record.</summary>
+    internal Func<StorageKey, Task<ImmutableArray<Applied>>> ProbeCommit { get; init; } =
+        _ => Task.FromResult(ImmutableArray<Applied>.Empty);
 
     /// <summary>The store had gaps when the node started, as all stores of a new cluster have.</summary>
     internal bool WasIncomplete { get; init; }
@@ -35,7 +41,9 @@ internal sealed class RequestContext : IDisposable
         Clock = new ExpiryClock(System.Scheduler);
         Tokens = new ContextToken(Settings.Cluster.Secret.AsSpan());
         Asks = new PendingAsks(actor.Self);
-        Replicas = new Replicas(node, System, Asks, View);
+        Stores = new StoreTimes(node, System.Scheduler, Asks);
+        Replicas = new Replicas(node, System, Asks, Stores, View);
+        QueuedPuts = new QueuedPuts(this);
         Memory = new ClientMemory(InFlightBudget.Of(System), Settings.Limits.InFlight);
         Replies = new Replies(Settings, Memory);
         Admission = new RequestAdmission(this);
@@ -55,7 +63,9 @@ internal sealed class RequestContext : IDisposable
     public RequestAdmission Admission { get; }
     public IndexedSet<QuorumRequest> Quorums { get; } = new();
     public PendingAsks Asks { get; }
+    public StoreTimes Stores { get; }
     public Replicas Replicas { get; }
+    public QueuedPuts QueuedPuts { get; }
     public ClientMemory Memory { get; }
     public Replies Replies { get; }
     public LastWrites LastWrites { get; } = new();

@@ -178,6 +178,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         StartCoordinators(new NodeServices(_settings, replica, hints, _pace, _traffic, _requests)
         {
             Gaps = () => _engine.Gaps,
+            ProbeCommit = key => _engine.WriteAsync([new ProbeCommit(new RecordKey(key))]),
             WasIncomplete = !_engine.Gaps.IsEmpty,
         });
         var antiEntropy = Start(NodePaths.AntiEntropy, NearStore(AntiEntropyActor.Props(_settings, _engine, replica, _pace)));

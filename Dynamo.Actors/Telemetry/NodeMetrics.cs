@@ -29,6 +29,9 @@ public static class NodeMetrics
     public static readonly EventCounter<FailureKind> RequestFailures =
         new(Meter, "dynamo.request.failures", "{request}", "Failed or rejected requests.", "reason");
 
+    public static readonly Counter<long> Detours = Meter.CreateCounter<long>(
+        "dynamo.coordinator.detours", "{write}", "Writes relayed to another replica because the local store lagged.");
+
     /// <summary>Writes that left a key with more siblings than its bucket's `warn-siblings`, by bucket.</summary>
     public static readonly Counter<long> SiblingWarnings = Meter.CreateCounter<long>(
         "dynamo.siblings.warnings", "{write}", "Writes that left a key with more siblings than its bucket's warn-siblings.");

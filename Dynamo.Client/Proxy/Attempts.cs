@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -10,14 +11,17 @@ namespace Dynamo.Client.Proxy;
 /// <summary>Numbers and sends the requests for calls, and keeps each attempt until its reply.</summary>
 internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counterStart)
 {
+    private readonly Dictionary<NodeId, long> _probes = [];
     private long _lastId = counterStart;
 
     public Dictionary<long, Attempt> Open { get; } = [];
 
-    public void Send(Call call, NodeId node, TimeSpan timeout, bool isAgain)
+    public void Send(Call call, NodeId node, TimeSpan timeout, bool isAgain, TimeSpan now)
     {
         Open[++_lastId] = call.Open = new Attempt(_lastId, node, call, call.Open);
         call.Tries++;
+        // A large put is slow at any node.
+        if (call.Steering is not null && !Outbox.IsLarge(call.Request)) cluster.Router.Lags.Sent(node, _lastId, now);
         var level = cluster.Directory?.State.Level;
         var request = call.Request with
         {
@@ -28,6 +32,18 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
         };
         outbox.Add(node, isAgain && request is PutRequest { Terms: { Operation: not null } terms } update
             ? update with { Terms = terms with { IsAgain = true } } : request);
+    }
+
+    /// <summary>Sends a get that no call waits for, if a request for the key has just gone around a node that lags.</summary>
+    public void Probe(StorageKey key, TimeSpan timeout, TimeSpan now)
+    {
+        if (cluster.Router.Lags.TakeProbe(now) is not { } node) return;
+        cluster.Router.Lags.Sent(node, ++_lastId, now);
+        _probes[node] = _lastId;
+        outbox.Add(node, new GetRequest(_lastId, key, QuorumOverrides.None, (int)timeout.TotalMilliseconds)
+        {
+            IsContextOnly = cluster.Directory?.State.Level >= FeatureLevel.V060,
+        });
     }
 
     /// <returns>The batches for nodes that have left the cluster; null: none.</returns>
@@ -44,7 +60,12 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
 
     public Attempt? Close(long id)
     {
-        if (!Open.Remove(id, out var attempt)) return null;
+        if (!Open.Remove(id, out var attempt))
+        {
+            foreach (var (node, probe) in _probes)
+                if (probe == id && _probes.Remove(node)) outbox.Answered(node, id);
+            return null;
+        }
         outbox.Answered(attempt.Node, id);
         if (ReferenceEquals(attempt.Call.Open, attempt)) attempt.Call.Open = attempt.Before;
         return attempt;

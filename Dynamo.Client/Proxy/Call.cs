@@ -57,11 +57,18 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     /// <summary>The kind of failure that the call ended with; null: none.</summary>
     public string? Failure => _answer is null ? _failure?.GetType().Name : (_answer as RequestFailed)?.Kind.ToString();
 
+    /// <summary>Set when the call begins; null: it does not go around a node that lags.</summary>
+    public Steering? Steering
+    {
+        get;
+        // A route that was made while the call waited knows of nothing yet.
+        set => (field, _route) = (value, null);
+    }
+
     /// <summary>The call has begun, and goes to a node that was chosen for it: see <see cref="Router.Sharing"/>.</summary>
     /// <returns>The node's time limit.</returns>
     public TimeSpan BeginAt(NodeId node)
     {
-        // A route that was made while the call waited knows of nothing yet.
         (_first, _route) = (node, null);
         return CallRoute.TimeForNode(Deadline, Began);
     }
@@ -95,7 +102,7 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     {
         // An update that reaches two nodes counts once: it may always be sent again.
         var isResent = options.ResendsPuts || Request is PutRequest { Terms.Operation: not null };
-        var route = new CallRoute(Request.Key, Request is PutRequest, isResent, Deadline, options.AttemptTimeout);
+        var route = new CallRoute(Request.Key, Request is PutRequest, isResent, Deadline, options.AttemptTimeout) { Steering = Steering };
         if (_first != default) route.To(_first, Began);
         return route;
     }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
@@ -161,23 +162,23 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             return;
         }
         _queue.Began(call, now);
-        if (SharingNode(call) is { } node) _attempts.Send(call, node, call.BeginAt(node), isAgain: false);
+        var bucket = _cluster.OptionsOf(call.Request.Key);
+        call.Steering = _options.AvoidsSlowNodes ? call.Request.SteeringIn(bucket) : null;
+        if (SharingNode(call, bucket, now) is { } node) _attempts.Send(call, node, call.BeginAt(node), isAgain: false, now);
         else Do(call, call.Route.Next(_router, now));
+        if (call.Steering is not null) _attempts.Probe(call.Request.Key, _options.AttemptTimeout, now);
         _hedges.Began(call);
         if (_hedges.HasPending && !_isHedgeTimerSet) SetHedgeTimer();
     }
 
-    private NodeId? SharingNode(Call call)
-    {
-        var bucket = _cluster.OptionsOf(call.Request.Key);
-        return SharedRequests.Include(call.Request, bucket) ? _router.Sharing(call.Request.Key, bucket.Quorum.N, _backlogOf, _queue.SoonInFlight) : null;
-    }
+    private NodeId? SharingNode(Call call, BucketOptions bucket, TimeSpan now) => SharedRequests.Include(call.Request, bucket)
+        ? _router.Sharing(call.Request.Key, bucket.Quorum.N, _backlogOf, _queue.SoonInFlight, now) : null;
 
     private void Do(Call call, CallStep step)
     {
         switch (step)
         {
-            case CallStep.Send send: _attempts.Send(call, send.Node, send.Timeout, send.IsAgain); break;
+            case CallStep.Send send: _attempts.Send(call, send.Node, send.Timeout, send.IsAgain, Now); break;
             case CallStep.GiveUp { Why: CallFailure.Overloaded } end:
                 _queue.Ended(call, isRefused: true);
                 Refuse(call, Failures.Of(end, call, _options), Now);
@@ -203,6 +204,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         var now = Now;
         foreach (var reply in replies.Replies)
         {
+            _router.Lags.Answered(reply.Id, now);
             if (reply is GetReply { HasMore: true } part) _attempts.Open.GetValueOrDefault(part.Id)?.Add(part);
             else if (_attempts.Close(reply.Id) is { } attempt) OnReply(attempt, Failures.Explained(attempt.Whole(reply), attempt), now);
         }

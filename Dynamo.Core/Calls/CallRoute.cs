@@ -32,6 +32,9 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
     /// <summary>The nodes that were sent the request, in order: almost always one.</summary>
     public ImmutableArray<NodeId> Tried { get; private set; } = [];
 
+    /// <summary>Null: the request does not go around a node that lags.</summary>
+    internal Steering? Steering { get; init; }
+
     /// <summary>The request is a write that is in flight to some node, or that some node left unanswered.</summary>
     public bool MayHaveTakenEffect => isWrite && _open > 0;
 
@@ -47,7 +50,7 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
     /// <summary>Sends the request to the first node, or to the next one after a failure.</summary>
     public CallStep Next(Router router, TimeSpan now)
     {
-        if (router.Next(key, Tried) is not { } node)
+        if (router.Next(key, Tried, Steering, now) is not { } node)
         {
             // A node that was asked and is late may still answer.
             if (_open == 0) return MayServeLater(router) && now + FirstPause < deadline ? Pause(now) : GiveUp(router);
@@ -70,7 +73,7 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
     /// <returns>Null: there is no such replica.</returns>
     public CallStep.Send? Hedge(Router router, TimeSpan now)
     {
-        if (isWrite || Tried.Length != 1 || _open != 1 || router.Next(key, Tried) is not { } node || !router.Reach.Answers(node)) return null;
+        if (isWrite || Tried.Length != 1 || _open != 1 || router.Next(key, Tried, Steering, now) is not { } node || !router.Reach.Answers(node)) return null;
         _hedged = Tried[0];
         Tried = Tried.Add(node);
         _open++;
@@ -103,7 +106,7 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
         _hedged = null;
         if (Tried.Length > 0) router.Reach.Failed(Tried[^1], now);
         if (now >= deadline) return GiveUp(router);
-        if (!MayHaveTakenEffect || (isResent && router.Next(key, Tried) is not null)) return Next(router, now);
+        if (!MayHaveTakenEffect || (isResent && router.Next(key, Tried, Steering, now) is not null)) return Next(router, now);
         _attemptDeadline = deadline;
         return CallStep.Wait.Instance;
     }

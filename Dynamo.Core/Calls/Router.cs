@@ -6,7 +6,7 @@ namespace Dynamo.Core.Calls;
 
 /// <summary>
 /// Chooses the node for a client's request (client-driven coordination, section 6.4 of the paper): the first of the key's replicas, in preference order, that
-/// answers this client, or one that other requests are about to go to. When none of them answers, any other node that does coordinates the request.
+/// answers this client, or one that other requests are about to go to. A replica that lags comes after the others. When none of them answers, any other node that does coordinates the request.
 /// </summary>
 /// <param name="probeTimeout">Time limit for the answer to a probe.</param>
 /// <param name="backOff">From a node's first failure to its next probe; see <see cref="Calls.Reach"/>.</param>
@@ -35,6 +35,9 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     /// <summary>Which nodes answer this client.</summary>
     public Reach Reach { get; } = new(probeTimeout, backOff);
 
+    /// <summary>Which nodes answer this client slowly. Going around a stall costs a client nothing, so it does that early.</summary>
+    internal NodeLags Lags { get; } = new(probeTimeout, stallFactor: 1);
+
     /// <summary>The cluster is known, and none of its members answers this client.</summary>
     public bool IsAlone => State is { } state && !state.Present.Any(m => Reach.Answers(m.Id));
 
@@ -59,6 +62,7 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
         State = state;
         _present = new NodeTable<Member>();
         foreach (var member in state.Present) _present.Add(member.Id, member);
+        Lags.Keep(node => !IsGone(node));
         if (isHeeded) _opinion = opinion;
         return true;
     }
@@ -93,19 +97,26 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
         opinion.SeesMost || _opinion is not { SeesMost: true } held || held.Source == opinion.Source || !Reach.Answers(held.Source) || IsGone(held.Source);
 
     /// <summary>The next node for a request; null when every node was tried, or there is no ring yet.</summary>
-    public NodeId? Next(StorageKey key, ImmutableArray<NodeId> tried)
+    public NodeId? Next(StorageKey key, ImmutableArray<NodeId> tried) => Next(key, tried, steering: null, now: default);
+
+    /// <param name="steering">Lets the request pass over a replica that lags, if a later replica does not.</param>
+    internal NodeId? Next(StorageKey key, ImmutableArray<NodeId> tried, Steering? steering, TimeSpan now)
     {
         if (State is not { Ring.Serving.IsNone: false } state) return null;
-        NodeId? best = null;
-        var (bestRank, wanted) = (int.MaxValue, 0);
+        NodeId? best = null, lagging = null;
+        var (bestRank, wanted, place) = (int.MaxValue, 0, 0);
         foreach (var node in Placement.For(state, key, n: 1).Walk)
         {
+            var isReplica = place++ < steering?.N;
+            if (!isReplica && lagging is not null) break;
             if (tried.Contains(node) || IsGone(node)) continue;
             var rank = RankOf(node);
-            if (rank == Best) return node;
+            if (rank == Best && !(isReplica && Lags.Avoids(node, steering!.Value.MinLag, now))) return node;
+            if (rank == Best) lagging ??= node;
             if (rank >= NotHeard && wanted++ < MaxWanted) Reach.Want(node);
             if (rank < bestRank) (best, bestRank) = (node, rank);
         }
+        if (lagging is not null) return lagging;
         // A member that is no owner yet coordinates too.
         return bestRank > Doubted && AnsweringOutside(state, tried) is { } member ? member : best;
     }
@@ -117,19 +128,19 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     /// <param name="n">The key's N.</param>
     /// <param name="backlogOf">What the client has for a node.</param>
     /// <param name="inFlight">Requests that are in flight or about to be. Many are split in halves: the nodes work on one half while the client works on the other.</param>
-    public NodeId? Sharing(StorageKey key, int n, Func<NodeId, Backlog> backlogOf, int inFlight)
+    public NodeId? Sharing(StorageKey key, int n, Func<NodeId, Backlog> backlogOf, int inFlight, TimeSpan now)
     {
         if (State is not { Ring.Serving.IsNone: false } state) return null;
         var replicas = Placement.For(state, key, n).Primaries;
         var most = Math.Clamp((inFlight + 1) / 2, LeastTogether, MostTogether);
         foreach (var node in replicas)
-            if (backlogOf(node).Waiting is var together && together > 0 && together < most && IsBest(node)) return node;
+            if (backlogOf(node).Waiting is var together && together > 0 && together < most && IsPrompt(node, now)) return node;
         // Only Next has the replicas probed that it goes around. Without a probe, a node that is back would get no requests.
         if (inFlight < MinBusy || !IsBest(replicas[0])) return null;
         NodeId? first = null;
         foreach (var node in replicas)
         {
-            if (backlogOf(node) is not { Waiting: 0 } backlog || !IsBest(node)) continue;
+            if (backlogOf(node) is not { Waiting: 0 } backlog || !IsPrompt(node, now)) continue;
             if (backlog.IsFree) return node;
             first ??= node;
         }
@@ -137,6 +148,8 @@ public sealed class Router(TimeSpan probeTimeout, TimeSpan backOff)
     }
 
     private bool IsBest(NodeId node) => !IsGone(node) && RankOf(node) == Best;
+
+    private bool IsPrompt(NodeId node, TimeSpan now) => IsBest(node) && !Lags.Avoids(node, Steering.ShortLag, now);
 
     private NodeId? AnsweringOutside(ClusterState state, ImmutableArray<NodeId> tried)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Calls;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
@@ -74,6 +75,23 @@ public sealed class PutCoordination : Coordination
         // Only a replica's store (or a fallback's) mints a dot, so the write goes to one. Clients know the ring and rarely need this.
         if (isForwarded || view.AddressOf(first) is null) Reply(Outcome.NoReplica.Instance, effects);
         else effects.Add(new Effect.PassOn(first));
+        End(effects);
+    }
+
+    /// <summary>The primary that should coordinate the put because the own store lags, or null.</summary>
+    /// <param name="stores">The latency of writes, to the own store and to the peers' stores.</param>
+    internal NodeId? Detour(Steering steering, NodeLags stores, TimeSpan now, ClusterView view)
+    {
+        if (IsReplied || IsOver || Participants[0].Node != view.Self || !stores.Avoids(view.Self, steering.MinLag, now)) return null;
+        foreach (var node in Replicas.Primaries)
+            if (view.IsHealthy(node) && stores.IsMeasured(node) && !stores.Avoids(node, steering.MinLag, now)) return node;
+        return null;
+    }
+
+    /// <summary>Takes the <see cref="Detour"/>. The own store must never apply the write.</summary>
+    internal void PassOn(NodeId node, List<Effect> effects)
+    {
+        effects.Add(new Effect.PassOn(node));
         End(effects);
     }
 

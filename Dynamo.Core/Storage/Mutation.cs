@@ -161,8 +161,12 @@ public sealed record Mint(
 
     public override CausalContext Seen => Terms is null ? Write.Context : Write.Context.Join(Terms.Observed.Clock);
 
+    /// <summary>Null: the write cannot be withdrawn. A withdrawn write changes nothing and gets no dot.</summary>
+    internal Withdrawal? Withdrawal { get; init; }
+
     public override Applied Apply(Record current, MintingStore store)
     {
+        if (Withdrawal?.TryTake() == false) return new Applied(Key, current, current);
         if (Again is { } again) return Stamped(current, again, store);
         var held = current;
         if (Terms is { } terms && current.Versions.Holding(Write.WriteId) is null)

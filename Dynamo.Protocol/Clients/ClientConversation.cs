@@ -27,6 +27,20 @@ public abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides Qu
 
     /// <summary>For gets and listings. Anything but <see cref="StaleReads.Never"/> needs feature level 0.7.0.</summary>
     public StaleReads Stale { get; init; }
+
+    /// <summary>Null: the request does not go around a slow replica.</summary>
+    internal Steering? SteeringIn(BucketOptions bucket)
+    {
+        var quorum = Quorum.IsNone ? bucket.Quorum : Quorum.ReplaceIn(bucket.Quorum.Within(Quorum.N ?? bucket.Quorum.N));
+        return this switch
+        {
+            GetRequest => Steering.OfGet(quorum),
+            PutRequest { IsForwarded: false } put => Steering.OfPut(
+                quorum, isConditional: put.Terms is { Condition: not PutCondition.None },
+                isPlain: !put.IsDelete && put.Terms?.Operation is null && bucket.Conflicts == ConflictMode.Siblings),
+            _ => null,
+        };
+    }
 }
 
 public sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quorum, int TimeoutMs, bool IsForwarded = false)

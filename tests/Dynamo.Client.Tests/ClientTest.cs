@@ -95,6 +95,8 @@ public abstract class ClientTest : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pe
             Timeout = Given.Long,
             AttemptTimeout = Given.Long,
             RefreshInterval = Given.Long,
+            // The nodes respond when the test gets to it.
+            AvoidsSlowNodes = false,
         };
     }
 

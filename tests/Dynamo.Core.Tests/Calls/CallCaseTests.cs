@@ -52,7 +52,7 @@ public sealed class CallCaseTests
     private string Probes(TimeSpan now) => _router.Reach.Probes(_now = now) is { Count: > 0 } nodes ? string.Join(", ", nodes) : "none";
 
     private string Shares(Dictionary<NodeId, Backlog> waiting) =>
-        _router.Sharing(StorageKey.Of("k"), _n, node => waiting.GetValueOrDefault(node), _inFlight) is { } node ? $"{node}" : "none";
+        _router.Sharing(StorageKey.Of("k"), _n, node => waiting.GetValueOrDefault(node), _inFlight, _now) is { } node ? $"{node}" : "none";
 
     private static Backlog BacklogOf(string word) => word switch
     {
