@@ -6,6 +6,7 @@ using Dynamo.Bench.Links;
 using Dynamo.Bench.Overload;
 using Dynamo.Bench.Scale;
 using Dynamo.Bench.Strains;
+using Dynamo.Bench.Tail;
 using Dynamo.Remoting;
 
 // All systems inherit what the product's programs choose for themselves.
@@ -14,7 +15,7 @@ BatchScheduling.Enable();
 var root = new RootCommand("Compares the product with bare sockets, Akka Distributed Data, Redis, etcd, and other builds of itself.")
 {
     LargeCommand.Create(), CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), ScaleCommand.Create(),
-    LinksCommand.Create(), Site.CreateChildCommand(),
+    LinksCommand.Create(), Site.CreateChildCommand(), TailCommand.Create(), TailCommand.CreateChildCommand(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

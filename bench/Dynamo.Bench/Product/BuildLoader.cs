@@ -12,14 +12,18 @@ internal sealed class BuildLoader(string program) : AssemblyLoadContext(program)
     private readonly AssemblyDependencyResolver _resolver = new(program);
 
     /// <param name="folder">The folder with the build's dynamo.dll.</param>
-    public static async Task RunAsync(string folder, string[] contacts, int valueBytes, int clients)
+    public static Task RunAsync(string folder, string[] contacts, int valueBytes, int clients) =>
+        RunAsync(folder, typeof(ProductClient), [contacts, valueBytes, clients]);
+
+    /// <param name="entry">Its public RunAsync takes the arguments.</param>
+    public static async Task RunAsync(string folder, Type entry, object[] arguments)
     {
         var loader = new BuildLoader(Path.GetFullPath(Path.Combine(folder, "dynamo.dll")));
         // Akka.NET looks up serializers and providers by name, in the current load context.
         using var scope = loader.EnterContextualReflection();
         var own = loader.LoadFromAssemblyPath(typeof(BuildLoader).Assembly.Location);
-        var run = own.GetType(typeof(ProductClient).FullName!)!.GetMethod(nameof(ProductClient.RunAsync))!;
-        await (Task)run.Invoke(null, BindingFlags.DoNotWrapExceptions, null, [contacts, valueBytes, clients], null)!;
+        var run = own.GetType(entry.FullName!)!.GetMethod(nameof(ProductClient.RunAsync))!;
+        await (Task)run.Invoke(null, BindingFlags.DoNotWrapExceptions, null, arguments, null)!;
     }
 
     // Assemblies that the build lacks (the histogram, this program) come from this program.

@@ -12,9 +12,6 @@ internal abstract class Strain(string id, string name)
 
     public string Name { get; } = name;
 
-    /// <summary>Done once, before the first measurement, so that it changes those without the strain too.</summary>
-    public virtual Task PrepareAsync(Peer nodes) => Task.CompletedTask;
-
     public virtual Task BeginAsync(Peer nodes) => Task.CompletedTask;
 
     public virtual Task EndAsync(Peer nodes) => Task.CompletedTask;
@@ -24,9 +21,6 @@ internal abstract class Strain(string id, string name)
 
     /// <summary>The load while the strain is there.</summary>
     public virtual LoadOrder Order(LoadOrder usual) => usual;
-
-    /// <summary>Undoes the preparation.</summary>
-    public virtual Task LeaveAsync(Peer nodes) => Task.CompletedTask;
 }
 
 /// <summary>All requests are for one key.</summary>

@@ -5,7 +5,7 @@ using Dynamo.Bench.Processes;
 
 namespace Dynamo.Bench.Strains;
 
-/// <summary>`strains`: what a slow replica, a hot key, large values and idle clients do to the requests of others.</summary>
+/// <summary>`strains`: what a hot key, large values and idle clients do to the requests of others.</summary>
 internal static class StrainsCommand
 {
     public static Command Create()
@@ -16,7 +16,7 @@ internal static class StrainsCommand
         var warmUp = CompareCommand.Number("--warm-up", "Seconds of load before the first measurement.", 20, 0, 3600);
         var idle = CompareCommand.Number("--idle", "Idle connections. Each takes a file descriptor here, and one in a node.", 10_000, 1, 1_000_000);
         var only = new Option<string?>("--only") { Description = $"The strains to measure, of {string.Join(", ", All(1).Select(s => s.Id))}. Default: all." };
-        var command = new Command("strains", "Measures requests with and without a slow replica, a hot key, large values, and idle client connections.") { engine, rounds, seconds, warmUp, idle, only };
+        var command = new Command("strains", "Measures requests with and without a hot key, large values, and idle client connections.") { engine, rounds, seconds, warmUp, idle, only };
         command.SetAction((parsed, cancellation) =>
         {
             var all = All(parsed.GetValue(idle));
@@ -26,7 +26,7 @@ internal static class StrainsCommand
         return command;
     }
 
-    private static Strain[] All(int idle) => [new SlowReplica(), new HotKey(), new LargeValues(), new IdleConnections(idle)];
+    private static Strain[] All(int idle) => [new HotKey(), new LargeValues(), new IdleConnections(idle)];
 
     private static Strain Named(Strain[] all, string id) =>
         Array.Find(all, s => s.Id == id) ?? throw new UsageException($"--only {id}: there are {string.Join(", ", all.Select(s => s.Id))}");
@@ -44,11 +44,7 @@ internal static class StrainsCommand
             |---|---|---|---|---|---|---|---|
             """);
         foreach (var strain in strains)
-        {
-            await strain.PrepareAsync(nodes);
             foreach (var operation in Enum.GetValues<Operation>()) await MeasureAsync(nodes, strain, new LoadOrder(operation, 64, 1, seconds), rounds, cancellation);
-            await strain.LeaveAsync(nodes);
-        }
         return 0;
     }
 

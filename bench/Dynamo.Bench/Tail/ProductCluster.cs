@@ -1,0 +1,97 @@
+using System.Diagnostics;
+using System.Globalization;
+using Dynamo.Bench.Compare;
+
+namespace Dynamo.Bench.Tail;
+
+/// <summary>Durable nodes of a build of the product, with default settings.</summary>
+/// <param name="isHttp">The load uses the other nodes' HTTP ports in place of the client library.</param>
+internal sealed class ProductCluster(Build build, bool isHttp, string folder, int nodes, CancellationToken cancellation)
+    : TailCluster(folder, nodes, cancellation)
+{
+    private const int FirstHttpPort = FirstPort + 100;
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(3) };
+    private double _keys;
+
+    public override string[] Client => isHttp ? ["http", build.Path, .. Addresses.Skip(1)] : ["dynamo", build.Path, .. Addresses];
+
+    private IEnumerable<string> Addresses => Enumerable.Range(FirstPort, Nodes).Select(port => $"127.0.0.1:{port}");
+
+    public override async Task WipeAsync()
+    {
+        _keys = await MetricAsync(0, "dynamo_store_keys");
+        await base.WipeAsync();
+    }
+
+    // Clients and the node itself remember a fault for a while, which would hide the next one.
+    public override Task RecoverAsync(string role) => UntilAsync("the victim's return", async () =>
+    {
+        var before = await CoordinatedAsync();
+        await Task.Delay(TimeSpan.FromSeconds(1), Cancellation);
+        double[] shares = [.. (await CoordinatedAsync()).Zip(before, (now, then) => now - then)];
+        return Enumerable.Range(0, 2).All(kind => shares[kind] > 0.6 * shares.Where((_, i) => i % 2 == kind).Average());
+    });
+
+    public override Task CompactAsync() => AdminAsync("compact");
+
+    public override Task BackUpAsync() => AdminAsync("backup", Path.Combine(Folder, "backup"));
+
+    public override void Dispose()
+    {
+        _http.Dispose();
+        base.Dispose();
+    }
+
+    protected override ProcessStartInfo CommandOf(int node)
+    {
+        var config = $"{DataOf(node)}.conf";
+        File.WriteAllText(config, $$"""
+            dynamo {
+              node.name = n{{node + 1}}
+              cluster {
+                name = tail
+                founders = [{{string.Join(", ", Enumerable.Range(1, Nodes).Select(n => $"n{n}"))}}]
+                seeds = [{{string.Join(", ", Addresses.Select(address => $"\"{address}\""))}}]
+              }
+              memory = 1GiB
+              storage.data-dir = "{{DataOf(node)}}"
+              http.port = {{FirstHttpPort + node}}
+            }
+            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{FirstPort + node}} }
+            """);
+        var start = Tool.Redirected(Path.Combine(build.Path, "host", "dynamo-host"), ["--config", config]);
+        // As `dynamo up` does.
+        start.Environment.TryAdd("DOTNET_GCgen0size", "0x4000000");
+        return start;
+    }
+
+    protected override async Task<bool> IsReadyAsync()
+    {
+        for (var node = 0; node < Nodes; node++) await GetAsync(node, "health/ready");
+        return true;
+    }
+
+    protected override async Task<bool> IsCaughtUpAsync() => await IsReadyAsync()
+        && await MetricAsync(0, "dynamo_store_keys") >= _keys && await MetricAsync(0, "dynamo_partitions_refilling") == 0;
+
+    // An operator's command would run on another machine.
+    private Task<string> AdminAsync(params string[] words) => Tool.RunAsync(
+        "nice", ["-n", "19", Path.Combine(build.Path, "dynamo"), "admin", .. words, "--contact", Addresses.Last(), "--timeout", "30s"]);
+
+    /// <summary>The gets and the puts that each node has coordinated.</summary>
+    private async Task<double[]> CoordinatedAsync() =>
+    [
+        .. from page in await Task.WhenAll(Enumerable.Range(0, Nodes).Select(node => GetAsync(node, "metrics")))
+           from operation in (string[])["get", "put"]
+           select Sum(page, "dynamo_request_duration_seconds_count", $"operation=\"{operation}\""),
+    ];
+
+    private async Task<double> MetricAsync(int node, string name) => Sum(await GetAsync(node, "metrics"), name, label: "");
+
+    private static double Sum(string page, string name, string label) => page.Split('\n')
+        .Where(line => line.Split('{', ' ')[0] == name && line.Contains(label, StringComparison.Ordinal))
+        .Sum(line => double.Parse(line[line.LastIndexOf(' ')..], CultureInfo.InvariantCulture));
+
+    private Task<string> GetAsync(int node, string path) =>
+        _http.GetStringAsync($"http://127.0.0.1:{FirstHttpPort + node}/{path}", Cancellation);
+}
