@@ -13,6 +13,8 @@ internal sealed class ProductCluster(Build build, bool isHttp, string folder, in
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(3) };
     private double _keys;
 
+    public override bool NeedsWarmUp => true;
+
     public override string[] Client => isHttp ? ["http", build.Path, .. Addresses.Skip(1)] : ["dynamo", build.Path, .. Addresses];
 
     private IEnumerable<string> Addresses => Enumerable.Range(FirstPort, Nodes).Select(port => $"127.0.0.1:{port}");

@@ -18,6 +18,9 @@ internal abstract class TailCluster(string folder, int nodes, CancellationToken 
     /// <summary>The victim's roles, each of which gets the events; a single empty one if all servers are alike.</summary>
     public virtual string[] Roles => [""];
 
+    /// <summary>The servers compile their code while they run.</summary>
+    public virtual bool NeedsWarmUp => false;
+
     /// <summary>The arguments of the client process after its options: see <see cref="SteadyLoad"/>.</summary>
     public abstract string[] Client { get; }
 

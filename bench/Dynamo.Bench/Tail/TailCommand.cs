@@ -21,7 +21,7 @@ internal static class TailCommand
         var keys = CompareCommand.Number("--keys", "Keys of 1 KB.", Keys.Count + Keys.Spare, 10_000, Keys.Count + Keys.Spare);
         var rate = CompareCommand.Number("--rate", "Requests a second.", 1500, 100, 10_000);
         var seconds = CompareCommand.Number("--seconds", "Seconds per event, unless the event takes longer.", 8, 6, 3600);
-        var warmUp = CompareCommand.Number("--warm-up", "Seconds of load before the first event.", 30, 0, 3600);
+        var warmUp = CompareCommand.Number("--warm-up", "Seconds of load before the product's first event.", 30, 0, 3600);
         var command = new Command("tail", "Measures p99.9 and failed requests at a fixed rate, through faults and maintenance.")
         {
             systems, events, builds, etcd, svg, nodes, keys, rate, seconds, warmUp,
@@ -43,12 +43,16 @@ internal static class TailCommand
                 {
                     using TailCluster cluster = system == "etcd" ? new EtcdCluster(program, folder, cancellation)
                         : new ProductCluster(build, isHttp: system == "http", folder, parsed.GetValue(nodes), cancellation);
-                    rows.AddRange(await new TailRun(NameOf(system, build), cluster, options, cancellation).RunAsync());
+                    await foreach (var row in new TailRun(NameOf(system, build), cluster, options, cancellation).RunAsync())
+                    {
+                        rows.Add(row);
+                        await Console.Error.WriteLineAsync(TailTable.Progress(row));
+                        await File.WriteAllTextAsync(plot, TailPlot.Of(rows, options), cancellation);
+                    }
                 }
             }
             Console.WriteLine($"{options.Rate:N0} requests a second on {options.Keys:N0} keys, {Environment.ProcessorCount} cores. Latency in ms.\n");
             Console.WriteLine(TailTable.Of(rows));
-            await File.WriteAllTextAsync(plot, TailPlot.Of(rows, options), cancellation);
             return 0;
         });
         return command;

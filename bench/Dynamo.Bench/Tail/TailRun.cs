@@ -19,25 +19,22 @@ internal sealed class TailRun(string name, TailCluster cluster, TailOptions opti
     private static readonly TimeSpan Downtime = TimeSpan.FromSeconds(3);
     private bool _isDown;
 
-    public async Task<List<TailRow>> RunAsync()
+    public async IAsyncEnumerable<TailRow> RunAsync()
     {
         await cluster.StartAsync();
         using var frames = new FrameFolder();
         await using var load = Child.Start(frames, ["tail-client", $"{options.Keys}", $"{options.Rate}", .. cluster.Client]);
         await load.HearAsync(LoadLimit, cancellation);
-        await Task.Delay(TimeSpan.FromSeconds(options.WarmUp), cancellation);
-        var rows = new List<TailRow>();
+        if (cluster.NeedsWarmUp) await Task.Delay(TimeSpan.FromSeconds(options.WarmUp), cancellation);
         foreach (var role in cluster.Roles)
         {
             foreach (var disruption in options.Events.Where(e => !e.SkipsLeader || role != EtcdCluster.Leader))
             {
                 await PrepareAsync(disruption, role);
-                rows.Add(await MeasureAsync(disruption, role == "" ? name : $"{name} {role}", load));
-                await Console.Error.WriteLineAsync(TailTable.Progress(rows[^1]));
+                yield return await MeasureAsync(disruption, role == "" ? name : $"{name} {role}", load);
                 _isDown = disruption.LeavesDown;
             }
         }
-        return rows;
     }
 
     private async Task PrepareAsync(Disruption disruption, string role)
