@@ -46,6 +46,7 @@ public static class StorageEngines
             MaxQueue = (disk.QueueWrites, Math.Min(disk.QueueBytes, memory.QueueBytes)),
             ReserveBytes = settings.ReserveBytes,
             CacheBytes = memory.RecordCacheBytes,
+            ReadThreads = memory.ReadThreads,
         };
         var backend = DiskBackend.Open(folder, options);
         try

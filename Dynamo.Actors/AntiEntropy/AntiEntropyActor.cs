@@ -171,7 +171,10 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             peer, [.. partitions.Select(shared.Root)], asker is not null, shared, _trees.TryRead, _limits,
             // During a ring change, a stream would store only the keys that this node is going to own.
             mayStream: asker is null or { Question.MayStream: true } && View.State.Ring.IsSettled,
-            isOneWay: asker is { Question.IsTwoWay: false });
+            isOneWay: asker is { Question.IsTwoWay: false })
+        {
+            WillRead = _trees.Preload,
+        };
         _open = new OpenExchange(
             exchange, NodePaths.Of(Context.System, peer, address, NodePaths.AntiEntropy), NodePaths.Of(Context.System, peer, address, NodePaths.Replica),
             NodePaths.Of(Context.System, peer, address, NodePaths.Scanner), asker);

@@ -130,13 +130,19 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     /// <summary>The store's version set of a key; null: the record cannot be read.</summary>
     public VersionSet? TryRead(StorageKey key) => damaged.TryRead(engine, new RecordKey(key))?.Versions;
 
+    /// <summary>Reads records in parallel, for the calls of <see cref="TryRead"/> that follow.</summary>
+    public void Preload(IEnumerable<StorageKey> keys)
+    {
+        if (engine.HasSlowReads) engine.Preload([.. keys.Select(key => new KeyRead(new RecordKey(key)))]);
+    }
+
     /// <summary>The keys in some leaves of a partition, with their digests.</summary>
     /// <param name="maxBytes">Bound of the keys; the first leaf is always read.</param>
     /// <returns>The digests of the first leaves, and how many leaves these are.</returns>
     public (Dictionary<StorageKey, ulong> Digests, int Leaves) DigestsOf(int partition, ImmutableArray<int> leaves, long maxBytes = long.MaxValue)
     {
         var (digests, room, read) = (new Dictionary<StorageKey, ulong>(), new ByteBudget(maxBytes), 0);
-        foreach (var (first, last) in TreeAnswers.Tokens(partition, leaves, Forest))
+        foreach (var (first, last) in engine.PreloadingSummaries(TreeAnswers.Tokens(partition, leaves, Forest)))
         {
             var leaf = DigestsOf(first, last);
             if (!room.TryTake(leaf.Sum(d => d.Key.Encoded.Length + 16L))) break;

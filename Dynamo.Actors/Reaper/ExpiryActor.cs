@@ -61,7 +61,7 @@ internal sealed class ExpiryActor(DynamoSettings settings, IStorageEngine engine
         cutoffMs = Math.Min(cutoffMs, (_remoteOffsetMs + (long)Now.TotalMilliseconds) ?? cutoffMs);
         var due = engine.ScanDue(DueKind.Expiry, cutoffMs, after, StepKeys);
         var (burials, room) = (ImmutableArray.CreateBuilder<Mutation>(), new ByteBudget(StepBytes));
-        foreach (var entry in due)
+        foreach (var entry in engine.Preloading(due, entry => new(new RecordKey(entry.Key))))
         {
             var key = new RecordKey(entry.Key);
             var record = _damaged.TryRead(engine, key);

@@ -6,6 +6,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
 using Dynamo.Core.Wire;
@@ -63,10 +64,10 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
         var page = engine.ScanDue(DueKind.Tombstone, aged, start, max);
         var (due, room) = (new List<StoredRecord>(), new ByteBudget(settings.Limits.BatchBytes, settings.Tombstones.Batch));
         var rules = Round.Rules;
-        foreach (var entry in page)
+        bool IsMine(StorageKey key) => rules.IsFirstPrimary(key) && _view.State.Links.Reaps(settings.Cluster.Name, key.Bucket);
+        foreach (var entry in engine.Preloading(page, entry => IsMine(entry.Key) ? new(new RecordKey(entry.Key)) : null))
         {
-            if (rules.IsFirstPrimary(entry.Key) && _view.State.Links.Reaps(settings.Cluster.Name, entry.Key.Bucket)
-                && _damaged.TryRead(engine, new RecordKey(entry.Key)) is { } record)
+            if (IsMine(entry.Key) && _damaged.TryRead(engine, new RecordKey(entry.Key)) is { } record)
             {
                 if (!room.TryTake(RecordSizes.Of(entry.Key, record.Versions))) break;
                 due.Add(new StoredRecord(entry.Key, record));

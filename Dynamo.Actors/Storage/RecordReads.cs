@@ -20,6 +20,9 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
     // In an answer, with its marks.
     private const int DigestBytes = 10;
 
+    public static KeyRead[] KeysOf(ReadBatch reads) =>
+        [.. reads.Items.Select(item => new KeyRead(new RecordKey(item.Key, item.HintFor), item.DigestOnly))];
+
     /// <returns>Null: some of the records are not in memory.</returns>
     public ReadAnswers? AnswerFromMemory(ReadBatch reads)
     {

@@ -94,9 +94,8 @@ internal sealed class ReplicaReader : UntypedActor
         var isInDoubt = _engine.Failure is not null;
         var owners = _engine.HintCounts().Select(h => h.Owner).ToArray();
         var states = ImmutableArray.CreateBuilder<KeyState>(asked.Keys.Length);
-        for (var i = 0; i < asked.Keys.Length; i++)
+        foreach (var (i, key) in _engine.Preloading(asked.Keys, key => new(new RecordKey(key), IsDigestOnly: true)).Index())
         {
-            var key = asked.Keys[i];
             states.Add(_damaged.TryDigest(_engine, new RecordKey(key)) is { } digest
                 ? new KeyState(digest, isInDoubt || areUnderWay[i] || owners.Any(owner => HasHint(key, owner)))
                 : new KeyState(KeyReport.Unreadable, HasHint: true));

@@ -51,11 +51,8 @@ internal sealed class StorageReplica : UntypedActor
     {
         switch (message)
         {
-            case ReadBatch reads when _reads.AnswerFromMemory(reads) is { } answers:
-                Sender.Tell(TellsRefusal ? answers with { RefusesWrites = true } : answers);
-                break;
-            case ReadBatch reads when TellsRefusal: NextReader().Forward(new WhileRefusing(reads)); break;
-            case ReadBatch or SliceRequest: NextReader().Forward(message); break;
+            case ReadBatch reads: Read(reads); break;
+            case SliceRequest: NextReader().Forward(message); break;
             case KeysRequest keys when TellsRefusal: _scanner.Forward(new WhileRefusing(keys)); break;
             case KeyStatesRequest or KeysRequest or ScanRequest: _scanner.Forward(message); break;
             case ExplainRequest asked: _scanner.Forward(new ExplainHere(asked.Key, _repairs.LastOf(asked.Key, Context.System.Scheduler.MonotonicClock))); break;
@@ -84,6 +81,19 @@ internal sealed class StorageReplica : UntypedActor
                 break;
             default: Unhandled(message); break;
         }
+    }
+
+    private void Read(ReadBatch reads)
+    {
+        _engine.NoteReads(reads.Items.Length);
+        if (_reads.AnswerFromMemory(reads) is { } answers)
+        {
+            Sender.Tell(TellsRefusal ? answers with { RefusesWrites = true } : answers);
+            return;
+        }
+        var (reader, sender, request) = (NextReader(), Sender, TellsRefusal ? new WhileRefusing(reads) : (object)reads);
+        if (_engine.HasSlowReads) _engine.StartPreload(RecordReads.KeysOf(reads), () => reader.Tell(request, sender));
+        else reader.Tell(request, sender);
     }
 
     private IActorRef NextReader() => _readers[_lastReader = (_lastReader + 1) % _readers.Length];

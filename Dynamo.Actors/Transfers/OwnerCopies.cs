@@ -45,7 +45,7 @@ internal sealed class OwnerCopies(
     private async Task<ImmutableArray<StorageKey>> SendAsync(OwnersPart part, ClusterView view)
     {
         var (sent, items) = (new List<KeySummary>(), new List<WriteItem>());
-        foreach (var held in part.Records)
+        foreach (var held in engine.Preloading(part.Records, held => new(new RecordKey(held.Key))))
         {
             if (damaged.TryRead(engine, new RecordKey(held.Key)) is not { Versions: { IsEmpty: false } set }) continue;
             sent.Add(held);

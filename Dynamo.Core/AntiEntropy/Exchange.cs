@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
@@ -49,6 +50,9 @@ public sealed class Exchange
     }
 
     public NodeId Peer { get; }
+
+    /// <summary>Is told the keys that the exchange is about to read, so that the store can read them in parallel.</summary>
+    public Action<IEnumerable<StorageKey>>? WillRead { get; init; }
 
     public WalkFigures Figures => _walk.Figures;
 
@@ -183,8 +187,9 @@ public sealed class Exchange
     private ImmutableArray<StorageKey> NextToMove()
     {
         var (keys, room) = (ImmutableArray.CreateBuilder<StorageKey>(), new ByteBudget(_limits.Bytes, _limits.Keys));
-        while (!room.IsFull && _together.TryPeek(out var key))
+        for (var read = 0; !room.IsFull && _together.TryPeek(out var key); read++)
         {
+            if (read % ReadAhead.Window == 0) WillRead?.Invoke(_together.Take(ReadAhead.Window));
             var mine = _read(key);
             if (mine is not null && !room.TryTake(_limits.SizeOf(key, mine))) break;
             _together.Dequeue();

@@ -109,6 +109,28 @@ public interface IStorageEngine : IDisposable
     /// <inheritdoc cref="Find" path="/returns"/>
     ulong? FindDigest(RecordKey key) => Find(key)?.Digest(key.Key);
 
+    /// <summary>Counts the reads of gets, to which compactions yield as they do to writes. Cheap.</summary>
+    void NoteReads(int count)
+    {
+    }
+
+    /// <summary>Recent reads have waited for the disk, so preloading pays. Cheap.</summary>
+    bool HasSlowReads => false;
+
+    /// <summary>Reads rows into memory in parallel, for the <see cref="Read"/> or <see cref="Digest"/> that follows.</summary>
+    /// <param name="done">Called on any thread, also if a read has failed. It must not block.</param>
+    void StartPreload(IReadOnlyList<KeyRead> reads, Action done) => done();
+
+    /// <summary>Like <see cref="StartPreload"/>, and waits for the disk.</summary>
+    void Preload(IReadOnlyList<KeyRead> reads)
+    {
+    }
+
+    /// <summary>Like <see cref="Preload"/>, for a <see cref="ScanSummaries"/> of each of some short token ranges.</summary>
+    void PreloadSummaries(IReadOnlyList<(Token First, Token Last)> ranges)
+    {
+    }
+
     /// <summary>Applies all mutations in order; completes when they are as durable as the engine makes them. They fail as one.</summary>
     /// <param name="named">
     /// Told the results before they are durable, if that takes the engine time: others may then know the new dots, so even a store that fails or crashes before its

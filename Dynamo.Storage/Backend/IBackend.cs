@@ -62,6 +62,9 @@ internal interface IBackend : IRowReader
     /// <inheritdoc cref="IStorageEngine.CommitDelay"/>
     TimeSpan CommitDelay => TimeSpan.Zero;
 
+    /// <inheritdoc cref="IStorageEngine.HasSlowReads"/>
+    bool HasSlowReads => false;
+
     DiskSpace Space => DiskSpace.Unlimited;
 
     /// <summary>The disk space that logs and compactions may need, and the part that running compactions hold.</summary>
@@ -97,6 +100,11 @@ internal interface IBackend : IRowReader
     StoreException? TakeCompactionError() => null;
 
     void SetCompactions(CompactionMode mode)
+    {
+    }
+
+    /// <summary>Makes compactions yield to this many reads and writes per second, as far as their backlog allows.</summary>
+    void PaceCompactions(double requestsPerSecond)
     {
     }
 

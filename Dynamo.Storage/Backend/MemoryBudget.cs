@@ -42,6 +42,9 @@ internal readonly record struct MemoryBudget(long Bytes)
 
     public int RecordCacheBytes => (int)Math.Min(Spare / 16, 1 << 30);
 
+    /// <summary>Disk reads in flight. Each holds a thread and a record.</summary>
+    public int ReadThreads => (int)Math.Clamp(Bytes >> 24, 8, 64);
+
     public long QueueBytes => Bytes / 8;
 
     public long CommitBytes => Bytes / 128;

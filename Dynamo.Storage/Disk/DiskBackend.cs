@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Dynamo.Core.Storage;
 using Dynamo.Storage.Backend;
 using Dynamo.Storage.Store;
@@ -20,6 +21,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     private readonly FaultMonitor _faults = new(folder, options);
     private readonly SpaceMonitor _space = new(folder, options);
     private readonly CommitTimer _commits = new();
+    private readonly ReadTimer _reads = new();
     private IBackend? _backend = opened;
     private bool _hasCopyMark = options.IsCopy;
     private bool _isInspected = true;
@@ -39,6 +41,8 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     }
 
     public TimeSpan CommitDelay => TimeSpan.FromMilliseconds(_commits.ExpectedMs(Environment.TickCount64));
+
+    public bool HasSlowReads => _reads.IsSlow;
 
     public DiskSpace Space => _space.Space;
 
@@ -131,6 +135,10 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         if (!_closing.IsCancellationRequested) use.Backend.Compact();
     }
 
+    // On a full disk, the space that compactions return comes before latency.
+    public void PaceCompactions(double requestsPerSecond) =>
+        _backend?.PaceCompactions(Space.Room >= DiskRoom.Full ? 0 : requestsPerSecond);
+
     public void Interrupt() => _closing.Cancel();
 
     public StoreException? CheckHealth()
@@ -188,7 +196,10 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         var rows = Checked(snapshot, use);
         try
         {
-            return rows.Get(table, key);
+            var began = Stopwatch.GetTimestamp();
+            var value = rows.Get(table, key);
+            _reads.NoteGet(Stopwatch.GetElapsedTime(began), value?.Length ?? 0);
+            return value;
         }
         catch (StoreException e)
         {
@@ -200,10 +211,15 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     private void Scan(IRowReader? snapshot, Table table, byte[] from, byte[] to, RowVisitor visit)
     {
         using var use = Use();
-        var (rows, visited) = (Checked(snapshot, use), 0);
+        var (rows, visited, began) = (Checked(snapshot, use), 0, Stopwatch.GetTimestamp());
         try
         {
-            rows.Scan(table, from, to, (key, value) => ++visited > 0 && visit(key, value));
+            rows.Scan(table, from, to, (key, value) =>
+            {
+                if (++visited == 1) _reads.NoteSeek(Stopwatch.GetElapsedTime(began));
+                return visit(key, value);
+            });
+            if (visited == 0) _reads.NoteSeek(Stopwatch.GetElapsedTime(began));
         }
         catch (StoreException e)
         {

@@ -51,6 +51,8 @@ internal static unsafe partial class Native
     [LibraryImport(Library)] public static partial void rocksdb_free(nint memory);
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int rocksdb_property_int_cf(nint db, nint family, string name, out long value);
+    [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial nint rocksdb_property_value_cf(nint db, nint family, string name);
 
     [LibraryImport(Library)] public static partial nint rocksdb_readoptions_create();
     [LibraryImport(Library)] public static partial void rocksdb_readoptions_destroy(nint options);
@@ -97,6 +99,10 @@ internal static unsafe partial class Native
     [LibraryImport(Library)]
     public static partial void rocksdb_write(nint db, nint options, nint batch, ref nint error);
 
+    [LibraryImport(Library)]
+    public static partial nint rocksdb_compactionfilter_create(nint state, nint destructor, nint filter, nint name);
+    [LibraryImport(Library)] public static partial void rocksdb_compactionfilter_destroy(nint filter);
+    [LibraryImport(Library)] public static partial void rocksdb_options_set_compaction_filter(nint options, nint filter);
     [LibraryImport(Library)] public static partial nint rocksdb_compactoptions_create();
     [LibraryImport(Library)] public static partial void rocksdb_compactoptions_destroy(nint options);
     [LibraryImport(Library)]

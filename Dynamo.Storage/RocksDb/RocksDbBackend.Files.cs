@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 using Dynamo.Core.Storage;
 using Dynamo.Storage.Backend;
@@ -14,6 +15,8 @@ internal sealed unsafe partial class RocksDbBackend
     private StoreException? _takenError;
     private volatile CompactionMode _mode;
     private volatile bool _isInterrupted;
+
+    public CompactionPacer Pacer { get; } = new();
 
     public (long NeededBytes, long TemporaryBytes) WorkSpace
     {
@@ -66,6 +69,17 @@ internal sealed unsafe partial class RocksDbBackend
         if (mode == CompactionMode.None) rocksdb_abort_all_compactions(_db);
     }
 
+    public void PaceCompactions(double requestsPerSecond)
+    {
+        // Twelve files of level 0 and the base level.
+        var usualBytes = _memory.WriteBufferBytes / 3 * 16;
+        Pacer.Share = requestsPerSecond == 0 ? 1 : CompactionPacer.ShareFor(
+            requestsPerSecond / _memory.Processors,
+            _families.Max(Level0Files),
+            Stats.CompactionDebtBytes - usualBytes,
+            _families.Sum(family => Property(family, "live-sst-files-size")) + usualBytes);
+    }
+
     // Only the text of a status names the file. A file of level 0 spans all keys, and RocksDB cannot drop it.
     public DamagedRange? Locate(StoreException damage)
     {
@@ -88,6 +102,26 @@ internal sealed unsafe partial class RocksDbBackend
         Check(error);
         if (LiveFiles().Exists(file => file.Name == range.File))
             throw StoreErrors.Damaged(_folder, $"{range.File} cannot be dropped");
+    }
+
+    private nint PacingFilter()
+    {
+        var pacer = Own(GCHandle.ToIntPtr(GCHandle.Alloc(Pacer)), handle => GCHandle.FromIntPtr(handle).Free());
+        var filter = rocksdb_compactionfilter_create(
+            pacer,
+            (nint)(delegate* unmanaged<void>)&Ignore,
+            (nint)(delegate* unmanaged<nint, int, nint, nint, nint, nint, nint, nint, byte*, byte>)&CompactionPacer.Filter,
+            (nint)(delegate* unmanaged<nint, byte*>)&CompactionPacer.Name);
+        return Own(filter, rocksdb_compactionfilter_destroy);
+    }
+
+    // RocksDB has this property only as text.
+    private long Level0Files(nint family)
+    {
+        var text = rocksdb_property_value_cf(_db, family, "rocksdb.num-files-at-level0");
+        var files = long.Parse(Marshal.PtrToStringUTF8(text) ?? "0", CultureInfo.InvariantCulture);
+        rocksdb_free(text);
+        return files;
     }
 
     private void Flush(Table table)

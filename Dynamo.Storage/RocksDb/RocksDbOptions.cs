@@ -52,6 +52,8 @@ internal static class RocksDbOptions
             $"max_bytes_for_level_base={4 * bufferBytes}",
             $"target_file_size_base={fileBytes}",
             $"max_compaction_bytes={memory.CompactionBytes}",
+            // The pacing filter would otherwise make RocksDB rewrite every file each 30 days.
+            "periodic_compaction_seconds=0",
             // Writes slow down for compactions but never stop: a stopped writer could not react to a failing one.
             "level0_stop_writes_trigger=100000",
             "hard_pending_compaction_bytes_limit=0",

@@ -6,6 +6,11 @@ namespace Dynamo.Storage.Store;
 internal interface ICommitDriver : IDisposable
 {
     void Submit(CommitJob job);
+
+    /// <summary>A queued job has finished preloading. Only a store with an <see cref="IReadDriver"/> calls this.</summary>
+    void Wake()
+    {
+    }
 }
 
 /// <summary>Commits on the caller's thread, for a back end that neither blocks nor fails.</summary>
@@ -49,8 +54,10 @@ internal sealed class ThreadDriver : ICommitDriver
     public void Submit(CommitJob job)
     {
         _writer.Queue.Add(job);
-        _hasWork.Set();
+        if (!job.IsPreloading) Wake();
     }
+
+    public void Wake() => _hasWork.Set();
 
     public void Dispose()
     {
@@ -64,16 +71,17 @@ internal sealed class ThreadDriver : ICommitDriver
     private void Run()
     {
         var clock = Stopwatch.StartNew();
-        var checkAt = CheckInterval;
+        var (checkAt, checkedAt) = (CheckInterval, TimeSpan.Zero);
         for (; !_isStopping; _hasWork.Reset())
         {
             if (clock.Elapsed is var began && began >= checkAt)
             {
                 _writer.CheckHealth();
                 _compactor.CompactIfDue();
+                _compactor.Pace(began - checkedAt);
                 // A recovery that keeps failing blocks reads while it reopens the store: it gets a fifth of the time.
                 var backOff = _writer.Failure is null ? TimeSpan.Zero : 4 * (clock.Elapsed - began);
-                checkAt = clock.Elapsed + CheckInterval + backOff;
+                (checkAt, checkedAt) = (clock.Elapsed + CheckInterval + backOff, began);
             }
             if (_writer.Prepare()) _writer.Commit();
             else _hasWork.Wait(CheckInterval);

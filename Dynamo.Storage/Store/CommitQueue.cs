@@ -16,6 +16,9 @@ internal sealed class CommitJob(ImmutableArray<Mutation> mutations) : TaskComple
     /// <summary>Work that only reads, between two commits. It also runs while the store refuses writes.</summary>
     public Action? Read { get; init; }
 
+    /// <summary>The job's rows are still being read. It keeps its place in the queue, and later jobs wait too.</summary>
+    public bool IsPreloading { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public bool RunsAlone => Exclusive is not null || Read is not null;
 
     /// <summary>Receives the results before they are durable; see <see cref="IStorageEngine.WriteAsync"/>.</summary>
@@ -60,7 +63,7 @@ internal sealed class CommitQueue(StoreOptions options)
         }
     }
 
-    /// <summary>Takes the jobs of the next commit; none if the queue is empty.</summary>
+    /// <summary>Takes the jobs of the next commit; none if the queue is empty or its head is preloading.</summary>
     public List<CommitJob> Take()
     {
         var (taken, writes, bytes) = (new List<CommitJob>(), 0, 0L);
@@ -69,6 +72,7 @@ internal sealed class CommitQueue(StoreOptions options)
             while (writes < options.MaxCommit.Writes && bytes < options.MaxCommit.Bytes && _jobs.TryPeek(out var job))
             {
                 if (taken.Count > 0 && (job.RunsAlone || taken[0].RunsAlone)) break;
+                if (job.IsPreloading && _refusal is null) break;
                 taken.Add(_jobs.Dequeue());
                 (writes, bytes) = (writes + job.Mutations.Length, bytes + job.Bytes);
             }

@@ -13,9 +13,17 @@ internal sealed class Compactor(IBackend backend, GroupCommit writer, Action<str
 
     private readonly Lock _lock = new();
     private Task _running = Task.CompletedTask;
+    private long _requests;
 
     // The value of FreedBytes, which only grows, when the last compaction began.
     private long _attempted = writer.State.CompactedBytes;
+
+    /// <summary>Counts reads and writes, to which compactions yield. Any thread may call.</summary>
+    public void NoteRequests(int count) => Interlocked.Add(ref _requests, count);
+
+    /// <summary>Paces all compactions by the requests since the last call.</summary>
+    public void Pace(TimeSpan sinceLast) =>
+        backend.PaceCompactions(Interlocked.Exchange(ref _requests, 0) / sinceLast.TotalSeconds);
 
     /// <summary>Compacts once deletes have freed half of the live size: a freed byte costs two rewritten.</summary>
     public void CompactIfDue()

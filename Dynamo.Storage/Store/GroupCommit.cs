@@ -63,7 +63,7 @@ internal sealed class GroupCommit
     public void Watch(Action<Committed> observer) => _observer = observer;
 
     /// <summary>Applies the next group of jobs in memory and announces its dots. <see cref="Commit"/> follows.</summary>
-    /// <returns>False: no job waits.</returns>
+    /// <returns>False: no job is ready.</returns>
     public bool Prepare()
     {
         if (_failure is null) _repairer.Advance();

@@ -10,7 +10,7 @@ namespace Dynamo.Storage.Store;
 /// slice of the ring. Rare keys are found in the index and sorted. Frequent keys are cheaper to find in the summaries,
 /// which are in token order.
 /// </summary>
-internal sealed class NameIndex(IRowReader rows, KeyRange range)
+internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? preloader = null)
 {
     private const int MinMatchesToScan = 16;
     private const long RowsPerLookup = 4;
@@ -18,6 +18,8 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range)
     // The work that one page of buckets may spend on deleted and expired keys.
     private const int MaxDeadLookups = 128;
     private const int MaxScannedSummaries = 8192;
+
+    private int _preloadedSlices;
 
     private int FirstSlice => Math.Max(RowKeys.SliceOf(range.First), RowKeys.SliceOf(range.After?.Token ?? default));
 
@@ -27,6 +29,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range)
         var (page, maxSorted) = (new List<KeySummary>(), (2L * max) + 64);
         for (var slice = FirstSlice; slice <= RowKeys.SliceOf(range.Last) && page.Count < max; slice++)
         {
+            PreloadSlices(slice, prefix);
             var (from, matches) = (RowKeys.Name(slice, prefix), new List<StorageKey>());
             ScanNames(from, RowKeys.PrefixEnd(from), key =>
             {
@@ -47,10 +50,11 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range)
                 if (budget > 0) continue;
             }
             matches.Sort(StorageKey.Compare);
-            foreach (var key in matches)
+            foreach (var keys in matches.Where(left.Contains).Chunk(ReadAhead.Window).TakeWhile(_ => page.Count < max))
             {
-                if (page.Count < max && left.Contains(key) && rows.GetSummary(key) is { Exists: true } summary)
-                    page.Add(summary.For(key));
+                Preload(Math.Min(keys.Length, max - page.Count), index => rows.GetSummary(keys[index]));
+                foreach (var key in keys)
+                    if (page.Count < max && rows.GetSummary(key) is { Exists: true } summary) page.Add(summary.For(key));
             }
         }
         return page;
@@ -62,6 +66,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range)
         var (page, buckets, dead) = (new List<KeySummary>(), new HashSet<string>(), 0);
         for (var slice = FirstSlice; slice <= RowKeys.SliceOf(range.Last) && page.Count < max; slice++)
         {
+            PreloadSlices(slice, []);
             var found = new List<KeySummary>();
             var (from, to) = (RowKeys.Name(slice, []), RowKeys.Name(slice + 1, []));
             while (FirstKey(from, to) is { } key)
@@ -91,6 +96,25 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range)
             });
             return page;
         }
+    }
+
+    // The window doubles, so that a page that ends early wastes no more seeks than it has used.
+    private void PreloadSlices(int slice, byte[] prefix)
+    {
+        var done = slice - FirstSlice;
+        if (done < _preloadedSlices || preloader is not { IsDiskSlow: true }) return;
+        var count = Math.Min(Math.Clamp(done, 1, ReadAhead.Window), RowKeys.SliceOf(range.Last) - slice + 1);
+        _preloadedSlices = done + count;
+        Preload(count, index =>
+        {
+            var from = RowKeys.Name(slice + index, prefix);
+            if (FirstKey(from, RowKeys.PrefixEnd(from)) is { } key) rows.GetSummary(key);
+        });
+    }
+
+    private void Preload(int count, Action<int> read)
+    {
+        if (count > 1 && preloader is { IsDiskSlow: true }) preloader.Run(count, read);
     }
 
     private StorageKey? FirstKey(byte[] from, byte[] to)

@@ -6,7 +6,10 @@ using Dynamo.Storage.Backend;
 
 namespace Dynamo.Storage.Store;
 
-/// <summary>Reads the committed records that a group of jobs will change, the uncached ones in batches.</summary>
+/// <summary>
+/// Reads the committed records that a group of jobs will change, the uncached ones in batches. It runs on the writer,
+/// which suits the page cache. While the disk is slow, the <see cref="Preloader"/> has cached them beforehand.
+/// </summary>
 internal sealed class RecordPrefetch(IBackend rows, RecordCache? cache)
 {
     // RocksDB holds all values of a batch in memory, and works through 32 keys at a time anyway.
@@ -29,7 +32,7 @@ internal sealed class RecordPrefetch(IBackend rows, RecordCache? cache)
                 if (_batch.Count == BatchKeys) ReadBatch();
             }
         }
-        if (_batch.Count > 1) ReadBatch();
+        if (_batch.Count > 2) ReadBatch();
     }
 
     public Record Get(RecordKey key) => key.HintFor is not null ? rows.GetRecord(key)
@@ -38,6 +41,8 @@ internal sealed class RecordPrefetch(IBackend rows, RecordCache? cache)
 
     private void ReadBatch()
     {
+        // One key is left to a get of its own: the duration of a batch does not tell a slow disk from preemption.
+        _batch.RemoveAt(0);
         var values = rows.TryGetMany(Table.Records, _batch.ConvertAll(key => RowKeys.Of(new RecordKey(key))));
         for (var i = 0; i < values?.Length; i++) _rows[_batch[i]] = values[i];
         _batch.Clear();

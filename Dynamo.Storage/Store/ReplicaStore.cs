@@ -7,7 +7,10 @@ using Dynamo.Storage.Backend;
 
 namespace Dynamo.Storage.Store;
 
-/// <summary>A node's store, on any back end. Reads run on the caller's thread; writes go through one writer.</summary>
+/// <summary>
+/// A node's store, on any back end. Reads run on the caller's thread, and writes go through one writer. The
+/// <see cref="Preloader"/> waits for the disk on behalf of both.
+/// </summary>
 public class ReplicaStore : IStorageEngine
 {
     private readonly IBackend _backend;
@@ -16,16 +19,21 @@ public class ReplicaStore : IStorageEngine
     private readonly GroupCommit _writer;
     private readonly Compactor _compactor;
     private readonly ICommitDriver _driver;
+    private readonly Preloader? _preloader;
     private bool _isDisposed;
 
     /// <param name="driver">Null: a writer thread.</param>
-    internal ReplicaStore(IBackend backend, StoreOptions options, Func<GroupCommit, ICommitDriver>? driver = null)
+    /// <param name="readers">Null: reader threads beside a writer thread, and no preloads with another driver.</param>
+    internal ReplicaStore(
+        IBackend backend, StoreOptions options, Func<GroupCommit, ICommitDriver>? driver = null, IReadDriver? readers = null)
     {
         (_backend, _options) = (backend, options);
         _cache = options.CacheBytes > 0 ? new RecordCache(options.CacheBytes) : null;
         _writer = new GroupCommit(backend, _cache, options);
         _compactor = new Compactor(backend, _writer, options.Log);
         Journal = new WriteJournal(backend, _writer, Exclusively);
+        if (driver is null && _cache is not null) readers ??= new ReadThreads(options.ReadThreads);
+        if (_cache is not null && readers is not null) _preloader = new Preloader(backend, _cache, readers);
         _driver = driver?.Invoke(_writer) ?? new ThreadDriver(_writer, _compactor);
     }
 
@@ -63,26 +71,44 @@ public class ReplicaStore : IStorageEngine
     {
         if (CacheOf(key) is not { } cache) return _backend.GetRecord(key);
         if (cache.Find(key.Key) is { } cached) return cached;
-        var version = cache.VersionOf(key.Key);
-        var row = _backend.GetRow(Table.Records, key);
-        var record = RecordRows.Decode(key.Key, new ByteReader(row));
-        cache.Fill(key.Key, version, record.Digest(key.Key), row);
+        var (record, fill) = CacheFill.ReadRecord(_backend, cache, key.Key);
+        fill.Apply();
         return record;
     }
 
     public ulong Digest(RecordKey key)
     {
         if (key.HintFor is not null) return Read(key).Digest(key.Key);
-        if (_cache?.FindDigest(key.Key) is { } cached) return cached;
-        var version = _cache?.VersionOf(key.Key) ?? 0;
-        var digest = _backend.GetSummary(key.Key).Digest;
-        _cache?.Fill(key.Key, version, digest, []);
-        return digest;
+        if (_cache is null) return _backend.GetSummary(key.Key).Digest;
+        if (_cache.FindDigest(key.Key) is { } cached) return cached;
+        var fill = CacheFill.ReadDigest(_backend, _cache, key.Key);
+        fill.Apply();
+        return fill.Digest;
     }
 
     public Record? Find(RecordKey key) => _options.IsDurable ? CacheOf(key)?.Find(key.Key) : Read(key);
 
     public ulong? FindDigest(RecordKey key) => _options.IsDurable ? CacheOf(key)?.FindDigest(key.Key) : Digest(key);
+
+    public void NoteReads(int count) => _compactor.NoteRequests(count);
+
+    public bool HasSlowReads => _preloader is { IsDiskSlow: true };
+
+    public void StartPreload(IReadOnlyList<KeyRead> reads, Action done)
+    {
+        if (_preloader is null || reads.Count == 0) done();
+        else _preloader.Start(reads, done);
+    }
+
+    public void Preload(IReadOnlyList<KeyRead> reads)
+    {
+        if (reads.Count > 1) _preloader?.Run(reads);
+    }
+
+    public void PreloadSummaries(IReadOnlyList<(Token First, Token Last)> ranges)
+    {
+        if (ranges.Count > 1) _preloader?.Run(ranges.Count, i => ScanSummaries(ranges[i].First, ranges[i].Last, null, 1));
+    }
 
     public byte[]? GetMeta(string name) => _backend.Get(Table.Meta, RowKeys.NamedValue(name));
 
@@ -100,10 +126,10 @@ public class ReplicaStore : IStorageEngine
         _backend.ScanSummaries(first, last, after, max);
 
     public IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max) =>
-        new NameIndex(_backend, range).WithPrefix(prefix, max);
+        new NameIndex(_backend, range, _preloader).WithPrefix(prefix, max);
 
     public IReadOnlyList<KeySummary> ListBuckets(KeyRange range, long nowMs, int max) =>
-        new NameIndex(_backend, range).OnePerBucket(nowMs, max);
+        new NameIndex(_backend, range, _preloader).OnePerBucket(nowMs, max);
 
     public IReadOnlyList<DueKey> ScanDue(DueKind kind, long upTo, DueKey? after, int max)
     {
@@ -143,8 +169,20 @@ public class ReplicaStore : IStorageEngine
     // ---- writes
 
     public virtual Task<ImmutableArray<Applied>> WriteAsync(
-        ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null) =>
-        Submit(new CommitJob(mutations) { DotsAssigned = named });
+        ImmutableArray<Mutation> mutations, Action<ImmutableArray<Applied>>? named = null)
+    {
+        _compactor.NoteRequests(mutations.Length);
+        var preloader = HasSlowReads && !mutations.IsEmpty ? _preloader : null;
+        var job = new CommitJob(mutations) { DotsAssigned = named, IsPreloading = preloader is not null };
+        // A refused job reads nothing, so the limits of the write queue bound the preloads too.
+        if (Submit(job).IsCompleted) return job.Task;
+        preloader?.Start(mutations, done: () =>
+        {
+            job.IsPreloading = false;
+            _driver.Wake();
+        });
+        return job.Task;
+    }
 
     public Task SetMetaAsync(string name, byte[] value) => Exclusively(open => open.SetNamedValue(name, value));
 
@@ -175,7 +213,10 @@ public class ReplicaStore : IStorageEngine
 
     public Task ScanInOrder(
         Token first, Token last, StorageKey? after, int max, Action<IReadOnlyList<KeySummary>> handOver) =>
-        Submit(new CommitJob([]) { Read = () => handOver(ScanSummaries(first, last, after, max)) });
+        ReadInOrder(() => ScanSummaries(first, last, after, max), handOver);
+
+    public Task ListInOrder(KeyRange range, byte[] prefix, int max, Action<IReadOnlyList<KeySummary>> handOver) =>
+        ReadInOrder(() => new NameIndex(_backend, range).WithPrefix(prefix, max), handOver);
 
     public TreeCheckpoint? LoadTrees() => TreeJournal.Load(_backend);
 
@@ -190,11 +231,22 @@ public class ReplicaStore : IStorageEngine
         if (Interlocked.Exchange(ref _isDisposed, true)) return;
         _backend.Interrupt();
         _driver.Dispose();
+        _preloader?.Dispose();
         _backend.Dispose();
         GC.SuppressFinalize(this);
     }
 
     private RecordCache? CacheOf(RecordKey key) => key.HintFor is null ? _cache : null;
+
+    // The job is queued only after its preload, so that no write waits behind a scan of the disk.
+    private Task<ImmutableArray<Applied>> ReadInOrder(
+        Func<IReadOnlyList<KeySummary>> read, Action<IReadOnlyList<KeySummary>> handOver)
+    {
+        var job = new CommitJob([]) { Read = () => handOver(read()) };
+        if (_preloader is { IsDiskSlow: true }) _preloader.Start(() => read(), done: () => Submit(job));
+        else Submit(job);
+        return job.Task;
+    }
 
     private Task<ImmutableArray<Applied>> Exclusively(Action<Transaction> work) =>
         Submit(new CommitJob([]) { Exclusive = work });

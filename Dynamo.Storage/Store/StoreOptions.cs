@@ -30,6 +30,9 @@ internal sealed record StoreOptions(string Engine, StoreOwner Owner, Func<StoreI
     /// <summary>The size of the record cache; 0: no cache.</summary>
     public int CacheBytes { get; init; }
 
+    /// <summary>The limit on preloads in flight.</summary>
+    public int ReadThreads { get; init; } = 1;
+
     /// <summary>Wraps the code that notifies the callers of one commit, so that their replies share a send.</summary>
     public Action<Action> Notify { get; init; } = notify => notify();
 

@@ -31,6 +31,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.TrueConditions, "locks+ConditionsIgnored", 1 },
         { Rule.TrueConditions, "locks+ChecksOwnRecordOnly", 1 },
         { Rule.OneWinner, "sheds-load+BusyNodesSkipped", 1 },
+        { Rule.OneWinner, "data-types+CachesOvertakenReads", 4 },
         { Rule.Expiry, "locks+ValuesDoNotExpire", 5 },
         { Rule.KeptTtl, "locks+KeepTtlDropped", 5 },
         { Rule.CompleteListing, "locks+ListingsEndEarly", 3 },

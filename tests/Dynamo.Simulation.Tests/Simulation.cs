@@ -83,6 +83,7 @@ public static class Simulation
             Grace = scenario.Grace,
             Shape = Shape.Of(scenario, random),
             IsVolatile = scenario.IsVolatile,
+            HasColdReads = true,
             HasLateFounder = scenario.HasLateFounder,
         });
         world.Note($"{cluster.Shape}; {settings}");

@@ -58,6 +58,11 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public TimeSpan CommitDelay { get; set; }
 
+    public bool HasSlowReads => OnPreload is not null;
+
+    /// <summary>Receives each preload, and the call that ends it.</summary>
+    public Action<IReadOnlyList<KeyRead>, Action>? OnPreload { get; set; }
+
     public DiskSpace Space { get; set; } = DiskSpace.Unlimited;
 
     public DiskStats Disk => inner.Disk;
@@ -148,6 +153,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
         }
         return inner.Read(key);
     }
+
+    public void StartPreload(IReadOnlyList<KeyRead> reads, Action done) => OnPreload!(reads, done);
 
     // It may be slow.
     public Record? Find(RecordKey key) => null;

@@ -34,6 +34,26 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
         Assert.Equal(VersionCodec.Digest(A, Apple), answers[2].Digest);
     }
 
+    [Fact]
+    public void On_a_slow_disk_reads_are_preloaded_and_do_not_wait_for_each_other()
+    {
+        Write(A, Apple);
+        Write(B, Pear);
+        var disk = CreateTestProbe();
+        _engine.OnPreload = (reads, done) => disk.Ref.Tell((reads.Single(), done));
+
+        _replica.Tell(new ReadBatch([new ReadItem(A, null, true)]), TestActor);
+        _replica.Tell(new ReadBatch([new ReadItem(B, null, false)]), TestActor);
+        var first = disk.ExpectMsg<(KeyRead Read, Action Done)>(Given.Long);
+        var second = disk.ExpectMsg<(KeyRead Read, Action Done)>(Given.Long);
+
+        Assert.Equal((new KeyRead(new(A), IsDigestOnly: true), new KeyRead(new(B))), (first.Read, second.Read));
+        second.Done();
+        Assert.Equal(Pear, ExpectMsg<ReadAnswers>(Given.Long).Answers.Single().Set);
+        first.Done();
+        Assert.Equal(VersionCodec.Digest(A, Apple), ExpectMsg<ReadAnswers>(Given.Long).Answers.Single().Digest);
+    }
+
     [Theory]
     [InlineData(DiskRoom.Full, WriteOutcome.Stored)]
     [InlineData(DiskRoom.DeletesOnly, WriteOutcome.Refused)]

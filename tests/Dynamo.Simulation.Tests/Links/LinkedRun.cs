@@ -93,6 +93,7 @@ internal sealed class LinkedRun
             Site = name,
             Shape = shape,
             Grace = _scenario.Grace,
+            HasColdReads = true,
             MoveRate = "1MiB",
         });
         var site = new Site(name, shape.Buckets, cluster.Nodes.Count);

@@ -35,6 +35,9 @@ public sealed record SimOptions(int Nodes = 5, int Spares = 0, int Partitions = 
     /// <summary>The memory engine: a store ends with its process.</summary>
     public bool IsVolatile { get; init; }
 
+    /// <summary>Disks alternate between cached reads and slow ones. Otherwise no read takes time.</summary>
+    public bool HasColdReads { get; init; }
+
     /// <summary>The last founder does not start by itself.</summary>
     public bool HasLateFounder { get; init; }
 
@@ -196,7 +199,12 @@ public sealed class SimCluster : IDisposable
     // Commits older than half of the grace are on every disk and in every copy: a store that forgets more brings back deleted data (docs/operations.md).
     private SimNode Made(string name) =>
         new(Add(name),
-            new SimDisk(new Random(World.Random.Next()), _options.Grace / 2) { Mutation = _options.Mutation, IsVolatile = IsVolatile });
+            new SimDisk(new Random(World.Random.Next()), _options.Grace / 2)
+            {
+                Mutation = _options.Mutation,
+                IsVolatile = IsVolatile,
+                HasColdReads = _options.HasColdReads && !IsVolatile,
+            });
 
     private string ZoneOf(SimNode node) => Shape.Zones == 0 ? "" : $"z{_nodes.IndexOf(node) % Shape.Zones}";
 

@@ -34,6 +34,9 @@ public enum StorageMutation
     /// <summary>A store that does not sync takes the crash of its process for a crash of its machine.</summary>
     EveryCrashLosesTail = 64,
 
+    /// <summary>A preloaded record is cached although a commit has overtaken its read.</summary>
+    CachesOvertakenReads = 128,
+
     /// <summary>A store keeps its id after a failed commit, and mints that commit's dots again.</summary>
     KeepsIdAfterFailedCommit = 1 << 10,
 }
@@ -48,6 +51,7 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
     private readonly List<(TimeSpan At, bool IsSynced, RowBatch Undo)> _tail = [];
     private MemoryBackend _rows = new();
     private Func<TimeSpan> _now = () => TimeSpan.Zero;
+    private int? _readPhase;
     private RowBatch? _inLog;
     private DamagedRange? _damage;
     private StoreId _id;
@@ -74,6 +78,9 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
     /// <inheritdoc cref="SimOptions.IsVolatile"/>
     public bool IsVolatile { get; init; }
 
+    /// <inheritdoc cref="SimOptions.HasColdReads"/>
+    public bool HasColdReads { get; init; }
+
     public bool TakesWrites => !IsFull && Room < DiskRoom.Full;
 
     /// <summary>The truth for the oracle: all that this disk has ever lost, or may have lost without a trace.</summary>
@@ -87,6 +94,9 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
     }
 
     DiskSpace IBackend.Space => Room == DiskRoom.Enough ? DiskSpace.Unlimited : new(Room, 1, "the disk is full");
+
+    // For a second in three, and at different times on each disk, the data is in the page cache.
+    bool IBackend.HasSlowReads => HasColdReads && ((long)_now().TotalSeconds + (_readPhase ??= random.Next(3))) % 3 != 0;
 
     DamagedRange? IBackend.RangeToRewrite => _damage;
 

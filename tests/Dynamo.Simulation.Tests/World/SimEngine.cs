@@ -7,7 +7,9 @@ namespace Dynamo.Simulation.Tests.World;
 
 /// <summary>The shipped store on a simulated disk, committing in virtual time.</summary>
 public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommits)
-    : ReplicaStore(disk, Options(process, disk, syncsCommits), writer => new Driver(writer, process, disk, syncsCommits)),
+    : ReplicaStore(
+        disk, Options(process, disk, syncsCommits), writer => new Driver(writer, process, disk, syncsCommits),
+        new SimReads(process, disk)),
         IStorageEngine
 {
     private readonly SimDisk _disk = disk;
@@ -36,8 +38,8 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
             SyncsCommits = syncsCommits,
             IsCopy = isCopy,
             Witness = disk,
-            // A few records, so that runs have hits, misses and evictions.
-            CacheBytes = 4096,
+            // A few records, so that runs have hits, misses and evictions. The smaller cache evicts even hot keys.
+            CacheBytes = disk.HasColdReads && process.World.Random.Next(2) == 0 ? 1024 : 4096,
             Log = line => process.World.Note($"{process.Name}: {line}"),
         };
     }
@@ -80,6 +82,11 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
         public void Submit(CommitJob job)
         {
             _writer.Queue.Add(job);
+            Wake();
+        }
+
+        public void Wake()
+        {
             if (!_isBusy && !_isClosed) Step();
         }
 
