@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Dynamo.Bench;
 using Dynamo.Bench.Compare;
+using Dynamo.Bench.Disk;
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Links;
 using Dynamo.Bench.Overload;
@@ -16,6 +17,7 @@ var root = new RootCommand("Compares the product with bare sockets, Akka Distrib
 {
     LargeCommand.Create(), CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), ScaleCommand.Create(),
     LinksCommand.Create(), Site.CreateChildCommand(), TailCommand.Create(), TailCommand.CreateChildCommand(),
+    DiskCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

@@ -34,7 +34,11 @@ internal readonly record struct Throughput(long Operations, TimeSpan Time, TimeS
 internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, CancellationToken cancellation) : IAsyncDisposable
 {
     private const int MaxTries = 100;
+    private static readonly TimeSpan QuietTime = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LongPause = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(4);
 
+    private readonly Stopwatch _paused = new();
     private DynamoClient? _dynamo;
     private EtcdClient? _etcd;
     private FloorTarget? _floor;
@@ -52,6 +56,8 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     public bool IsProduct => _dynamo is not null;
 
     public DynamoClient Dynamo => _dynamo!;
+
+    public int InFlight { get; set; } = 64;
 
     public int Retries => _retries;
 
@@ -85,6 +91,14 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     public void Pause()
     {
         if (_etcd is null) nodes.Pause();
+        _paused.Restart();
+    }
+
+    /// <summary>After a long pause, nodes drop their connections and check that they are still members.</summary>
+    public async Task ResumeAsync()
+    {
+        nodes.Resume();
+        if (IsProduct && _paused.Elapsed > LongPause) await Task.Delay(ReconnectTime, cancellation);
     }
 
     /// <summary>Reads all files of the paused nodes, because some VMs reclaim idle page cache despite free memory.</summary>
@@ -103,6 +117,37 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
 
     /// <summary>Inserts keys until the system holds this many.</summary>
     public Task<Throughput> LoadAsync(int keys) => ForEachAsync(Keys, Keys = keys, key => PutAsync(key, DynamoContext.None));
+
+    /// <summary>Waits until flushes and compactions have ended.</summary>
+    /// <returns>Their time and CPU, for the phase that caused them.</returns>
+    public async Task<Throughput> SettleAsync()
+    {
+        var (clock, cpu, tail) = (Stopwatch.StartNew(), nodes.CpuOfNodes(), default(Throughput));
+        for (var before = CompactionCpu(); clock.Elapsed - tail.Time < QuietTime;)
+        {
+            await Task.Delay(QuietTime / 5, cancellation);
+            var now = CompactionCpu();
+            if (now - before > TimeSpan.FromMilliseconds(1)) tail = new(0, clock.Elapsed, nodes.CpuOfNodes() - cpu, default);
+            before = now;
+        }
+        return tail;
+    }
+
+    /// <summary>The CPU time of the nodes' threads whose names begin like this.</summary>
+    public TimeSpan CpuOfThreads(string name) => TimeSpan.FromMicroseconds(
+        nodes.NodeIds.SelectMany(id => Directory.GetDirectories($"/proc/{id}/task")).Sum(thread =>
+        {
+            try
+            {
+                return File.ReadAllText($"{thread}/comm").StartsWith(name, StringComparison.Ordinal)
+                    ? long.Parse(File.ReadAllText($"{thread}/schedstat").Split(' ')[0]) / 1000 : 0;
+            }
+            catch (IOException)
+            {
+                // The thread has ended.
+                return 0;
+            }
+        }));
 
     public async Task UpdateAsync(string key) => await PutAsync(key, await GetAsync(key));
 
@@ -129,9 +174,9 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     public Task<Throughput> ForEachAsync(int from, int to, Func<string, Task> operation) =>
         RunAsync(256, () => Interlocked.Increment(ref from) - 1 is var key && key < to ? key : null, operation);
 
-    /// <summary>Runs an operation on uniformly chosen keys, 64 at a time.</summary>
+    /// <summary>Runs an operation on uniformly chosen keys, <see cref="InFlight"/> at a time.</summary>
     public Task<Throughput> RunUntilAsync(Task end, Func<string, Task> operation, int maxKeys = int.MaxValue) =>
-        RunAsync(64, () => end.IsCompleted ? null : Random.Shared.Next(Math.Min(Keys, maxKeys)), operation);
+        RunAsync(InFlight, () => end.IsCompleted ? null : Random.Shared.Next(Math.Min(Keys, maxKeys)), operation);
 
     public Task<Throughput> RunForAsync(TimeSpan time, Func<string, Task> operation, int maxKeys = int.MaxValue) =>
         RunUntilAsync(Task.Delay(time, cancellation), operation, maxKeys);
@@ -146,6 +191,8 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
         foreach (var id in nodes.NodeIds) Directory.Delete(BareRocksDb.FolderOf(id), recursive: true);
     }
 
+    private TimeSpan CompactionCpu() => CpuOfThreads("rocksdb:");
+
     private FileInfo[] FilesOf(int process)
     {
         var words = File.ReadAllText($"/proc/{process}/cmdline").Split('\0');
@@ -155,7 +202,7 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
         return new DirectoryInfo(folder).GetFiles("*", SearchOption.AllDirectories);
     }
 
-    private Task PutAsync(string key, DynamoContext context)
+    public Task PutAsync(string key, DynamoContext context)
     {
         var value = BenchValue.Next(data.ValueBytes);
         if (_floor is not null) return _floor.PutAsync(key, value);

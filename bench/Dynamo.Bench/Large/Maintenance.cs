@@ -46,7 +46,7 @@ internal sealed class Maintenance(LoadedSystem system, DataSet data, Cancellatio
 
     public async Task RunAsync(string[] names)
     {
-        system.Nodes.Resume();
+        await system.ResumeAsync();
         await using var admin = _admin = DynamoAdmin.Open();
         foreach (var (name, run) in Steps.Where(step => names.Contains(step.Name)))
             Console.WriteLine($"{system.Nodes.Name}, {name}: {await run(this)}");

@@ -1,0 +1,48 @@
+using System.CommandLine;
+using Dynamo.Bench.Compare;
+using Dynamo.Bench.Large;
+using Dynamo.Bench.Processes;
+
+namespace Dynamo.Bench.Disk;
+
+/// <summary>`disk`: durable three-node clusters whose data is not cached, and requests during compactions.</summary>
+internal static class DiskCommand
+{
+    public static Command Create()
+    {
+        var keys = CompareCommand.Number("--keys", "Keys of 1,000 bytes to load.", 200_000, 1000, 1_000_000_000);
+        var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
+        var delay = CompareCommand.Number("--delay", "Microseconds added to each read.", 1000, 1, 1_000_000);
+        var rounds = CompareCommand.Number("--rounds", "Turns of each measurement.", 3, 1, 100);
+        var only = new Option<string?>("--only") { Description = "reads or compaction. Default: both." }
+            .AcceptOnlyFromAmong("reads", "compaction");
+        var builds = CompareCommand.Builds();
+        var command = new Command("disk", "Measures data that is not cached, and requests during compactions. Needs cc.")
+        {
+            keys, memory, delay, rounds, only, builds,
+        };
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var wanted = parsed.GetValue(builds) is { } given ? Build.ParseAll(given) : Build.Default;
+            var data = new DataSet(parsed.GetValue(keys), ValueBytes: 1000);
+            using var reads = new DiskReads();
+            using var frames = new FrameFolder();
+            var systems = new List<LoadedSystem>();
+            try
+            {
+                foreach (var build in wanted.Select(build => build with { MemoryMiB = parsed.GetValue(memory) }))
+                    systems.Add(await LoadedSystem.StartAsync("dynamo-durable", build, data, frames, cancellation));
+                var table = new DiskTable(systems, parsed.GetValue(rounds));
+                await table.LoadAsync(data.Keys);
+                if (parsed.GetValue(only) != "compaction") await table.MeasureReadsAsync(reads, parsed.GetValue(delay));
+                if (parsed.GetValue(only) != "reads") await table.MeasureCompactionAsync(cancellation);
+                table.End();
+            }
+            finally
+            {
+                foreach (var system in systems) await system.DisposeAsync();
+            }
+        });
+        return command;
+    }
+}
