@@ -12,6 +12,7 @@ internal sealed class ProductCluster(Build build, bool isHttp, string folder, in
     private const int FirstHttpPort = FirstPort + 100;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(3) };
     private double _keys;
+    private double? _usualShare;
 
     public override bool NeedsWarmUp => true;
 
@@ -30,8 +31,11 @@ internal sealed class ProductCluster(Build build, bool isHttp, string folder, in
     {
         var before = await CoordinatedAsync();
         await Task.Delay(TimeSpan.FromSeconds(1), Cancellation);
-        double[] shares = [.. (await CoordinatedAsync()).Zip(before, (now, then) => now - then)];
-        return Enumerable.Range(0, 2).All(kind => shares[kind] > 0.6 * shares.Where((_, i) => i % 2 == kind).Average());
+        double[] counts = [.. (await CoordinatedAsync()).Zip(before, (now, then) => now - then)];
+        // The rarer of gets and puts, as a share of an even split. Routing is not even, so the first call sets the norm.
+        var share = Enumerable.Range(0, 2).Min(kind => counts[kind] / counts.Where((_, i) => i % 2 == kind).Average());
+        if (!double.IsNaN(share)) _usualShare ??= Math.Min(share, 1);
+        return share >= 0.6 * _usualShare;
     });
 
     public override Task CompactAsync() => AdminAsync("compact");

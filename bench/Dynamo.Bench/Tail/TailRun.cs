@@ -24,7 +24,9 @@ internal sealed class TailRun(string name, TailCluster cluster, TailOptions opti
         await cluster.StartAsync();
         using var frames = new FrameFolder();
         await using var load = Child.Start(frames, ["tail-client", $"{options.Keys}", $"{options.Rate}", .. cluster.Client]);
+        await Console.Error.WriteLineAsync($"{name}: loading {options.Keys:N0} keys");
         await load.HearAsync(LoadLimit, cancellation);
+        await Console.Error.WriteLineAsync($"{name}: loaded");
         if (cluster.NeedsWarmUp) await Task.Delay(TimeSpan.FromSeconds(options.WarmUp), cancellation);
         foreach (var role in cluster.Roles)
         {
