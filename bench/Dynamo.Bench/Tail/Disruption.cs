@@ -11,7 +11,7 @@ internal sealed record Disruption(string Id, string Title, Func<TailCluster, Tas
     [
         new("healthy", "healthy", (_, window) => window) { SkipsLeader = true },
         new("pause", "paused for 5 s", (cluster, _) => PauseAsync(cluster, 5000)),
-        new("stutter", "paused for 200 ms each second", StutterAsync),
+        new("stutter", "paused 200 ms a second", StutterAsync),
         new("kill", "killed", (cluster, _) => cluster.KillAsync()) { LeavesDown = true },
         new("restart", "restarted", ReviveAsync) { NeedsDown = true, SkipsLeader = true },
         new("loss", $"{PrivateNetwork.LossPercent} % packet loss", LoseAsync),
