@@ -42,10 +42,11 @@ public sealed class ClusterBackup(
         var cluster = await admin.DirectoryAsync(contact, timeout, cancellation);
         if (cluster.State.Ring.Serving.IsNone)
             throw new BackupException($"no backup was made: node {cluster.Node} has no ring yet");
-        if (await admin.Nodes.IsSeedingAsync(contact, timeout, cancellation))
-            throw new BackupException(
-                $"no backup was made: {cluster.ClusterName} is still being seeded. Wait, or back up another data centre");
-        var links = await BucketScopes.LinksAsync(admin.Nodes, cluster, contact, timeout, cancellation);
+        var site = await admin.Nodes.SiteAsync(contact, timeout, cancellation);
+        if (site.WhySeeding is { } seeding && (site.IsSeeding || !isPartial))
+            throw new BackupException($"no backup was made: {seeding}. Wait, or back up another data centre");
+        if (site.WhyLost is { } lost && !isPartial) throw new BackupException($"no backup was made: {lost}, or use --partial");
+        var isSiteIncomplete = (site.WhySeeding ?? site.WhyLost) is not null;
         var began = TimeProvider.System.GetUtcNow();
         using var stores = new ClusterStores(admin.Nodes, cluster, timeout, cancellation);
 
@@ -59,9 +60,10 @@ public sealed class ClusterBackup(
         var backup = new Manifest(
             Manifest.CurrentForm, cluster.ClusterName, began, stores.Ring.PartitionCount, cluster.Defaults, cluster.State.Buckets.ToDictionary(b => b.Key, b => b.Value.Options),
             [.. copies.Where(c => !stores.IsLost(c.Node)).Select(c => new ManifestNode(c.Node.Name, $"{c.State.Store}"))], [.. stores.Lost.Keys.Order().Select(n => n.Name)],
-            MayLackWrites: stores.Coverage.Uncovered.Any(), [.. hints.Concat(saved).OrderBy(p => p.Partition).ThenBy(p => p.Hash, StringComparer.Ordinal)])
+            MayLackWrites: isSiteIncomplete || stores.Coverage.Uncovered.Any(),
+            [.. hints.Concat(saved).OrderBy(p => p.Partition).ThenBy(p => p.Hash, StringComparer.Ordinal)])
         {
-            BucketDatacenters = BucketScopes.Of(links),
+            BucketDatacenters = BucketScopes.Of(site.Links),
             AllowStale = [.. cluster.State.StaleBuckets()],
         };
         var catalog = new BackupCatalog(target);

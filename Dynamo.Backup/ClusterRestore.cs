@@ -81,6 +81,7 @@ public sealed class ClusterRestore(
         var writer = new ReplicaWriter(admin.Nodes, tracker, contents.Down, resume, timeout, cancellation);
         var restorer = new RecordRestorer(options, survey, reader, writer, Random.NextInt64(1, 1L << 56));
         await RestoreAsync(name, backup, options, restorer, tracker);
+        if (!options.IsDryRun) await HoldRecoveryPointsAsync(resume);
         return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
         {
             Outcomes = restorer.Outcomes,
@@ -125,7 +126,19 @@ public sealed class ClusterRestore(
                 + $"{here.Name}. Restore there, or choose another bucket with --bucket");
         }
         // Keys that have not arrived yet would look deleted.
-        if (here.IsSeeding) throw new BackupException($"nothing was restored: {here.Name} is still being seeded");
+        if (here.IsSeeding || buckets.Any(here.Site.RefusesReadsOf))
+            throw new BackupException($"nothing was restored: {here.Site.WhySeeding ?? $"{here.Name} is still being seeded"}");
+    }
+
+    // Restored records are in no journal, so only a comparison brings them to linked data centres.
+    private async Task HoldRecoveryPointsAsync(string resume)
+    {
+        var cluster = await DirectoryAsync();
+        if (cluster.State.Level < FeatureLevel.V070) return;
+        foreach (var node in cluster.State.Present.Select(member => member.Address).Prepend(contact).Distinct())
+            if (await admin.TryDemandProofAsync(node, peer: "", cancellation)) return;
+        throw new BackupException(
+            $"the keys are restored, but no node has confirmed that linked data centres will get them. {resume}");
     }
 
     private async Task<BackupSurvey> SurveyAsync(string name, Manifest backup, RestoreOptions options, RequestLimits limits)

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Dynamo.Actors.Links;
 using Dynamo.Protocol;
 
 namespace Dynamo.Hosting;
@@ -21,6 +22,7 @@ internal static class NodeDrain
                 await Task.Delay(Pause, cancellation);
             }
             while (state.InFlight > 0 && clock.Elapsed < limit);
+            await system.AskFromOutside<PrepareStop>(node, new PrepareStop(), limit, cancellation);
         }
         catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
         {

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -58,6 +59,8 @@ internal sealed class RequestAdmission
 
     public int InFlight => Capacity.InFlight + Waiting.Count + Deferred.Count + Delegated.Count;
 
+    private SiteCompleteness Site => new(_context.Settings.Cluster.Name, _context.View.State);
+
     /// <returns>The call, if it may start now.</returns>
     public ClientCall? Admit(ClientRequest request, IActorRef client)
     {
@@ -69,6 +72,7 @@ internal sealed class RequestAdmission
         if (request is PutRequest put) _context.Memory.Count(call, put);
         if ((WhyInvalid(request) ?? WhyElsewhere(request)) is { } invalid) Reject(call, invalid);
         else if (WhyUnavailable(request) is { } why) Reject(call, FailureKind.WrongNode, $"node {settings.Node.Id} {why}");
+        else if (RefusalWhileSeeding(request) is { } seeding) Reject(call, seeding);
         else if (InFlight >= Capacity.Limit) Reject(call, FailureKind.Overloaded, DescribeOverload());
         else if (request is GetRequest && _context.Memory.MustWait(call)) WaitForMemory(call);
         // A relayed put has already waited at the first node.
@@ -170,7 +174,7 @@ internal sealed class RequestAdmission
     {
         var (links, here) = (_context.View.State.Links, _context.Settings.Cluster.Name);
         if (links.Scopes.IsEmpty) return null;
-        var bucket = (request as ListRequest)?.Bucket ?? request.Key.Bucket;
+        var bucket = BucketOf(request);
         return links.Holds(here, bucket) ? null
             : new($"bucket {bucket} stays in {string.Join(", ", links.Scopes[bucket].Items)}, and this is {here}", "bucket");
     }
@@ -179,10 +183,28 @@ internal sealed class RequestAdmission
         IsDraining ? "is being drained"
         : _context.View.Ring.IsNone ? "has no ring yet"
         : _context.View.IsInDoubt ? "may have been removed and is confirming its membership"
-        : _context.View.State.Links.IsSeeding(_context.Settings.Cluster.Name)
-            && request is not PutRequest { Terms: null or { Condition: PutCondition.None, Operation: null } }
-            ? "refuses reads until its data centre is seeded"
+        : _context.View.State.Links.IsEmpty ? null
+        : Site.IsSeeding && Reads(request) ? Site.WhyUnready
+        : request is PutRequest && CleanStops.MustNotWriteAlone(_context.View, Site.Name)
+            && request.Quorum.ReplaceIn(_context.OptionsOf(request.Key.Bucket).Quorum) is { W: <= 1 } or { N: <= 1 }
+            ? "has restarted, and acknowledges no write alone until it has reached another node"
         : null;
+
+    // Fails like a read without a quorum: the client must not avoid the node, which serves other buckets.
+    private RequestFailed? RefusalWhileSeeding(ClientRequest request)
+    {
+        if (_context.View.State.Links.IsEmpty || !Reads(request) || !Site.RefusesReadsOf(BucketOf(request))) return null;
+        var reason = request is PutRequest ? $"{LegacyTexts.NotRead}: {Site.WhySeeding}" : $"{Site.WhySeeding}";
+        return new(request.Id, FailureKind.QuorumNotMet, reason, _context.OptionsOf(BucketOf(request)).Quorum.R, 0)
+        {
+            IsBeforeWrite = request is PutRequest,
+        };
+    }
+
+    private static bool Reads(ClientRequest request) =>
+        request is not PutRequest { Terms: null or { Condition: PutCondition.None, Operation: null } };
+
+    private static string BucketOf(ClientRequest request) => (request as ListRequest)?.Bucket ?? request.Key.Bucket;
 
     private string DescribeOverload() =>
         (_context.Settings.Request.Coordinators > 1 ? "a coordinator of " : "")

@@ -46,6 +46,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private ulong _hash;
     private Opinions _published = Opinions.None;
     private bool _isDraining;
+    private bool _isUnmarkedCopy;
 
     public Gossiper(
         DynamoSettings settings, Member self, IStorageEngine engine, Random random, PeerTraffic traffic, ImmutableArray<IActorRef> listeners)
@@ -75,6 +76,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _names = new NameChecks(this, _life, _refusals, Context);
         _reach = ReachChecks.Of(this, Context.System, Self);
         _admission = new PeerAdmission(this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals);
+        _isUnmarkedCopy = engine.IsCopy && saved.Links.PeersOf(settings.Cluster.Name).Any();
         _newStore = new NewStore(engine, isRestart: past is not null);
         _clocks = new Clocks(self.Id, settings.Clock, Context.System.Scheduler, Context.Parent, _log);
         _names.Start(past);
@@ -144,7 +146,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case HandedAllOff: Change(_view.State.With(_self = _self with { Status = MemberStatus.Left })); break;
             case BucketMoved moved: Change(_view.State.With(moved.Bucket, moved.Move)); break;
             case LinksChanged changed:
-                Change(_view.State.With(changed.Links));
+                Change(_view.State.With(changed.Links).With(changed.Site));
                 Sender.Tell(changed);
                 break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
@@ -277,7 +279,10 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
         _newStore.Settle(state);
-        state = Linking.Conform(state, _settings.Bucket);
+        if (_isUnmarkedCopy && state.Level >= FeatureLevel.V070)
+            (state, _isUnmarkedCopy) =
+                (Copies.Mark(state, _self.Id, Context.System.Scheduler.Now.ToUnixTimeMilliseconds()), false);
+        state = Linking.Conform(CleanStops.CloseEnded(state, _self.Id), _settings.Cluster.Name, _settings.Bucket);
         state = BucketMove.Track(_view.State, state, _self.Id, _settings.Bucket);
         foreach (var (bucket, _) in _view.State.OpenMoves.Where(open => state.OpenMoveOf(open.Key) is null))
             _log.Info("bucket {0}: the change of N is complete", bucket);

@@ -11,6 +11,7 @@ public static class SavedState
     private const string Name = "cluster";
     private const string MovesName = "moves";
     private const string LinksName = FormerName.SavedLinks;
+    private const string SiteName = "site";
 
     // The open moves for 0.5.0, before an upgrade or after a rollback.
     private const string ResizesName = "resizes";
@@ -22,6 +23,7 @@ public static class SavedState
         state = Load(engine, settings, MovesName, (ref from) => MoveCodec.ReadInto(state, ref from)) ?? state;
         var links = Load(engine, settings, LinksName, LinkStateCodec.Read) ?? LinkState.Empty;
         state = state.With(settings.Storage.Rename is { } rename ? Renaming.Apply(links, rename.FormerName, settings.Cluster.Name) : links);
+        state = state.With(Load(engine, settings, SiteName, SiteState.Read) ?? SiteState.Empty);
         return Load(engine, settings, ResizesName, (ref from) => MoveCodec.ReadResizesInto(state, settings.Bucket, ref from)) ?? state;
     }
 
@@ -49,7 +51,9 @@ public static class SavedState
         Task[] moves = state.Moves.IsEmpty
             ? [] : [Save(ResizesName, MoveCodec.WriteResizes), Save(MovesName, MoveCodec.Write)];
         Task[] links = state.Links.IsEmpty ? [] : [Save(LinksName, (to, _) => LinkStateCodec.Write(to, state.Links))];
-        return Task.WhenAll([.. moves, .. links, Save(Name, StateCodec.Write)]);
+        // Marks precede the links: a bucket whose scope has widened must not look complete.
+        Task[] site = state.Site.IsEmpty ? [] : [Save(SiteName, (to, _) => SiteState.Write(to, state.Site))];
+        return Task.WhenAll([.. moves, .. site, .. links, Save(Name, StateCodec.Write)]);
 
         Task Save(string name, Action<ByteWriter, ClusterState> write)
         {

@@ -79,7 +79,7 @@ internal sealed class JournalShipper(LinkNode node, LinkChannel channel, long po
             if (channel.IsClosed || cursor != Cursor) return;
             if (channel.IsReady)
             {
-                var (batch, taken) = BatchOf(writes.AsSpan(next));
+                var (batch, taken) = BatchOf(writes[next..]);
                 var refused = await LinkNode.OrDefaultAsync(PushAsync(batch));
                 if (refused is not null || ++failures == Attempts)
                 {
@@ -95,14 +95,14 @@ internal sealed class JournalShipper(LinkNode node, LinkChannel channel, long po
         cursor.Sent(page.End);
         Pump(minBytes: 32 * PageEntries);
 
-        async Task<int?> PushAsync(List<KeySet> batch) => await channel.PushAsync(batch);
+        async Task<int?> PushAsync(List<KeySet> batch) => (await channel.PushAsync(batch)).Count;
     }
 
     // A record lacks its write if handoff has taken the write elsewhere.
-    private (List<KeySet> Batch, int Taken) BatchOf(ReadOnlySpan<IGrouping<RecordKey, Dot>> writes)
+    private (List<KeySet> Batch, int Taken) BatchOf(IGrouping<RecordKey, Dot>[] writes)
     {
         var (batch, room, taken) = (new List<KeySet>(), new ByteBudget(channel.BatchBytes), 0);
-        foreach (var dots in writes)
+        foreach (var dots in node.Engine.Preloading(writes, write => new(write.Key)))
         {
             if (node.Damaged.TryRead(node.Engine, dots.Key) is { Versions: var set } && dots.All(set.Clock.Covers))
             {

@@ -7,6 +7,7 @@ using Dynamo.Actors.Reaper;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Actors.Transfers;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
@@ -15,7 +16,11 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Links;
 
 /// <summary>The state of a node's links, for its status and metrics.</summary>
-internal sealed record LinksMeasured(ImmutableArray<(LinkProgress Of, TimeSpan Lag)> Links, ImmutableArray<string> Warnings);
+internal sealed record LinksMeasured(ImmutableArray<(LinkProgress Of, TimeSpan Lag)> Links, ImmutableArray<string> Warnings)
+{
+    /// <summary>Null: the cluster was never linked.</summary>
+    public SiteCompleteness? Site { get; init; }
+}
 
 /// <summary>
 /// Replication between data centres (section 4.6 of the paper; docs/decisions/datacenters.md). In a cluster that was never
@@ -32,19 +37,26 @@ internal sealed class LinkActor : BackgroundJob
     private readonly LinkGateway _gateway;
     private readonly LinkOrders _orders;
     private readonly RemoteQueries _queries;
+    private readonly HintSharing _hints;
+    private (string From, TimeSpan At)? _stranger;
     private bool _isStarted;
 
-    public LinkActor(DynamoSettings settings, IStorageEngine engine, HintsUnderWay underWay, BackgroundPace pace)
+    public LinkActor(
+        DynamoSettings settings, IStorageEngine engine, HintsUnderWay underWay, BackgroundPace pace, LossRecord losses)
         : base("replication to other data centres")
     {
-        _node = new LinkNode(settings, engine, underWay, pace, Context, (task, then) => Await(task, then, _ => then()));
-        (_gateway, _orders, _queries) = (new(_node), new(_node, _links), new(_node, _links));
+        _node = new LinkNode(
+            settings, engine, underWay, pace, losses, Context, (task, then) => Await(task, then, _ => then()));
+        (_gateway, _orders, _queries, _hints) = (new(_node), new(_node, _links), new(_node, _links), new(_node));
     }
 
     protected override TimeSpan Interval => _node.Settings.Links.Interval * ShipEvery;
 
-    public static Props Props(DynamoSettings settings, IStorageEngine engine, HintsUnderWay underWay, BackgroundPace pace) =>
-        Akka.Actor.Props.Create(() => new LinkActor(settings, engine, underWay, pace));
+    private bool IsBusy => _links.Count > 0 || !_node.Site.Seeding.IsEmpty;
+
+    public static Props Props(
+        DynamoSettings settings, IStorageEngine engine, HintsUnderWay underWay, BackgroundPace pace, LossRecord losses) =>
+        Akka.Actor.Props.Create(() => new LinkActor(settings, engine, underWay, pace, losses));
 
     // The sends of a former instance never end.
     protected override void PreStart() => _node.UnderWay.UnpinAll();
@@ -55,6 +67,9 @@ internal sealed class LinkActor : BackgroundJob
         {
             case ViewChanged changed: OnView(changed); break;
             case LinkReportRequest asked: Sender.Tell(Report(asked.WantsState)); break;
+            case SiteReportRequest: Sender.Tell(new SiteReport(Report(withState: true))); break;
+            case ProofQuery query: Sender.Tell(ReportForProof(query)); break;
+            case PrepareStop: _node.Run(PrepareStopAsync(Sender)); break;
             case LinkRequest request:
                 Respond(() => ServeAsync(request), (_, body) => new LinkResponse(PackedMessage.Pack(body)));
                 break;
@@ -63,7 +78,8 @@ internal sealed class LinkActor : BackgroundJob
                 break;
             case LinkSets or LinkTree or LinkSettle: Respond(() => _gateway.CompareAsync((IWireMessage)message)); break;
             case RemoteWait wait: Respond(() => _queries.WaitAsync(wait)); break;
-            case LinkOrder or UnlinkOrder or ScopeOrder: OnOrder((IWireMessage)message); break;
+            case LinkOrder or UnlinkOrder or GiveUpOrder or ScopeOrder or MergeOrder: OnOrder((IWireMessage)message); break;
+            case ProofOrder order: Respond(() => DemandProofAsync(order)); break;
             default: base.OnReceive(message); break;
         }
     }
@@ -79,27 +95,45 @@ internal sealed class LinkActor : BackgroundJob
         var before = _node.View.State;
         _node.Owners = new Placement(changed.View, _node.Settings.Bucket);
         _node.Clock.Use(changed);
-        if (_node.Links.Datacenters.IsEmpty || changed.View.Ring.IsNone) return;
+        if (_node.Links.Datacenters.IsEmpty || changed.View.Ring.IsNone)
+        {
+            if (_stranger is not null) Measure();
+            return;
+        }
         _gateway.ViewChanged();
         if (before.Links != _node.Links || !_isStarted) OpenLinks();
         // A member that is gone has taken its journal along.
         if (before.RingMembers.Except(_node.Members).Any())
             foreach (var link in _links.Values) link.Shipper.Cursor.Disown(Now);
-        if (before.Links.IsSeeding(_node.Name) && !_node.Links.IsSeeding(_node.Name))
+        if (!new SiteCompleteness(_node.Name, before).Seeding.IsEmpty && _node.Site.Seeding.IsEmpty)
             Log.Info("seeding is over: reads are served");
         _node.ActorOf(changed.View.Self, NodePaths.Expiry).Tell(
-            new RemoteTime(_links.Values.Min(link => link.Channel.ClockOffsetMs)));
-        string[] seeding = _node.Links.IsSeeding(_node.Name)
-            ? [$"{_node.Name} is being seeded, and refuses reads until it is complete"] : [];
+            new RemoteTime(_links.Values.Min(link => link.Heartbeat.ClockOffsetMs)));
+        Measure();
+    }
+
+    private void Measure()
+    {
+        if (Now - _stranger?.At > _node.Settings.Links.Timeout || !_node.Links.Datacenters.IsEmpty) _stranger = null;
+        string[] called = _stranger is not var (from, _) ? [] :
+        [
+            $"{from} is linked to a former cluster called {_node.Name}, whose keys this one lacks, and writes here reach no "
+                + $"other site: run 'dynamo admin link' in {from} while this cluster is empty",
+        ];
         Context.Parent.Tell(new LinksMeasured(
-            [.. _links.Values.Select(link => (link.Progress, link.Lag))],
-            [.. seeding, .. _links.Values.SelectMany(link => link.Warnings())]));
+            [.. _links.Values.Select(link => (link.Progress(), link.Lag))],
+            [
+                .. called, .. _node.Site.Warnings(), .. OptionConflicts.Warnings(_node.View.State),
+                .. Linking.ScopeWarnings(_node.Links, _node.Name), .. _links.Values.SelectMany(link => link.Warnings()),
+            ])
+        { Site = _node.Links.Datacenters.IsEmpty ? null : _node.Site });
     }
 
     private void OpenLinks()
     {
         var peers = _node.Links.PeersOf(_node.Name).ToArray();
-        foreach (var (peer, link) in _links.ToArray())
+        var former = _links.ToDictionary();
+        foreach (var (peer, link) in former)
         {
             if (!peers.Contains(peer)) Log.Info("{0} is no longer linked", peer);
             else if (link.Channel.Generation == _node.Links.GenerationOf(_node.Name, peer)) continue;
@@ -107,7 +141,8 @@ internal sealed class LinkActor : BackgroundJob
             _links.Remove(peer);
         }
         _node.Engine.Journal.IsOn = peers.Length > 0;
-        foreach (var peer in peers.Where(peer => !_links.ContainsKey(peer))) _links[peer] = new Link(_node, peer);
+        foreach (var peer in peers.Where(peer => !_links.ContainsKey(peer)))
+            _links[peer] = new Link(_node, peer, former.GetValueOrDefault(peer));
         if (_isStarted) return;
         _isStarted = true;
         var upkeep = new LinkUpkeep(_node, _links);
@@ -119,7 +154,7 @@ internal sealed class LinkActor : BackgroundJob
 
     private async Task RepeatAsync(Func<Task> step, double intervals)
     {
-        for (; ; await _node.PauseAsync(_node.Settings.Links.Interval * (_links.Count > 0 ? intervals : TrimEvery)))
+        for (; ; await _node.PauseAsync(_node.Settings.Links.Interval * (IsBusy ? intervals : TrimEvery)))
         {
             try
             {
@@ -134,12 +169,34 @@ internal sealed class LinkActor : BackgroundJob
 
     private LinkReport Report(bool withState) => new(
         _node.View.Self, Now, HasHints: _node.Engine.Figures.Hints > 0 || _node.Engine.Failure is not null,
-        withState ? _node.Links : LinkState.Empty, [.. _links.Values.Select(link => link.Progress)]);
+        withState ? _node.Links : LinkState.Empty, [.. _links.Values.Select(link => link.Progress())])
+    { Site = _node.View.State.Site };
+
+    private IWireMessage ReportForProof(ProofQuery query) =>
+        query.Excused is not null && query.Excused != CleanStops.Excused(_node.Owners)
+        ? new AdminRefused($"node {query.Excused} may be running")
+        : Report(withState: false) with
+        {
+            HasHints = _node.Engine.Failure is not null || _hints.HasUnshared(Now - TimeSpan.FromMilliseconds(query.AgeMs)),
+        };
+
+    private async Task<IWireMessage> DemandProofAsync(ProofOrder order)
+    {
+        await _orders.DemandProofAsync(order.Peer);
+        return Report(withState: false);
+    }
+
+    private async Task PrepareStopAsync(IActorRef sender)
+    {
+        await CleanStop.RunAsync(_node);
+        sender.Tell(new PrepareStop());
+    }
 
     private void OnOrder(IWireMessage order) => Respond(
         async () =>
         {
             await _orders.RunAsync(order);
+            await _node.AdoptAsync(Seeding.Advance(_node.View.State, _node.Name, _ => default));
             await _node.SpreadAsync();
             return Report(withState: true);
         },
@@ -155,31 +212,57 @@ internal sealed class LinkActor : BackgroundJob
         if (request.Seal != _node.SealOf(request.From))
             throw new LinkException(
                 $"dynamo.cluster.secret differs between {request.From} and {name}: data centres must share it");
+        var link = _links.GetValueOrDefault(request.From);
+        link?.Channel.NoteInbound(request.Body.Length);
         return PackedMessage.Unpack(request.Body) switch
         {
             LinkProbe when request.To == "" || request.To == name =>
-                new LinkProfile(await _orders.ProfileAsync(needsAll: true)),
+                new LinkProfile(await _orders.ProfileAsync(needsAll: request.To != "" || link is null)),
             _ when request.To != name => throw new LinkException($"an address of {request.To} now belongs to cluster {name}"),
             LinkHello hello => await WelcomeAsync(request, hello),
-            var body when request.LinksHash == _node.Links.Hash && _links.ContainsKey(request.From) =>
-                await _gateway.ServeAsync(body),
-            _ => throw new LinkException($"{name} has other links or options"),
+            SiteQuery query => Answer(query, request.LinksHash == _node.Links.Hash, link),
+            _ when request.LinksHash != _node.Links.Hash || link is null =>
+                throw new LinkException($"{name} has other links or options"),
+            _ when link.Channel.Life.WhyNotReceive(_node.Agreed) is { } drift => throw new LinkException(drift),
+            var body => await _gateway.ServeAsync(body),
         };
+    }
+
+    // A sender with other links may be a site that was replaced by another of its name.
+    private SiteAnswer Answer(SiteQuery query, bool hasSameLinks, Link? link)
+    {
+        if (query.DemandsProof && (link is null || !hasSameLinks))
+            throw new LinkException($"{_node.Name} has other links or options");
+        if (link is null)
+            return new(new SiteFacts(_node.Agreed) { MayBeCopy = _node.MayBeCopy, Seeding = _node.Site.Seeding });
+        if (hasSameLinks) link.Channel.Note(new LinkEvent.Told(query.Facts));
+        if (query.DemandsProof) link.Shipper.Cursor.Disown(Now);
+        return new(link.OwnFacts);
     }
 
     private async Task<IWireMessage> WelcomeAsync(LinkRequest request, LinkHello hello)
     {
         if (hello.IsInvitation != _node.Links.Datacenters.IsEmpty)
         {
-            throw new LinkException(hello.IsInvitation ? $"{_node.Name} is linked already"
-                : $"{_node.Name} knows of no link: if it was rebuilt, link it again");
+            if (hello.IsInvitation) throw new LinkException($"{_node.Name} is linked already");
+            _stranger = (request.From, Now);
+            throw new LinkException($"{_node.Name} knows of no link: if it was rebuilt, link it again");
         }
-        if (hello.IsInvitation || _node.Links.Accepts(_node.Name, request.From, hello.Links))
-            await _node.AdoptAsync(hello.Links);
-        if (hello.IsInvitation) await _node.SpreadAsync();
+        var theirs = hello.Links.IsEmpty && request.LinksHash == _node.Links.Hash ? _node.Links : hello.Links;
+        if (hello.IsInvitation) await AcceptAsync(hello.Links);
+        else await _node.AdoptAsync(Linking.Heard(_node.View.State, _node.Name, request.From, theirs));
         return new LinkWelcome(
             request.LinksHash == _node.Links.Hash ? LinkState.Empty : _node.Links, Now, _node.Clock.NowMs,
-            _links.GetValueOrDefault(request.From)?.Recovery.Point);
+            _links.GetValueOrDefault(request.From)?.Sent);
+    }
+
+    private async Task AcceptAsync(LinkState links)
+    {
+        var own = links.Datacenters.GetValueOrDefault(_node.Name)
+            ?? throw new LinkException($"the invitation lacks {_node.Name}");
+        var inUse = own.Status == LinkStatus.Seeding ? [] : (await _orders.ProfileAsync(needsAll: false)).InUse;
+        await _node.AdoptAsync(_node.View.State.With(links).With(Seeding.Merging(own, inUse)));
+        await _node.SpreadAsync();
     }
 
     /// <param name="finish">Gets the sender and the response or refusal, and returns the message to send.</param>

@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Akka.Event;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Background;
 using Dynamo.Core.Links;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
@@ -12,17 +10,16 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Links;
 
-/// <summary>This node's connection to one other data centre, through any of its nodes: heartbeats and flow control.</summary>
+/// <summary>This node's connection to one other data centre, through any of its nodes, and its flow control.</summary>
 internal sealed class LinkChannel(LinkNode node, string peer)
 {
-    private const int MinBytesPerSecond = 100 << 10;
+    private static readonly TimeSpan InboundMemory = TimeSpan.FromMinutes(1);
 
     private readonly SendWindow _window = new(node.Settings.Links.WindowBytes);
     private readonly MoveThrottle _throttle = new();
     private readonly Queue<(int Bytes, TaskCompletionSource Admitted)> _waiting = [];
     private int _contact = Math.Max(0, Array.IndexOf(node.Members, node.View.Self));
-    private ulong _peerHash;
-    private string _failure = "connecting";
+    private (TimeSpan Allowance, TimeSpan At) _inbound;
 
     public string Peer => peer;
 
@@ -32,22 +29,11 @@ internal sealed class LinkChannel(LinkNode node, string peer)
     /// <summary>The link's loops end.</summary>
     public bool IsClosed { get; set; }
 
-    /// <inheritdoc cref="LinkProgress.Failure"/>
-    public string Failure => _failure == "" && _peerHash != node.Links.Hash ? $"{peer} has other links or options" : _failure;
+    public LinkLife Life { get; private set; } = new(node.Name, peer);
 
-    public bool IsReady => !IsClosed && node.IsServing && Failure == "";
+    public (LinkPhase Phase, string Reason)? Stoppage => Life.Stoppage(node.Links, node.Agreed, node.MayBeCopy);
 
-    /// <summary>Null: the last heartbeat has failed.</summary>
-    public TimeSpan? ConnectedSince { get; private set; }
-
-    /// <inheritdoc cref="LinkProgress.Received"/>
-    public RecoveryPoint? Received { get; private set; }
-
-    /// <summary>The peer's clocks are at least this far ahead; negative: behind.</summary>
-    public long SkewMs { get; private set; }
-
-    /// <summary>The peer's time less this node's monotonic clock.</summary>
-    public long? ClockOffsetMs { get; private set; }
+    public bool IsReady => !IsClosed && node.IsServing && Stoppage is null;
 
     /// <inheritdoc cref="LinkProgress.WireBytes"/>
     public long WireBytes { get; private set; }
@@ -55,28 +41,24 @@ internal sealed class LinkChannel(LinkNode node, string peer)
     /// <summary>The uncompressed size of a batch.</summary>
     public long BatchBytes => Math.Min(node.Settings.Limits.BatchBytes, _window.Limit);
 
+    // A slow link that carries a large record is up, although other messages wait behind the record.
+    private TimeSpan Allowance => _window.Allowance + (node.Now - _inbound.At < InboundMemory ? _inbound.Allowance : default);
+
     public bool Carries(StorageKey key) => node.Links.Scopes.IsEmpty || node.Links.Shares(node.Name, peer, key.Bucket);
 
-    public async Task BeatAsync()
+    public void Note(LinkEvent e) => Life = Life.Next(e, node.Now);
+
+    /// <summary>The peer has sent a request. More of its size may delay the responses to heartbeats.</summary>
+    public void NoteInbound(int bytes)
     {
-        for (; !IsClosed; await node.PauseAsync(node.Settings.Links.Interval))
-        {
-            try
-            {
-                await GreetAsync();
-                if (ConnectedSince is null) node.Log.Info("the link to {0} is up", peer);
-                (_failure, ConnectedSince) = ("", ConnectedSince ?? node.Now);
-            }
-            catch (Exception e) when (LinkNode.IsTransient(e))
-            {
-                (_failure, ConnectedSince) = (e.Message, null);
-            }
-            node.Failures.Note($"the link to {peer}", _failure == "" ? null : _failure);
-        }
+        if (SendWindow.AllowanceFor(bytes) is { Ticks: > 0 } allowance) _inbound = (allowance, node.Now);
     }
 
+    public Task<T> BeatAsync<T>(IWireMessage message) =>
+        SendAsync<T>(node.RequestTo(peer, message), node.Settings.Request.Timeout + Allowance);
+
     public Task<T> AskAsync<T>(IWireMessage message) =>
-        SendAsync<T>(node.RequestTo(peer, message), node.Settings.Links.Timeout);
+        SendAsync<T>(node.RequestTo(peer, message), node.Settings.Links.Timeout + Allowance);
 
     /// <summary>Sends within the rate limit and the window.</summary>
     public async Task<ImmutableArray<bool>> SendAsync(LinkSets sets)
@@ -91,7 +73,7 @@ internal sealed class LinkChannel(LinkNode node, string peer)
         try
         {
             if (!IsReady) throw new LinkException($"the link to {peer} is down");
-            var timeout = node.Settings.Links.Timeout + TimeSpan.FromSeconds(bytes / MinBytesPerSecond);
+            var timeout = node.Settings.Links.Timeout + SendWindow.AllowanceFor(bytes);
             var results = (await SendAsync<LinkResults>(request, timeout)).Items;
             // The contact may be cut off from its own cluster.
             if (sets.Purpose == SetsPurpose.Store && results.Contains(false)) Avoid(contact);
@@ -105,47 +87,24 @@ internal sealed class LinkChannel(LinkNode node, string peer)
     }
 
     /// <summary>Has the peer store records. Call in the turn that has read them.</summary>
-    /// <returns>The number of records, or slices of large ones, that reached no write quorum.</returns>
-    public async Task<int> PushAsync(IReadOnlyList<KeySet> records)
+    /// <returns>The keys that reached no write quorum.</returns>
+    public async Task<HashSet<StorageKey>> PushAsync(IReadOnlyList<KeySet> records)
     {
-        var slices = new BatchQueue<KeySet>(node.Settings.Limits.BatchBytes);
+        var (slices, refused) = (new BatchQueue<KeySet>(node.Settings.Limits.BatchBytes), new HashSet<StorageKey>());
         foreach (var (key, set) in records)
             foreach (var slice in SetSlices.Of(set, RecordSizes.SliceBytes))
                 slices.Add(new(key, slice), RecordSizes.Of(key, slice));
-        // A value in flight is a copy that its tombstone must outlive. An unconfirmed one may arrive within the grace.
-        var (keys, hold) = (records.Select(record => record.Key).ToArray(), node.Settings.Tombstones.Grace);
-        node.UnderWay.Pin(keys, 1);
-        try
+        await node.PinnedAsync([.. records.Select(record => record.Key)], async () =>
         {
-            var refused = 0;
             while (slices.Count > 0)
-                refused += (await SendAsync(new LinkSets(SetsPurpose.Store, slices.Take()))).Count(ok => !ok);
-            if (refused == 0) hold = TimeSpan.Zero;
-            return refused;
-        }
-        finally
-        {
-            node.Run(UnpinAsync(keys, hold));
-        }
-    }
-
-    private async Task UnpinAsync(StorageKey[] keys, TimeSpan after)
-    {
-        await node.PauseAsync(after);
-        node.UnderWay.Pin(keys, -1);
-    }
-
-    private async Task GreetAsync()
-    {
-        var (links, sentAt, sentMs) = (node.Links, node.Now, node.Clock.NowMs);
-        var hello = new LinkHello(_peerHash == links.Hash ? LinkState.Empty : links);
-        var welcome = await SendAsync<LinkWelcome>(node.RequestTo(peer, hello), node.Settings.Request.Timeout);
-        ClockOffsetMs = welcome.WallMs - (long)node.Now.TotalMilliseconds;
-        SkewMs = Math.Max(0, welcome.WallMs - node.Clock.NowMs) + Math.Min(0, welcome.WallMs - sentMs);
-        _peerHash = welcome.Links.IsEmpty ? links.Hash : welcome.Links.Hash;
-        if (welcome.Links.IsEmpty)
-            Received = RecoveryPoint.Later(Received, welcome.Sent, ClockShift.Of(sentAt, welcome.Now, node.Now));
-        else if (node.Links.Accepts(node.Name, peer, welcome.Links)) await node.AdoptAsync(welcome.Links);
+            {
+                var batch = slices.Take();
+                var results = await SendAsync(new LinkSets(SetsPurpose.Store, batch));
+                refused.UnionWith(batch.Where((_, i) => !results[i]).Select(slice => slice.Key));
+            }
+            return refused.Count == 0;
+        });
+        return refused;
     }
 
     private async Task<T> SendAsync<T>(LinkRequest request, TimeSpan timeout)
@@ -166,7 +125,7 @@ internal sealed class LinkChannel(LinkNode node, string peer)
         }
         WireBytes += response.Body.Length;
         var message = PackedMessage.Unpack(response.Body);
-        if (message is not T) Avoid(contact);
+        if (message is (not T) or AdminRefused { Reason: not PackedMessage.Unknown }) Avoid(contact);
         return LinkNode.Expect<T>(message);
     }
 

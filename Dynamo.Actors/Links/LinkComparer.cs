@@ -1,20 +1,23 @@
-using Dynamo.Actors.Settings;
 using Dynamo.Core.Links;
-using Dynamo.Core.Ring;
+using Dynamo.Core.Membership;
+using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Links;
 
 /// <summary>
-/// Anti-entropy with one data centre, for the partitions of which this node is the first owner: a routine pass now and
-/// then, and a proof whenever the recovery point needs one. The first pass is the seeding.
+/// Anti-entropy with one data centre, for the partitions of which this node is the first owner that is up.
+/// <see cref="ProofSchedule"/> decides when.
 /// </summary>
 internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryTracker recovery)
 {
     private const int Streams = 12;
 
-    private readonly LinkSettings _settings = node.Settings.Links;
+    private readonly ProofSchedule _schedule = new(
+        node.Settings.Links.Interval, node.Settings.Links.Timeout, node.Settings.Links.CompareInterval, node.Now);
 
-    public Proof? Proof { get; private set; }
+    private int _passes;
+
+    public Proof? Proof => _schedule.Proof;
 
     /// <summary>Why the last pass was incomplete, or null.</summary>
     public string? Failure { get; private set; }
@@ -22,66 +25,64 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
     private IEnumerable<int> Partitions =>
         Enumerable.Range(0, node.View.Ring.PartitionCount).Where(p => node.ComparerOf(p) == node.View.Self);
 
-    // The margin exceeds the error with which members convert each other's times.
-    private TimeSpan? ProofDue => recovery.NeedsProofAfter + _settings.Interval;
-
-    private int[] Unproven => [.. Partitions.Where(p => !(Proof?.Start >= ProofDue && Proof!.Value.Partitions.Contains(p)))];
-
     public async Task RunAsync()
     {
-        var (routineAt, retryAt, backoff) = (node.Now + _settings.Timeout, node.Now, _settings.Interval);
-        for (; !channel.IsClosed; await node.PauseAsync(_settings.Interval))
+        while (!channel.IsClosed)
         {
-            if (!channel.IsReady || !node.Links.MayCompare(node.Name, channel.Peer)) continue;
-            var (start, isRoutine) = (node.Now, node.Now >= routineAt);
-            var isWanted = start >= ProofDue && start >= retryAt && node.Members.All(node.View.IsHealthy)
-                && Unproven.Length > 0;
-            if (!isWanted && !isRoutine) continue;
-            var canProve = await AwaitMembersAsync(start);
-            var isStalled = !(recovery.Point?.At > start - _settings.CompareInterval);
-            if (canProve && (isWanted || isStalled))
+            if (_schedule.Stage == ProofStage.Idle) await node.PauseAsync(node.Settings.Links.Interval);
+            switch (_schedule.Stage)
             {
-                if (!(isWanted && Proof?.Start >= ProofDue)) Proof = new Proof(start, PartitionSet.Empty);
-                await PassAsync(Unproven, isProof: true);
-                backoff = Failure is null
-                    ? _settings.Interval : TimeSpan.FromTicks(Math.Min(2 * backoff.Ticks, _settings.Timeout.Ticks));
-                retryAt = node.Now + backoff;
-                if (Failure is null) (isRoutine, routineAt) = (false, node.Now + _settings.CompareInterval);
+                case ProofStage.Idle when channel.IsReady && node.Links.MayCompare(node.Name, channel.Peer):
+                    var canProve = CleanStops.Awaited(node.Owners).Length == 0;
+                    _schedule.Tick(node.Now, recovery.NeedsProofAfter, Partitions, canProve);
+                    break;
+                case ProofStage.Gathering:
+                    _schedule.Gathered(await GatherAsync(), recovery.Point, isCarried: CleanStops.Down(node.View).Length == 0);
+                    break;
+                case ProofStage.Proving or ProofStage.Repairing: _schedule.Passed(await PassAsync(), node.Now); break;
             }
-            if (!isRoutine) continue;
-            await PassAsync(Partitions, isProof: false);
-            routineAt = node.Now + _settings.CompareInterval;
         }
     }
 
     /// <summary>Lets the journals catch up first, so that no write crosses twice.</summary>
-    /// <returns>Every member has been without hints since the start, so earlier writes are in the owners' trees.</returns>
-    private async Task<bool> AwaitMembersAsync(TimeSpan start)
+    /// <returns>No member has had hints since the start that no primary has, so earlier writes are in the owners' trees.</returns>
+    private async Task<bool> GatherAsync()
     {
-        var withHints = node.Members.ToHashSet();
-        for (; channel.IsReady; await node.PauseAsync(_settings.Interval))
+        var (start, excused, isNew) = (_schedule.Start, CleanStops.Excused(node.Owners), node.View.Level >= FeatureLevel.V070);
+        var withHints = node.Members.Where(member => member != excused).ToHashSet();
+        for (; channel.IsReady; await node.PauseAsync(node.Settings.Links.Interval))
         {
-            var reports = await node.ReportsAsync(node.Members);
-            withHints.ExceptWith(reports.Where(report => !report.Of.HasHints).Select(report => report.Of.Node));
+            var age = node.Now - start;
+            var mayShare = isNew && CleanStops.Awaited(node.Owners).Length == 0;
+            var reports = await node.ReportsAsync(
+                node.Members, mayShare ? new ProofQuery((long)age.TotalMilliseconds, excused) : new LinkReportRequest(false));
+            if (mayShare || excused is null)
+                withHints.ExceptWith(reports.Where(report => !report.Of.HasHints).Select(report => report.Of.Node));
             var isShipping = reports.Any(report => report.Of.Links.Any(link => link.Peer == channel.Peer
                 && link is { Failure: "", BacklogBytes: > 0 } && !(link.ShippedTo + report.Shift.Max >= start)));
-            if (!isShipping) return withHints.Count == 0;
+            var isSharing = mayShare && age < node.Settings.Links.CompareInterval
+                && reports.Any(report => withHints.Contains(report.Of.Node));
+            if (!isShipping && !isSharing) return withHints.Count == 0;
         }
         return false;
     }
 
-    private async Task PassAsync(IEnumerable<int> partitions, bool isProof)
+    private async Task<PassResult> PassAsync()
     {
-        var (open, failure) = (new Queue<int>(partitions), (string?)null);
+        var isProof = _schedule.Stage == ProofStage.Proving;
+        int[] all = [.. isProof ? _schedule.Unproven(Partitions) : Partitions];
+        // Each pass starts elsewhere, so that one partition's refusals do not always use up the budget.
+        var first = all.Length == 0 ? 0 : Streams * _passes++ % all.Length;
+        var (open, budget, failure) = (new Queue<int>([.. all[first..], .. all[..first]]), new RefusalBudget(), (string?)null);
         await Task.WhenAll(Enumerable.Range(0, Streams).Select(async _ =>
         {
             while (channel.IsReady && open.TryDequeue(out var partition))
             {
                 try
                 {
-                    var push = new PartitionPush(node, channel, partition);
+                    var push = new PartitionPush(node, channel, partition, budget);
                     await (isProof ? push.ProveAsync() : push.RunAsync());
-                    if (isProof && Proof is { } proof) Proof = proof with { Partitions = proof.Partitions.Add(partition) };
+                    if (isProof) _schedule.Proved(partition);
                 }
                 catch (Exception e) when (LinkNode.IsTransient(e))
                 {
@@ -90,5 +91,6 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
             }
         }));
         Failure = failure ?? (open.Count > 0 ? $"the link to {channel.Peer} is down" : null);
+        return Failure is null ? PassResult.Done : budget.HasRefusals ? PassResult.Refused : PassResult.Failed;
     }
 }

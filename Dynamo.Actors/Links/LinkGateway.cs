@@ -105,9 +105,7 @@ internal sealed class LinkGateway(LinkNode node)
             WriteItem[] writes =
                 [.. places.Select(
                     i => new WriteItem(items[i].Key, items[i].Set, null, options[i].Conflicts, WriteCause.Link))];
-            var outcomes = await LinkNode.OrDefaultAsync(node.InTurn(LargeSets.WriteAsync(
-                node.ActorOf(replica, NodePaths.Replica), writes, settings.Limits.BatchBytes, settings.Request.Timeout)));
-            foreach (var (i, outcome) in places.Zip(outcomes ?? []))
+            foreach (var (i, outcome) in places.Zip(await node.WriteAsync(replica, writes)))
                 if (outcome != WriteOutcome.Refused) stored[i].Add(replica);
         }
     }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.AntiEntropy;
@@ -5,6 +6,7 @@ using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
+using Dynamo.Actors.Transfers;
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
@@ -22,8 +24,8 @@ namespace Dynamo.Actors.Links;
 /// </summary>
 /// <param name="resume">Calls an action in a turn of the actor once a task has ended.</param>
 internal sealed class LinkNode(
-    DynamoSettings settings, IStorageEngine engine, HintsUnderWay underWay, BackgroundPace pace, IActorContext actor,
-    Action<Task, Action> resume)
+    DynamoSettings settings, IStorageEngine engine, HintsUnderWay underWay, BackgroundPace pace, LossRecord losses,
+    IActorContext actor, Action<Task, Action> resume)
 {
     private readonly ClusterSeal _seal = new(settings.Cluster.Secret);
 
@@ -53,6 +55,16 @@ internal sealed class LinkNode(
 
     /// <summary>Of this data centre.</summary>
     public string Name => settings.Cluster.Name;
+
+    public SiteCompleteness Site => new(Name, View.State);
+
+    public ImmutableArray<AgreedSetting> Agreed { get; } = AgreedSettings.Of(settings, actor.System.Settings.Config);
+
+    public bool HasLosses => !losses.UpToN.IsEmpty;
+
+    /// <summary>The node may hold keys that the other sites have reaped. Below level 0.7.0 only a copy itself knows.</summary>
+    public bool MayBeCopy => (HasLosses || !engine.Gaps.IsEmpty) is var isDoubtful
+        && (View.Level < FeatureLevel.V070 ? engine.IsCopy && isDoubtful : Copies.Holds(View.State.Site, isDoubtful));
 
     public TimeSpan Now => System.Scheduler.MonotonicClock;
 
@@ -118,39 +130,72 @@ internal sealed class LinkNode(
         }
     }
 
-    /// <summary>Merges a state into the cluster's. The view has it when the task completes.</summary>
-    public async Task AdoptAsync(LinkState links)
+    /// <summary>Merges links into the cluster's. The view has them when the task completes.</summary>
+    public Task AdoptAsync(LinkState links) => AdoptAsync(View.State.With(links));
+
+    /// <summary>Merges the links and marks of a state into the cluster's.</summary>
+    public async Task AdoptAsync(ClusterState state)
     {
-        if (Links.Merge(links).Hash == Links.Hash) return;
-        await AskAsync<LinksChanged>(Gossiper, new LinksChanged(links));
+        if (!Includes(Links, View.State.Site, state))
+            await AskAsync<LinksChanged>(Gossiper, new LinksChanged(state.Links, state.Site));
     }
 
-    /// <summary>Hurries the gossip of the link state to the healthy members, for at most one request timeout.</summary>
+    /// <summary>Hurries the gossip of links and marks to the healthy members, for at most one request timeout.</summary>
     public async Task SpreadAsync()
     {
-        var (links, deadline) = (Links, Now + settings.Request.Timeout);
+        var (state, deadline) = (View.State, Now + settings.Request.Timeout);
         for (var unaware = Members; unaware.Length > 0 && Now < deadline;)
         {
             foreach (var member in unaware.Where(member => member != View.Self && View.IsHealthy(member)))
                 Gossiper.Tell(new Introduce(AddressOf(member)));
             await PauseAsync(settings.Links.Interval / 10);
-            var reports = (await ReportsAsync(unaware, withState: true)).Select(report => report.Of);
-            unaware = [.. reports.Where(report => report.State.Merge(links).Hash != report.State.Hash).Select(r => r.Node)];
+            var reports = await ReportsAsync(
+                unaware, state.Level < FeatureLevel.V070 ? new LinkReportRequest(true) : new SiteReportRequest());
+            unaware = [.. reports.Where(r => !Includes(r.Of.State, r.Of.Site, state)).Select(r => r.Of.Node)];
         }
     }
 
     /// <returns>The reports of the members that have responded.</returns>
-    public async Task<List<(LinkReport Of, ClockShift Shift)>> ReportsAsync(
-        IEnumerable<NodeId> members, bool withState = false)
+    public async Task<List<(LinkReport Of, ClockShift Shift)>> ReportsAsync(IEnumerable<NodeId> members, IWireMessage request)
     {
         var reports = new List<(LinkReport, ClockShift)>();
         await Task.WhenAll(members.Where(View.IsHealthy).Select(async member =>
         {
             var sentAt = Now;
-            var report = await OrDefaultAsync(AskAsync<LinkReport>(LinksOf(member), new LinkReportRequest(withState)));
-            if (report?.Node == member) reports.Add((report, ClockShift.Of(sentAt, report.Now, Now)));
+            var response = await OrDefaultAsync(AskAsync<IWireMessage>(LinksOf(member), request));
+            if ((response as LinkReport ?? (response as SiteReport)?.Report) is { } report && report.Node == member)
+                reports.Add((report, ClockShift.Of(sentAt, report.Now, Now)));
         }));
         return reports;
+    }
+
+    /// <returns>Empty: the replica has not responded.</returns>
+    public async Task<WriteOutcome[]> WriteAsync(NodeId replica, WriteItem[] items) => await OrDefaultAsync(InTurn(
+        LargeSets.WriteAsync(ActorOf(replica, NodePaths.Replica), items, settings.Limits.BatchBytes,
+            settings.Request.Timeout))) ?? [];
+
+    /// <summary>
+    /// A value in flight is a copy that its tombstone must outlive. An unconfirmed one may arrive within the grace.
+    /// </summary>
+    /// <param name="send">Returns whether every send was confirmed.</param>
+    public async Task PinnedAsync(StorageKey[] keys, Func<Task<bool>> send)
+    {
+        var isConfirmed = false;
+        underWay.Pin(keys, 1);
+        try
+        {
+            isConfirmed = await send();
+        }
+        finally
+        {
+            Run(UnpinAsync(isConfirmed ? TimeSpan.Zero : settings.Tombstones.Grace));
+        }
+
+        async Task UnpinAsync(TimeSpan after)
+        {
+            await PauseAsync(after);
+            underWay.Pin(keys, -1);
+        }
     }
 
     /// <summary>Refuses a comparison that this store cannot serve: peers on the LAN refill it, not the WAN.</summary>
@@ -181,6 +226,9 @@ internal sealed class LinkNode(
             if (outcome.Result != Comparison.Equal) throw new LinkException($"in {Name}, {outcome.Reason}");
         }
     }
+
+    private static bool Includes(LinkState links, SiteState site, ClusterState state) =>
+        links.Merge(state.Links).Hash == links.Hash && site.Merge(state.Site).Hash == site.Hash;
 
     private NodeAddress AddressOf(NodeId member) =>
         View.AddressOf(member) ?? throw new LinkException($"node {member} of {Name} was never seen");

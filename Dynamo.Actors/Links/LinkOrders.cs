@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Dynamo.Actors.Settings;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
@@ -12,7 +11,9 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
     public Task RunAsync(IWireMessage order) => order switch
     {
         LinkOrder link => LinkAsync(link.Address),
-        UnlinkOrder unlink => node.AdoptAsync(Linking.Unlink(node.Links, node.Name, unlink.Name)),
+        UnlinkOrder unlink => UnlinkAsync(unlink.Name, isGivenUp: false),
+        GiveUpOrder lost => UnlinkAsync(lost.Name, isGivenUp: true),
+        MergeOrder => node.AdoptAsync(node.View.State.With(Copies.Merge(node.View.State.Site))),
         _ => ScopeAsync((ScopeOrder)order),
     };
 
@@ -20,7 +21,8 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
     public async Task<ClusterProfile> ProfileAsync(bool needsAll)
     {
         var inUse = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var member in node.Members.Where(member => needsAll || node.View.IsHealthy(member)))
+        var excused = CleanStops.Excused(node.Owners);
+        foreach (var member in node.Members.Where(member => (needsAll && member != excused) || node.View.IsHealthy(member)))
         {
             var upkeep = node.ActorOf(member, NodePaths.Upkeep);
             for (var after = ""; after is not null;)
@@ -32,13 +34,19 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
                 after = page.Buckets is [.., var last] ? last.Bucket : null;
             }
         }
-        return new(node.Name, AgreedSettings.Of(node.Settings, node.System.Settings.Config), node.View.State, [.. inUse]);
+        return new(node.Name, node.Agreed, node.View.State, [.. inUse]);
     }
 
     // The host has its own entry first. If the response to the invitation is lost, the newcomer's heartbeats finish the link.
     private async Task LinkAsync(NodeAddress address)
     {
         var newcomer = (await AskAsync<LinkProfile>("", new LinkProbe())).Cluster;
+        if (Linking.IsReunion(node.Links, node.Name, newcomer))
+        {
+            var theirs = Linking.WithOwnContacts(newcomer.State, newcomer.Name);
+            await node.AdoptAsync(Linking.Heard(node.View.State, node.Name, newcomer.Name, theirs));
+            return;
+        }
         var (offered, linked) =
             Linking.Link(await ProfileAsync(needsAll: false), newcomer, node.Settings.Bucket, node.Clock.NowMs);
         await node.AdoptAsync(offered);
@@ -59,6 +67,30 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
                     + "check the address that it advertises, firewalls and TLS");
             }
         }
+    }
+
+    /// <summary>Makes recovery points wait for proofs that start after this call.</summary>
+    public async Task DemandProofAsync(string peer)
+    {
+        foreach (var link in links.Values.Where(link => peer == "" || link.Peer == peer)) link.Shipper.Cursor.Disown(node.Now);
+        if (peer == "") return;
+        await (links.GetValueOrDefault(peer) ?? throw new LinkException($"the link to {peer} has changed"))
+            .Heartbeat.DemandProofAsync();
+    }
+
+    // A site that retires tells its peers first: it has no links afterwards, and may be shut down at once.
+    private async Task UnlinkAsync(string name, bool isGivenUp)
+    {
+        var unlinked = Linking.Unlink(node.Links, node.Name, name, isGivenUp);
+        if (name == node.Name && links.Count > 0)
+        {
+            var welcomes = await Task.WhenAll(
+                links.Values.Select(link =>
+                    LinkNode.OrDefaultAsync(link.Channel.BeatAsync<LinkWelcome>(new LinkHello(unlinked)))));
+            if (!isGivenUp && welcomes.All(welcome => welcome is null))
+                throw new LinkException("no linked data centre responds");
+        }
+        await node.AdoptAsync(unlinked);
     }
 
     private async Task ScopeAsync(ScopeOrder order)

@@ -1,9 +1,10 @@
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Links;
 
-/// <summary>The periodic work that all links of a node share: the journal, the recovery points, the own entry.</summary>
+/// <summary>The periodic work that all links of a node share: the journal, the recovery points, the site's state.</summary>
 internal sealed class LinkUpkeep(LinkNode node, IReadOnlyDictionary<string, Link> links)
 {
     private long _trimmed;
@@ -22,7 +23,7 @@ internal sealed class LinkUpkeep(LinkNode node, IReadOnlyDictionary<string, Link
         var members = node.Members;
         var collector = members.Where(node.View.IsHealthy).FirstOrDefault(node.View.Self);
         var collects = collector == node.View.Self;
-        var reports = await node.ReportsAsync(collects ? members : [collector]);
+        var reports = await node.ReportsAsync(collects ? members : [collector], new LinkReportRequest(false));
         foreach (var link in links.Values)
         {
             (LinkProgress Of, ClockShift Shift)[] progress =
@@ -36,7 +37,10 @@ internal sealed class LinkUpkeep(LinkNode node, IReadOnlyDictionary<string, Link
                 link.Recovery.Collect(progress, members.Length, node.Clock.NowMs - (long)node.Now.TotalMilliseconds);
             else if (progress is [var (result, shift)]) link.Recovery.Follow(result, shift);
         }
-        if (collects && node.Links.IsLinked(node.Name)) await node.AdoptAsync(node.Links.With(node.Name, OwnEntry()));
+        var state = node.View.State;
+        await node.AdoptAsync(
+            state.With(Copies.Judge(state, node.View.Self, node.Name, !node.Engine.Gaps.IsEmpty, node.HasLosses)));
+        if (collects) await AdvanceAsync();
     }
 
     public async Task TrimAsync()
@@ -47,12 +51,16 @@ internal sealed class LinkUpkeep(LinkNode node, IReadOnlyDictionary<string, Link
         _trimmed = needed;
     }
 
-    private Datacenter OwnEntry()
+    private async Task AdvanceAsync()
     {
-        var (own, contacts) = (node.Links.Datacenters[node.Name], Linking.ContactsOf(node.View.State));
-        if (!contacts.IsEmpty && !contacts.SequenceEqual(own.Contacts.Items))
-            own = own with { Contacts = new(own.Contacts.Version + 1, contacts) };
-        var sources = links.Values.Where(link => node.Links.MayCompare(link.Peer, node.Name));
-        return sources.All(link => link.Channel.Received is not null) ? own with { Status = LinkStatus.Active } : own;
+        foreach (var link in Seeding.Substitutes(node.View.State, node.Name).Select(links.GetValueOrDefault).ToArray())
+        {
+            if (link is { Heartbeat.HasDemanded: false, Channel.Life.ConnectedSince: not null })
+                await link.Heartbeat.DemandProofAsync();
+        }
+        var before = node.View.State;
+        var state = Seeding.Advance(before, node.Name, peer => links.GetValueOrDefault(peer)?.Heartbeat.Delivery ?? default);
+        await node.AdoptAsync(state.With(Linking.WithOwnContacts(state, node.Name)));
+        if (!state.Equals(before)) await node.SpreadAsync();
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Links;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -10,12 +11,9 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Links;
 
 /// <summary>Compares one partition's hash tree with another data centre's, and sends the records that it lacks.</summary>
-internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int partition)
+internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int partition, RefusalBudget budget)
 {
     private const int PageKeys = 500;
-
-    // A few refused keys do not block the others. Many mean that the peer takes no writes now.
-    private const int MaxRefused = 100;
 
     private StoreId? _peerStore;
     private int _refused;
@@ -25,19 +23,21 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
     {
         var (state, owners, store) = (node.View.State, node.Owners.Owners(partition), node.Engine.Store);
         var (first, last) = node.View.Ring.Tokens(partition);
+        var excused = CleanStops.Excused(node.Owners);
+        var needed = owners.RemoveAll(owner => state.IsGone(owner) || owner == excused);
         node.DemandComplete(partition, store);
-        foreach (var former in node.Members.Except(owners).Except(node.Owners.ReceiversOf(partition)).ToArray())
+        var others = node.Members.Except(owners).Except(node.Owners.ReceiversOf(partition));
+        foreach (var former in others.Where(member => member != excused).ToArray())
         {
             var held = await node.AskAsync<ScanPage>(
                 node.ActorOf(former, NodePaths.Replica), new ScanRequest(first, last, null, 1));
             if (!held.Keys.IsEmpty) throw new LinkException($"node {former} has not finished its handoff");
         }
-        await node.ReconcileAsync(partition, owners.Where(owner => !state.IsGone(owner)));
+        await node.ReconcileAsync(partition, needed);
         await RunAsync();
         await channel.AskAsync<LinkResults>(new LinkSettle(partition, _peerStore!.Value));
         node.DemandComplete(partition, store);
-        if (!node.Owners.Owners(partition).SequenceEqual(owners)
-            || owners.First(owner => !state.IsGone(owner)) != node.View.Self)
+        if (!node.Owners.Owners(partition).SequenceEqual(owners) || needed.FirstOrDefault() != node.View.Self)
             throw new LinkException("the owners of a partition have changed");
     }
 
@@ -68,7 +68,8 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
             var range = new KeyRange(first, last);
             while (node.Damaged.ScanSummaries(node.Engine, range, PageKeys, () => _refused++) is [.., var end] page)
             {
-                foreach (var summary in page.Where(summary => channel.Carries(summary.Key))) yield return summary.Key;
+                foreach (var summary in page.Where(summary => channel.Carries(summary.Key) && IsAllowed(summary.Key)))
+                    yield return summary.Key;
                 range = range with { After = end.Key };
             }
         }
@@ -94,8 +95,9 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
         {
             var records = Read(keys, ref next, set => set);
             var resumeAt = node.Now + node.Pace.Charge(records.Length, records.Sum(record => record.Set.Bytes), node.Now);
-            _refused += await channel.PushAsync(records);
-            if (_refused > MaxRefused) throw Refusal();
+            var refused = await channel.PushAsync(records);
+            _refused += refused.Count;
+            foreach (var (key, set) in records) budget.Count(key.Bucket, RecordSizes.Of(key, set), !refused.Contains(key));
             await node.PauseAsync(resumeAt - node.Now);
         }
     }
@@ -104,17 +106,30 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
     private ImmutableArray<KeySet> Read(StorageKey[] keys, ref int next, Func<VersionSet, VersionSet> select)
     {
         var (batch, room) = (ImmutableArray.CreateBuilder<KeySet>(), new ByteBudget(channel.BatchBytes));
-        for (; next < keys.Length && !room.IsFull; next++)
+        foreach (var key in node.Engine.Preloading(keys[next..], key => new(new RecordKey(key))))
         {
-            var record = node.Damaged.TryRead(node.Engine, new RecordKey(keys[next]));
+            if (room.IsFull) break;
+            var record = IsAllowed(key) ? node.Damaged.TryRead(node.Engine, new RecordKey(key)) : null;
             if (record is null) _refused++;
-            if (record is not { Versions.IsEmpty: false }) continue;
-            var set = select(record.Versions);
-            if (!room.TryTake(RecordSizes.Of(keys[next], set))) break;
-            batch.Add(new KeySet(keys[next], set));
+            if (record is { Versions.IsEmpty: false } && select(record.Versions) is var set)
+            {
+                if (!room.TryTake(RecordSizes.Of(key, set))) break;
+                batch.Add(new KeySet(key, set));
+            }
+            next++;
         }
         return batch.DrainToImmutable();
     }
 
-    private LinkException Refusal() => new($"some keys are unreadable here or reach no write quorum in {channel.Peer}");
+    // A skipped key counts as refused.
+    private bool IsAllowed(StorageKey key)
+    {
+        if (!budget.HasRefusals || budget.Allows(key.Bucket)) return true;
+        _refused++;
+        return false;
+    }
+
+    private LinkException Refusal() => new(channel.Life.Facts is { Refusal: not "" and var reason }
+        ? $"{channel.Peer} refuses writes: {reason}"
+        : $"some keys are unreadable here or reach no write quorum in {channel.Peer}");
 }

@@ -21,7 +21,7 @@ internal sealed class RemoteQueries(LinkNode node, IReadOnlyDictionary<string, L
         {
             var places = Enumerable.Range(0, results.Length).Where(i => channel.Carries(request.Items[i].Key)).ToArray();
             // Messages that waited in a cut get a whole grace period to arrive.
-            var answers = places.Length > 0 && node.Now - channel.ConnectedSince >= node.Settings.Tombstones.Grace
+            var answers = places.Length > 0 && node.Now - channel.Life.ConnectedSince >= node.Settings.Tombstones.Grace
                 ? await LinkNode.OrDefaultAsync(
                     channel.SendAsync(request with { Items = [.. places.Select(i => request.Items[i])] }))
                 : default;

@@ -2,5 +2,7 @@ using Dynamo.Core.Membership;
 
 namespace Dynamo.Actors.Membership;
 
-/// <summary>Asks the gossiper to merge a link state. It echoes the message after it has published the new view.</summary>
-internal sealed record LinksChanged(LinkState Links);
+/// <summary>
+/// Links and marks for the gossiper to merge into the cluster state. It returns the message once the view has them.
+/// </summary>
+internal sealed record LinksChanged(LinkState Links, SiteState Site);

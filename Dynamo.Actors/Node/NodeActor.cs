@@ -145,6 +145,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 if (_last is { } last) _gauges.Take(Status(), last.View, Copies(last.View));
                 break;
             case LinksMeasured links: _gauges.Links = links; break;
+            case PrepareStop: Context.Child(NodePaths.Links).Forward(message); break;
             case ServesHttp serves: _http = serves.Address; break;
             case PartitionReceived or HandedAllOff or BucketMoved: Context.Child(NodePaths.Gossiper).Tell(message); break;
             case PartitionLags or MoveRateRaised: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
@@ -191,7 +192,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var snapshots = Start(NodePaths.Snapshots, NearStore(
             SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _losses, _pace, _settings.Limits.BatchBytes)));
         var links = Context.Watch(
-            Context.ActorOf(NearStore(LinkActor.Props(_settings, _engine, hintsUnderWay, _pace)), NodePaths.Links));
+            Context.ActorOf(NearStore(LinkActor.Props(_settings, _engine, hintsUnderWay, _pace, _losses)), NodePaths.Links));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
         ImmutableArray<IActorRef> listeners =
         [

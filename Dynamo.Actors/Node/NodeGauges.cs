@@ -54,6 +54,9 @@ internal sealed class NodeGauges : IDisposable
             now => now.Copies.Refilling.Count());
         Show("dynamo.partitions.lost", "{partition}", "Partitions that had no complete replica left, until the loss is accepted.",
             now => now.Copies.Losses.Count);
+        _meter.CreateObservableGauge(
+            "dynamo.datacenter.incomplete", OfSite, "{condition}",
+            "1 while a condition holds: seeding, lost, given-up or held.");
         ShowLinks("dynamo.link.lag", "s", "Age of the recovery point, by data centre.", (_, lag) => lag.TotalSeconds);
         ShowLinks("dynamo.link.up", "{link}", "1 while the node can send to the data centre.", (link, _) =>
             link.Failure == "" ? 1 : 0);
@@ -82,6 +85,17 @@ internal sealed class NodeGauges : IDisposable
 
     private IEnumerable<Measurement<double>> OfLinks(Func<LinkProgress, TimeSpan, double> read) => Links.Links.Select(link =>
         new Measurement<double>(read(link.Of, link.Lag), new KeyValuePair<string, object?>("datacenter", link.Of.Peer)));
+
+    private IEnumerable<Measurement<int>> OfSite()
+    {
+        if (Links.Site is not { } site) return [];
+        (string Name, bool Holds)[] conditions =
+        [
+            ("seeding", !site.Seeding.IsEmpty), ("lost", !site.Lost.IsEmpty), ("given-up", site.IsGivenUp), ("held", site.IsHeld),
+        ];
+        return conditions.Select(c =>
+            new Measurement<int>(c.Holds ? 1 : 0, new KeyValuePair<string, object?>("condition", c.Name)));
+    }
 
     private sealed record Reading(NodeStatus Status, ClusterView View, Completeness Copies);
 }

@@ -30,3 +30,6 @@ internal sealed record DotsAssigned(MintBatch Batch, ImmutableArray<Applied> App
 /// <summary>The result of each write of a <see cref="MintBatch"/>, in the same order.</summary>
 public sealed record Minted(ImmutableArray<Applied> Applied, bool Synced);
 
+
+/// <summary>The node is about to stop, and is to get no record that no peer has. Returned once it holds.</summary>
+internal sealed record RefuseWrites;

@@ -26,6 +26,7 @@ internal sealed class StorageReplica : UntypedActor
     private readonly TimeSpan? _requestTimeout;
     private int _lastReader;
     private FeatureLevel _level;
+    private bool _isStopping;
 
     public StorageReplica(
         NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes, TimeSpan? requestTimeout)
@@ -59,6 +60,17 @@ internal sealed class StorageReplica : UntypedActor
             case ViewChanged changed:
                 _removed.Use(changed.View.State);
                 _level = changed.View.Level;
+                break;
+            case RefuseWrites:
+                _isStopping = true;
+                Sender.Tell(message);
+                break;
+            // Anti-entropy brings only records that a peer keeps.
+            case WriteBatch writes when _isStopping && writes.Items.Any(item => item.Cause != WriteCause.AntiEntropy):
+                Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused));
+                break;
+            case MintBatch when _isStopping:
+                Sender.Tell(new Status.Failure(new StoreException("the node is stopping")));
                 break;
             case WriteBatch writes when _removed.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
             case WriteBatch writes when _engine.Space.Room >= DiskRoom.Full: WriteOnFullDisk(writes); break;

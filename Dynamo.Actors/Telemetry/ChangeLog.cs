@@ -37,6 +37,8 @@ internal static class ChangeLog
         DrainRequest drain => drain.IsOn ? "drain" : "drain --off",
         LinkOrder link => $"link {link.Address}",
         UnlinkOrder unlink => $"unlink {unlink.Name}",
+        GiveUpOrder lost => $"force-unlink {lost.Name}",
+        MergeOrder => "sync --merge",
         ScopeOrder scope => $"bucket {scope.Bucket} (datacenters={string.Join(',', scope.Names.DefaultIfEmpty("all"))})",
         _ => change.GetType().Name,
     };

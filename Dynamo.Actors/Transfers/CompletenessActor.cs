@@ -60,7 +60,13 @@ internal sealed class CompletenessActor(DynamoSettings settings, IStorageEngine 
     private void Accept(AcceptLosses request)
     {
         var (system, sender, accepted) = (Context.System, Sender, new LossesAccepted(losses.UpToN.Count));
-        Await(losses.ClearAsync(), () => Reply(accepted), e => Reply(new AdminRefused(e.GetBaseException().Message)));
+        var closed = new LinksChanged(LinkState.Empty, _view.State.Site.Close(MarkKind.Fill, MarkStage.Lost));
+        var seedings = closed.Site == _view.State.Site ? Task.CompletedTask
+            : NodePaths.GossiperAt(system, _view.AddressOf(_view.Self)!.Value)
+                .Ask<LinksChanged>(closed, settings.Request.Timeout);
+        Await(
+            Task.WhenAll(losses.ClearAsync(), seedings), () => Reply(accepted),
+            e => Reply(new AdminRefused(e.GetBaseException().Message)));
 
         void Reply(IWireMessage response)
         {

@@ -10,7 +10,11 @@ public sealed class DatacenterInfo
     internal DatacenterInfo(string name, IReadOnlyList<(LinkReport Of, ClockShift Shift)> reports, TimeSpan now)
     {
         var state = reports.Aggregate(LinkState.Empty, (all, report) => all.Merge(report.Of.State));
-        (Name, IsSeeding) = (name, reports.Any(report => report.Of.State.IsSeeding(name)));
+        Site = new(name, state, reports.Aggregate(SiteState.Empty, (all, report) => all.Merge(report.Of.Site)));
+        SiteCompleteness[] views =
+            [Site, .. reports.Select(report => new SiteCompleteness(name, report.Of.State, report.Of.Site))];
+        (Name, At, IsSeeding) = (name, now, views.Any(view => view.IsSeeding));
+        (SeedingBuckets, LostBuckets) = (Named(views.SelectMany(view => view.Seeding)), Named(Site.Lost));
         Links = [.. state.PeersOf(name).Select(peer => new LinkInfo(peer, state.IsSeeding(peer), now,
         [
             .. from report in reports
@@ -20,6 +24,9 @@ public sealed class DatacenterInfo
         ]))];
         Buckets = state.Scopes.Where(scope => !scope.Value.Items.IsEmpty)
             .ToDictionary(scope => scope.Key, IReadOnlyList<string> (scope) => scope.Value.Items);
+
+        static string[] Named(IEnumerable<string> buckets) =>
+            [.. buckets.Distinct().Select(bucket => bucket == SiteCompleteness.AllBuckets ? "*" : bucket)];
     }
 
     /// <summary>The cluster's name.</summary>
@@ -28,11 +35,37 @@ public sealed class DatacenterInfo
     /// <summary>It was linked while empty, and refuses reads until it is complete.</summary>
     public bool IsSeeding { get; }
 
+    /// <summary>
+    /// The buckets whose reads are refused until their keys have arrived. "*" stands for all that it lacked.
+    /// </summary>
+    public IReadOnlyList<string> SeedingBuckets { get; }
+
+    /// <summary>The buckets whose source was lost during their seeding, until the loss is accepted. "*" as above.</summary>
+    public IReadOnlyList<string> LostBuckets { get; }
+
+    /// <summary>The other data centres have unlinked this one by force, so its writes reach none of them.</summary>
+    public bool IsGivenUp => Site.IsGivenUp;
+
+    /// <summary>It was started from copies, and sends nothing until it is merged or seeded again.</summary>
+    public bool IsHeld => Site.IsHeld;
+
     /// <summary>The other data centres, by name.</summary>
     public IReadOnlyList<LinkInfo> Links { get; }
 
     /// <summary>The buckets that stay in chosen data centres, with the names of these.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>> Buckets { get; }
+
+    internal SiteCompleteness Site { get; }
+
+    /// <summary>The time from which the lags count, on the administrator's monotonic clock.</summary>
+    internal TimeSpan At { get; }
+
+    internal string? WhyIncomplete => Site.WhyLost ?? Site.WhySeeding;
+
+    /// <summary>The other data centres that get the bucket's writes and deletes.</summary>
+    internal string[] PeersOf(string bucket) => [.. Site.Links.PeersOf(Name, bucket)];
+
+    internal IEnumerable<string> ScopeWarnings(string bucket) => Linking.ScopeWarnings(Site.Links, Name, bucket);
 }
 
 /// <summary>The link to another data centre.</summary>
@@ -42,10 +75,15 @@ public sealed class LinkInfo
     {
         var (sent, received) = (Latest(link => link.Sent), Latest(link => link.Received));
         (Name, IsSeeding, Lag, ReceivedLag) = (name, isSeeding, now - sent?.At, now - received?.At);
-        RecoveryPoint = TimeOf(sent?.WallMs);
+        RecoveryPoint = TimeOf(sent?.WallMs ?? nodes.Max(node => (long?)node.Of.SavedSentMs));
         ReceivedUpTo = TimeOf(received?.WallMs ?? nodes.Max(node => (long?)node.Of.SavedReceivedMs));
         Failure = nodes.Select(node => node.Of.Failure).FirstOrDefault(failure => failure != "");
         IsComparing = nodes.Any(node => node.Of.NeedsProofAfter is not null);
+        Phase = nodes.Min(node => node.Of.Phase)
+            ?? (Failure is not null ? LinkPhase.Down : isSeeding ? LinkPhase.Seeding
+                : IsComparing ? LinkPhase.Comparing : LinkPhase.Up);
+        WaitsFor = nodes.Select(node => node.Of.Obstacle).FirstOrDefault(obstacle => obstacle != "");
+        IsHeld = nodes.Any(node => node.Of.IsPeerHeld);
         (BacklogBytes, WireBytes) = (nodes.Sum(node => node.Of.BacklogBytes), nodes.Sum(node => node.Of.WireBytes));
 
         RecoveryPoint? Latest(Func<LinkProgress, RecoveryPoint?> of) => nodes.Aggregate(
@@ -59,6 +97,12 @@ public sealed class LinkInfo
 
     /// <inheritdoc cref="DatacenterInfo.IsSeeding"/>
     public bool IsSeeding { get; }
+
+    /// <summary>One of down, disagreeing, drifted, held, seeding, comparing and up (docs/datacenters.md).</summary>
+    public string State => $"{Phase}".ToLowerInvariant();
+
+    /// <summary>What a recovery point of either direction waits for, such as a node; null: nothing in particular.</summary>
+    public string? WaitsFor { get; }
 
     /// <summary>Why a node cannot send; null: all that responded can.</summary>
     public string? Failure { get; }
@@ -85,4 +129,9 @@ public sealed class LinkInfo
 
     /// <summary>Compressed bytes of the running nodes' requests, and of their responses.</summary>
     public long WireBytes { get; }
+
+    internal LinkPhase Phase { get; }
+
+    /// <inheritdoc cref="DatacenterInfo.IsHeld"/>
+    internal bool IsHeld { get; }
 }

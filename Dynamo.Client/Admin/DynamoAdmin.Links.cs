@@ -27,13 +27,14 @@ public sealed partial class DynamoAdmin
         async Task<Tuple<LinkReport, ClockShift>> ReportAsync(NodeAddress member, TimeSpan limit)
         {
             var sentAt = _nodes.Now;
-            var report = await _nodes.AskLinksAsync(member, new LinkReportRequest(true), limit, cancellation)
+            var report = await _nodes.LinkReportAsync(member, directory.State.Level, limit, cancellation)
                 .ConfigureAwait(false);
             return new(report, ClockShift.Of(sentAt, report.Now, _nodes.Now));
         }
     }
 
     /// <summary>Links another cluster to this one and to its linked ones. Seeding goes on in the background.</summary>
+    /// <remarks>If the two are linked already, the contact only learns the other's current addresses.</remarks>
     /// <param name="contact">A node of the data centre that has data or links.</param>
     /// <param name="newcomer">A node of the other cluster. Only the contact needs to reach it.</param>
     /// <param name="timeout">Allow for dynamo.links.timeout, to learn why a link fails.</param>
@@ -41,49 +42,77 @@ public sealed partial class DynamoAdmin
     /// <returns>The name of the other cluster.</returns>
     /// <exception cref="DynamoException">The contact did not answer, or the clusters do not match.</exception>
     public async Task<string> LinkAsync(
-        NodeAddress contact, NodeAddress newcomer, TimeSpan timeout, CancellationToken cancellation = default) =>
-        (await OrderAsync(contact, new LinkOrder(newcomer), timeout, cancellation).ConfigureAwait(false))
-            .State.Datacenters.MaxBy(entry => entry.Value.Id).Key;
+        NodeAddress contact, NodeAddress newcomer, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var (self, links) =
+            await OrderAsync(contact, _ => new LinkOrder(newcomer), timeout, cancellation).ConfigureAwait(false);
+        return links.PeersOf(self).MaxBy(peer =>
+            (links.Datacenters[peer].Contacts.Items.Contains(newcomer), links.Datacenters[peer].Id))
+            ?? throw new DynamoBadRequestException($"the data centre at {newcomer} has unlinked {self}");
+    }
 
     /// <summary>
-    /// Waits until two data centres both have all writes that either has acknowledged so far, and serve reads.
+    /// Waits until each of two data centres has all records that the other held at the call, and serves reads. Both compare
+    /// their hash trees for that. A site of 0.6.0 vouches only for the writes that it has acknowledged.
     /// </summary>
     /// <param name="contact">A node of one data centre.</param>
     /// <param name="datacenter">The name of the other.</param>
     /// <param name="limit">How long to wait.</param>
     /// <param name="progress">Gets the link's state a few times a second.</param>
     /// <param name="cancellation">Cancels the wait.</param>
-    /// <exception cref="DynamoBadRequestException">There is no such link.</exception>
+    /// <exception cref="DynamoBadRequestException">There is no such link, or one of the two was started from copies.</exception>
     /// <exception cref="DynamoUnavailableException">The limit has passed, or the contact did not answer.</exception>
     public async Task<LinkInfo> SyncAsync(
         NodeAddress contact, string datacenter, TimeSpan limit, Action<LinkInfo>? progress = null,
         CancellationToken cancellation = default)
     {
-        for (var start = _nodes.Now; ; await _nodes.Pause(LinkPollInterval, cancellation).ConfigureAwait(false))
+        var (start, since) = (_nodes.Now, default(TimeSpan?));
+        for (; ; await _nodes.Pause(LinkPollInterval, cancellation).ConfigureAwait(false))
         {
-            var waited = _nodes.Now - start;
             var here = await DatacenterAsync(contact, 5 * LinkPollTimeout, cancellation).ConfigureAwait(false);
             var link = here.Links.FirstOrDefault(link => link.Name == datacenter)
                 ?? throw new DynamoBadRequestException($"{here.Name} has no link to a data centre called {datacenter}");
-            if (link.Lag <= waited && link.ReceivedLag <= waited && !link.IsSeeding && !here.IsSeeding) return link;
+            if (here.IsHeld || link.IsHeld)
+                throw new DynamoBadRequestException(SiteCompleteness.WhyHeld(here.IsHeld ? here.Name : datacenter));
+            var (isSent, isReceived) = (here.At - link.Lag >= since, here.At - link.ReceivedLag >= since);
+            if (isSent && isReceived && link.Phase != LinkPhase.Seeding && !link.IsSeeding && here.SeedingBuckets.Count == 0)
+                return link;
             progress?.Invoke(link);
-            if (waited < limit) continue;
-            var (behind, ahead) = link.Lag <= waited ? (here.Name, datacenter) : (datacenter, here.Name);
+            if (since is null && link.Failure is null
+                && await TryDemandProofAsync(contact, datacenter, cancellation).ConfigureAwait(false))
+                since = _nodes.Now;
+            if (_nodes.Now - start < limit) continue;
+            var (behind, ahead) = isSent ? (here.Name, datacenter) : (datacenter, here.Name);
             throw new DynamoUnavailableException($"{behind} may still lack writes of {ahead} after {limit.TotalSeconds:0.#} s: "
-                + (link.Failure ?? $"see 'dynamo admin status' in {ahead}"));
+                + (link.Failure ?? link.WaitsFor ?? here.Site.WhySeeding
+                    ?? (link.Phase == LinkPhase.Seeding ? $"{datacenter} is still being seeded" : null)
+                    ?? $"see 'dynamo admin status' in {ahead}"));
         }
     }
 
     /// <summary>
-    /// Waits as <see cref="SyncAsync"/> does, then unlinks the other data centre from all. Both keep their data.
+    /// Lets a data centre that was started from copies send its records. Keys that the others have deleted since the copies
+    /// were made may come back everywhere. Does nothing in any other data centre.
+    /// </summary>
+    /// <exception cref="DynamoException">The contact did not answer.</exception>
+    public Task MergeCopiesAsync(NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default) =>
+        OrderAsync(
+            contact, level => level < FeatureLevel.V070 ? new LinkReportRequest(true) : new MergeOrder(), timeout,
+            cancellation);
+
+    /// <summary>
+    /// Waits as <see cref="SyncAsync"/> does, then unlinks the named data centre from all. Both keep their data. A data
+    /// centre that names itself syncs with each of the others, and they stay linked.
     /// </summary>
     /// <inheritdoc cref="SyncAsync"/>
     public async Task UnlinkAsync(
         NodeAddress contact, string datacenter, TimeSpan limit, Action<LinkInfo>? progress = null,
         CancellationToken cancellation = default)
     {
-        await SyncAsync(contact, datacenter, limit, progress, cancellation).ConfigureAwait(false);
-        await ForceUnlinkAsync(contact, datacenter, 5 * LinkPollTimeout, cancellation).ConfigureAwait(false);
+        var here = await DatacenterAsync(contact, 5 * LinkPollTimeout, cancellation).ConfigureAwait(false);
+        await Task.WhenAll((datacenter == here.Name ? here.Links.Select(link => link.Name) : [datacenter])
+            .Select(peer => SyncAsync(contact, peer, limit, progress, cancellation))).ConfigureAwait(false);
+        await OrderAsync(contact, _ => new UnlinkOrder(datacenter), 5 * LinkPollTimeout, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -91,7 +120,9 @@ public sealed partial class DynamoAdmin
     /// </summary>
     /// <exception cref="DynamoException">The contact did not answer, or there is no such link.</exception>
     public Task ForceUnlinkAsync(NodeAddress contact, string datacenter, TimeSpan timeout, CancellationToken cancellation = default) =>
-        OrderAsync(contact, new UnlinkOrder(datacenter), timeout, cancellation);
+        OrderAsync(
+            contact, level => level < FeatureLevel.V070 ? new UnlinkOrder(datacenter) : new GiveUpOrder(datacenter), timeout,
+            cancellation);
 
     /// <summary>
     /// Keeps a bucket in the named data centres, or in all if none is named. The others refuse its requests.
@@ -102,14 +133,33 @@ public sealed partial class DynamoAdmin
     public Task SetBucketDatacentersAsync(
         NodeAddress contact, string bucket, IReadOnlyList<string> datacenters, TimeSpan timeout,
         CancellationToken cancellation = default) =>
-        OrderAsync(contact, new ScopeOrder(bucket, [.. datacenters]), timeout, cancellation);
+        OrderAsync(contact, _ => new ScopeOrder(bucket, [.. datacenters]), timeout, cancellation);
 
-    private async Task<LinkReport> OrderAsync(
-        NodeAddress contact, IWireMessage order, TimeSpan timeout, CancellationToken stop)
+    /// <summary>Makes recovery points wait for new proofs. Below level 0.7.0 they cannot be made to.</summary>
+    /// <remarks>With a peer, both points of that link wait. With an empty name, this site's points in all others.</remarks>
+    /// <returns>False: the order may not have arrived.</returns>
+    internal async Task<bool> TryDemandProofAsync(NodeAddress contact, string peer, CancellationToken stop)
+    {
+        try
+        {
+            await OrderAsync(
+                contact, level => level < FeatureLevel.V070 ? new LinkReportRequest(false) : new ProofOrder(peer),
+                2 * LinkPollTimeout, stop).ConfigureAwait(false);
+            return true;
+        }
+        catch (DynamoException)
+        {
+            return false;
+        }
+    }
+
+    private async Task<(string Name, LinkState Links)> OrderAsync(
+        NodeAddress contact, Func<FeatureLevel, IWireMessage> order, TimeSpan timeout, CancellationToken stop)
     {
         var directory = await _nodes.RingDirectoryAsync(contact, timeout, stop).ConfigureAwait(false);
         if (Linking.WhyTooOld(directory.ClusterName, directory.State) is { } reason)
             throw new DynamoBadRequestException(reason);
-        return await _nodes.AskLinksAsync(contact, order, timeout, stop).ConfigureAwait(false);
+        var report = await _nodes.AskLinksAsync(contact, order(directory.State.Level), timeout, stop).ConfigureAwait(false);
+        return (directory.ClusterName, report.State);
     }
 }

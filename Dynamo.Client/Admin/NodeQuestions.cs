@@ -35,14 +35,25 @@ internal sealed class NodeQuestions(ActorSystem system)
     public Task<ClusterDirectory> DirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
         AskGossiperAsync<ClusterDirectory>(node, new DirectoryRequest(0), timeout, cancellation);
 
-    /// <summary>Whether the node refuses reads because its data centre is being seeded. No other node is asked.</summary>
-    public async Task<bool> IsSeedingAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
+    /// <summary>The node's report with its links and marks, in the format that its cluster's level allows.</summary>
+    public async Task<LinkReport> LinkReportAsync(
+        NodeAddress node, FeatureLevel level, TimeSpan timeout, CancellationToken stop) =>
+        level < FeatureLevel.V070 ? await AskLinksAsync(node, new LinkReportRequest(true), timeout, stop).ConfigureAwait(false)
+        : (await AskAsync<SiteReport>(NodePaths.LinksAt(system, node), node, new SiteReportRequest(), timeout, stop)
+            .ConfigureAwait(false)).Report;
+
+    /// <summary>The completeness of the node's data centre. No other node is asked.</summary>
+    public async Task<SiteCompleteness> SiteAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
     {
         var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
-        if (directory.State.Level < FeatureLevel.V060) return false;
-        var report = await AskLinksAsync(node, new LinkReportRequest(true), timeout, cancellation).ConfigureAwait(false);
-        return report.State.IsSeeding(directory.ClusterName);
+        if (directory.State.Level < FeatureLevel.V060) return new(directory.ClusterName, LinkState.Empty, SiteState.Empty);
+        var report = await LinkReportAsync(node, directory.State.Level, timeout, cancellation).ConfigureAwait(false);
+        return new(directory.ClusterName, report.State, report.Site);
     }
+
+    /// <inheritdoc cref="SiteCompleteness.WhyUnready"/>
+    public async Task<string?> WhySiteUnreadyAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
+        (await SiteAsync(node, timeout, cancellation).ConfigureAwait(false)).WhyUnready;
 
     /// <summary>The directory, once the node has a ring. A node that has just started empty knows only itself.</summary>
     public async Task<ClusterDirectory> RingDirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)

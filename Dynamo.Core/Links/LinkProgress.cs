@@ -48,9 +48,20 @@ internal sealed record LinkProgress(string Peer, ulong Generation)
     public RecoveryPoint? Received { get; init; }
 
     /// <summary>
-    /// The wall time of <see cref="Received"/> before the node restarted, or 0. The peer may be lost by now.
+    /// The wall time of <see cref="Received"/> before the node restarted or a scope changed, or 0. The peer may be lost by now.
     /// </summary>
     public long SavedReceivedMs { get; init; }
+
+    /// <summary>The same of <see cref="Sent"/>. Reports to 0.6.0 lack this and the next three members.</summary>
+    public long SavedSentMs { get; init; }
+
+    public LinkPhase? Phase { get; init; }
+
+    /// <inheritdoc cref="SiteFacts.IsHeld"/>
+    public bool IsPeerHeld { get; init; }
+
+    /// <summary>What a recovery point of either direction waits for; empty: nothing in particular.</summary>
+    public string Obstacle { get; init; } = "";
 
     /// <summary>Bytes of the journal that the peer has not confirmed.</summary>
     public long BacklogBytes { get; init; }

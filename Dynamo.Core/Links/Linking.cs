@@ -23,6 +23,11 @@ internal static class Linking
     public static ImmutableArray<NodeAddress> ContactsOf(ClusterState state) =>
         [.. state.Present.Where(m => m.Status == MemberStatus.Up).Select(m => m.Address).Take(MaxContacts)];
 
+    public static LinkState WithOwnContacts(ClusterState state, string self) =>
+        state.Links.IsLinked(self) && state.Links.Datacenters[self] is var own
+        && ContactsOf(state) is { IsEmpty: false } contacts && !contacts.SequenceEqual(own.Contacts.Items)
+            ? state.Links.With(self, own with { Contacts = new(own.Contacts.Version + 1, contacts) }) : state.Links;
+
     /// <returns>The host's links before the newcomer has accepted, and the links of both afterwards.</returns>
     public static (LinkState Offered, LinkState Linked) Link(
         ClusterProfile host, ClusterProfile newcomer, BucketOptions defaults, long nowMs)
@@ -49,10 +54,50 @@ internal static class Linking
             new(1, ContactsOf(of.State)));
     }
 
-    public static LinkState Unlink(LinkState links, string self, string name) =>
-        name == self ? throw new LinkException($"{name} is this data centre: run the command in one that stays")
-        : links.Datacenters.ContainsKey(name) ? links.With(name, LinkStatus.Unlinked)
-        : throw new LinkException($"{self} has no link to a data centre called {name}");
+    /// <summary>The two are linked already, so the command only tells this site the other's new addresses.</summary>
+    public static bool IsReunion(LinkState links, string self, ClusterProfile other) =>
+        links.PeersOf(self).Contains(other.Name) && links.Accepts(self, other.Name, other.State.Links)
+        && other.State.Links.Datacenters[other.Name].Id == links.Datacenters[other.Name].Id;
+
+    /// <summary>Removes a site from all sites. A site that names itself leaves the others linked.</summary>
+    public static LinkState Unlink(LinkState links, string self, string name, bool isGivenUp) =>
+        links.Datacenters.GetValueOrDefault(name) is not { } entry
+            ? throw new LinkException(
+                name == self ? $"{self} has no links" : $"{self} has no link to a data centre called {name}")
+        : name == self ? links.With(name, entry.Retired())
+        : isGivenUp && links.IsLinked(name) ? links.With(name, entry.GivenUp())
+        : links.With(name, LinkStatus.Unlinked);
+
+    /// <summary>The state after a peer has sent its links.</summary>
+    public static ClusterState Heard(ClusterState state, string self, string peer, LinkState theirs)
+    {
+        var links = state.Links;
+        // The peer has linked a successor of this site.
+        if (links.PeersOf(self).Contains(peer) && theirs.Datacenters.GetValueOrDefault(self)?.Id > links.Datacenters[self].Id)
+            return state.With(links.With(self, links.Datacenters[self].GivenUp()));
+        if (!links.Accepts(self, peer, theirs)) return state;
+        // A site that has given up all its peers was probably the one that was cut off, and removes only itself.
+        string[] group = [self, .. links.PeersOf(self).Where(name => name != peer)];
+        if (group.Length > 1 && links.IsLinked(peer) && group.All(name =>
+            theirs.Datacenters.GetValueOrDefault(name) is { Status: LinkStatus.Unlinked } entry
+                && entry.Id == links.Datacenters[name].Id))
+            return state.With(links.With(peer, LinkStatus.Unlinked));
+        return OptionConflicts.Heard(state, theirs).With(theirs);
+    }
+
+    /// <summary>Scopes that name a site which was never linked, probably by a slip.</summary>
+    public static IEnumerable<string> ScopeWarnings(LinkState links, string self, string? bucket = null) =>
+        !links.PeersOf(self).Any() ? [] :
+        from scope in links.Scopes
+        from name in scope.Value.Items
+        where !links.Datacenters.ContainsKey(name) && (bucket ?? scope.Key) == scope.Key
+        select $"bucket {scope.Key} is to stay in {string.Join(", ", scope.Value.Items)}, "
+            + $"but no data centre called {name} is linked";
+
+    /// <summary>Quorums are local to each site.</summary>
+    public static ImmutableArray<SettingDifference> Differences(
+        ImmutableArray<AgreedSetting> here, ImmutableArray<AgreedSetting> there) =>
+        Agreement.Compare(here, there).RemoveAll(difference => LocalSettings.Contains(difference.Key));
 
     /// <param name="names">Empty: all data centres. They need not be linked yet.</param>
     public static LinkState Scope(ClusterState state, string self, string bucket, ImmutableArray<string> names)
@@ -76,9 +121,13 @@ internal static class Linking
             + $"but {cluster.Name} has keys or tombstones of it");
     }
 
-    /// <summary>Applies the shared options to the local ones. Versions stay, so no local change of a quorum loses.</summary>
-    public static ClusterState Conform(ClusterState state, BucketOptions defaults)
+    /// <summary>
+    /// Derives what the links imply for this site, and applies the shared options to the local ones. Versions stay, so no
+    /// local change of a quorum loses.
+    /// </summary>
+    public static ClusterState Conform(ClusterState state, string self, BucketOptions defaults)
     {
+        state = Seeding.MarkAbsent(OptionConflicts.SettleOverridden(state), self);
         foreach (var (bucket, shared) in state.Links.Buckets)
         {
             var entry = state.Buckets.GetValueOrDefault(bucket) ?? new BucketEntry(0, defaults);
@@ -95,13 +144,14 @@ internal static class Linking
     private static string? WhyNot(ClusterProfile host, ClusterProfile newcomer)
     {
         var (here, there, links) = (host.Name, newcomer.Name, host.State.Links);
-        var differences = Agreement.Compare(host.Settings, newcomer.Settings).RemoveAll(d => LocalSettings.Contains(d.Key));
+        var differences = Differences(host.Settings, newcomer.Settings);
+        var own = new SiteCompleteness(here, host.State);
         var hasPast = !newcomer.State.Links.Datacenters.IsEmpty;
         return here == there ? $"both clusters are called {here}: each data centre needs its own dynamo.cluster.name. "
                 + $"To rename one and keep its data, stop it, and start it with a new name and dynamo.cluster.former-name = {here}"
             : !differences.IsEmpty ? Agreement.InWords(differences, new NodeId(here), new NodeId(there))
-            : links.IsSeeding(here) ? $"{here} is still being seeded"
-            : hasPast && links.PeersOf(here).Contains(there) ? $"{there} is linked already"
+            : own.WhySeeding is { } seeding ? seeding
+            : own.IsHeld ? SiteCompleteness.WhyHeld(here)
             : links.Datacenters.ContainsKey(there) && (hasPast || !newcomer.InUse.IsEmpty)
                 ? $"{there} was linked before, and its data could bring back deleted keys: restart it with empty data folders"
             : hasPast ? $"{there} has or had links: run the command in {there}, with an address of {here}"
@@ -121,7 +171,6 @@ internal static class Linking
         BucketOptions? OptionsIn(ClusterProfile cluster) =>
             cluster.State.Buckets.GetValueOrDefault(bucket)?.Options ?? (cluster.InUse.Contains(bucket) ? defaults : null);
 
-        static string Text(BucketOptions o) =>
-            $"conflicts = {ConflictWords.Of(o.Conflicts)}, ttl = {(o.TtlMs == 0 ? "never" : $"{o.TtlMs}ms")}";
+        static SharedOptions Text(BucketOptions options) => new(0, options.Conflicts, options.TtlMs);
     }
 }

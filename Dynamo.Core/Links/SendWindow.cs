@@ -5,11 +5,21 @@ internal sealed class SendWindow(long maxBytes)
 {
     public const int MinBytes = 32 << 10;
 
+    // The slowest link that counts as up: about 128 kbit/s. The transport closes a connection that is silent for longer.
+    private const int MinBytesPerSecond = 16 << 10;
+    private const int MaxAllowanceSeconds = 30;
+
     private static readonly TimeSpan TargetDelay = TimeSpan.FromSeconds(1);
 
     private long _inFlight;
 
     public long Limit { get; private set; } = MinBytes;
+
+    /// <summary>The time that a message beyond the window may take on a slow link. Heartbeats wait behind it.</summary>
+    public TimeSpan Allowance => AllowanceFor(_inFlight > Limit ? _inFlight : 0);
+
+    public static TimeSpan AllowanceFor(long bytes) =>
+        TimeSpan.FromSeconds(bytes <= MinBytes ? 0 : Math.Min(bytes / MinBytesPerSecond, MaxAllowanceSeconds));
 
     /// <summary>A message that is larger than the window travels alone.</summary>
     public bool TryTake(long bytes)

@@ -18,7 +18,7 @@ public static class BucketChange
         if (!state.Buckets.ContainsKey(bucket) && state.Buckets.Count >= MaxBuckets)
             return (state, $"bucket {bucket}: the limit of {MaxBuckets} buckets with custom options is reached");
         var version = (state.Buckets.TryGetValue(bucket, out var entry) ? entry.Version : 0) + 1;
-        if (!state.Links.Datacenters.IsEmpty) state = state with { Links = state.Links.Sharing(bucket, options) };
+        if (!state.Links.Datacenters.IsEmpty) state = OptionConflicts.Publish(state, bucket, options);
         return (state.With(bucket, new BucketEntry(version, options)), null);
     }
 }

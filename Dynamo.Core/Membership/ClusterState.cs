@@ -42,6 +42,9 @@ public sealed record ClusterState(
     /// <summary>Empty in a client.</summary>
     internal LinkState Links { get; init; } = LinkState.Empty;
 
+    /// <summary>Empty in a client, and below feature level 0.7.0.</summary>
+    internal SiteState Site { get; init; } = SiteState.Empty;
+
     internal IEnumerable<KeyValuePair<string, BucketMove>> OpenMoves => Moves.Where(move => move.Value.IsOpen);
 
     /// <summary>The nodes that are up or leaving by the ring, also those whose entry has not arrived.</summary>
@@ -81,6 +84,9 @@ public sealed record ClusterState(
     public ClusterState With(ClusterHeader header) => this with { Header = Header.Merge(header) };
 
     internal ClusterState With(LinkState links) => links.IsEmpty ? this : this with { Links = Links.Merge(links) };
+
+    internal ClusterState With(SiteState site) =>
+        site.IsEmpty || Level < FeatureLevel.V070 ? this : this with { Site = Site.Merge(site) };
 
     public ClusterState With(Member member) =>
         this with { Members = Members.SetItem(member.Id, Standing(Ring, Members.TryGetValue(member.Id, out var known) ? Member.Later(known, member) : member)) };
@@ -122,7 +128,7 @@ public sealed record ClusterState(
 
     public ClusterState Merge(ClusterState other)
     {
-        var merged = With(other.Ring).With(other.Header).With(other.Links);
+        var merged = With(other.Ring).With(other.Header).With(other.Links).With(other.Site);
         foreach (var member in other.Members.Values) merged = merged.With(member);
         foreach (var (name, entry) in other.Buckets) merged = merged.With(name, entry);
         foreach (var (name, move) in other.Moves) merged = merged.With(name, move);
@@ -149,7 +155,7 @@ public sealed record ClusterState(
     public bool Equals(ClusterState? other) =>
         other is not null && Ring.Equals(other.Ring) && Members.Values.SequenceEqual(other.Members.Values) && Buckets.SequenceEqual(other.Buckets)
         && Changes.SequenceEqual(other.Changes) && Header == other.Header && Moves.SequenceEqual(other.Moves)
-        && Links.Hash == other.Links.Hash;
+        && Links.Hash == other.Links.Hash && Site.Hash == other.Site.Hash;
 
     public override int GetHashCode() => HashCode.Combine(Ring, Members.Count, Buckets.Count);
 }

@@ -28,7 +28,7 @@ public static class GossipDigest
     private static readonly Func<ClusterState, ClusterState, ClusterState>[] Parts =
     [
         (into, from) => into with { Ring = from.Ring },
-        (into, from) => into with { Buckets = from.Buckets, Moves = from.Moves, Links = from.Links },
+        (into, from) => into with { Buckets = from.Buckets, Moves = from.Moves, Links = from.Links, Site = from.Site },
         (into, from) => into with { Changes = from.Changes, Header = from.Header },
     ];
 

@@ -17,6 +17,17 @@ internal enum LinkStatus : byte
 /// <param name="Source">The data centre that linked this one.</param>
 internal sealed record Datacenter(long Id, LinkStatus Status, string Source, Revised<NodeAddress> Contacts)
 {
+    // Above every version that a site gives its own contacts.
+    private const long GivenUpVersion = 1L << 40;
+
+    /// <summary>Unlinked by force. Recorded as a loss of the contacts, which a site of 0.6.0 relays.</summary>
+    public bool IsGivenUp => Status == LinkStatus.Unlinked && Contacts.Version == GivenUpVersion;
+
+    public Datacenter GivenUp() => this with { Status = LinkStatus.Unlinked, Contacts = new(GivenUpVersion, []) };
+
+    /// <summary>Unlinked by its own operator, who thereby also acknowledges that it was given up.</summary>
+    public Datacenter Retired() => this with { Status = LinkStatus.Unlinked, Contacts = new(GivenUpVersion + 1, []) };
+
     public Datacenter Merge(Datacenter other) => Id != other.Id ? (Id > other.Id ? this : other) : new(
         Id, Status > other.Status ? Status : other.Status,
         string.CompareOrdinal(Source, other.Source) > 0 ? Source : other.Source, Contacts.Merge(other.Contacts));
@@ -33,6 +44,11 @@ internal sealed record Revised<T>(long Version, ImmutableArray<T> Items)
 internal sealed record SharedOptions(long Version, ConflictMode Conflicts, long TtlMs)
 {
     public BucketOptions Over(BucketOptions local) => local with { Conflicts = Conflicts, TtlMs = TtlMs };
+
+    public bool IsLike(SharedOptions other) => (Conflicts, TtlMs) == (other.Conflicts, other.TtlMs);
+
+    public override string ToString() =>
+        $"conflicts = {ConflictWords.Of(Conflicts)}, ttl = {(TtlMs == 0 ? "never" : $"{TtlMs}ms")}";
 
     public SharedOptions Merge(SharedOptions other) =>
         (Version, Conflicts, TtlMs).CompareTo((other.Version, other.Conflicts, other.TtlMs)) >= 0 ? this : other;
@@ -85,7 +101,10 @@ internal sealed class LinkState(
 
     /// <summary>Changes whenever a recovery point between the two may no longer hold. The same at both ends.</summary>
     public ulong GenerationOf(string one, string other) =>
-        new LinkState(Empty.Datacenters, Empty.Buckets, scopes).Hash + (ulong)(datacenters[one].Id + datacenters[other].Id);
+        new LinkState(Empty.Datacenters, Empty.Buckets, scopes).Hash + PairOf(one, other);
+
+    /// <summary>Changes when one of the two is replaced by a new cluster of its name.</summary>
+    public ulong PairOf(string one, string other) => (ulong)(datacenters[one].Id + datacenters[other].Id);
 
     /// <summary>Whether to merge a peer's state: not that of an unlinked peer, nor one meant for a predecessor.</summary>
     public bool Accepts(string self, string peer, LinkState theirs) =>

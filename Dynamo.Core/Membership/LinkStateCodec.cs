@@ -14,20 +14,39 @@ internal static class LinkStateCodec
         return XxHash3.HashToUInt64(to.Written);
     }
 
-    /// <summary>The parts of a state that only nodes get: links, then moves. Empty if it has neither.</summary>
+    /// <summary>The parts of a state that only nodes get: links, site marks, then moves. Empty if it has none.</summary>
     public static void WriteTrailer(ByteWriter to, ClusterState state)
     {
-        if (!state.Links.IsEmpty)
+        if (!state.Links.IsEmpty || !state.Site.IsEmpty)
         {
             // A list of moves never begins with 0.
             to.Byte(0);
             Write(to, state.Links);
         }
+        if (!state.Site.IsEmpty)
+        {
+            to.Byte(0);
+            SiteState.Write(to, state.Site);
+        }
         MoveCodec.Write(to, state);
     }
 
-    public static ClusterState ReadTrailerInto(ClusterState state, ref ByteReader from) =>
-        MoveCodec.ReadInto(from.TrySkip([0]) ? state with { Links = Read(ref from) } : state, ref from);
+    public static ClusterState ReadTrailerInto(ClusterState state, ref ByteReader from)
+    {
+        if (from.TrySkip([0])) state = state with { Links = Read(ref from) };
+        if (from.TrySkip([0])) state = state with { Site = SiteState.Read(ref from) };
+        return MoveCodec.ReadInto(state, ref from);
+    }
+
+    public static void Write(ByteWriter to, SharedOptions options)
+    {
+        to.Count(options.Version);
+        to.Byte((byte)options.Conflicts);
+        to.Count(options.TtlMs);
+    }
+
+    public static SharedOptions ReadOptions(ref ByteReader from) =>
+        new(from.Count(), from.OneOf<ConflictMode>(), from.Count());
 
     public static void Write(ByteWriter to, LinkState links)
     {
@@ -44,9 +63,7 @@ internal static class LinkStateCodec
         to.List(links.Buckets, entry =>
         {
             to.Text(entry.Key);
-            to.Count(entry.Value.Version);
-            to.Byte((byte)entry.Value.Conflicts);
-            to.Count(entry.Value.TtlMs);
+            Write(to, entry.Value);
         });
         to.List(links.Scopes, entry =>
         {
@@ -65,7 +82,7 @@ internal static class LinkStateCodec
                 from.Count(), from.OneOf<LinkStatus>(), from.Text(), new(from.Count(), from.List(ReadAddress))));
         }
         for (var left = from.ListLength(4); left > 0; left--)
-            links = links.With(from.Text(), new SharedOptions(from.Count(), from.OneOf<ConflictMode>(), from.Count()));
+            links = links.With(from.Text(), ReadOptions(ref from));
         for (var left = from.ListLength(3); left > 0; left--)
             links = links.With(from.Text(), new Revised<string>(from.Count(), from.Texts()));
         return links;

@@ -62,6 +62,9 @@ public interface IStorageEngine : IDisposable
     /// <summary>The id and the last commit that the store had on disk when the node started.</summary>
     (StoreId Store, long Commit) OpenedAt => default;
 
+    /// <summary>The operator had marked the store as a copy when the node started.</summary>
+    bool IsCopy => false;
+
     /// <summary>True when an acknowledged write is on disk.</summary>
     bool IsSynced { get; }
 

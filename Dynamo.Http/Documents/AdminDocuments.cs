@@ -8,7 +8,8 @@ namespace Dynamo.Http.Documents;
 
 internal sealed record StatusDocument(
     string Cluster, long Epoch, int Partitions, int Replicas, int Moving, IReadOnlyList<NodeDocument> Nodes, IReadOnlyList<ChangeDocument> Staged, IReadOnlyList<string> Gone,
-    string FeatureLevel, bool? Seeding, IReadOnlyList<LinkDocument>? Links)
+    string FeatureLevel, bool? Seeding, IReadOnlyList<LinkDocument>? Links, IReadOnlyList<string>? SeedingBuckets,
+    IReadOnlyList<string>? LostBuckets, bool? GivenUp, bool? Held)
 {
     /// <param name="statuses">Of each present member; null: it does not answer.</param>
     /// <param name="here">Null: the node did not report its links in time.</param>
@@ -19,7 +20,8 @@ internal sealed record StatusDocument(
             cluster.Name, ring.Epoch, ring.PartitionCount, ring.Replicas, ring.Moving, [.. cluster.Present.Zip(statuses).Select(m => NodeDocument.Of(m.First, m.Second, ring, statuses))],
             [.. cluster.Staged.Select(ChangeDocument.Of)],
             [.. cluster.Members.Where(m => m.IsGone).Select(m => m.Id.Name)], cluster.FeatureLevel,
-            here?.IsSeeding, here?.Links.Select(LinkDocument.Of).ToArray());
+            here?.IsSeeding, here?.Links.Select(LinkDocument.Of).ToArray(), here?.SeedingBuckets, here?.LostBuckets,
+            here?.IsGivenUp, here?.IsHeld);
     }
 }
 

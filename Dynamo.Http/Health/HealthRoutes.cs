@@ -24,7 +24,8 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
         },
         new("GET", "/health/ready", "getReady", "health", "Readiness check", ReadyAsync)
         {
-            Description = "The node responds within a second, has a ring, and is not drained or being seeded. "
+            Description = "The node responds within a second, has a ring, and is not drained. "
+                + "Its data centre is neither being seeded nor given up. "
                 + "A node whose store refuses writes is ready only while no other node takes them.",
             HasHead = true,
             Answers = [new(200, "The process serves HTTP.", typeof(HealthDocument), MediaTypes.Json), Failures.Problem(503, "Not ready; the problem gives the reason.")],
@@ -58,8 +59,8 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
             // A full node still serves reads and deletes, so a load balancer must keep it if it has no better one.
             if (status.StoreFailure.Length > 0 && await HasWritablePeerAsync(aborted))
                 return $"the store of node {name} rejects writes: {status.StoreFailure}";
-            return await node.Admin.Nodes.IsSeedingAsync(node.Self, Limit, aborted)
-                ? $"node {name} refuses reads until its data centre is seeded" : null;
+            return await node.Admin.Nodes.WhySiteUnreadyAsync(node.Self, Limit, aborted) is { } why ? $"node {name} {why}"
+                : null;
         }
         catch (DynamoUnavailableException)
         {

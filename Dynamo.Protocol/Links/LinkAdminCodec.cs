@@ -31,6 +31,44 @@ internal static class LinkAdminCodec
     public static LinkReport ReadReport(ref ByteReader from) =>
         new(from.Node(), LinkCodec.ReadTime(ref from), from.Bool(), LinkStateCodec.Read(ref from), from.List(ReadProgress));
 
+    public static void Write(ByteWriter to, SiteReport m)
+    {
+        Write(to, m.Report);
+        SiteState.Write(to, m.Report.Site);
+        foreach (var link in m.Report.Links)
+        {
+            to.Signed(link.SavedSentMs);
+            to.Byte((byte)link.Phase.GetValueOrDefault());
+            to.Bool(link.IsPeerHeld);
+            to.Text(link.Obstacle);
+        }
+    }
+
+    public static SiteReport ReadSiteReport(ref ByteReader from)
+    {
+        var report = ReadReport(ref from) with { Site = SiteState.Read(ref from) };
+        var links = report.Links.ToArray();
+        foreach (ref var link in links.AsSpan())
+        {
+            link = link with
+            {
+                SavedSentMs = from.Signed(),
+                Phase = from.OneOf<LinkPhase>(),
+                IsPeerHeld = from.Bool(),
+                Obstacle = from.Text(),
+            };
+        }
+        return new(report with { Links = [.. links] });
+    }
+
+    public static void Write(ByteWriter to, ProofQuery m)
+    {
+        to.Count(m.AgeMs);
+        to.Optional(m.Excused, (into, node) => into.Node(node));
+    }
+
+    public static ProofQuery ReadProofQuery(ref ByteReader from) => new(from.Int(), from.Optional((ref item) => item.Node()));
+
     public static void Write(ByteWriter to, RemoteWait m)
     {
         to.Key(m.Key);

@@ -12,6 +12,28 @@ internal sealed record LinkOrder(NodeAddress Address) : IWireMessage;
 
 internal sealed record UnlinkOrder(string Name) : IWireMessage;
 
+// The messages from here to ScopeOrder need feature level 0.7.0.
+
+/// <summary>Unlinks a data centre without a sync, and tells it so if it returns.</summary>
+internal sealed record GiveUpOrder(string Name) : IWireMessage;
+
+/// <summary>Makes the recovery points of a link wait for new proofs in both directions.</summary>
+/// <param name="Peer">Empty: the recovery points of this data centre in all others.</param>
+internal sealed record ProofOrder(string Peer) : IWireMessage;
+
+/// <summary>Lets a data centre that was started from copies send its records.</summary>
+internal sealed record MergeOrder : IWireMessage;
+
+/// <summary>A comparer's request for a report, whose hints count only while no primary has them.</summary>
+/// <param name="AgeMs">Since the proof began.</param>
+/// <param name="Excused">The stopped member that the proof leaves out. A member that disagrees refuses.</param>
+internal sealed record ProofQuery(long AgeMs, NodeId? Excused) : IWireMessage;
+
+internal sealed record SiteReportRequest : IWireMessage;
+
+/// <summary>A report with the state and with all members that 0.7.0 has added.</summary>
+internal sealed record SiteReport(LinkReport Report) : IWireMessage;
+
 /// <param name="Names">The data centres of the bucket; empty: all.</param>
 internal sealed record ScopeOrder(string Bucket, ImmutableArray<string> Names) : IWireMessage;
 
@@ -22,7 +44,11 @@ internal sealed record LinkReportRequest(bool WantsState) : IWireMessage;
 /// <param name="State">Empty unless it was asked for.</param>
 internal sealed record LinkReport(
     NodeId Node, TimeSpan Now, bool HasHints, LinkState State, ImmutableArray<LinkProgress> Links)
-    : IWireMessage;
+    : IWireMessage
+{
+    /// <summary>Empty outside a <see cref="SiteReport"/>.</summary>
+    public SiteState Site { get; init; } = SiteState.Empty;
+}
 
 /// <summary>Waits until a write is in one or all other data centres of its bucket.</summary>
 /// <param name="Context">Sealed, as the write returned it.</param>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
@@ -25,18 +26,14 @@ internal static class LinkCodec
     public static void Write(ByteWriter to, LinkProfile m)
     {
         to.Text(m.Cluster.Name);
-        to.List(m.Cluster.Settings, setting =>
-        {
-            to.Text(setting.Key);
-            to.Text(setting.Value);
-        });
+        Write(to, m.Cluster.Settings);
         StateCodec.Write(to, m.Cluster.State);
         LinkStateCodec.Write(to, m.Cluster.State.Links);
         to.List(m.Cluster.InUse, to.Text);
     }
 
     public static LinkProfile ReadProfile(ref ByteReader from) => new(new ClusterProfile(
-        from.Text(), from.List((ref item) => new AgreedSetting(item.Text(), item.Text())),
+        from.Text(), ReadSettings(ref from),
         StateCodec.ReadState(ref from) with { Links = LinkStateCodec.Read(ref from) }, from.Texts()));
 
     public static void Write(ByteWriter to, LinkHello m)
@@ -57,6 +54,35 @@ internal static class LinkCodec
 
     public static LinkWelcome ReadWelcome(ref ByteReader from) =>
         new(LinkStateCodec.Read(ref from), ReadTime(ref from), from.Signed(), from.Optional(ReadPoint));
+
+    public static void Write(ByteWriter to, SiteQuery m)
+    {
+        Write(to, m.Facts);
+        to.Bool(m.DemandsProof);
+    }
+
+    public static SiteQuery ReadQuery(ref ByteReader from) => new(ReadFacts(ref from), from.Bool());
+
+    public static void Write(ByteWriter to, SiteFacts facts)
+    {
+        Write(to, facts.Settings);
+        to.Bool(facts.IsHeld);
+        to.Bool(facts.MayBeCopy);
+        to.List(facts.Seeding, to.Text);
+        to.List(facts.Lost, to.Text);
+        to.Text(facts.Refusal);
+        to.Text(facts.Obstacle);
+    }
+
+    public static SiteFacts ReadFacts(ref ByteReader from) => new(ReadSettings(ref from))
+    {
+        IsHeld = from.Bool(),
+        MayBeCopy = from.Bool(),
+        Seeding = from.Texts(),
+        Lost = from.Texts(),
+        Refusal = from.Text(),
+        Obstacle = from.Text(),
+    };
 
     public static void Write(ByteWriter to, LinkSets m)
     {
@@ -114,4 +140,13 @@ internal static class LinkCodec
     }
 
     public static RecoveryPoint ReadPoint(ref ByteReader from) => new(ReadTime(ref from), from.Signed());
+
+    private static void Write(ByteWriter to, ImmutableArray<AgreedSetting> settings) => to.List(settings, setting =>
+    {
+        to.Text(setting.Key);
+        to.Text(setting.Value);
+    });
+
+    private static ImmutableArray<AgreedSetting> ReadSettings(ref ByteReader from) =>
+        from.List((ref item) => new AgreedSetting(item.Text(), item.Text()));
 }

@@ -30,6 +30,12 @@ internal sealed record LinkHello(LinkState Links, bool IsInvitation = false) : I
 /// <param name="Sent">The recovery point of the responder's data centre in the sender's.</param>
 internal sealed record LinkWelcome(LinkState Links, TimeSpan Now, long WallMs, RecoveryPoint? Sent) : IWireMessage;
 
+/// <summary>Exchanges facts with a site of 0.7.0; answered by <see cref="SiteAnswer"/>. A node of 0.6.0 refuses it.</summary>
+/// <param name="DemandsProof">The receiver's recovery point in the sender's site is to wait for a new proof.</param>
+internal sealed record SiteQuery(SiteFacts Facts, bool DemandsProof) : IWireMessage;
+
+internal sealed record SiteAnswer(SiteFacts Facts) : IWireMessage;
+
 internal enum SetsPurpose : byte
 {
     /// <summary>Merge each set through a write quorum.</summary>

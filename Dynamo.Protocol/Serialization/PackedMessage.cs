@@ -7,6 +7,9 @@ namespace Dynamo.Protocol;
 /// <summary>A message within another: its manifest, its length, and its bytes compressed by Brotli.</summary>
 internal static class PackedMessage
 {
+    /// <summary>The refusal by which a newer node recognises an older one. Never changed.</summary>
+    public const string Unknown = "a packed message is unknown or too large";
+
     private const int MaxBytes = 16 << 20;
     private const int Quality = 0;
     private const int WindowBits = 20;
@@ -36,7 +39,7 @@ internal static class PackedMessage
         var header = new ByteReader(packed);
         if (!CodecRegistry.ByManifest.TryGetValue(header.Text(), out var form)
             || header.Int() is not (var length and <= MaxBytes))
-            throw new MalformedBytesException("a packed message is unknown or too large");
+            throw new MalformedBytesException(Unknown);
         var buffer = ArrayPool<byte>.Shared.Rent(length + 1);
         if (!BrotliDecoder.TryDecompress(header.Rest, buffer, out var written) || written != length)
             throw new MalformedBytesException("a packed message does not decompress");

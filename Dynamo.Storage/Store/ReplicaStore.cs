@@ -43,6 +43,8 @@ public class ReplicaStore : IStorageEngine
 
     public (StoreId Store, long Commit) OpenedAt => _writer.OpenedAt;
 
+    public bool IsCopy => _options.IsCopy;
+
     public bool IsSynced => _options.SyncsCommits;
 
     public string? Warning => _backend.Warning;

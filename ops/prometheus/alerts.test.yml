@@ -33,6 +33,7 @@ tests:
       - { series: 'dynamo_members_unreachable{node="n1"}', values: "0x60" }
       - { series: 'dynamo_transfers_waiting{node="n1"}', values: "0x60" }
       - { series: 'dynamo_link_lag_seconds{node="n1",datacenter="west"}', values: "1x60" }
+      - { series: 'dynamo_datacenter_incomplete{node="n1",condition="seeding"}', values: "1x60" }
       - { series: 'dynamo_transfers_received_total{node="n1"}', values: "0x60" }
     promql_expr_test:
       - { expr: "count(ALERTS) or vector(0)", eval_time: 60m, exp_samples: [{ labels: "{}", value: 0 }] }
@@ -68,6 +69,7 @@ tests:
       - { series: 'dynamo_ring_epoch{node="n3"}', values: "4x90" }
       - { series: 'dynamo_transfers_waiting{node="n1"}', values: "7x90" }
       - { series: 'dynamo_link_lag_seconds{node="n1",datacenter="west"}', values: "0+60x90" }
+      - { series: 'dynamo_datacenter_incomplete{node="n1",condition="given-up"}', values: "1x90" }
       - { series: 'dynamo_transfers_received_total{node="n1"}', values: "12x90" }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -94,4 +96,5 @@ tests:
           - { labels: '{alertname="DynamoDataLost"}', value: 1 }
           - { labels: '{alertname="DynamoTransferStuck"}', value: 1 }
           - { labels: '{alertname="DynamoRecoveryPointLags"}', value: 1 }
+          - { labels: '{alertname="DynamoDatacenterIncomplete"}', value: 1 }
           - { labels: '{alertname="DynamoViewsDiffer"}', value: 1 }

@@ -130,3 +130,9 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.datacenter }} may lack the last {{ $value | humanizeDuration }} of writes: see 'dynamo admin status' at {{ $labels.node }}" }
+
+      - alert: DynamoDatacenterIncomplete
+        expr: dynamo_datacenter_incomplete{condition!="seeding"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "the data centre of {{ $labels.node }} is {{ $labels.condition }}: see 'dynamo admin status'" }

@@ -15,7 +15,7 @@ public sealed class SitesTests : IAsyncLifetime
     public Task DisposeAsync() => _sites.DisposeAsync();
 
     [BrowserFact]
-    public async Task A_lost_site_is_in_the_headline_and_any_state_or_warning_is_shown_as_text()
+    public async Task A_lost_site_is_in_the_headline_and_a_stopped_link_needs_attention()
     {
         var page = await _sites.Browser.OpenAsync(_sites.PageOf("east/n1"), _errors);
         await Expect(page.Locator("#sites [data-level=good]")).ToContainTextAsync("west");
@@ -25,13 +25,13 @@ public sealed class SitesTests : IAsyncLifetime
             """
             async () => {
               const { judge } = await import('./verdict.js');
-              const links = [{ datacenter: 'north', state: 'on-holiday', lagMs: 1, warnings: ['its TTLs differ'] }];
-              const status = { cluster: 'east', nodes: [], staged: [], warnings: ['bucket b is incomplete'], links };
+              const links = [{ datacenter: 'north', state: 'drifted', lagMs: 9000, failure: 'its conflict mode differs' }];
+              const status = { cluster: 'east', nodes: [], staged: [], links };
               const { level, sentences } = judge({ status, transfers: { left: 0 } }, null);
               return [level, ...sentences].join('|');
             }
             """);
-        Assert.Equal("warn|bucket b is incomplete|The link to north: on holiday; its TTLs differ.", verdict);
+        Assert.Equal("warn|The link to north: drifted; its conflict mode differs.", verdict);
 
         _sites.Kill("west/n1");
         await Expect(page.Locator("#headline")).ToHaveTextAsync("Data centre west is unreachable");

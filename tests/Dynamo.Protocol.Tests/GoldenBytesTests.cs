@@ -144,6 +144,14 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         link order            | M10.1 | 0a5b3a3a315d3a37313030
         unlink order          | M11.1 | 0477657374
         scope order           | M12.1 | 046c6f6773010465617374
+        site query            | K10.1 | 01016b017601000101610101620163016401
+        site answer           | K11.1 | 01016b0176010001016101016201630164
+        give-up order         | M15.1 | 0477657374
+        proof order           | M16.1 | 0477657374
+        merge order           | M17.1 |
+        proof query           | M18.1 | 0501026e32
+        site report request   | M19.1 |
+        site report           | M20.1 | 026e31100000000001047765737409000000000000000000000000000000000002000161020101016500010162030000010301040203010178
         link report request   | M13.1 | 01
         link report           | M14.1 | 026e31100101046561737407010465617374010103613a3101046c6f67730201e80701046c6f6773010104656173740104776573740900000000000000036375740102010401060105000000000000000001070a00000600
         remote wait           | C3.1 | 05006361727401630164

@@ -44,6 +44,13 @@ internal static class Samples
         .With("east", new Datacenter(7, LinkStatus.Active, "east", new(1, [new NodeAddress("a", 1)])))
         .With("logs", new SharedOptions(2, ConflictMode.LastWriteWins, 1000)).With("logs", new Revised<string>(1, ["east"]));
 
+    private static readonly SiteFacts Facts =
+        new([new("k", "v")]) { IsHeld = true, Seeding = ["a"], Lost = ["b"], Refusal = "c", Obstacle = "d" };
+
+    private static readonly SiteState Marks = SiteState.Empty
+        .With(MarkKind.Fill, "a", new SiteMark(2, MarkStage.Lost) { Names = ["e"] })
+        .With(MarkKind.Change, "b", new SiteMark(3) { Options = new(3, ConflictMode.LastWriteWins, 4) });
+
     private static readonly LinkProgress Progress = new("west", 9)
     {
         Failure = "cut",
@@ -258,6 +265,22 @@ internal static class Samples
         ["link order"] = new LinkOrder(new NodeAddress("::1", 7100)),
         ["unlink order"] = new UnlinkOrder("west"),
         ["scope order"] = new ScopeOrder("logs", ["east"]),
+        ["site query"] = new SiteQuery(Facts, DemandsProof: true),
+        ["site answer"] = new SiteAnswer(Facts),
+        ["give-up order"] = new GiveUpOrder("west"),
+        ["proof order"] = new ProofOrder("west"),
+        ["merge order"] = new MergeOrder(),
+        ["proof query"] = new ProofQuery(5, N2),
+        ["site report request"] = new SiteReportRequest(),
+        ["site report"] = new SiteReport(new(N1, new(8), false, LinkState.Empty, [new("west", 9)
+        {
+            SavedSentMs = 1,
+            Phase = LinkPhase.Held,
+            IsPeerHeld = true,
+            Obstacle = "x",
+        }
+        ])
+        { Site = Marks }),
         ["link report request"] = new LinkReportRequest(true),
         ["link report"] = new LinkReport(N1, new(8), true, Links, [Progress]),
         ["remote wait"] = new RemoteWait(Cart, Bytes("c"), true, 100),

@@ -72,8 +72,10 @@ internal static class BucketCommand
             var names = given == "all" ? [] : given.Split(',', StringSplitOptions.TrimEntries);
             await call.Admin.SetBucketDatacentersAsync(contact, bucket, names, call.GossipTimeout, call.Cancellation);
         }
-        return (await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation))
-            .Buckets.GetValueOrDefault(bucket) ?? [];
+        var here = await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation);
+        foreach (var warning in here.ScopeWarnings(bucket))
+            await Console.Error.WriteLineAsync(TerminalText.Line($"dynamo: {warning}"));
+        return here.Buckets.GetValueOrDefault(bucket) ?? [];
     }
 
     private static async Task<(bool IsAllowed, IReadOnlyList<NodeId> Unreached)> StaleAsync(

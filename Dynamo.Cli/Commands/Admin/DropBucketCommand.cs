@@ -16,23 +16,44 @@ internal static class DropBucketCommand
     {
         var bucket = new Argument<string>("bucket") { Description = "The bucket's name." };
         var yes = CommandLine.Flag("--yes", "Confirm that all keys of the bucket are to be deleted.");
-        var command = new Command("drop-bucket", "Deletes all keys of a bucket. Its options stay.") { bucket, yes };
+        var command = new Command(
+            "drop-bucket", "Deletes all keys of a bucket, also in linked data centres. Its options stay.") { bucket, yes };
         return AdminCall.Make(command, async call =>
         {
             var name = call.Get(bucket)!;
-            if (!call.Get(yes)) throw new UsageException($"this deletes all keys of the bucket '{name}': confirm with --yes");
+            var sites = await SitesAsync(call, name, isOptional: !call.Get(yes));
+            var reach = $"all keys of the bucket '{TerminalText.Line(name)}'"
+                + (sites.Length > 0 ? $" in {string.Join(" and ", sites)}" : "");
+            if (!call.Get(yes)) throw new UsageException($"this deletes {reach}: confirm with --yes");
+            if (sites.Length > 0) await Console.Error.WriteLineAsync(TerminalText.Line($"dynamo: deleting {reach}"));
             var (deleted, unreached) = await DropAsync(call, name);
             UnreachedNodes.Warn(unreached, "hints there may bring keys back, so run the command again when all nodes are up");
-            if (call.IsJson) PrintJson(deleted, unreached);
+            if (call.IsJson) PrintJson(deleted, unreached, sites);
             else await Console.Out.WriteLineAsync($"deleted {deleted} keys of the bucket '{TerminalText.Line(name)}'");
             return ExitCodes.Done;
         });
     }
 
-    private static void PrintJson(long deleted, IReadOnlyList<NodeId> unreached) => JsonLine.Print(json =>
+    // Empty: the deletes stay in this cluster. The request for confirmation needs no cluster.
+    private static async Task<string[]> SitesAsync(AdminCall call, string bucket, bool isOptional)
+    {
+        try
+        {
+            var (contact, _) = await call.FindAsync();
+            var here = await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation);
+            return here.PeersOf(bucket) is { Length: > 0 } peers ? [here.Name, .. peers] : [];
+        }
+        catch (Exception e) when (isOptional && e is DynamoException or FailedException or UsageException)
+        {
+            return [];
+        }
+    }
+
+    private static void PrintJson(long deleted, IReadOnlyList<NodeId> unreached, string[] sites) => JsonLine.Print(json =>
     {
         json.WriteNumber("deleted", deleted);
         json.WriteUnreached(unreached);
+        if (sites.Length > 0) json.WriteStrings("datacenters", sites);
     });
 
     private static async Task<(long Deleted, IReadOnlyList<NodeId> Unreached)> DropAsync(AdminCall call, string bucket)

@@ -15,7 +15,7 @@ internal static class LinkCommands
         var (address, limit) =
             (new Argument<string>("address") { Description = "host:port of a node of the other cluster." }, Limit());
         var command = new Command("link",
-            "Links another data centre, and waits until both have each other's data.") { address, limit };
+            "Links another data centre, or updates its address, and waits until both are in sync.") { address, limit };
         return AdminCall.Make(command, async call =>
         {
             var newcomer = CommandLine.Address(call.Get(address)!);
@@ -28,13 +28,41 @@ internal static class LinkCommands
         });
     }
 
-    public static Command Sync() => Waiting(
-        "sync", "Waits until this data centre and another have each other's writes so far.", "is in sync", admin =>
-            admin.SyncAsync);
+    public static Command Sync()
+    {
+        var (name, limit) = (Name(), Limit());
+        var merge = CommandLine.Flag(
+            "--merge", "In a data centre that was started from copies: send its keys, also deleted ones.");
+        var command = new Command(
+            "sync", "Waits until this data centre and another have each other's data so far.") { name, limit, merge };
+        return AdminCall.Make(command, async call =>
+        {
+            var ((contact, _), peer) = (await call.FindAsync(), call.Get(name)!);
+            if (call.Get(merge)) await call.Admin.MergeCopiesAsync(contact, call.GossipTimeout, call.Cancellation);
+            await WaitAsync(progress => call.Admin.SyncAsync(contact, peer, Of(call, limit), progress, call.Cancellation));
+            return await PrintAsync(call, contact, $"{peer} is in sync");
+        });
+    }
 
-    public static Command Unlink() => Waiting(
-        "unlink", "Syncs with a data centre, then unlinks it. Both keep their data.", "is unlinked", admin =>
-            admin.UnlinkAsync);
+    public static Command Unlink()
+    {
+        var (name, limit) = (Name(), Limit());
+        var command = new Command(
+            "unlink", "Syncs with a data centre, then unlinks it from all. Name this one to retire it.") { name, limit };
+        return AdminCall.Make(command, async call =>
+        {
+            var ((contact, _), leaving) = (await call.FindAsync(), call.Get(name)!);
+            var here = await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation);
+            if (leaving != here.Name && here.Links.Count > 1 && here.Links.Any(link => link.Name == leaving))
+            {
+                Warn($"{leaving} will be unlinked{From(here, leaving)}; "
+                    + $"to retire {here.Name} instead, interrupt this and run 'dynamo admin unlink {here.Name}'");
+            }
+            await WaitAsync(progress =>
+                call.Admin.UnlinkAsync(contact, leaving, Of(call, limit), progress, call.Cancellation));
+            return await PrintAsync(call, contact, $"{leaving} is unlinked{From(here, leaving)}");
+        });
+    }
 
     public static Command ForceUnlink()
     {
@@ -43,29 +71,21 @@ internal static class LinkCommands
         return AdminCall.Make(command, async call =>
         {
             var ((contact, _), lost) = (await call.FindAsync(), call.Get(name)!);
-            var link = (await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation)).Links.FirstOrDefault(
-                l => l.Name == lost);
-            confirm.Require(call, link is { Failure: null } ? $"{lost} is alive" : null, $"Use 'dynamo admin unlink {lost}'");
+            var here = await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation);
+            var link = here.Links.FirstOrDefault(l => l.Name == lost);
+            var alive = here.Links.FirstOrDefault(l => l.Failure is null && (l == link || lost == here.Name));
+            confirm.Require(call, alive is null ? null : $"{alive.Name} is alive", $"Use 'dynamo admin unlink {lost}'");
             await call.Admin.ForceUnlinkAsync(contact, lost, call.GossipTimeout, call.Cancellation);
             var kept = link?.ReceivedUpTo is { } point ? $"; its writes before {LinkText.Of(point)} are here" : "";
-            return await PrintAsync(call, contact, $"{lost} is unlinked{kept}");
+            return await PrintAsync(call, contact, $"{lost} is unlinked{From(here, lost)}{kept}");
         });
     }
 
-    private delegate Task Wait(
-        NodeAddress contact, string name, TimeSpan limit, Action<LinkInfo> progress, CancellationToken stop);
+    // With two data centres the other one is obvious.
+    private static string From(DatacenterInfo here, string leaving) => here.Links.Count < 2 ? ""
+        : " from " + string.Join(" and ", here.Links.Select(link => link.Name).Prepend(here.Name).Except([leaving]));
 
-    private static Command Waiting(string verb, string description, string outcome, Func<DynamoAdmin, Wait> wait)
-    {
-        var (name, limit) = (Name(), Limit());
-        return AdminCall.Make(new Command(verb, description) { name, limit }, async call =>
-        {
-            var (contact, _) = await call.FindAsync();
-            await WaitAsync(
-                progress => wait(call.Admin)(contact, call.Get(name)!, Of(call, limit), progress, call.Cancellation));
-            return await PrintAsync(call, contact, $"{call.Get(name)} {outcome}");
-        });
-    }
+    private static void Warn(string text) => Console.Error.WriteLine(TerminalText.Line($"dynamo: {text}"));
 
     private static async Task WaitAsync(Func<Action<LinkInfo>, Task> wait)
     {
@@ -77,6 +97,7 @@ internal static class LinkCommands
     private static async Task<int> PrintAsync(AdminCall call, NodeAddress contact, string outcome)
     {
         var here = await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation);
+        if (here.WhyIncomplete is { } incomplete) Warn(incomplete);
         if (call.IsJson) JsonLine.Print(json => json.WriteLinks(here));
         else Console.Out.WriteLine(TerminalText.Line(outcome));
         return ExitCodes.Done;

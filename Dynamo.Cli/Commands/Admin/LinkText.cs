@@ -13,8 +13,9 @@ internal static class LinkText
         point.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
     public static string StateOf(LinkInfo link) => TerminalText.Line(
-        $"link to {link.Name}: {link.Failure ?? (link.IsSeeding ? "seeding" : link.IsComparing ? "comparing" : "up")}; "
-        + $"{Human.Bytes(link.WireBytes)} sent, {Human.Bytes(link.BacklogBytes)} of journal to go");
+        $"link to {link.Name}: {link.Failure ?? link.State}; "
+        + $"{Human.Bytes(link.WireBytes)} sent, {Human.Bytes(link.BacklogBytes)} of journal to go"
+        + (link is { Failure: null, WaitsFor: { } obstacle } ? $"; {obstacle}" : ""));
 
     public static void Print(DatacenterInfo here)
     {
@@ -29,6 +30,10 @@ internal static class LinkText
     public static void WriteLinks(this Utf8JsonWriter json, DatacenterInfo here)
     {
         json.WriteBoolean("seeding", here.IsSeeding);
+        json.WriteStrings("seedingBuckets", here.SeedingBuckets);
+        json.WriteStrings("lostBuckets", here.LostBuckets);
+        json.WriteBoolean("givenUp", here.IsGivenUp);
+        json.WriteBoolean("held", here.IsHeld);
         foreach (var link in json.Objects("links", here.Links))
         {
             json.WriteString("datacenter", link.Name);
@@ -41,6 +46,8 @@ internal static class LinkText
             else json.WriteNull("lagMs");
             json.WriteNumber("backlogBytes", link.BacklogBytes);
             json.WriteNumber("wireBytes", link.WireBytes);
+            json.WriteString("state", link.State);
+            json.WriteString("waitsFor", link.WaitsFor);
         }
     }
 

@@ -1,4 +1,4 @@
-// Linked data centres. States and warnings are shown as the status has them, so a new one needs no change here.
+// Linked data centres. A site that is incomplete, given up or held says so in its nodes' warnings.
 
 import { el, table } from './dom.js';
 import { bytes, duration } from './words.js';
@@ -12,23 +12,21 @@ const BEHIND_AFTER_MS = 30_000;
 // Any other state needs attention.
 const LEVELS = new Map([['up', 'good'], ['seeding', 'busy'], ['comparing', 'busy']]);
 
-/** @returns The link's state in words, its level (good, busy, warn or bad), and its failure and warnings. */
-function judgeLink({ state, failure, seeding, comparing, lagMs, warnings = [] }) {
-  const isLost = Boolean(failure) && failure !== 'connecting' && !(lagMs < LOST_AFTER_MS);
-  const word = state?.replaceAll('-', ' ') ?? (isLost ? 'down' : failure ? 'connecting' : seeding ? 'seeding' : comparing ? 'comparing' : 'up');
+/** @returns The link's state in words, its level (good, busy, warn or bad), and what it waits for. */
+function judgeLink({ state, failure, seeding, lagMs, waitsFor }) {
+  const isLost = state === 'down' && failure !== 'connecting' && !(lagMs < LOST_AFTER_MS);
+  const word = state === 'down' && !isLost ? 'connecting' : state;
   const isBehind = lagMs > BEHIND_AFTER_MS && !seeding;
-  const level = isLost ? 'bad' : failure || isBehind || warnings.length > 0 ? 'warn' : LEVELS.get(word) ?? 'warn';
-  return { word: word === 'up' && isBehind ? 'behind' : word, level, notes: [failure, ...warnings].filter(note => note && note !== word) };
+  const level = isLost ? 'bad' : failure || isBehind ? 'warn' : LEVELS.get(word) ?? 'warn';
+  return { word: word === 'up' && isBehind ? 'behind' : word, level, notes: [failure ?? waitsFor].filter(note => note && note !== word) };
 }
 
 /** @returns Headlines of lost sites, sentences that need attention, and sentences about work in progress. */
-export function judgeSites({ cluster, state, seeding, warnings = [], links = [] }) {
-  const [lost, said, news] = [[], [...warnings], []];
-  if (state && state !== 'up') said.unshift(`This data centre, ${cluster}, is in the state "${state.replaceAll('-', ' ')}".`);
-  else if (seeding) news.push(`This data centre, ${cluster}, is being seeded.`);
+export function judgeSites({ cluster, seeding, links = [] }) {
+  const [lost, said, news] = [[], [], seeding ? [`This data centre, ${cluster}, is being seeded.`] : []];
   for (const link of links) {
     const { word, level, notes } = judgeLink(link);
-    if (level === 'bad') lost.push(link.failure.endsWith('does not respond') ? `Data centre ${link.datacenter} is unreachable` : `The link to ${link.datacenter} is down`);
+    if (level === 'bad') lost.push(link.failure?.endsWith('does not respond') ? `Data centre ${link.datacenter} is unreachable` : `The link to ${link.datacenter} is down`);
     if (level !== 'good') (level === 'busy' ? news : said).push(`The link to ${link.datacenter}: ${[word, ...notes].join('; ')}.`);
   }
   return { lost, said, news };

@@ -11,7 +11,7 @@ export function judge({ status, transfers }, ring) {
   const [down, suspect] = [of('down'), of('suspect')];
   const answering = nodes.filter(node => node.answers).length;
   const sites = judgeSites(status);
-  const said = [...sites.said, ...nodes.flatMap(node => troubles(node, answering)), ...thin(ring, nodes), ...warnings(nodes, status.warnings)];
+  const said = [...sites.said, ...nodes.flatMap(node => troubles(node, answering)), ...thin(ring, nodes), ...warnings(nodes)];
   if (down.length > 0) said.push(`Restart ${list(down)} to catch up on missed writes. If permanently lost: dynamo admin replace.`);
   const news = [...sites.news];
   if (status.staged.length > 0)
@@ -37,10 +37,10 @@ function troubles({ node, answers, unseenBy, report }, answering) {
 }
 
 /** The same warning of several nodes is one sentence. */
-function warnings(nodes, ofCluster = []) {
+function warnings(nodes) {
   const by = new Map();
   for (const { node, report } of nodes) for (const text of report?.warnings ?? []) by.set(text, [...by.get(text) ?? [], node]);
-  return [...by].filter(([text]) => !ofCluster.includes(text)).map(([text, names]) => `${text} (says ${list(names)})`);
+  return [...by].map(([text, names]) => `${text} (says ${list(names)})`);
 }
 
 /** Partitions with the fewest owners that answer. */

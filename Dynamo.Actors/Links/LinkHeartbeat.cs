@@ -1,0 +1,95 @@
+using Akka.Event;
+using Dynamo.Core.Links;
+using Dynamo.Core.Membership;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Links;
+
+/// <summary>Exchanges links, facts, clocks and recovery points with one other data centre.</summary>
+/// <param name="ownFacts">This node's facts for the peer.</param>
+internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<SiteFacts> ownFacts)
+{
+    private SiteFacts? _told;
+    private TimeSpan? _probedAt;
+    private (TimeSpan At, ulong LinksHash, SiteFacts Facts)? _demand;
+
+    /// <inheritdoc cref="LinkProgress.Received"/>
+    public RecoveryPoint? Received { get; private set; }
+
+    /// <summary>The peer's clocks are at least this far ahead; negative: behind.</summary>
+    public long SkewMs { get; private set; }
+
+    /// <summary>The peer's time less this node's monotonic clock.</summary>
+    public long? ClockOffsetMs { get; private set; }
+
+    /// <summary>This node has asked for a proof under the current links.</summary>
+    public bool HasDemanded => _demand?.LinksHash == node.Links.Hash;
+
+    public Delivery Delivery => new(
+        Received is null ? null : channel.Life.Facts, HasDemanded && Received?.At >= _demand?.At ? _demand?.Facts : null);
+
+    public async Task RunAsync()
+    {
+        for (; !channel.IsClosed; await node.PauseAsync(node.Settings.Links.Interval))
+        {
+            string? failure = null;
+            try
+            {
+                if (channel.Life.AreFactsDue || !ownFacts().IsLike(_told)) await QueryAsync(demandsProof: false);
+                await GreetAsync();
+            }
+            catch (Exception e) when (LinkNode.IsTransient(e))
+            {
+                channel.Note(new LinkEvent.Failed(failure = e.Message));
+            }
+            node.Failures.Note($"the link to {channel.Peer}", failure);
+        }
+    }
+
+    /// <summary>Makes the peer's recovery point here wait for a new proof. A site of 0.6.0 cannot be asked.</summary>
+    public async Task DemandProofAsync()
+    {
+        var hash = node.Links.Hash;
+        var facts = await QueryAsync(demandsProof: true);
+        _demand = (node.Now, hash, facts);
+    }
+
+    private async Task<SiteFacts> QueryAsync(bool demandsProof)
+    {
+        var own = ownFacts();
+        var response = await channel.BeatAsync<IWireMessage>(new SiteQuery(own, demandsProof));
+        var facts = response is AdminRefused { Reason: PackedMessage.Unknown }
+            ? await ProbeAsync() : LinkNode.Expect<SiteAnswer>(response).Facts;
+        _told = own;
+        channel.Note(new LinkEvent.Told(facts));
+        return facts;
+    }
+
+    // A site of 0.6.0 tells its settings only in a profile, which needs all its nodes.
+    private async Task<SiteFacts> ProbeAsync()
+    {
+        var settings = channel.Life.Facts?.Settings ?? [];
+        if (channel.Life.ConnectedSince is null || !(node.Now - _probedAt < node.Settings.Links.CompareInterval))
+        {
+            _probedAt = node.Now;
+            settings = (await LinkNode.OrDefaultAsync(channel.AskAsync<LinkProfile>(new LinkProbe())))?.Cluster.Settings
+                ?? settings;
+        }
+        return new(settings) { Seeding = new SiteCompleteness(channel.Peer, node.Links, SiteState.Empty).Seeding };
+    }
+
+    private async Task GreetAsync()
+    {
+        var (links, sentAt, sentMs) = (node.Links, node.Now, node.Clock.NowMs);
+        var hello = new LinkHello(channel.Life.PeerHash == links.Hash ? LinkState.Empty : links);
+        var welcome = await channel.BeatAsync<LinkWelcome>(hello);
+        var theirs = welcome.Links.IsEmpty ? links : welcome.Links;
+        ClockOffsetMs = welcome.WallMs - (long)node.Now.TotalMilliseconds;
+        SkewMs = Math.Max(0, welcome.WallMs - node.Clock.NowMs) + Math.Min(0, welcome.WallMs - sentMs);
+        if (welcome.Links.IsEmpty)
+            Received = RecoveryPoint.Later(Received, welcome.Sent, ClockShift.Of(sentAt, welcome.Now, node.Now));
+        if (channel.Life.ConnectedSince is null) node.Log.Info("the link to {0} is up", channel.Peer);
+        channel.Note(new LinkEvent.Welcomed(theirs.Hash));
+        await node.AdoptAsync(Linking.Heard(node.View.State, node.Name, channel.Peer, theirs));
+    }
+}

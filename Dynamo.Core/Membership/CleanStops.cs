@@ -1,0 +1,52 @@
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Core.Membership;
+
+/// <summary>
+/// A node that is down may hold the only copy of an acknowledged write, unless it gave its peers all its records before
+/// it stopped. A proof between data centres goes on without one such node (docs/decisions/datacenters.md).
+/// </summary>
+internal static class CleanStops
+{
+    /// <summary>Whether a stopping node's records can all be on other primaries.</summary>
+    public static bool IsPossible(Placement owners) => owners.View is var view && view.Level >= FeatureLevel.V070
+        && !view.Ring.IsNone && !view.IsInDoubt && view.State.Ring.IsSettled && !view.State.OpenMoves.Any()
+        && owners.Sizes[0] > 1 && view.Ring.Nodes.Count() > 1;
+
+    public static SiteState MarkOf(Member node) =>
+        SiteState.Empty.With(MarkKind.CleanStop, node.Id.Name, new SiteMark(node.Incarnation));
+
+    public static NodeId[] Down(ClusterView view) => [.. view.State.RingMembers.Where(node => !view.IsHealthy(node)).Order()];
+
+    /// <summary>The only member that is down, if it has stopped cleanly and no peer has seen it since.</summary>
+    public static NodeId? Excused(Placement owners) =>
+        Down(owners.View) is [var node] && owners.Sizes[0] > 1 && HasStopped(owners.View.State, node) ? node : null;
+
+    /// <summary>The members that are down and hold up a proof.</summary>
+    public static NodeId[] Awaited(Placement owners) => Excused(owners) is null ? Down(owners.View) : [];
+
+    /// <summary>
+    /// The node has restarted, and its peers may still prove without it. They would miss a write that it acknowledged alone.
+    /// </summary>
+    public static bool MustNotWriteAlone(ClusterView view, string site) =>
+        view.State.Site.IsOpen(MarkKind.CleanStop, view.Self.Name) && view.State.Links.PeersOf(site).Any();
+
+    /// <summary>
+    /// Closes the marks of nodes that run again. A node's own is closed by a peer, which so confirms that it knows.
+    /// </summary>
+    public static ClusterState CloseEnded(ClusterState state, NodeId self)
+    {
+        foreach (var (name, mark) in state.Site.All(MarkKind.CleanStop))
+        {
+            var node = new NodeId(name);
+            if (state.Members.GetValueOrDefault(node)?.Incarnation > mark.Version
+                && (node != self || state.RingMembers.Count() == 1))
+                state = state.With(state.Site.With(MarkKind.CleanStop, name, MarkStage.Closed));
+        }
+        return state;
+    }
+
+    private static bool HasStopped(ClusterState state, NodeId node) =>
+        state.Site[MarkKind.CleanStop, node.Name] is { Stage: MarkStage.Open } mark
+        && state.Members.GetValueOrDefault(node)?.Incarnation == mark.Version;
+}
