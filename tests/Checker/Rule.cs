@@ -32,6 +32,9 @@ public enum Rule
     AwaitedWrites,
     SeededReads,
     BucketStays,
+    TrueCommands,
+    HonestSites,
+    SafeOptions,
 }
 
 public sealed record Violation(Rule Rule, string Text)

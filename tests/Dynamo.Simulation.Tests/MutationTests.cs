@@ -58,6 +58,10 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.AwaitedWrites, "linked+WaitsAlwaysSucceed", 10 },
         { Rule.SeededReads, "linked+SeedingSkipped", 1 },
         { Rule.BucketStays, "linked+ScopesIgnored", 1 },
+        { Rule.TrueCommands, "operators+SyncsProveNothing", 1 },
+        { Rule.HonestSites, "operators+GivingUpNotSaid", 1 },
+        { Rule.SafeOptions, "operators+ShortTtlsWin", 1 },
+        { Rule.Progress, "operators+CleanStopsIgnored", 1 },
     };
 
     [Theory]

@@ -33,6 +33,7 @@ public sealed record Scenario
         ["lasting"] = new() { HasLastingFaults = true },
         ["restarts"] = new() { RestartsNodes = true, Faults = [Fault.SlowDisk, Fault.ClockJump] },
         ["linked"] = new() { IsLinked = true },
+        ["operators"] = new() { IsOperated = true },
         ["everything"] = new() { IsEverything = true },
     };
 
@@ -40,7 +41,7 @@ public sealed record Scenario
 
     /// <summary>The scenario of a seed when all are searched: odd seeds run the special cases in turn.</summary>
     public static string NameFor(int seed) =>
-        seed % 8 == 0 ? "linked" : seed % 8 == 4 ? "lasting"
+        seed % 16 == 0 ? "linked" : seed % 8 == 0 ? "operators" : seed % 8 == 4 ? "lasting"
         : seed % 2 == 0 ? "everything" : ByName.Keys.ElementAt(seed / 2 % (ByName.Count - 1));
 
     public static Scenario Named(string name) => Find(name) ?? throw new ArgumentException($"no scenario is called {name}", nameof(name));
@@ -68,6 +69,9 @@ public sealed record Scenario
 
     /// <inheritdoc cref="Links.LinkedRun"/>
     public bool IsLinked { get; init; }
+
+    /// <inheritdoc cref="Links.OperatedRun"/>
+    public bool IsOperated { get; init; }
 
     /// <inheritdoc cref="Liveness.LastingFaults"/>
     public bool HasLastingFaults { get; init; }

@@ -61,8 +61,9 @@ public static class Simulation
     {
         try
         {
-            return scenario is { IsLinked: true }
-                ? Links.LinkedRun.Run(seed, scenario) : RunHere(seed, scenario ?? Scenario.Usual);
+            return scenario is { IsOperated: true } ? Links.OperatedRun.Run(seed, scenario)
+                : scenario is { IsLinked: true } ? Links.LinkedRun.Run(seed, scenario)
+                : RunHere(seed, scenario ?? Scenario.Usual);
         }
         catch (Exception e)
         {

@@ -59,7 +59,8 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
             new Operation(Verb.Put, workload.FreshKey(Workload.Plain))))];
         _keys.UnionWith(puts.Select(put => put.Key));
         using var target = new MemoryTarget();
-        var name = await WriteBackupAsync(target, puts);
+        var name = await WriteBackupAsync(
+            target, cluster.Shape.Default, puts.Select(put => (Stored(put.Key), Encoding.UTF8.GetBytes(Values.Of(put)))));
         if (unreachable is not null) network.Cut(BackupMutations.RestoreProcess, unreachable.Id.Name);
         // A part is read once to check it, and once to restore it.
         var (opens, isSlow) = (0, random.Next(3) > 0);
@@ -95,21 +96,20 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
             && now.Epoch >= before.Epoch && !now.Primaries(partition, 3).SequenceEqual(before.Primaries(partition, 3)));
     }
 
-    private async Task<string> WriteBackupAsync(MemoryTarget target, Operation[] puts)
+    public static async Task<string> WriteBackupAsync(
+        MemoryTarget target, BucketOptions defaults, IEnumerable<(StorageKey Key, byte[] Value)> records)
     {
         var dot = new Dot(new Tenure(new StoreId(1), 1), 1);
         var parts = await PartStore.OfAsync(target, trustsFiles: false, default);
         var part = await parts.SaveAsync(0, [], file =>
         {
-            foreach (var put in puts.OrderBy(put => Stored(put.Key), Comparer<StorageKey>.Create(StorageKey.Compare)))
-            {
-                var value = Encoding.UTF8.GetBytes(Values.Of(put));
-                file.Add(Stored(put.Key), VersionSet.Empty.Put(new Write(CausalContext.Empty, value, IsTombstone: false, 0, 0), dot));
-            }
+            foreach (var (key, value) in records.OrderBy(record =>
+                record.Key, Comparer<StorageKey>.Create(StorageKey.Compare)))
+                file.Add(key, VersionSet.Empty.Put(new Write(CausalContext.Empty, value, IsTombstone: false, 0, 0), dot));
             return Task.CompletedTask;
         }, default);
         return await new BackupCatalog(target).WriteAsync(new Manifest(
-            Manifest.CurrentForm, "other", default, 1, cluster.Shape.Default, new Dictionary<string, BucketOptions>(), [], [],
+            Manifest.CurrentForm, "other", default, 1, defaults, new Dictionary<string, BucketOptions>(), [], [],
             MayLackWrites: false, [part]), default);
     }
 }

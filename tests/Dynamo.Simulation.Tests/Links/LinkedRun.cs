@@ -122,7 +122,9 @@ internal sealed class LinkedRun
         var start = _history.Now;
         Finish(Host.Admin.LinkAsync(Contact(Host), Contact(site), Patience));
         if (!isEmpty) return;
-        site.Site.Arrived(Rule.SeededReads, _history.Now, write => write.Site == Host.Site && write.End < start);
+        // Without its source a seeding ends early. OperatedRun checks that the site then says so.
+        site.Site.Arrived(Rule.SeededReads, _history.Now, write =>
+            write.Site == Host.Site && write.End < start && !site.MayLackSource);
         Work(site);
     }
 
@@ -175,15 +177,14 @@ internal sealed class LinkedRun
 
     private void Lose(Member site)
     {
-        // Giving up the source of a seeding ends the seeding early.
         var first = _sites.First(other => other != site);
-        if (Host.Cluster.Run(ReadPointsAsync(first), Patience) is not { IsSeeding: false } info
-            || (site == Host && info.Links.Any(link => link.IsSeeding))) return;
         _history.Begin(Chaos.SiteLoss);
         _world.Note($"{Chaos.SiteLoss} {site.Name}");
         site.Site.IsLost = true;
+        foreach (var other in _sites.Where(other => site == Host || other == site))
+            other.MayLackSource = Host.Cluster.Run(ReadPointsAsync(other), Patience) is not { IsSeeding: false };
         // Otherwise it runs on, and must not disturb the others.
-        if (OneIn(2) || info.Links.Any(link => link.IsSeeding))
+        if (OneIn(2))
         {
             site.Workload.IsOver = true;
             site.Chaos.Destroy();
@@ -257,5 +258,8 @@ internal sealed class LinkedRun
     private sealed record Member(Site Site, SimCluster Cluster, Workload Workload, Chaos Chaos, DynamoAdmin Admin)
     {
         public string Name => $"{Site}";
+
+        /// <summary>It was still being seeded when it, or its source, was given up.</summary>
+        public bool MayLackSource { get; set; }
     }
 }

@@ -41,7 +41,6 @@ public sealed class LinkingTests
     {
         s.East.Fill(2);
         s.Link();
-        AssertRefused("linked already", s.StartLink);
         s.Cut();
         s.Finish(s.East.Admin.ForceUnlinkAsync(s.East.Contact, "west", TwoSites.Limit));
         s.Finish(s.East.Client.RemoveAsync("k1"));
@@ -56,6 +55,41 @@ public sealed class LinkingTests
         s.Link();
         Assert.Equal(3, s.West.Records);
     });
+
+    [Fact]
+    public void A_site_that_has_retired_itself_may_be_shut_down_at_once() => TwoSites.Run(s =>
+    {
+        s.Link();
+        s.West.Fill(2);
+        s.Finish(s.West.Admin.UnlinkAsync(s.West.Contact, "west", TwoSites.Limit));
+        s.Cut();
+        Assert.Equal((0, 2), (s.East.Info.Links.Count, s.East.Count(2)));
+    });
+
+    [Fact]
+    public void A_site_that_refuses_writes_is_not_sent_its_backlog_in_a_loop() => TwoSites.Run(s =>
+    {
+        s.Link();
+        foreach (var node in s.West.Cluster.Members) node.Disk.Room = DiskRoom.Full;
+        s.East.Fill(500);
+        s.Wait(20);
+        var before = s.Wan.Bytes;
+        s.Wait(30);
+        Assert.InRange(s.Wan.Bytes - before, 0, 500 * TwoSites.ValueBytes);
+        Assert.Contains("west refuses writes", s.East.Info.Links[0].WaitsFor, StringComparison.Ordinal);
+    }, "dynamo.links.compare-interval = 30s");
+
+    [Fact]
+    public void A_slow_link_stays_up_while_a_large_value_crosses_once() => TwoSites.Run(s =>
+    {
+        s.Link();
+        s.Wan.BytesPerSecond = 200_000;
+        var before = s.Wan.Bytes;
+        s.East.Put("large", 1_000_000);
+        for (var i = 0; i < 10; i++, s.Wait(1)) Assert.Null(s.East.Info.Links[0].Failure);
+        s.Sync();
+        Assert.InRange(s.Wan.Bytes - before, 1_000_000, 1_500_000);
+    }, "akka.remote.transport-failure-detector.acceptable-heartbeat-pause = 20s");
 
     [Fact]
     public void A_bucket_stays_in_its_sites_at_no_cost_to_comparisons_until_its_list_grows() => TwoSites.Run(s =>

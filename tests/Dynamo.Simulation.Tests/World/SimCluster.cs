@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Dynamo.Actors.Links;
 using Dynamo.Actors.Node;
 using Dynamo.Actors.Settings;
 using Dynamo.Client;
@@ -131,7 +132,10 @@ public sealed class SimCluster : IDisposable
         World.Note($"kill {node.Id}");
     }
 
-    /// <summary>Stops a node in order, as its host does: its actors end, then its store finishes pending writes and closes.</summary>
+    /// <summary>
+    /// Stops a node in order, as its host does: it hands off, its actors end, then its store finishes pending writes
+    /// and closes.
+    /// </summary>
     public void Stop(SimNode node, Action then)
     {
         var (life, engine) = (node.Process.Life, node.Engine!);

@@ -150,6 +150,21 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
         Losses.Add(KeyRange.All);
     }
 
+    /// <summary>Copies the data directory.</summary>
+    /// <returns>Puts the copy in the store's place, and marks it as one.</returns>
+    public Action Copy()
+    {
+        var all = new RowBatch();
+        foreach (var table in Enum.GetValues<Table>()) all.DeleteRange(table, [], [.. Enumerable.Repeat(byte.MaxValue, 64)]);
+        var rows = UndoOf(all);
+        return () =>
+        {
+            Wipe();
+            _rows.Write(rows, sync: true);
+            _isMarkedCopy = true;
+        };
+    }
+
     public void Wipe()
     {
         _tail.Clear();

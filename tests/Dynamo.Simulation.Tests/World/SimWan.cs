@@ -4,6 +4,7 @@ namespace Dynamo.Simulation.Tests.World;
 public sealed class SimWan(SimWorld world)
 {
     private readonly HashSet<(string, string)> _cuts = [];
+    private readonly List<string> _isolated = [];
     private readonly Dictionary<(string, string), TimeSpan> _busyUntil = [];
 
     /// <summary>One way.</summary>
@@ -19,7 +20,15 @@ public sealed class SimWan(SimWorld world)
 
     public void Heal() => _cuts.Clear();
 
-    internal bool IsCut(SimProcess a, SimProcess b) => _cuts.Count > 0 && _cuts.Contains((a.Site, b.Site));
+    /// <summary>Cuts a site off from all others until the result is disposed, whatever else heals meanwhile.</summary>
+    public IDisposable Isolate(string site)
+    {
+        _isolated.Add(site);
+        return new Isolation(() => _isolated.Remove(site));
+    }
+
+    internal bool IsCut(SimProcess a, SimProcess b) => a.Site != b.Site
+        && (_cuts.Contains((a.Site, b.Site)) || _isolated.Contains(a.Site) || _isolated.Contains(b.Site));
 
     /// <returns>The time that the WAN adds to a frame's way.</returns>
     internal TimeSpan Carry(SimProcess from, SimProcess to, int bytes)
@@ -30,5 +39,10 @@ public sealed class SimWan(SimWorld world)
         var wait = (queued > TimeSpan.Zero ? queued : TimeSpan.Zero) + TimeSpan.FromSeconds(bytes / BytesPerSecond);
         _busyUntil[(from.Site, to.Site)] = world.Now + wait;
         return wait + Delay;
+    }
+
+    private sealed class Isolation(Action end) : IDisposable
+    {
+        public void Dispose() => end();
     }
 }

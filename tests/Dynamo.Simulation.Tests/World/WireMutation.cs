@@ -139,4 +139,16 @@ public enum WireMutation
 
     /// <summary>Other data centres confirm and witness tombstones that they do not hold.</summary>
     DeletesStayLocal,
+
+    /// <summary>A sync trusts the journals, and asks for no proof.</summary>
+    SyncsProveNothing,
+
+    /// <summary>A site that was given up is told only that it is unlinked.</summary>
+    GivingUpNotSaid,
+
+    /// <summary>A TTL that reaches a site through a heartbeat is cut short, and outranks concurrent options.</summary>
+    ShortTtlsWin,
+
+    /// <summary>A stopping node's peers never learn that they have all its records.</summary>
+    CleanStopsIgnored,
 }

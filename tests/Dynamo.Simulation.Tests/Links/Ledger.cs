@@ -1,0 +1,102 @@
+using Dynamo.Backup.Format;
+using Dynamo.Client;
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Simulation.Tests.Links;
+
+/// <summary>A key of an <see cref="OperatedRun"/>. It is written once, and deleted at most once.</summary>
+internal sealed class LedgerKey(string bucket, int number)
+{
+    public DynamoKey Key { get; } = new($"k{number}", bucket);
+
+    public string Bucket => bucket;
+
+    /// <summary>The site that acknowledged the write or its restore; null: none has.</summary>
+    public OperatedSite? Origin { get; set; }
+
+    /// <summary>The site whose own client has sent the write, whatever came of it.</summary>
+    public OperatedSite? SentTo { get; set; }
+
+    public bool MayBeDeleted { get; set; }
+
+    /// <summary>The site that acknowledged the delete.</summary>
+    public OperatedSite? DeletedIn { get; set; }
+
+    /// <summary>The sites that must serve the key, refuse the read, or say that they are incomplete.</summary>
+    public List<OperatedSite> OwedTo { get; } = [];
+
+    public override string ToString() => $"{bucket}/k{number} of {Origin}";
+}
+
+/// <summary>The keys of an <see cref="OperatedRun"/>, and the violations found so far.</summary>
+internal sealed class Ledger(SimWorld world)
+{
+    public const string Shop = "shop";
+
+    /// <summary>The bucket that begins in one site, and whose scope changes.</summary>
+    public const string Home = "home";
+
+    /// <summary>The bucket that is dropped.</summary>
+    public const string Logs = "logs";
+
+    /// <summary>The bucket whose options change.</summary>
+    public const string Docs = "docs";
+
+    public List<LedgerKey> Keys { get; } = [];
+
+    public List<Violation> Violations { get; } = [];
+
+    public bool IsOver { get; set; }
+
+    public LedgerKey Add(string bucket)
+    {
+        Keys.Add(new LedgerKey(bucket, Keys.Count));
+        return Keys[^1];
+    }
+
+    public void Report(Rule rule, string text)
+    {
+        Violations.Add(new(rule, $"at {world.Now.TotalSeconds:0.000} s, {text}"));
+        world.Note($"{Violations[^1]}");
+    }
+
+    /// <summary>Runs a command.</summary>
+    /// <returns>Null: it has succeeded. Otherwise it may still take effect.</returns>
+    public async Task<string?> TryAsync(string command, Func<Task> run)
+    {
+        world.Note($"operator: {command}");
+        try
+        {
+            await run();
+            world.Note($"operator: {command}: done");
+            return null;
+        }
+        catch (Exception e) when (e is DynamoException or BackupException)
+        {
+            world.Note($"operator: {command}: {e.Message}");
+            return e.Message;
+        }
+    }
+
+    /// <summary>Runs a sync or an unlink. If it succeeds, each site has what the other held at its start.</summary>
+    public async Task<string?> TrySyncAsync(string command, (OperatedSite, OperatedSite)[] pairs, Func<Task> run)
+    {
+        var start = world.Now;
+        var owed = (
+            from pair in pairs
+            from way in new (OperatedSite From, OperatedSite To)[] { pair, (pair.Item2, pair.Item1) }
+            let shared = new[] { way.From.Links, way.To.Links }
+            from key in Keys
+            where shared.All(links => links.Shares(way.From.Name, way.To.Name, key.Bucket))
+            let held = way.From.Held(key.Key)
+            where !held.IsDeleted
+            select (way.From, way.To, Key: key, held.Clock)).ToArray();
+        if (await TryAsync(command, run) is { } failure) return failure;
+        foreach (var (from, to, key, _) in owed.Where(o => !o.Key.MayBeDeleted && !o.To.IsDestroyed
+            && !(o.To.RolledBackAt >= start || o.From.RolledBackAt >= start) && o.To.Links.Holds(o.To.Name, o.Key.Bucket)
+            && !o.To.Held(o.Key.Key).Clock.Covers(o.Clock)).Take(1))
+            Report(Rule.TrueCommands, $"'{command}' succeeded, and {to} lacks {key}, which {from} held");
+        return null;
+    }
+}

@@ -1,0 +1,152 @@
+using Dynamo.Client;
+using Dynamo.Core.Buckets;
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Simulation.Tests.Links;
+
+/// <summary>
+/// One run in which operators use every command of linked sites, under faults of nodes and of the WAN. The oracle reads the
+/// stores, so no node loses its disk here: <see cref="LinkedRun"/> has those faults, and the full workload.
+/// </summary>
+internal sealed class OperatedRun
+{
+    private static readonly TimeSpan Length = TimeSpan.FromSeconds(30);
+    private static readonly Fault[] Faults = [Fault.Crash, Fault.Stop, Fault.Stop, Fault.Pause, Fault.CutOff, Fault.NoRoom];
+
+    private readonly SimWorld _world;
+    private readonly Random _random;
+    private readonly Scenario _scenario;
+    private readonly History _history;
+    private readonly Ledger _ledger;
+    private readonly OperatedSite[] _sites;
+
+    private OperatedRun(int seed, Scenario kind)
+    {
+        _world = new SimWorld(seed, kind.KeepsLog) { Mutation = kind.Wire };
+        _random = new Random(_world.Random.Next());
+        _scenario = kind with { Reaps = true, Faults = Faults };
+        _history = new History(new Dictionary<string, BucketOptions>(), () => _world.Now.TotalSeconds);
+        _ledger = new Ledger(_world);
+        string[] names = ["east", "west", "north"];
+        _random.Shuffle(names);
+        _sites = [.. names.Take(_random.Next(2, 4)).Select(Start)];
+    }
+
+    private OperatedSite First => _sites[0];
+
+    public static SimulationRun Run(int seed, Scenario kind)
+    {
+        var run = new OperatedRun(seed, kind);
+        using (run.First.Cluster) return run.Run();
+    }
+
+    private SimulationRun Run()
+    {
+        var (app, links, commands) = (
+            new SiteApplication(_ledger, _sites, NewRandom()), new LinkOperator(_world, _ledger, _sites, NewRandom()),
+            new SiteOperator(_world, _ledger, _sites, NewRandom()));
+        _world.RunFor(TimeSpan.FromSeconds(6));
+        First.HasJoined = true;
+        Finish(First.Admin.SetBucketDatacentersAsync(First.Contact, Ledger.Home, [First.Name], OperatedSite.Patience));
+        for (var i = 0; i < 40; i++) Finish(app.PutAsync(First.Client, i % 4 == 0 ? Ledger.Home : Ledger.Shop));
+        foreach (var site in _sites[1..].Where(_ => _random.Next(3) == 0)) Finish(app.PutAsync(site.Client, "own"));
+        foreach (var site in _sites.Where(_ => _random.Next(3) == 0)) site.Chaos.Begin();
+        var working = Task.WhenAll([
+            .. _sites.Select(app.RunAsync), app.RunWithFailoverAsync(), links.RunAsync(Length), commands.RunAsync(),
+                DisturbWanAsync()]);
+        _world.RunFor(Length);
+        _ledger.IsOver = true;
+        foreach (var site in _sites.Where(site => !site.IsDestroyed)) site.Chaos.Heal();
+        Finish(working);
+        _world.RunFor(TimeSpan.FromSeconds(6));
+        Finish(links.CheckAsync());
+        CheckStores(links.Group, commands);
+        CheckProgress(links.Group, commands);
+        foreach (var node in _sites.SelectMany(site => site.Cluster.Nodes))
+        {
+            node.NoteFailure();
+            if (node.Failure is { } failure) _ledger.Report(Rule.Convergence, failure);
+        }
+        return Simulation.Summary(_world, _history, [.. _ledger.Violations.Select(violation => $"{violation}")]) with
+        {
+            Acked = _ledger.Keys.Count(key => key.Origin is not null),
+        };
+    }
+
+    private OperatedSite Start(string name)
+    {
+        var settings = Simulation.SettingsOf(_scenario, _random);
+        var cluster = new SimCluster(
+            _world, new SimOptions(Nodes: _random.Next(4) == 0 ? 4 : 3, Partitions: 4, Overrides: settings)
+            {
+                Site = name,
+                HasColdReads = true,
+                Grace = _scenario.Grace,
+                MoveRate = "1MiB",
+            });
+        return new(name, cluster, new Chaos(cluster, _random, _scenario, _history));
+    }
+
+    private async Task DisturbWanAsync()
+    {
+        while (!_ledger.IsOver)
+        {
+            await _world.Delay(TimeSpan.FromSeconds(25 * _random.NextDouble()));
+            using var cut = _world.Network.Wan.Isolate(_sites[_random.Next(_sites.Length)].Name);
+            await _world.Delay(TimeSpan.FromSeconds(5 * _random.NextDouble()));
+        }
+    }
+
+    private void CheckStores(OperatedSite[] group, SiteOperator commands)
+    {
+        foreach (var site in _sites.Where(site => !site.IsDestroyed))
+        {
+            foreach (var key in _ledger.Keys.Where(key => !site.Held(key.Key).IsDeleted))
+            {
+                // A node that missed the link takes its own clients' writes until it learns the scope.
+                if (key.Bucket == Ledger.Home && key.SentTo != site && !commands.HomeSites.Contains(site))
+                    _ledger.Report(Rule.BucketStays, $"{site} holds {key}");
+                if (key.DeletedIn == site && site.RolledBackAt is null && group.Contains(site) && !commands.HasMerged)
+                    _ledger.Report(Rule.DeletedStaysDeleted, $"{key} was deleted in {site}, and is back");
+            }
+            foreach (var key in _ledger.Keys.Where(key =>
+                key.Origin == site && site.RolledBackAt is null && !key.MayBeDeleted))
+                if (site.Held(key.Key).IsDeleted) _ledger.Report(Rule.Durable, $"{site} has lost {key}");
+        }
+    }
+
+    // A sync must end in a calm, also while one node of each site is stopped. A lost site that is still linked holds up none.
+    private void CheckProgress(OperatedSite[] group, SiteOperator commands)
+    {
+        foreach (var stops in new[] { false, true })
+        {
+            foreach (var site in group.Where(_ => stops && _random.Next(2) == 0))
+            {
+                Simulation.Await(site.Cluster, _scenario, () =>
+                    site.Cluster.Members.Where(n => n.Engine!.Figures.Hints > 0).Select(n => n.Id.Name));
+                site.Cluster.Stop(site.Cluster.Nodes[_random.Next(site.Cluster.Nodes.Count)], () => { });
+                _world.RunFor(TimeSpan.FromSeconds(5));
+                for (var i = 0; i < 8; i++)
+                    Finish(site.Client.TryPutAsync(_ledger.Add(Ledger.Shop).Key, new byte[1], DynamoContext.None));
+            }
+            foreach (var pair in group.SelectMany((one, i) => group[(i + 1)..].Where(one.IsLinkedTo), ValueTuple.Create))
+            {
+                string? failure = "";
+                for (var attempts = 0; attempts < 3 && failure is not null; attempts++, _world.RunFor(TimeSpan.FromSeconds(1)))
+                    failure = First.Cluster.Run(commands.SyncAsync(pair, TimeSpan.FromSeconds(20), merges: true),
+                        TimeSpan.FromMinutes(5));
+                if (failure is null) continue;
+                var warnings = First.Cluster.Run(Task.WhenAll(pair.Item1.WarningsAsync(), pair.Item2.WarningsAsync()),
+                    OperatedSite.Patience);
+                _ledger.Report(Rule.Progress, $"{pair} do not sync{(stops ? " beside a stopped node" : "")}: {failure}; "
+                    + string.Join("; ", warnings.SelectMany(text => $"{text}".Split('\n')).Distinct()));
+                return;
+            }
+        }
+    }
+
+    private Random NewRandom() => new(_random.Next());
+
+    private void Finish(Task task) => First.Cluster.Finish(task);
+}

@@ -1,0 +1,129 @@
+using Dynamo.Backup;
+using Dynamo.Backup.Restore;
+using Dynamo.Backup.Tests;
+using Dynamo.Core.Buckets;
+using Dynamo.Simulation.Tests.Backups;
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+using static Dynamo.Simulation.Tests.Links.OperatedSite;
+
+namespace Dynamo.Simulation.Tests.Links;
+
+/// <summary>Runs the commands that leave the links as they are, from any site at any moment.</summary>
+internal sealed class SiteOperator(SimWorld world, Ledger ledger, OperatedSite[] sites, Random random)
+{
+    private const long Hour = 3_600_000;
+
+    /// <summary>The sites that some command has put into the scope of <see cref="Ledger.Home"/>.</summary>
+    public HashSet<OperatedSite> HomeSites { get; } = [sites[0]];
+
+    /// <summary>A site that was started from copies may have sent them.</summary>
+    public bool HasMerged { get; private set; }
+
+    public async Task RunAsync()
+    {
+        for (; !ledger.IsOver; await world.Delay(TimeSpan.FromSeconds(3 * random.NextDouble())))
+        {
+            if (Array.FindAll(sites, site => site is { HasJoined: true, IsDestroyed: false }) is not [_, ..] live) continue;
+            random.Shuffle(live);
+            var (here, there) = (live[0], live[^1]);
+            await (random.Next(9) switch
+            {
+                0 => DropAsync(here),
+                1 or 2 => ScopeAsync(here),
+                _ when here == there => Task.CompletedTask,
+                3 => ChangeOptionsInACutAsync(here, there),
+                4 or 5 => RestoreAsync(here, then: () =>
+                    SyncAsync(random.Next(2) == 0 ? (here, there) : (there, here), Patience)),
+                _ => SyncAsync((here, there), Patience),
+            });
+        }
+    }
+
+    /// <returns>Null: the two are in sync.</returns>
+    public async Task<string?> SyncAsync((OperatedSite Here, OperatedSite There) pair, TimeSpan limit, bool merges = false)
+    {
+        var (here, there) = pair;
+        var failure = await ledger.TrySyncAsync($"{here}: sync {there}", [pair], () =>
+            here.Admin.SyncAsync(here.Contact, there.Name, limit));
+        if (failure?.Contains("from copies", StringComparison.Ordinal) != true || !(merges || random.Next(4) == 0))
+            return failure;
+        HasMerged = true;
+        foreach (var site in sites.Where(site => site.RolledBackAt is not null))
+            await ledger.TryAsync($"{site}: sync --merge", () => site.Admin.MergeCopiesAsync(site.Contact, Patience));
+        return failure;
+    }
+
+    private Task<string?> DropAsync(OperatedSite site) => ledger.TryAsync($"{site}: drop-bucket", async () =>
+    {
+        var drop = site.Admin.DropBucketAsync(site.Contact, site.Client, Ledger.Logs, Patience);
+        MarkLogs();
+        await ((Task)drop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        MarkLogs();
+        await drop;
+
+        void MarkLogs() => ledger.Keys.FindAll(key => key.Bucket == Ledger.Logs).ForEach(key => key.MayBeDeleted = true);
+    });
+
+    // The first time that a site joins the scope, it is owed the keys of the first site.
+    private async Task ScopeAsync(OperatedSite site)
+    {
+        OperatedSite[] scope = [.. sites.Where(other => other == site || other == sites[0] || random.Next(2) == 0)];
+        var earlier = ledger.Keys.FindAll(key => key.Bucket == Ledger.Home && key.Origin == sites[0]);
+        foreach (var added in scope.Where(other => HomeSites.Add(other) && other.HasJoined))
+            earlier.ForEach(key => key.OwedTo.Add(added));
+        string[] names = scope.Length == sites.Length && random.Next(2) == 0 ? [] : [.. scope.Select(other => other.Name)];
+        await ledger.TryAsync(
+            $"{site}: bucket --datacenters {string.Join(',', names)}",
+            () => site.Admin.SetBucketDatacentersAsync(site.Contact, Ledger.Home, names, Patience));
+    }
+
+    private async Task RestoreAsync(OperatedSite site, Func<Task> then)
+    {
+        LedgerKey[] keys = [.. Enumerable.Range(0, 8).Select(_ => ledger.Add(Ledger.Shop))];
+        using var target = new MemoryTarget();
+        var name = await RestoreOperator.WriteBackupAsync(
+            target, BucketOptions.Default, keys.Select(key => (key.Key.ToStorageKey(), new byte[200])));
+        var restore = new ClusterRestore(site.Admin, site.Contact, target, Patience / 8, merges: true, null, default)
+        {
+            Random =
+            random
+        };
+        if (await ledger.TryAsync($"{site}: restore", () => restore.RunAsync(name, new RestoreOptions())) is not null) return;
+        foreach (var key in keys) key.Origin = site;
+        await then();
+    }
+
+    private async Task ChangeOptionsInACutAsync(OperatedSite one, OperatedSite other)
+    {
+        if (!Agree() || !one.IsLinkedTo(other)) return;
+        var (start, ttls) = (world.Now, new[] { 0, Hour, 2 * Hour }.Except([TtlIn(one)]).ToArray());
+        random.Shuffle(ttls);
+        var failures = new List<string?>();
+        using (world.Network.Wan.Isolate(one.Name))
+        {
+            await world.Delay(TimeSpan.FromSeconds(1));
+            foreach (var (site, ttl) in new[] { one, other }.Zip(ttls))
+            {
+                failures.Add(await ledger.TryAsync($"{site}: bucket --ttl {ttl}", () =>
+                    site.Admin.SetBucketAsync(site.Contact, Ledger.Docs, BucketOptions.Default with { TtlMs = ttl },
+                        Patience / 4)));
+            }
+        }
+        var safe = ttls.Contains(0) ? 0 : ttls.Max();
+        for (var end = world.Now + (4 * Patience); world.Now < end; await world.Delay(TimeSpan.FromSeconds(1)))
+        {
+            if (failures.Any(failure => failure is not null)
+                || sites.Any(site => site.IsDestroyed || site.RolledBackAt >= start)
+                || (Agree() && TtlIn(one) == safe)) return;
+        }
+        if (Agree() && one.IsLinkedTo(other) && other.IsLinkedTo(one))
+            ledger.Report(
+                Rule.SafeOptions, $"{one} and {other} set the TTLs {ttls[0]} and {ttls[1]} in a cut, and {TtlIn(one)} won");
+
+        bool Agree() => one.Links.Hash == other.Links.Hash;
+
+        static long TtlIn(OperatedSite site) => site.Links.Buckets.GetValueOrDefault(Ledger.Docs)?.TtlMs ?? 0;
+    }
+}
