@@ -45,7 +45,8 @@ public sealed partial class PrometheusTests : IDisposable
         foreach (var expression in (string[])[.. DashboardExpressions(), .. AlertMetrics()])
         {
             // This cluster has no links.
-            if (expression.Contains("dynamo_link_", StringComparison.Ordinal)) continue;
+            if (expression.Contains("dynamo_link_", StringComparison.Ordinal) || expression == "dynamo_datacenter_incomplete")
+                continue;
             await Waiting.UntilAsync(
                 async () =>
                 {

@@ -15,6 +15,7 @@ public class ReferenceConfTests
         ["node.zone"] = "rack-1",
         ["node.weight"] = "2",
         ["cluster.name"] = "other",
+        ["cluster.former-name"] = "former",
         ["cluster.secret"] = "s",
         ["cluster.seeds"] = "[\"127.0.0.1:7101\"]",
         ["cluster.founders"] = "[n1, n2]",
