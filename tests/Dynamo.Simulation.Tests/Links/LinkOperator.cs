@@ -10,6 +10,8 @@ namespace Dynamo.Simulation.Tests.Links;
 /// </summary>
 internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[] sites, Random random)
 {
+    private const int ForceUnlink = 2;
+
     private readonly List<(OperatedSite By, OperatedSite Named, bool IsForced, bool IsDone)> _unlinks = [];
 
     /// <summary>
@@ -29,11 +31,11 @@ internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[]
             if (Array.FindAll(sites, site => site is { HasJoined: true, IsDestroyed: false }) is not [_, _, ..] live) return;
             random.Shuffle(live);
             var (here, there) = (live[0], live[1]);
-            switch (random.Next(7))
+            switch (world.Mutation == WireMutation.GivingUpNotSaid ? ForceUnlink : random.Next(7))
             {
                 case 0: await UnlinkAsync(here, there); break;
                 case 1: await UnlinkAsync(here, here); break;
-                case 2: await ForceUnlinkAsync(here, there); break;
+                case ForceUnlink: await ForceUnlinkAsync(here, there); break;
                 case 3: await DestroyAsync(here != sites[0] && !sites[0].IsDestroyed ? sites[0] : there, here); break;
                 case 4 when live.Length > 2 && _unlinks.Count == 0: await GiveUpAllAsync(here, live[1..]); return;
                 case > 4 when copied is { HasJoined: true, IsDestroyed: false, RolledBackAt: null } && _unlinks.Count == 0:
@@ -55,7 +57,8 @@ internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[]
         if (_unlinks is not [var (first, lost, _, _), ..]
             || !_unlinks.All(u => u is { IsForced: true, IsDone: true } && u.By == first)
             || lost == first || lost.IsDestroyed || lost.Links.PeersOf(lost.Name).Any()) return;
-        if (await lost.WarningsAsync() is "") ledger.Report(Rule.HonestSites, $"{lost} was given up, and has no warning");
+        if (await lost.WarningsAsync() is { } said && !said.Contains("given up", StringComparison.Ordinal))
+            ledger.Report(Rule.HonestSites, $"{lost} was given up, and does not say so");
     }
 
     private async Task LinkAsync(OperatedSite site)

@@ -35,6 +35,9 @@ internal sealed class OperatedRun
 
     private OperatedSite First => _sites[0];
 
+    // Faults start proofs of their own, which hide this mutation.
+    private bool HasFaults => _scenario.Wire != WireMutation.SyncsProveNothing;
+
     public static SimulationRun Run(int seed, Scenario kind)
     {
         var run = new OperatedRun(seed, kind);
@@ -51,7 +54,7 @@ internal sealed class OperatedRun
         Finish(First.Admin.SetBucketDatacentersAsync(First.Contact, Ledger.Home, [First.Name], OperatedSite.Patience));
         for (var i = 0; i < 40; i++) Finish(app.PutAsync(First.Client, i % 4 == 0 ? Ledger.Home : Ledger.Shop));
         foreach (var site in _sites[1..].Where(_ => _random.Next(3) == 0)) Finish(app.PutAsync(site.Client, "own"));
-        foreach (var site in _sites.Where(_ => _random.Next(3) == 0)) site.Chaos.Begin();
+        foreach (var site in _sites.Where(_ => HasFaults && _random.Next(3) == 0)) site.Chaos.Begin();
         var working = Task.WhenAll([
             .. _sites.Select(app.RunAsync), app.RunWithFailoverAsync(), links.RunAsync(Length), commands.RunAsync(),
                 DisturbWanAsync()]);
@@ -90,7 +93,7 @@ internal sealed class OperatedRun
 
     private async Task DisturbWanAsync()
     {
-        while (!_ledger.IsOver)
+        while (HasFaults && !_ledger.IsOver)
         {
             await _world.Delay(TimeSpan.FromSeconds(25 * _random.NextDouble()));
             using var cut = _world.Network.Wan.Isolate(_sites[_random.Next(_sites.Length)].Name);

@@ -26,7 +26,10 @@ internal static class LinkMutations
         (WireMutation.ScopesIgnored, ScopeOrder order) => order with { Names = [] },
         (WireMutation.SyncsProveNothing, ProofOrder) => new LinkReportRequest(false),
         (WireMutation.GivingUpNotSaid, GiveUpOrder order) => new UnlinkOrder(order.Name),
-        (WireMutation.ShortTtlsWin, LinkWelcome welcome) => welcome with { Links = WithShortTtlsLater(welcome.Links) },
+        (WireMutation.ChangesSeemConfirmed, GossipDelta delta) => delta with
+        {
+            Difference = delta.Difference with { Site = delta.Difference.Site.Close(MarkKind.Change) },
+        },
         (WireMutation.CleanStopsIgnored, GossipDelta delta) => delta with
         {
             Difference = delta.Difference with { Site = delta.Difference.Site.Close(MarkKind.CleanStop) },
@@ -37,11 +40,6 @@ internal static class LinkMutations
             [.. sets.Items.Select(item => item.Set.IsDeleted ? item with { Set = VersionSet.Empty } : item)]),
         _ => message,
     };
-
-    private static LinkState WithShortTtlsLater(LinkState links) =>
-        links.Buckets.Where(bucket => bucket.Value.TtlMs > 0).Aggregate(
-        links, (all, bucket) =>
-            all.With(bucket.Key, bucket.Value with { Version = bucket.Value.Version | 1024, TtlMs = 1000 }));
 
     private static byte[] Within(WireMutation mutation, ReadOnlyMemory<byte> body) =>
         PackedMessage.Pack((IWireMessage)Apply(mutation, PackedMessage.Unpack(body)));

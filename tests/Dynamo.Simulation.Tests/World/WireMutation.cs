@@ -146,8 +146,8 @@ public enum WireMutation
     /// <summary>A site that was given up is told only that it is unlinked.</summary>
     GivingUpNotSaid,
 
-    /// <summary>A TTL that reaches a site through a heartbeat is cut short, and outranks concurrent options.</summary>
-    ShortTtlsWin,
+    /// <summary>A change of shared options counts as confirmed before any peer has it.</summary>
+    ChangesSeemConfirmed,
 
     /// <summary>A stopping node's peers never learn that they have all its records.</summary>
     CleanStopsIgnored,
