@@ -16,6 +16,7 @@ internal static class Shown
         byte[] bytes => Convert.ToHexStringLower(bytes),
         StorageKey key => $"{Convert.ToHexStringLower(key.Encoded)} at {key.Token}",
         Enum or bool => value.ToString()!,
+        Delegate => "a function",
         IFormattable number when value.GetType().IsPrimitive || value is TimeSpan => number.ToString(null, CultureInfo.InvariantCulture),
         DictionaryEntry entry => $"{Of(entry.Key)}: {Of(entry.Value)}",
         IEnumerable items => $"[{string.Join(", ", items.Cast<object?>().Select(Of))}]",
