@@ -68,7 +68,7 @@ internal sealed record LinkLife(string Self, string Peer)
     private int BeatsToQuery { get; init; }
 
     /// <summary>The next heartbeat must ask for the peer's facts first.</summary>
-    public bool AreFactsDue => BeatsToQuery <= 0 || Facts is not { Seeding.IsEmpty: true };
+    public bool AreFactsDue => BeatsToQuery <= 0 || Facts is not { Seeding.IsEmpty: true, MayBeCopy: false };
 
     public LinkLife Next(LinkEvent e, TimeSpan now) => e switch
     {
