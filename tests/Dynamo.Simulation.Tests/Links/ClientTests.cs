@@ -151,6 +151,19 @@ public sealed class ClientTests
         Assert.Equal("west east", Write(s, client, seconds: 60));
     });
 
+    [Theory]
+    [InlineData(null, "east west")]
+    [InlineData(3, "east")]
+    public void A_missed_quorum_counts_against_a_site_unless_the_request_set_it(int? w, string sites) => TwoSites.Run(s =>
+    {
+        s.East.Put("k");
+        s.Link();
+        var client = WithFailover(s, "app");
+        AssertReads(s, client, "east");
+        foreach (var node in s.East.Cluster.Nodes.Skip(1)) node.Disk.Room = DiskRoom.Full;
+        Assert.Equal(sites, Write(s, client, seconds: 12, new RequestSettings { W = w }));
+    });
+
     [Fact]
     public void A_client_switches_ever_more_rarely_between_two_sites_that_fail() => TwoSites.Run(s =>
     {
@@ -209,12 +222,12 @@ public sealed class ClientTests
     }
 
     /// <summary>Starts five puts a second, whatever becomes of them, and returns the sites that the client went through.</summary>
-    private static string Write(TwoSites s, DynamoClient client, int seconds)
+    private static string Write(TwoSites s, DynamoClient client, int seconds, RequestSettings? settings = null)
     {
         List<string?> sites = [client.Datacenter];
         for (var i = 0; i < 5 * seconds; i++, s.Wait(0.2))
         {
-            _ = client.TryPutAsync($"at {s.World.Now}", Value, DynamoContext.None);
+            _ = client.TryPutAsync($"at {s.World.Now}", Value, DynamoContext.None, settings);
             if (client.Datacenter != sites[^1]) sites.Add(client.Datacenter);
         }
         return string.Join(' ', sites);
