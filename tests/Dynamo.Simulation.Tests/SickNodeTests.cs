@@ -146,6 +146,8 @@ public sealed class SickNodeTests : IDisposable
     /// <returns>The latency of each request, in ms.</returns>
     private double[] Run(int seconds, Func<Task> request)
     {
+        // xunit gives each test method a synchronization context, in which a request would end on another thread.
+        _world.Enter();
         var requests = new List<Task<double>>();
         for (var end = _world.Now + TimeSpan.FromSeconds(seconds); _world.Now < end; _world.RunFor(Interval))
             requests.Add(TimeAsync(request));
