@@ -82,7 +82,7 @@ internal static class Linking
             theirs.Datacenters.GetValueOrDefault(name) is { Status: LinkStatus.Unlinked } entry
                 && entry.Id == links.Datacenters[name].Id))
             return state.With(links.With(peer, LinkStatus.Unlinked));
-        return OptionConflicts.Heard(state, theirs).With(theirs);
+        return OptionConflicts.Heard(state, self, peer, theirs).With(theirs);
     }
 
     /// <summary>Scopes that name a site which was never linked, probably by a slip.</summary>

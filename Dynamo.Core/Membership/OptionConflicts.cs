@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 
 namespace Dynamo.Core.Membership;
@@ -19,21 +20,39 @@ internal static class OptionConflicts
         return state.With(links).With(site);
     }
 
-    /// <summary>Call before a peer's options are merged: confirms own changes, and settles those of equal version.</summary>
-    public static ClusterState Heard(ClusterState state, LinkState theirs)
+    /// <summary>
+    /// Call before a peer's options are merged. A change stays open, in every site that has it, until all peers of that
+    /// site have shown it. Options that replace it are concurrent, unless they come from a peer that has shown it.
+    /// </summary>
+    public static ClusterState Heard(ClusterState state, string self, string peer, LinkState theirs)
     {
         foreach (var (bucket, change) in state.Site.All(MarkKind.Change))
-            if (theirs.Buckets.GetValueOrDefault(bucket) == change.Options) state = Confirm(state, bucket);
+        {
+            if (theirs.Buckets.GetValueOrDefault(bucket) is not { } other) continue;
+            if (other == change.Options) state = Shown(bucket, change);
+            else if (other.Version > change.Version && change.Names.Contains(peer)) state = Confirm(state, bucket);
+        }
         if (theirs.Hash == state.Links.Hash) return state;
         foreach (var (bucket, other) in theirs.Buckets)
         {
-            if (state.Links.Buckets.GetValueOrDefault(bucket) is { } own && own.Version == other.Version && own != other)
-                state = Settle(state, bucket, own, other);
+            var own = state.Links.Buckets.GetValueOrDefault(bucket);
+            if (own?.Version == other.Version && own != other) state = Settle(state, bucket, own, other);
+            else if (!(own?.Version >= other.Version) && !state.Site.IsOpen(MarkKind.Change, bucket) && Awaits([peer]))
+                state = Shown(bucket, MarkOf(other.Version, other));
         }
         return state;
+
+        bool Awaits(IEnumerable<string> shownBy) => state.Links.PeersOf(self).Except(shownBy).Any();
+
+        ClusterState Shown(string bucket, SiteMark change)
+        {
+            ImmutableArray<string> names = [.. change.Names.Union([peer]).Order(StringComparer.Ordinal)];
+            var stage = Awaits(names) ? MarkStage.Open : MarkStage.Closed;
+            return state.With(state.Site.With(MarkKind.Change, bucket, change with { Names = names, Stage = stage }));
+        }
     }
 
-    /// <summary>Settles the own changes that a peer's have replaced without having seen them.</summary>
+    /// <summary>Settles the open changes that a peer's have replaced without having seen them.</summary>
     public static ClusterState SettleOverridden(ClusterState state)
     {
         foreach (var (bucket, change) in state.Site.All(MarkKind.Change))

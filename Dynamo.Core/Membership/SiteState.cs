@@ -13,7 +13,7 @@ internal enum MarkKind : byte
     /// </summary>
     Fill,
 
-    /// <summary>A change of a bucket's shared options that no peer has confirmed.</summary>
+    /// <summary>A change of a bucket's shared options that not all peers have shown. The mark names those that have.</summary>
     Change,
 
     /// <summary>A bucket's shared options of this version settled a conflict. The mark has the options that lost.</summary>
@@ -50,6 +50,7 @@ internal sealed record SiteMark(long Version, MarkStage Stage = MarkStage.Open)
         Version != other.Version ? (Version > other.Version ? this : other)
         : Options != other.Options ? (HasLaterOptions(other) ? this : other)
         : Stage != other.Stage ? (Stage > other.Stage ? this : other)
+        : Names.Length != other.Names.Length ? (Names.Length > other.Names.Length ? this : other)
         : string.CompareOrdinal(string.Join(' ', Names), string.Join(' ', other.Names)) >= 0 ? this : other;
 
     private bool HasLaterOptions(SiteMark other) =>

@@ -138,6 +138,22 @@ public sealed class SiteStateTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_change_that_only_one_of_two_peers_has_shown_still_conflicts_with_the_other(bool isOwn)
+    {
+        var linked = Linked(LinkStatus.Active);
+        var changed = OptionConflicts.Publish(linked, "docs", BucketOptions.Default with { TtlMs = 9 });
+        var shown = Conform(Linking.Heard(isOwn ? changed : linked, "west", "east", changed.Links));
+
+        var heard = Conform(
+            Linking.Heard(shown, "west", "north", linked.Links.With("docs", new SharedOptions(2, default, 5))));
+
+        Assert.Equal(9, heard.Buckets["docs"].Options.TtlMs);
+        Assert.Single(OptionConflicts.Warnings(heard));
+    }
+
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_copy_holds_its_site_only_if_no_complete_replica_refills_it(bool hasLosses)
