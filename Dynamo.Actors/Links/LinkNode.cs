@@ -62,8 +62,11 @@ internal sealed class LinkNode(
 
     public bool HasLosses => !losses.UpToN.IsEmpty;
 
+    /// <summary>The store may have been refilled from a peer with losses; <see cref="LinkUpkeep"/> finds out.</summary>
+    public bool IsUnchecked { get; set; } = true;
+
     /// <summary>The node may hold keys that the other sites have reaped. Below level 0.7.0 only a copy itself knows.</summary>
-    public bool MayBeCopy => (HasLosses || !engine.Gaps.IsEmpty) is var isDoubtful
+    public bool MayBeCopy => (IsUnchecked || !engine.Gaps.IsEmpty || HasLosses) is var isDoubtful
         && (View.Level < FeatureLevel.V070 ? engine.IsCopy && isDoubtful : Copies.Holds(View.State.Site, isDoubtful));
 
     public TimeSpan Now => System.Scheduler.MonotonicClock;

@@ -37,9 +37,10 @@ internal sealed class LinkUpkeep(LinkNode node, IReadOnlyDictionary<string, Link
                 link.Recovery.Collect(progress, members.Length, node.Clock.NowMs - (long)node.Now.TotalMilliseconds);
             else if (progress is [var (result, shift)]) link.Recovery.Follow(result, shift);
         }
+        node.IsUnchecked = !node.Engine.Gaps.IsEmpty
+            || (node.IsUnchecked && node.View.State.Site.All(MarkKind.Copy).Any() && await MayPeerHaveLossesAsync());
         var state = node.View.State;
-        await node.AdoptAsync(
-            state.With(Copies.Judge(state, node.View.Self, node.Name, !node.Engine.Gaps.IsEmpty, node.HasLosses)));
+        await node.AdoptAsync(state.With(Copies.Judge(state, node.View.Self, node.Name, node.IsUnchecked, node.HasLosses)));
         if (collects) await AdvanceAsync();
     }
 
@@ -49,6 +50,14 @@ internal sealed class LinkUpkeep(LinkNode node, IReadOnlyDictionary<string, Link
         foreach (var link in links.Values.ToArray()) await link.SaveAsync();
         if (needed != _trimmed) await node.InTurn(node.Engine.Journal.TrimAsync(needed));
         _trimmed = needed;
+    }
+
+    // A node with losses has no gaps, so it refills the other copies before its hold has spread.
+    private async Task<bool> MayPeerHaveLossesAsync()
+    {
+        var reports = await Task.WhenAll(node.Members.Where(node.View.IsHealthy).Select(member =>
+            LinkNode.OrDefaultAsync(node.AskAsync<GapsReport>(node.ActorOf(member, NodePaths.Refill), GapsRequest.Instance))));
+        return reports.Any(report => report is not { HasLosses: false });
     }
 
     private async Task AdvanceAsync()

@@ -32,7 +32,7 @@ internal sealed class CompletenessActor(DynamoSettings settings, IStorageEngine 
                 _view = changed.View;
                 if (isFirst) SendNotes();
                 break;
-            case GapsRequest: Sender.Tell(new GapsReport(engine.Store, engine.Gaps)); break;
+            case GapsRequest: Sender.Tell(new GapsReport(engine.Store, engine.Gaps, !losses.UpToN.IsEmpty)); break;
             case CommitNote note: Sender.Tell(rollbacks.Remember(note)); break;
             case AcceptLosses accept: Accept(accept); break;
             default: base.OnReceive(message); break;

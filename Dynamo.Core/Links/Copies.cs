@@ -13,11 +13,12 @@ internal static class Copies
         MarkKind.Copy, node.Name, new SiteMark(Math.Max(nowMs, (state.Site[MarkKind.Hold, ""]?.Version ?? 0) + 1))));
 
     /// <summary>Whether a node must send nothing. A node without gaps and losses has outlived the copies.</summary>
-    /// <param name="isDoubtful">The node's store has gaps or losses.</param>
+    /// <param name="isDoubtful">The node's store has gaps or losses, or may have been refilled from one with losses.</param>
     public static bool Holds(SiteState site, bool isDoubtful) =>
         site.IsOpen(MarkKind.Hold, "") || (isDoubtful && site.All(MarkKind.Copy).Any());
 
     /// <summary>One node's verdict on the open marks.</summary>
+    /// <param name="hasGaps">Also after a refill, until the node has seen that no peer has losses.</param>
     public static SiteState Judge(ClusterState state, NodeId self, string name, bool hasGaps, bool hasLosses)
     {
         var site = state.Site;

@@ -11,7 +11,8 @@ internal sealed record GapsRequest : IWireMessage
     public static readonly GapsRequest Instance = new();
 }
 
-internal sealed record GapsReport(StoreId Store, StoreGaps Gaps) : IWireMessage;
+/// <param name="HasLosses">The store serves a partition of which no complete replica was left.</param>
+internal sealed record GapsReport(StoreId Store, StoreGaps Gaps, bool HasLosses = false) : IWireMessage;
 
 /// <summary>Tells a peer a commit that the sender's store has made, for the peer to remember.</summary>
 /// <param name="OpenedAs">The id that the store had on disk when its node started.</param>
@@ -28,10 +29,11 @@ internal static class CompletenessCodec
         m.Gaps.Write(gaps);
         to.Fixed64(m.Store.Value);
         to.Bytes(gaps.Written);
+        to.Bool(m.HasLosses);
     }
 
     public static GapsReport ReadGaps(ref ByteReader from) =>
-        new(new StoreId(from.Fixed64()), StoreGaps.Read(new ByteReader(from.Bytes())));
+        new(new StoreId(from.Fixed64()), StoreGaps.Read(new ByteReader(from.Bytes())), from.Bool());
 
     public static void Write(ByteWriter to, CommitNote m)
     {

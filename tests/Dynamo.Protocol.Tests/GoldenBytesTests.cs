@@ -75,7 +75,7 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         key states            | R6.1 | 02000000000000000000ffffffffffffffff01
         reap                  | R7.2 | 01050063617274010807060504030201010100010008070605040302010101056170706c65
         gaps request | R12.1 |
-        gaps | R13.1 | 070000000000000012010001000000000000000200000000000000
+        gaps | R13.1 | 07000000000000001201000100000000000000020000000000000000
         commit note | R14.1 | 026e3107000000000000000800000000000000ac02
         commit noted | R15.1 | ac02
         set stale reads | A22.1 | 046c6f677301

@@ -13,6 +13,7 @@ public sealed class RegressionTests(ITestOutputHelper output) : Judging(output)
     [InlineData("everything", 4000036, "a hidden copy of an increment undid its delete")]
     [InlineData("everything", 4000340, "the history lacked a ring change that no operator had made")]
     [InlineData("lasting", 6000924, "a node that restarted on a failing disk built no hash trees, and blocked a join")]
+    [InlineData("operators", 8000112, "a copy that was refilled from another copy sent deleted keys")]
     public void A_seed_that_found_a_defect_finds_none(string scenario, int seed, string found)
     {
         var run = Simulation.Run(seed, Scenario.Named(scenario));
