@@ -15,6 +15,9 @@ internal sealed class RangeRewrite(IRowReader rows, DamagedRange range, Action<s
     private const int PageRows = 1000;
     private const int MaxLoggedKeys = 100;
 
+    // Every read searches the gaps, so beyond this number a page opens only one.
+    private const int MaxGaps = 100;
+
     // The name index is sorted by token only from slice to slice.
     private readonly ulong _stepMask = range.Table == Table.Names ? (1UL << RowKeys.SliceShift) - 1 : 0;
     private ulong _next = TokenIn(range.Table, range.First);
@@ -70,18 +73,25 @@ internal sealed class RangeRewrite(IRowReader rows, DamagedRange range, Action<s
 
     private void CopyRecords(Transaction open, List<(StorageKey Key, SummaryRow Summary)> page, byte[] from, byte[] to)
     {
-        var (copied, lost) = (new HashSet<StorageKey>(), new List<Token>());
+        var (copied, lost, isInGap) = (new HashSet<StorageKey>(), new List<(Token First, Token Last)>(), false);
         // A damaged block fails every scan across its key range, but only the point reads of the keys inside it.
         if (RecordRows.ScanToDamage(rows, Table.Records, (from, to), Copy) is null) return;
-        foreach (var (key, summary) in page.Where(row => !copied.Contains(row.Key)))
+        foreach (var (key, summary) in page)
         {
             var row = RowKeys.Of(new RecordKey(key));
-            if (TryGet(Table.Records, row) is { } value && Copy(row, value)) continue;
+            // A record that was written since lies in another file, and ends the gap.
+            if (copied.Contains(key) || (TryGet(Table.Records, row) is { } value && Copy(row, value)))
+            {
+                isInGap &= open.State.Gaps.Ranges.Length + lost.Count >= MaxGaps;
+                continue;
+            }
             if (++LostRecords <= MaxLoggedKeys) log($"dropped: the record of the key {key} cannot be read");
             open.Unindex(key, summary);
-            lost.Add(key.Token);
+            if (isInGap) lost[^1] = (lost[^1].First, key.Token);
+            else lost.Add((key.Token, key.Token));
+            isInGap = true;
         }
-        if (lost.Count > 0) open.State.Gaps = open.State.Gaps.Open(lost[0], lost[^1]);
+        foreach (var (first, last) in lost) open.State.Gaps = open.State.Gaps.Open(first, last);
 
         bool Copy(ReadOnlySpan<byte> row, ReadOnlySpan<byte> value)
         {

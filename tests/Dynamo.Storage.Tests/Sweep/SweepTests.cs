@@ -16,6 +16,18 @@ public sealed class SweepTests
     }
 
     [Fact]
+    public async Task A_gap_leaves_out_the_records_that_were_written_after_a_damaged_file()
+    {
+        using var folder = new StoreFolder();
+        var cases = (await FileSweep.CasesAsync(folder)).FindAll(c => c.Name.Split(' ') is [_, "closed", var file, "flipped", ..]
+            && file.EndsWith(".sst", StringComparison.Ordinal)
+            && new FileInfo(Path.Combine(folder.Data, file)).Length is > 20_000 and < 100_000);
+        var outcomes = new List<string>();
+        foreach (var harm in cases) outcomes.Add(await harm.Run());
+        Assert.Contains("has a gap", outcomes);
+    }
+
+    [Fact]
     public async Task The_loss_of_an_older_log_is_noticed_and_a_marked_copy_starts_without_it()
     {
         using var folder = new StoreFolder();
