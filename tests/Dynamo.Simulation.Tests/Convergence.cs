@@ -47,10 +47,12 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
         foreach (var obstacle in history.Keys.SelectMany(key => Obstacles(state, Stored(key)))) yield return obstacle;
     }
 
-    /// <summary>A run loses fewer than W nodes' data, so no key loses every replica, and any such report is false.</summary>
+    /// <summary>
+    /// A run loses fewer than W nodes' data, so a key loses every replica only if its other primary is a late founder.
+    /// </summary>
     public IEnumerable<Violation> ReportedLosses() =>
         from node in cluster.Members
-        where node.Engine!.GetMeta("losses") is { Length: > 0 }
+        where node.Engine!.GetMeta("losses") is { Length: > 0 } && !MayHaveBeenOnlyReplica(node)
         select new Violation(Rule.TrueLosses, $"{node.Id} reports a loss that did not happen");
 
     /// <summary>Adds to the history a final read of each distinct copy of each key.</summary>
@@ -83,6 +85,12 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
             yield return $"{key}: {node.Id} still has a copy, and is no owner";
         if (reaps && first is { IsEmpty: false, IsDeleted: true }) yield return $"{key}: tombstones are left: {first}";
     }
+
+    private bool MayHaveBeenOnlyReplica(SimNode node) => cluster.LateFounder is { } late && (
+        from n in cluster.Shape.Buckets.Values.Select(bucket => bucket.Quorum.N)
+        from owners in cluster.State.Ring.Serving.Owners
+        select cluster.Nodes.Where(other => owners.Take(n).Contains(other.Id)).ToArray())
+        .Any(primaries => primaries.Contains(node) && primaries.All(other => other == late || other.Disk.Losses.Count > 0));
 
     private SimNode[] Primaries(ClusterState state, StorageKey key)
     {

@@ -194,6 +194,9 @@ public sealed class SimCluster : IDisposable
         act.GetAwaiter().GetResult();
     }
 
+    /// <summary>The founder that did not start with the others, or null.</summary>
+    public SimNode? LateFounder => _options.HasLateFounder ? _nodes[Shape.Nodes - 1] : null;
+
     public void Dispose() => World.Close();
 
     public string NameOf(string process) => _options.Site == "" ? process : $"{_options.Site}-{process}";
