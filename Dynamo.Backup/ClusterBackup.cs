@@ -51,14 +51,16 @@ public sealed class ClusterBackup(
         using var stores = new ClusterStores(admin.Nodes, cluster, timeout, cancellation);
 
         progress?.Report(new BackupProgress("reading hints", 0, 0));
-        var hints = await new HintParts(stores, parts, cancellation).SaveAsync();
+        var hintParts = new HintParts(stores, parts, cancellation);
+        var hints = await hintParts.SaveAsync();
         var copies = await TakeSnapshotsAsync(stores);
         var partitions = new PartitionParts(stores, copies, parts, progress, cancellation);
         var saved = await partitions.SaveAsync();
         CheckCoverage(stores);
 
+        var form = hintParts.HasItems || copies.Any(copy => copy.State.HasItems) ? Manifest.ItemsForm : Manifest.CurrentForm;
         var backup = new Manifest(
-            Manifest.CurrentForm, cluster.ClusterName, began, stores.Ring.PartitionCount, cluster.Defaults, cluster.State.Buckets.ToDictionary(b => b.Key, b => b.Value.Options),
+            form, cluster.ClusterName, began, stores.Ring.PartitionCount, cluster.Defaults, cluster.State.Buckets.ToDictionary(b => b.Key, b => b.Value.Options),
             [.. copies.Where(c => !stores.IsLost(c.Node)).Select(c => new ManifestNode(c.Node.Name, $"{c.State.Store}"))], [.. stores.Lost.Keys.Order().Select(n => n.Name)],
             MayLackWrites: isSiteIncomplete || stores.Coverage.Uncovered.Any(),
             [.. hints.Concat(saved).OrderBy(p => p.Partition).ThenBy(p => p.Hash, StringComparer.Ordinal)])
@@ -76,7 +78,7 @@ public sealed class ClusterBackup(
 
     private async Task<IReadOnlyList<StoreCopy>> TakeSnapshotsAsync(ClusterStores stores)
     {
-        await stores.AskAllAsync(store => store.TakeSnapshotAsync(stores.Ring.PartitionCount));
+        await stores.AskAllAsync(store => store.TakeSnapshotAsync(stores.Ring.PartitionCount, stores.Cluster.State.Level));
         CheckCoverage(stores);
         // What a node has handed over to a newcomer by now is with that one only.
         var now = await new ClusterTracker(admin.Nodes, contact, stores.Cluster, "Run the backup again", timeout, cancellation)

@@ -60,7 +60,7 @@ public sealed class ClusterRestore(
         var survey = await SurveyAsync(name, backup, options, cluster.Limits);
 
         // The cluster is inspected after the survey, which may take long.
-        await CheckDatacenterAsync(survey.Buckets.Select(bucket => options.Into ?? bucket));
+        await CheckDatacenterAsync(survey.Buckets.Select(bucket => options.Into ?? bucket), survey.HasItems);
         var contents = await ClusterContents.ReadAsync(admin, contact, cluster.Defaults.Quorum.W, timeout, cancellation);
         cluster = await DirectoryAsync();
         var plan = BucketPlan.Of(backup, survey.Buckets, cluster, contents.Buckets, options);
@@ -116,7 +116,7 @@ public sealed class ClusterRestore(
             + "--merge to resume a restore or merge into it; keys deleted since the backup may reappear");
     }
 
-    private async Task CheckDatacenterAsync(IEnumerable<string> buckets)
+    private async Task CheckDatacenterAsync(IEnumerable<string> buckets, bool hasItems)
     {
         var here = await admin.DatacenterAsync(contact, timeout, cancellation);
         foreach (var bucket in buckets.Order(StringComparer.Ordinal))
@@ -125,6 +125,9 @@ public sealed class ClusterRestore(
             throw new BackupException($"nothing was restored: bucket {bucket} stays in {string.Join(", ", sites)}, and this is "
                 + $"{here.Name}. Restore there, or choose another bucket with --bucket");
         }
+        if (hasItems && (ItemSupport.WhyTooOld(here.Name, (await DirectoryAsync()).State.Level)
+            ?? ItemSupport.WhyNotLinked(here.Site)) is { } tooOld)
+            throw new BackupException($"nothing was restored: {tooOld}");
         // Keys that have not arrived yet would look deleted.
         if (here.IsSeeding || buckets.Any(here.Site.RefusesReadsOf))
             throw new BackupException($"nothing was restored: {here.Site.WhySeeding ?? $"{here.Name} is still being seeded"}");

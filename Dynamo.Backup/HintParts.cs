@@ -7,6 +7,8 @@ namespace Dynamo.Backup;
 /// <summary>Saves the hints of all nodes: a hint may be the only copy of an acknowledged write. Each partition that has any gets one part.</summary>
 internal sealed class HintParts(ClusterStores stores, PartStore parts, CancellationToken cancellation)
 {
+    public bool HasItems { get; private set; }
+
     public async Task<IReadOnlyList<ManifestPart>> SaveAsync()
     {
         var saved = new List<ManifestPart>();
@@ -32,6 +34,7 @@ internal sealed class HintParts(ClusterStores stores, PartStore parts, Cancellat
             {
                 while (isThere && PartitionOf(hint.Current) == partition)
                 {
+                    HasItems |= hint.Current.Key.IsItem;
                     part.Add(hint.Current.Key, hint.Current.Set);
                     isThere = await hint.MoveNextAsync();
                 }

@@ -19,6 +19,7 @@ public sealed partial class DynamoClient
     /// <summary>
     /// Lists the keys of a bucket, each once, page by page, with bounded memory. The order is that of the ring, which is no order to a reader. A key that is
     /// written or deleted meanwhile may be listed or not. R replicas of each partition are asked.
+    /// Items are listed too, each with its <see cref="DynamoKey.Sort"/> key.
     /// </summary>
     /// <param name="bucket">The bucket.</param>
     /// <param name="prefix">The first bytes of the keys wanted; empty: all keys.</param>
@@ -58,7 +59,7 @@ public sealed partial class DynamoClient
             {
                 // A node answers for one partition at a time.
                 var reply = await PageAsync(place.Value, bucket, prefix, max - keys.Count, settings, cancellation).ConfigureAwait(false);
-                keys.AddRange(reply.Keys.Select(k => new DynamoKey(k.Key.ToArray(), bucket)));
+                keys.AddRange(reply.Keys.Select(DynamoKey.Of));
                 (place, mayBeStale) = (reply.Next, mayBeStale || reply.MayBeStale);
             }
             catch (DynamoException) when (keys.Count > 0)
@@ -96,7 +97,7 @@ public sealed partial class DynamoClient
         var request = new ListRequest(0, PlaceOf(token), "", prefix, KeysPerPage, settings, 0) { SpansBuckets = true };
         var reply = await AskAsync(ResultForm.List, request, settings, default).ConfigureAwait(false);
         return new ListPage(
-            [.. reply.Keys.Select(k => new DynamoKey(k.Key.ToArray(), k.Bucket))], reply.Next is { } next
+            [.. reply.Keys.Select(DynamoKey.Of)], reply.Next is { } next
                 ? TokenOf(next) : null);
     }
 

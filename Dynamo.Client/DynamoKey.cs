@@ -4,7 +4,7 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Client;
 
-/// <summary>A key in a bucket: any bytes, or text as UTF-8.</summary>
+/// <summary>A key in a bucket: any bytes, or text as UTF-8. With a <see cref="Sort"/> key it names an item.</summary>
 public readonly record struct DynamoKey : IEquatable<DynamoKey>
 {
     // Invalid Unicode, such as half a surrogate pair, must not turn into another key.
@@ -55,7 +55,27 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
     }
 
     /// <summary>The bytes of the key.</summary>
-    public ReadOnlyMemory<byte> Bytes => _encoded is null ? default : _encoded.AsMemory(1 + _encoded[0]);
+    public ReadOnlyMemory<byte> Bytes =>
+        _encoded is null ? default : IsItem ? ItemFormat.KeyOf(_encoded) : _encoded.AsMemory(1 + _encoded[0]);
+
+    /// <summary>
+    /// The sort key of an item; null: the key is plain. The items of one key form a collection, which
+    /// <see cref="DynamoClient.QueryAsync"/> reads in order. Requests with an empty sort key fail.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SortKey? Sort
+    {
+        get => IsItem ? new SortKey(_encoded.AsMemory(ItemFormat.SortStart(_encoded))) : default(SortKey?);
+        init
+        {
+            if (_encoded is null || (value is null && !IsItem)) return;
+            var plain = IsItem ? new DynamoKey(Bytes, Bucket) : this;
+            _encoded = value is { } sort ? ItemFormat.Encode(plain._encoded, sort.Bytes.Span) : plain._encoded;
+            _isValid = plain._isValid && value is not { Bytes.IsEmpty: true };
+        }
+    }
+
+    private bool IsItem => _encoded is [>= ItemFormat.Flag, ..];
 
     /// <summary>The key's name space, with its own options.</summary>
     public string Bucket { get; }
@@ -64,7 +84,8 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
     public static implicit operator DynamoKey(string text) => new(text);
 
     /// <inheritdoc/>
-    public bool Equals(DynamoKey other) => Bucket == other.Bucket && Bytes.Span.SequenceEqual(other.Bytes.Span);
+    public bool Equals(DynamoKey other) =>
+        Bucket == other.Bucket && Bytes.Span.SequenceEqual(other.Bytes.Span) && Sort == other.Sort;
 
     /// <inheritdoc/>
     public override int GetHashCode()
@@ -72,17 +93,31 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
         var hash = default(HashCode);
         hash.Add(Bucket);
         hash.AddBytes(Bytes.Span);
+        hash.Add(Sort);
         return hash.ToHashCode();
     }
 
     /// <summary>The key as logs show it: text if it is text, otherwise hex.</summary>
-    public override string ToString() => Bytes.IsEmpty ? "" : StorageKey.Of(Bucket, Bytes.Span).ToString();
+    public override string ToString() => Bytes.IsEmpty ? "" : StorageKey.Of(Bucket, Bytes.Span, (Sort?.Bytes ?? default).Span).ToString();
 
     /// <exception cref="DynamoBadRequestException">The key is empty, or its bucket has no valid name.</exception>
     internal StorageKey ToStorageKey() => _isValid ? StorageKey.FromEncoded(_encoded!)
+        : Sort is { Bytes.IsEmpty: true } ? throw DynamoBadRequestException.Of(new("the sort key is empty: it must have at least 1 byte", "sort"))
         : throw new DynamoBadRequestException(Bytes.IsEmpty ? "the key is empty: it must have at least 1 byte" : StorageKey.WhyNotBucket(Bucket)!);
 
-    private static int LengthOf(string text)
+    internal static DynamoKey Of(StorageKey key) => new(key.Key.ToArray(), key.Bucket)
+    {
+        Sort = key.IsItem ? new SortKey(key.SortKey.ToArray()) : default(SortKey?),
+    };
+
+    internal static byte[] Utf8Of(string text, string subject)
+    {
+        var bytes = new byte[LengthOf(text, subject)];
+        Strict.GetBytes(text, bytes);
+        return bytes;
+    }
+
+    private static int LengthOf(string text, string subject = "key")
     {
         try
         {
@@ -90,7 +125,7 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
         }
         catch (EncoderFallbackException)
         {
-            throw new DynamoBadRequestException("the key is not valid Unicode: pass it as bytes");
+            throw new DynamoBadRequestException($"the {subject} is not valid Unicode: pass it as bytes");
         }
     }
 }

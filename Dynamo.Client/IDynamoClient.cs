@@ -99,4 +99,16 @@ public interface IDynamoClient
     /// <inheritdoc cref="DynamoClient.ListBucketsAsync"/>
     IAsyncEnumerable<string> ListBucketsAsync(
         RequestSettings? settings = null, CancellationToken cancellation = default);
+
+    /// <inheritdoc cref="DynamoClient.QueryAsync"/>
+    /// <remarks>The default implementation throws <see cref="NotSupportedException"/>.</remarks>
+    IAsyncEnumerable<DynamoItem> QueryAsync(
+        DynamoQuery query, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(QueryAsync)}");
+
+    /// <inheritdoc cref="DynamoClient.QueryPageAsync"/>
+    /// <remarks>The default implementation throws <see cref="NotSupportedException"/>.</remarks>
+    Task<QueryPage> QueryPageAsync(
+        DynamoQuery query, string token = "", RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(QueryPageAsync)}");
 }

@@ -27,6 +27,8 @@ internal sealed class Snapshot(
     private BackupPlace _place;
     private long _records;
     private long _bytes;
+    private bool _hasPartItems;
+    private bool _hasItems;
 
     public ulong Id => id;
 
@@ -35,7 +37,10 @@ internal sealed class Snapshot(
 
     public bool IsComplete => _partition == partitions.PartitionCount;
 
-    public SnapshotState State => new(store, (double)_partition / partitions.PartitionCount, IsComplete ? _parts.ToImmutable() : [], damaged.Count);
+    public SnapshotState State => new(store, (double)_partition / partitions.PartitionCount, IsComplete ? _parts.ToImmutable() : [], damaged.Count)
+    {
+        HasItems = _hasItems,
+    };
 
     /// <exception cref="StoreException">The store cannot be read.</exception>
     public void Step()
@@ -58,7 +63,9 @@ internal sealed class Snapshot(
         if (!Completeness.Counts(records.Gaps, first, last)) MarkIncomplete(partition);
         try
         {
-            return records.Scan(first, last, after, max);
+            var page = records.Scan(first, last, after, max);
+            _hasPartItems |= page.Any(stored => stored.Key.IsItem);
+            return page;
         }
         catch (StoreException)
         {
@@ -88,14 +95,16 @@ internal sealed class Snapshot(
             return page.Content.Length;
         }
         var digest = new PartDigest(_partition, Convert.ToHexStringLower(_hash.GetHashAndReset()), _records, _bytes);
-        if (!Coverage.Incomplete.Contains(_partition)) known.Add(range, records, digest);
-        Complete(digest);
+        var part = new HashedPart(digest, _hasPartItems);
+        if (!Coverage.Incomplete.Contains(_partition)) known.Add(range, records, part);
+        Complete(part);
         return page.Content.Length;
     }
 
-    private void Complete(PartDigest digest)
+    private void Complete(HashedPart part)
     {
-        if (digest.Bytes > 0) _parts.Add(digest);
+        if (part.Digest.Bytes > 0) _parts.Add(part.Digest);
+        (_hasItems, _hasPartItems) = (_hasItems || part.HasItems, false);
         (_partition, _place, _records, _bytes) = (_partition + 1, default, 0, 0);
     }
 }

@@ -31,6 +31,7 @@ internal sealed class SnapshotActor(
     private ClusterView _view = new(self, ClusterState.Empty, []);
     private Snapshot? _snapshot;
     private int _damagedHints;
+    private bool _knowsItems;
     private string _end = "the node was restarted";
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -67,6 +68,7 @@ internal sealed class SnapshotActor(
     {
         if (_snapshot?.Id == asked.Id) return StateOf(_snapshot);
         End("another backup has begun");
+        _knowsItems = asked.KnowsItems;
         _damagedHints = engine.HintCounts().Sum(hints => _hintScans.GetValueOrDefault(hints.Owner)?.Count ?? 0);
         var coverage = ReplicaCoverage.Of(_view, defaults) with { HasDamagedHints = _damagedHints > 0 };
         var parts = HashRing.Founding([_view.Self], asked.Partitions, replicas: 1);
@@ -78,7 +80,9 @@ internal sealed class SnapshotActor(
         return StateOf(_snapshot);
     }
 
-    private SnapshotState StateOf(Snapshot snapshot) => snapshot.State with { Unreadable = snapshot.State.Unreadable + _damagedHints };
+    private SnapshotState StateOf(Snapshot snapshot) => snapshot.State is var state && (_knowsItems || !state.HasItems)
+        ? state with { Unreadable = state.Unreadable + _damagedHints }
+        : throw new StoreException("it has keys with a sort key, whose backup needs a program of 0.7.0 or later");
 
     private Snapshot Find(ulong id)
     {

@@ -93,6 +93,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
             {
                 case PutRequest: QuorumPut.Start(_context, call); break;
                 case ListRequest list: _context.Delegate(call, Listing.StartAsync(_context, list)); break;
+                case QueryRequest: Query.Start(_context, call); break;
                 default: QuorumGet.Start(_context, call); break;
             }
         }

@@ -1,9 +1,8 @@
-using Akka.Actor;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Errors;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -15,39 +14,20 @@ namespace Dynamo.Actors.Coordinator;
 /// One page of a listing, within one partition: R replicas list their next keys, and keys on which they differ are
 /// read and merged. The node keeps no state between pages.
 /// </summary>
-internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeSpan timeout, long nowMs, bool allowsStale)
+internal sealed class Listing(
+    ListRequest request, PageQuorum<KeysPage> quorum, ConflictMode conflicts, TimeSpan timeout, long nowMs)
 {
     private const int ConcurrentReads = 32;
-    private readonly List<(Replica Replica, ReplicaPage Page)> _listed = [];
-    private string _refusal = "";
-    private int _refusers;
-    private bool _isHealthyOneLate;
 
     public static Task<ClientReply> StartAsync(RequestContext context, ListRequest request)
     {
-        var (view, partition) = (context.View, context.View.Ring.PartitionOf(request.Place.From));
-        QuorumGroup[] groups = [.. BucketsOf(context, request).SelectMany(GroupsOf)];
-        var allowsStale = request.Stale.Allow(view.State, request.Bucket);
-        Replica[] replicas =
-        [
-            .. from node in groups.SelectMany(quorum => quorum.Nodes).Distinct()
-               let actor = context.Replicas.ActorOf(node, NodePaths.Replica)
-               where actor is not null && ((groups.Length == 1 && !allowsStale) || view.IsHealthy(node))
-               orderby !view.IsHealthy(node), node != view.Self
-               select new Replica(node, actor, view.IsHealthy(node)),
-        ];
+        var partition = context.View.Ring.PartitionOf(request.Place.From);
+        var quorum = new PageQuorum<KeysPage>(
+            context, request, request.Bucket, partition,
+            BucketsOf(context, request).Select(bucket => (bucket, request.Quorum.Over(context.OptionsOf(bucket).Quorum))));
         var conflicts = context.OptionsOf(request.Bucket).Conflicts;
-        return new Listing(request, conflicts, context.Settings.Request.ReplicaTimeout, context.Clock.NowMs, allowsStale)
-            .PageAsync(replicas, groups, view.Ring, partition);
-
-        IEnumerable<QuorumGroup> GroupsOf(string bucket)
-        {
-            var quorum = request.Quorum.Over(context.OptionsOf(bucket).Quorum);
-            var placed = Placement.For(view.State, bucket, partition, quorum.N);
-            yield return new([.. placed.Holders], quorum.R);
-            foreach (var former in placed.FormerGroups(view, isStrict: false)) yield return former;
-            if (placed.NextPrimaries is { IsEmpty: false } next) yield return QuorumGroup.Of(next, quorum.R);
-        }
+        return new Listing(request, quorum, conflicts, context.Settings.Request.ReplicaTimeout, context.Clock.NowMs)
+            .PageAsync(request.Place.From, context.View.Ring.Tokens(partition).Last);
     }
 
     // One bucket for each quorum that the listing must meet. The empty name has the default options.
@@ -56,29 +36,14 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
         : context.View.State.Buckets.Keys.Prepend("").DistinctBy(name => context.OptionsOf(name).Quorum)
             .Union(context.View.State.OpenMoves.Select(move => move.Key));
 
-    private async Task<ClientReply> PageAsync(Replica[] replicas, QuorumGroup[] groups, HashRing ring, int partition)
+    private async Task<ClientReply> PageAsync(Token first, Token last)
     {
-        var ((first, last), max) = (ring.Tokens(partition), Math.Clamp(request.Max, 1, PageMerge.MaxKeys));
+        var max = Math.Clamp(request.Max, 1, PageMerge.MaxKeys);
         var keys = new KeysRequest(first, last, request.Place.After, request.Bucket, request.Prefix, max)
         { SpansBuckets = request.SpansBuckets };
-        var (wanted, asked) = (groups is [var only] ? only.Needed : replicas.Length, 0);
-        while (_listed.Count < wanted && asked < replicas.Length)
-            asked += await ListAsync([.. replicas.Skip(asked).Take(wanted - _listed.Count)], keys);
-        // Replicas that refuse writes must not outvote the others.
-        if (_refusers == _listed.Count) await ListAsync([.. replicas.Skip(asked).Where(replica => replica.IsHealthy)], keys);
-        var shortfall = QuorumGroup.Shortfall(groups, HasListed, min: 1)
-            ?? (_refusers == _listed.Count && _isHealthyOneLate ? (_refusers + 1, _refusers) : null);
-        if (shortfall is not null && allowsStale)
-            await ListAsync([.. replicas.Where(replica => !HasListed(replica.Node))], keys with { AllowsStale = true });
-        if (shortfall is var (needed, had) && (!allowsStale || _listed.Count == 0))
-        {
-            var reason = (groups.Length > 1 && !request.SpansBuckets ? "the ring or N is changing, and " : "")
-                + $"{had} of the {needed} replicas needed listed partition {partition}{_refusal}"
-                + (request.Stale == StaleReads.AsBucket && !allowsStale ? $"; {StaleReadRules.Hint}" : "");
-            return new RequestFailed(request.Id, FailureKind.QuorumNotMet, reason, needed, had);
-        }
+        if (await quorum.CollectAsync((_, allowsStale) => keys with { AllowsStale = allowsStale }) is { } failed) return failed;
 
-        var merged = PageMerge.Of([.. _listed.Select(listed => listed.Page)], max);
+        var merged = PageMerge.Of([.. quorum.Pages.Select(listed => listed.Page)], max);
         var dead = new HashSet<StorageKey>();
         // Without a bucket, a key that is live on one replica is enough.
         foreach (var chunk in merged.Keys.Where(key => !key.IsSure && request.Bucket.Length > 0).Chunk(ConcurrentReads))
@@ -86,47 +51,34 @@ internal sealed class Listing(ListRequest request, ConflictMode conflicts, TimeS
             foreach (var (key, isLive) in chunk.Zip(await Task.WhenAll(chunk.Select(key => IsLiveAsync(key.Key)))))
                 if (!isLive) dead.Add(key.Key);
         }
-        ListPlace? next = !merged.IsEnd ? new ListPlace(first, merged.ScannedTo)
-            : last.Value == ulong.MaxValue ? null : new ListPlace(new Token(last.Value + 1), null);
-        return new ListReply(request.Id, [.. merged.Keys.Select(key => key.Key).Except(dead)], next)
-        { MayBeStale = shortfall is not null };
+        var next = merged.IsEnd ? Past(last) : new ListPlace(first, merged.ScannedTo);
+        var page = new ListReply(request.Id, [.. merged.Keys.Select(key => key.Key).Except(dead)], next)
+        { MayBeStale = quorum.MayBeStale };
+        return request.KnowsItems ? page : WithoutItems(page);
     }
 
-    private bool HasListed(NodeId node) => _listed.Exists(listed => listed.Replica.Node == node);
+    private static ListPlace? Past(Token token) => token.Value == ulong.MaxValue ? null : new(new Token(token.Value + 1), null);
 
-    /// <returns>The number of replicas asked.</returns>
-    private async Task<int> ListAsync(Replica[] round, KeysRequest keys)
+    // An older client cannot decode an item. It needs only the bucket of a key that stands for one.
+    private ClientReply WithoutItems(ListReply page)
     {
-        foreach (var (replica, response) in round.Zip(await Task.WhenAll(round.Select(to => AskAsync(to.Actor, keys)))))
+        if (request is not { Bucket: "", SpansBuckets: false } && page.Keys.Where(key => key.IsItem).ToArray() is [var item, ..])
         {
-            if (response is AdminRefused refused) _refusal = $"; {refused.Reason}";
-            _isHealthyOneLate |= response is null && replica.IsHealthy;
-            if (response is not KeysPage listed) continue;
-            _listed.Add((replica, listed.Page));
-            if (listed.RefusesWrites) _refusers++;
+            return RequestFailed.Of(request.Id, new(
+                $"bucket {item.Bucket} has keys with a sort key, which need a client of 0.7.0 or later", Code: FailureCodes.Unsupported));
         }
-        return round.Length;
-    }
-
-    private async Task<object?> AskAsync(IActorRef replica, KeysRequest keys)
-    {
-        try
+        return page with
         {
-            return await replica.Ask<object>(keys, timeout);
-        }
-        catch (AskTimeoutException)
-        {
-            return null;
-        }
+            Keys = [.. page.Keys.Select(key => key.IsItem ? key.WithSortKey([]) : key)],
+            Next = page.Next?.After is { IsItem: true } after ? Past(after.Token) : page.Next,
+        };
     }
 
     private async Task<bool> IsLiveAsync(StorageKey key)
     {
-        var sets = await Task.WhenAll(_listed.Select(from => LargeSets.ReadAsync(from.Replica.Actor, key, null, timeout)));
+        var sets = await Task.WhenAll(quorum.Senders.Select(replica => LargeSets.ReadAsync(replica, key, null, timeout)));
         if (sets.Any(set => set is null)) throw new StoreException($"a replica cannot read the key {key}");
         var merged = sets.OfType<VersionSet>().Aggregate(VersionSet.Empty, (all, set) => all.Merge(set, conflicts));
         return !merged.IsGone(nowMs);
     }
-
-    private sealed record Replica(NodeId Node, IActorRef Actor, bool IsHealthy);
 }

@@ -53,7 +53,8 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
     /// <summary>Fails a listing or a relayed put.</summary>
     public void AddFailure(ClientCall call, Exception e) => Add(call, new RequestFailed(
         call.Request.Id, FailureKind.QuorumNotMet,
-        call.Request is PutRequest ? $"relaying failed: {e.Message}{MayTakeEffect}" : $"the listing failed: {e.Message}"));
+        call.Request is PutRequest ? $"relaying failed: {e.Message}{MayTakeEffect}"
+        : $"the {(call.Request is QueryRequest ? "query" : "listing")} failed: {e.Message}"));
 
     public void Flush(ulong stateHash, IActorRef self)
     {
@@ -83,6 +84,8 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
         _ => throw new NotSupportedException($"{outcome} is not a failure"),
     };
 
+    public static int SizeOf(QueriedItem item) => SizeOf(item.SortKey) + (item.Got is { } got ? SizeOf(got) : 0);
+
     // Data type values and metadata follow the plain values, in a message of their own.
     private static IEnumerable<GetReply> PartsOf(GetReply whole)
     {
@@ -101,6 +104,7 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
             + (int)get.Data.Aggregate(0L, (sum, data) => sum + data.Bytes) + (get.Metadata?.Bytes ?? 0),
         PutReply put => put.Context.Length + (put.Took.Length * MaxReceiptLineBytes),
         ListReply list => list.Keys.Sum(key => key.Encoded.Length + 4),
+        QueryReply page => page.ScannedTo.Length + page.Items.Sum(SizeOf),
         RequestFailed failed => failed.Context.Length + Encoding.UTF8.GetByteCount(failed.Reason)
             + (failed.Violation is { } bad ? $"{bad.Code}{bad.Field}{bad.Limit}".Length : 0),
         _ => 0,

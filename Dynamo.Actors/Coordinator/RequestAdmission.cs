@@ -70,11 +70,11 @@ internal sealed class RequestAdmission
         var deadline = Coordination.DeadlineOf(now, timeout, settings.Tombstones.Grace);
         var call = new ClientCall(request, client, now, deadline);
         if (request is PutRequest put) _context.Memory.Count(call, put);
-        if ((WhyInvalid(request) ?? WhyElsewhere(request)) is { } invalid) Reject(call, invalid);
+        if ((WhyInvalid(request) ?? WhyElsewhere(request) ?? WhyNoItems(request)) is { } invalid) Reject(call, invalid);
         else if (WhyUnavailable(request) is { } why) Reject(call, FailureKind.WrongNode, $"node {settings.Node.Id} {why}");
         else if (RefusalWhileSeeding(request) is { } seeding) Reject(call, seeding);
         else if (InFlight >= Capacity.Limit) Reject(call, FailureKind.Overloaded, DescribeOverload());
-        else if (request is GetRequest && _context.Memory.MustWait(call)) WaitForMemory(call);
+        else if (request is GetRequest or QueryRequest && _context.Memory.MustWait(call)) WaitForMemory(call);
         // A relayed put has already waited at the first node.
         else if (request is PutRequest { IsLarge: true, IsForwarded: false }) Waiting.Enqueue(call);
         else return call;
@@ -158,6 +158,9 @@ internal sealed class RequestAdmission
             return new($"the prefix has {bytes} bytes: {limits.MaxKeyBytes} is the limit of a key (dynamo.limits.key-bytes)", "prefix", $"{limits.MaxKeyBytes} bytes");
         if (request is ListRequest list)
             return list.Bucket.Length > 0 && StorageKey.WhyNotBucket(list.Bucket) is { } why ? new(why, "bucket") : null;
+        // An inclusive bound travels as an exclusive one, which is a byte longer.
+        if (request is QueryRequest { Range: var range } && Math.Max(range.Lower.Length, range.Upper?.Length ?? 0) > limits.MaxKeyBytes + 1)
+            return new($"a bound of the query is over the {limits.MaxKeyBytes} bytes of a key (dynamo.limits.key-bytes)", "sort", $"{limits.MaxKeyBytes} bytes");
         if (request is not PutRequest put) return limits.Validate(request.Key, 0);
         var valueBytes = (int)Math.Min(put.Terms?.Operation?.Bytes ?? put.Value.Length, int.MaxValue);
         if (limits.Validate(put.Key, valueBytes) is { } tooLarge) return tooLarge;
@@ -179,10 +182,16 @@ internal sealed class RequestAdmission
             : new($"bucket {bucket} stays in {string.Join(", ", links.Scopes[bucket].Items)}, and this is {here}", "bucket");
     }
 
+    private Violation? WhyNoItems(ClientRequest request) =>
+        request is PutRequest { Key.IsItem: true, IsDelete: false } && ItemSupport.WhyNotLinked(Site) is { } reason
+            ? new(reason, "sort", Code: FailureCodes.Unsupported) : null;
+
     private string? WhyUnavailable(ClientRequest request) =>
         IsDraining ? "is being drained"
         : _context.View.Ring.IsNone ? "has no ring yet"
         : _context.View.IsInDoubt ? "may have been removed and is confirming its membership"
+        // The client has seen the higher level at another node.
+        : _context.View.Level < FeatureLevel.V070 && request.Key.IsItem ? "is not at feature level 0.7.0 yet, which sort keys need"
         : _context.View.State.Links.IsEmpty ? null
         : Site.IsSeeding && Reads(request) ? Site.WhyUnready
         : request is PutRequest && CleanStops.MustNotWriteAlone(_context.View, Site.Name)

@@ -87,16 +87,19 @@ internal sealed class RequestContext : IDisposable
 
     public BucketOptions OptionsOf(string bucket) => View.State.OptionsOf(bucket, Settings.Bucket);
 
-    /// <summary>Replies with the result of a listing or relay. The call counts as in flight until then.</summary>
-    public void Delegate(ClientCall call, Task<ClientReply> work)
+    /// <summary>Replies with the result of a listing, query or relay. The call counts as in flight until then.</summary>
+    public void Delegate(ClientCall call, Task<ClientReply> work) => Delegate(call, work, reply => reply!);
+
+    /// <param name="replyOf">Runs in the coordinator's turn.</param>
+    public void Delegate<T>(ClientCall call, Task<T> work, Func<T?, ClientReply> replyOf)
     {
         Admission.Delegated.Add(call);
-        Asks.Await(call, work, (reply, failure) =>
+        Asks.Await(call, work, (result, failure) =>
         {
             Admission.Delegated.Remove(call);
-            if (call.Request is ListRequest && reply is RequestFailed && Admission.TryDefer(call)) return;
-            if (reply is not null) Replies.Add(call, reply);
-            else Replies.AddFailure(call, failure!);
+            if (call.Request is not PutRequest && result is RequestFailed && Admission.TryDefer(call)) return;
+            if (failure is null) Replies.Add(call, replyOf(result));
+            else Replies.AddFailure(call, failure);
         });
     }
 

@@ -276,6 +276,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     {
         (_self, state) = OwnMember.Adopt(_self, state, _founding);
         if (state.Level > _view.Level && !_view.Ring.IsNone) _log.Info("the feature level is now {0}", state.Level.Release());
+        if (state.Level > _view.Level && !_view.Ring.IsNone) state = ItemSupport.DoubtPeers(state, _settings.Cluster.Name);
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
         _newStore.Settle(state);

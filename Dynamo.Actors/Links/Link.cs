@@ -56,6 +56,7 @@ internal sealed class Link
         Lost = _node.Site.Lost,
         Refusal = _node.Engine.Failure ?? _node.Engine.Space.Refusal ?? "",
         Obstacle = Obstacle ?? "",
+        TakesItems = _node.View.Level >= FeatureLevel.V070,
     };
 
     private bool HasSkew => Math.Abs(Heartbeat.SkewMs) > _node.Settings.Clock.MaxSkew.TotalMilliseconds;
@@ -104,6 +105,8 @@ internal sealed class Link
         }
         if (Channel.Life.DriftWarning(_node.Agreed) is { } drift) yield return drift;
         if (Channel.Life.Facts is { IsHeld: true }) yield return SiteCompleteness.WhyHeld(Peer);
+        if (_node.Engine.HasItems && Channel.Life.Facts is { TakesItems: false })
+            yield return $"{Peer} cannot store the items of {_node.Name}, which hold up the link until {Peer} is upgraded";
         if (Lag < MaxLag || _node.Now - _openedAt < MaxLag) yield break;
         var cause = Channel.Stoppage?.Reason ?? Obstacle
             ?? (CleanStops.Excused(_node.Owners) is { } stopped

@@ -90,6 +90,7 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
             Received = RecoveryPoint.Later(Received, welcome.Sent, ClockShift.Of(sentAt, welcome.Now, node.Now));
         if (channel.Life.ConnectedSince is null) node.Log.Info("the link to {0} is up", channel.Peer);
         channel.Note(new LinkEvent.Welcomed(theirs.Hash));
-        await node.AdoptAsync(Linking.Heard(node.View.State, node.Name, channel.Peer, theirs));
+        var state = Linking.Heard(node.View.State, node.Name, channel.Peer, theirs);
+        await node.AdoptAsync(channel.Life.Facts is { } facts ? ItemSupport.Note(state, channel.Peer, facts.TakesItems) : state);
     }
 }

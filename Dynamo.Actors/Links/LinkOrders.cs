@@ -49,9 +49,11 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
         }
         var (offered, linked) =
             Linking.Link(await ProfileAsync(needsAll: false), newcomer, node.Settings.Bucket, node.Clock.NowMs);
+        var tooOld = ItemSupport.WhyTooOld(newcomer.Name, newcomer.State.Level);
+        if (tooOld is not null && await HasItemsAsync()) throw new LinkException($"{node.Name} has items, but {tooOld}");
         await node.AdoptAsync(offered);
         await AskAsync<LinkWelcome>(newcomer.Name, new LinkHello(linked, IsInvitation: true));
-        await node.AdoptAsync(linked);
+        await node.AdoptAsync(ItemSupport.Note(node.View.State.With(linked), newcomer.Name, takesItems: tooOld is null));
 
         async Task<T> AskAsync<T>(string name, IWireMessage message)
         {
@@ -67,6 +69,14 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
                     + "check the address that it advertises, firewalls and TLS");
             }
         }
+    }
+
+    private async Task<bool> HasItemsAsync()
+    {
+        if (node.View.Level < FeatureLevel.V070) return false;
+        var reports = await Task.WhenAll(node.Members.Where(node.View.IsHealthy).Select(member =>
+            node.AskAsync<ItemsHeld>(node.ActorOf(member, NodePaths.Upkeep), ItemsHeldQuery.Instance)));
+        return reports.Any(report => report.HasItems);
     }
 
     /// <summary>Makes recovery points wait for proofs that start after this call.</summary>

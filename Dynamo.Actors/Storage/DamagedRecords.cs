@@ -33,6 +33,10 @@ internal sealed class DamagedRecords(IActorRef node)
     /// <inheritdoc cref="TryRead"/>
     public ulong? TryDigest(IStorageEngine engine, RecordKey key) => Try<ulong?>(engine, key, static (from, it) => from.Digest(it));
 
+    /// <inheritdoc cref="TryRead"/>
+    public KeySummary? TrySummary(IStorageEngine engine, StorageKey key) =>
+        Try<KeySummary?>(engine, new RecordKey(key), static (from, it) => from.Summary(it.Key));
+
     public void Tell(StoreException damage)
     {
         var key = damage.Damaged!.Value;

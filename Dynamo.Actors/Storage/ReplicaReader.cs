@@ -14,7 +14,7 @@ namespace Dynamo.Actors.Storage;
 /// <summary>A question about a key, and when and how it was last repaired (<see cref="RepairLog.LastOf"/>).</summary>
 internal sealed record ExplainHere(StorageKey Key, (long AgoMs, WriteCause Cause) Repair);
 
-/// <summary>A read or listing whose response must say that the store refuses writes.</summary>
+/// <summary>A read, listing or query whose response must say that the store refuses writes.</summary>
 internal sealed record WhileRefusing(IWireMessage Request);
 
 /// <summary>Answers for the storage replica whatever may have to wait for the disk: reads of records that are not in memory, and all that looks at many.</summary>
@@ -54,6 +54,8 @@ internal sealed class ReplicaReader : UntypedActor
             case ExplainHere asked: Sender.Tell(Explain(asked)); break;
             case KeysRequest asked: List(asked, refusesWrites: false); break;
             case WhileRefusing(KeysRequest asked): List(asked, refusesWrites: true); break;
+            case ItemsRequest asked: Query(asked, refusesWrites: false); break;
+            case WhileRefusing(ItemsRequest asked): Query(asked, refusesWrites: true); break;
             case WhileRefusing(ReadBatch reads): Sender.Tell(_reads.Answer(reads, _damaged) with { RefusesWrites = true }); break;
             case ScanRequest scan: Sender.Tell(Scan(scan)); break;
             case ViewChanged changed: _clock.Use(changed); break;
@@ -61,20 +63,29 @@ internal sealed class ReplicaReader : UntypedActor
         }
     }
 
-    // Without an answer, the coordinator asks another replica.
-    private void List(KeysRequest asked, bool refusesWrites)
+    private void List(KeysRequest asked, bool refusesWrites) => SendPage(
+        "a listing", (asked.First, asked.Last), asked.AllowsStale,
+        () => KeyScan.Answer(asked, _engine, _clock.NowMs) with { RefusesWrites = refusesWrites });
+
+    private void Query(ItemsRequest asked, bool refusesWrites) => SendPage(
+        "a query", asked.Item.CollectionTokens, asked.AllowsStale,
+        () => new ItemsPage(new ItemScan(asked, _engine, _damaged, _clock.NowMs).Run(), refusesWrites));
+
+    // After a refusal, the coordinator asks another replica.
+    private void SendPage(string work, (Token First, Token Last) range, bool allowsStale, Func<IWireMessage> read)
     {
         try
         {
-            var page = HasGap() ? null : KeyScan.Answer(asked, _engine, _clock.NowMs) with { RefusesWrites = refusesWrites };
+            var page = HasGap() ? null : read();
             Sender.Tell(page is null || HasGap() ? new AdminRefused($"node {_self} is refilling the partition") : page);
         }
         catch (StoreException e)
         {
-            _failures.Note("a listing", e);
+            _failures.Note(work, e);
+            Sender.Tell(new AdminRefused($"node {_self} cannot read its store"));
         }
 
-        bool HasGap() => !asked.AllowsStale && !Completeness.Counts(_engine.Gaps, asked.First, asked.Last);
+        bool HasGap() => !allowsStale && !Completeness.Counts(_engine.Gaps, range.First, range.Last);
     }
 
     private SetSlice SliceOf(SliceRequest asked)

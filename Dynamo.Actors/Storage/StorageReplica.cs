@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -54,6 +55,10 @@ internal sealed class StorageReplica : UntypedActor
         {
             case ReadBatch reads: Read(reads); break;
             case SliceRequest: NextReader().Forward(message); break;
+            case ItemsRequest items:
+                _engine.NoteReads(Math.Min(items.Max, PageMerge.MaxKeys));
+                NextReader().Forward(TellsRefusal ? new WhileRefusing(items) : items);
+                break;
             case KeysRequest keys when TellsRefusal: _scanner.Forward(new WhileRefusing(keys)); break;
             case KeyStatesRequest or KeysRequest or ScanRequest: _scanner.Forward(message); break;
             case ExplainRequest asked: _scanner.Forward(new ExplainHere(asked.Key, _repairs.LastOf(asked.Key, Context.System.Scheduler.MonotonicClock))); break;

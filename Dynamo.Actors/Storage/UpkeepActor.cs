@@ -29,6 +29,7 @@ internal sealed class UpkeepActor(IStorageEngine engine, BackgroundPace pace) : 
             case BucketSizesRequest asked:
                 Reply(() => new BucketSizesPage([.. engine.BucketSizes(asked.After, BucketsPerPage)]));
                 break;
+            case ItemsHeldQuery: Sender.Tell(new ItemsHeld(engine.HasItems)); break;
             case Compacted done: (_isCompacting, _compactions, _failure) = (false, _compactions + 1, done.Failure); break;
             default: Unhandled(message); break;
         }

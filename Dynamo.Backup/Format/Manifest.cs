@@ -25,8 +25,11 @@ public sealed record Manifest(
     int Form, string Cluster, DateTimeOffset Taken, int Partitions, BucketOptions Defaults, IReadOnlyDictionary<string, BucketOptions> Buckets,
     IReadOnlyList<ManifestNode> Nodes, IReadOnlyList<string> Missing, bool MayLackWrites, IReadOnlyList<ManifestPart> Parts)
 {
-    /// <summary>Raised when today's program would misread what is written.</summary>
+    /// <summary>The format of a backup without items.</summary>
     public const int CurrentForm = 1;
+
+    /// <summary>The format of a backup with items, which programs before 0.7.0 refuse.</summary>
+    internal const int ItemsForm = 2;
 
     internal const int HashDigits = 16;
 
@@ -67,7 +70,7 @@ public sealed record Manifest(
             using (var json = JsonDocument.Parse(content))
             {
                 var form = json.RootElement.GetProperty("form").GetInt32();
-                if (form > CurrentForm) throw new BackupException($"the backup {name} has format {form}, newer than this program's {CurrentForm}: use a newer program");
+                if (form > ItemsForm) throw new BackupException($"the backup {name} has format {form}, newer than this program's {ItemsForm}: use a newer program");
             }
             return JsonSerializer.Deserialize<Manifest>(content, Json)!;
         }

@@ -29,7 +29,8 @@ internal sealed class StoreReader(NodeQuestions nodes, Member node, ulong backup
     }
 
     /// <summary>Fixes what the store holds now.</summary>
-    public Task<SnapshotState> TakeSnapshotAsync(int partitions) => AskAsync<SnapshotState>(NodePaths.Snapshots, new TakeSnapshot(backup, partitions));
+    public Task<SnapshotState> TakeSnapshotAsync(int partitions, FeatureLevel level) => AskAsync<SnapshotState>(
+        NodePaths.Snapshots, new TakeSnapshot(backup, partitions) { KnowsItems = level >= FeatureLevel.V070 });
 
     /// <summary>Waits until the snapshot can be read.</summary>
     /// <param name="progress">Receives the share that is done, up to 1.</param>

@@ -11,8 +11,8 @@ namespace Dynamo.Backup.Restore;
 /// <summary>Reads the selected records of a backup, each key once, and verifies each part at its end.</summary>
 internal sealed class BackupRecords(IBackupTarget target, Manifest backup, RestoreOptions options)
 {
-    private readonly byte[] _start =
-        options.Bucket is { } bucket ? StorageKey.EncodedStart(bucket, options.Prefix.Span) : [];
+    private readonly KeyPrefix _selected =
+        new(options.Bucket is { } bucket ? StorageKey.EncodedStart(bucket, options.Prefix.Span) : []);
 
     /// <param name="progress">Receives the bytes read so far.</param>
     /// <exception cref="MalformedBytesException">A part is missing or damaged.</exception>
@@ -46,7 +46,7 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
             {
                 throw Damage(part, e.Message);
             }
-            if (items.Current.Key.Encoded.AsSpan().StartsWith(_start)) yield return items.Current;
+            if (_selected.Matches(items.Current.Key)) yield return items.Current;
         }
     }
 

@@ -15,6 +15,8 @@ internal sealed class BackupSurvey(RequestLimits limits, long nowMs)
     /// <summary>Some key is not deleted.</summary>
     public bool HasValues { get; private set; }
 
+    public bool HasItems { get; private set; }
+
     /// <summary>One sentence for each exceeded limit, with the size that would suffice.</summary>
     public IEnumerable<string> Excesses =>
         new[] { Excess("key", _maxKey, limits.MaxKeyBytes), Excess("value", _maxValue, limits.MaxValueBytes) }
@@ -24,18 +26,19 @@ internal sealed class BackupSurvey(RequestLimits limits, long nowMs)
     {
         var bucket = item.Key.Bucket;
         Buckets.Add(bucket);
+        HasItems |= item.Key.IsItem;
         HasValues |= !item.Set.IsDeleted;
         foreach (var sibling in item.Set.Siblings)
         {
             if (!sibling.IsLive(nowMs)) continue;
-            if (item.Key.Key.Length > _maxKey.Bytes) _maxKey = (item.Key.Key.Length, bucket);
+            if (item.Key.KeyBytes > _maxKey.Bytes) _maxKey = (item.Key.KeyBytes, bucket);
             if (IsTooLarge(sibling) && sibling.Value.Length > _maxValue.Bytes) _maxValue = (sibling.Value.Length, bucket);
         }
     }
 
     /// <summary>Drops deleted and expired data beyond the limits, which is no reason to refuse a restore.</summary>
     /// <returns>Null: nothing is left to write.</returns>
-    public VersionSet? WithinLimits(BackupItem item) => item.Key.Key.Length > limits.MaxKeyBytes ? null
+    public VersionSet? WithinLimits(BackupItem item) => item.Key.KeyBytes > limits.MaxKeyBytes ? null
         : item.Set.Siblings.Any(IsTooLarge) ? item.Set.WithoutExpired(nowMs) : item.Set;
 
     // Concurrent updates can merge a data type past the limit in any cluster, so it only has to fit a message.

@@ -29,5 +29,5 @@ public sealed record RestoreOptions
         ? StorageKey.WhyNotBucket(Bucket) ?? StorageKey.WhyNotBucket(Into ?? Bucket)
         : Into is null && Prefix.IsEmpty ? null : "--prefix and --into require --bucket";
 
-    internal StorageKey Destination(StorageKey key) => Into is null ? key : StorageKey.Of(Into, key.Key);
+    internal StorageKey Destination(StorageKey key) => Into is null ? key : StorageKey.Of(Into, key.Key, key.SortKey);
 }

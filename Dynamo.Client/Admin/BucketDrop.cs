@@ -48,7 +48,7 @@ internal sealed class BucketDrop(
                 if (page is null) return false;
                 foreach (var (key, context) in page.Keys)
                 {
-                    var delete = DeleteAsync(new(key.Key.ToArray(), bucket), new DynamoContext(context), !_hinted.Add(key));
+                    var delete = DeleteAsync(DynamoKey.Of(key), new DynamoContext(context), !_hinted.Add(key));
                     await TrackAsync(delete).ConfigureAwait(false);
                 }
                 after = page.ScannedTo;

@@ -46,6 +46,17 @@ public static class DynamoProxy
     /// <param name="Settings">Overrides of the bucket's options.</param>
     public sealed record Update(DynamoKey Key, DynamoUpdate Change, RequestSettings? Settings = null);
 
+    /// <summary>Reads one page of a query; answered by <see cref="Queried"/>.</summary>
+    /// <param name="Selection">The collection, and the items wanted. Its limit is the page size.</param>
+    /// <param name="Token">The token of the page before; empty: the first page is wanted.</param>
+    /// <param name="Settings">Overrides of the bucket's options.</param>
+    public sealed record Query(DynamoQuery Selection, string Token = "", RequestSettings? Settings = null);
+
+    /// <summary>The answer to a <see cref="Query"/>.</summary>
+    /// <param name="Request">The request.</param>
+    /// <param name="Page">The items, and the token of the next page.</param>
+    public sealed record Queried(Query Request, QueryPage Page);
+
     /// <summary>The answer to a <see cref="Get"/>.</summary>
     /// <param name="Request">The request.</param>
     /// <param name="Result">The siblings and their context.</param>

@@ -30,6 +30,7 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
             WantsCodes = level >= FeatureLevel.V060,
             Stale = level >= FeatureLevel.V070 ? call.Request.Stale : StaleReads.Never,
         };
+        if (request is ListRequest list && level >= FeatureLevel.V070) request = list with { KnowsItems = true };
         outbox.Add(node, isAgain && request is PutRequest { Terms: { Operation: not null } terms } update
             ? update with { Terms = terms with { IsAgain = true } } : request);
     }

@@ -2,6 +2,8 @@ using Akka.Actor;
 using Akka.Event;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
+using Dynamo.Core.Errors;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -156,7 +158,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void Begin(Call call, RequestLimits limits, TimeSpan now)
     {
-        if (limits.Validate(call.Request.Key, call.Request is PutRequest put ? put.Value.Length : 0) is { } reason)
+        if (limits.Validate(call.Request.Key, call.Request is PutRequest put ? put.Value.Length : 0) is var invalid
+            && (invalid ?? WhyNoItems(call.Request)) is { } reason)
         {
             End(call, DynamoBadRequestException.Of(reason));
             return;
@@ -170,6 +173,12 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _hedges.Began(call);
         if (_hedges.HasPending && !_isHedgeTimerSet) SetHedgeTimer();
     }
+
+    // An older node would drop the whole batch. A cluster without a ring has no level yet.
+    private Violation? WhyNoItems(ClientRequest request) =>
+        request.Key.IsItem && _cluster.Directory is { State.Ring.Serving.IsNone: false } cluster
+        && ItemSupport.WhyTooOld(cluster.ClusterName, cluster.State.Level) is { } reason
+            ? new(reason, "sort", Code: FailureCodes.Unsupported) : null;
 
     private NodeId? SharingNode(Call call, BucketOptions bucket, TimeSpan now) => SharedRequests.Include(call.Request, bucket)
         ? _router.Sharing(call.Request.Key, bucket.Quorum.N, _backlogOf, _queue.SoonInFlight, now) : null;

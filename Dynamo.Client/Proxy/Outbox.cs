@@ -64,7 +64,12 @@ internal sealed class Outbox
     }
 
     private static int SizeOf(ClientRequest request) =>
-        RequestBytes + request.Key.Encoded.Length + (request is PutRequest put ? put.Context.Length + put.Value.Length : 0);
+        RequestBytes + request.Key.Encoded.Length + request switch
+        {
+            PutRequest put => put.Context.Length + put.Value.Length,
+            QueryRequest query => query.Range.Lower.Length + (query.Range.Upper?.Length ?? 0),
+            _ => 0,
+        };
 
     private sealed class PeerQueue
     {

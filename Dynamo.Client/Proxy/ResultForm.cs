@@ -35,6 +35,7 @@ internal static class ResultForm
     public static readonly ResultForm<DynamoResult<PutResult>> TryPut = Tried(PutOf);
     public static readonly ResultForm<DynamoResult<ClientReply>> TryReply = Tried(reply => reply);
     public static readonly ResultForm<ListReply> List = new(reply => (ListReply)reply);
+    public static readonly ResultForm<QueryReply> Query = new(reply => (QueryReply)reply);
 
     private static ResultForm<DynamoResult<T>> Tried<T>(Func<ClientReply, T> of)
         where T : class => new(reply => new DynamoResult<T>(of(reply), null), failure => new DynamoResult<T>(null, failure));

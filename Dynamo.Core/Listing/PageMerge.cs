@@ -31,16 +31,18 @@ public static class PageMerge
 
     /// <param name="pages">At least one.</param>
     /// <param name="max">The largest number of keys.</param>
-    public static MergedPage Of(IReadOnlyList<ReplicaPage> pages, int max)
+    /// <param name="order">The order of the pages; null: that of a store's scan.</param>
+    public static MergedPage Of(IReadOnlyList<ReplicaPage> pages, int max, Comparison<StorageKey>? order = null)
     {
+        order ??= StorageKey.Compare;
         StorageKey? bound = null;
         foreach (var page in pages)
-            if (!page.IsEnd && (bound is not { } least || StorageKey.Compare(page.ScannedTo!.Value, least) < 0)) bound = page.ScannedTo;
+            if (!page.IsEnd && (bound is not { } least || order(page.ScannedTo!.Value, least) < 0)) bound = page.ScannedTo;
 
-        var held = new SortedDictionary<StorageKey, List<ListedKey>>(Comparer<StorageKey>.Create(StorageKey.Compare));
+        var held = new SortedDictionary<StorageKey, List<ListedKey>>(Comparer<StorageKey>.Create(order));
         foreach (var key in pages.SelectMany(p => p.Keys))
         {
-            if (bound is { } end && StorageKey.Compare(key.Key, end) > 0) continue;
+            if (bound is { } end && order(key.Key, end) > 0) continue;
             if (!held.TryGetValue(key.Key, out var here)) held[key.Key] = here = [];
             here.Add(key);
         }

@@ -27,6 +27,9 @@ internal enum MarkKind : byte
 
     /// <summary>The whole site was started from copies, and sends nothing.</summary>
     Hold,
+
+    /// <summary>A linked site that cannot store items. The version is its id. Closed: it can.</summary>
+    OlderSite,
 }
 
 /// <summary>Later stages win over earlier ones.</summary>

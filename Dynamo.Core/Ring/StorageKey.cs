@@ -31,24 +31,42 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     private StorageKey(byte[] encoded)
     {
         Encoded = encoded;
-        Span<byte> hash = stackalloc byte[MD5.HashSizeInBytes];
-        var md5 = t_md5 ??= IncrementalHash.CreateHash(HashAlgorithmName.MD5);
-        md5.AppendData(Hashed);
-        md5.GetHashAndReset(hash);
-        Token = new Token(BinaryPrimitives.ReadUInt64BigEndian(hash));
+        // The paper's token is that of the bare key; a bucket other than the default is part of what is hashed.
+        var hash = HashOf(encoded[0] == 0 ? encoded.AsSpan(1) : encoded);
+        Token = new Token(IsItem ? (HashOf(Collection) & ~ItemFormat.OwnBits) | (hash & ItemFormat.OwnBits) : hash);
     }
 
     /// <summary>One byte with the bucket name's length (0 for the default bucket), the name in UTF-8, the key.</summary>
+    /// <remarks>An item has the <see cref="ItemFormat"/>.</remarks>
     public byte[] Encoded { get; }
 
     public Token Token { get; }
 
-    public string Bucket => Encoded[0] == 0 ? DefaultBucket : Encoding.UTF8.GetString(Encoded, 1, Encoded[0]);
+    public string Bucket => BucketName.IsEmpty ? DefaultBucket : Encoding.UTF8.GetString(BucketName);
 
-    public ReadOnlySpan<byte> Key => Encoded.AsSpan(1 + Encoded[0]);
+    /// <summary>Of an item: the key of its collection.</summary>
+    public ReadOnlySpan<byte> Key => IsItem ? ItemFormat.KeyOf(Encoded).Span : Encoded.AsSpan(1 + Encoded[0]);
 
-    // The paper's token is that of the bare key; a bucket other than the default is part of what is hashed.
-    private ReadOnlySpan<byte> Hashed => Encoded[0] == 0 ? Encoded.AsSpan(1) : Encoded;
+    /// <summary>The key has a sort key.</summary>
+    public bool IsItem => Encoded[0] >= ItemFormat.Flag;
+
+    /// <summary>Empty unless the key is an item.</summary>
+    public ReadOnlySpan<byte> SortKey => IsItem ? Encoded.AsSpan(ItemFormat.SortStart(Encoded)) : [];
+
+    /// <summary>The size that dynamo.limits.key-bytes bounds: the key as it is stored, and the sort key.</summary>
+    public int KeyBytes => Encoded.Length - ItemFormat.HeadBytes(Encoded) - (IsItem ? ItemFormat.Terminator.Length : 0);
+
+    /// <summary>Of an item: the first bytes of all items in its collection.</summary>
+    public ReadOnlySpan<byte> Collection => Encoded.AsSpan(..ItemFormat.SortStart(Encoded));
+
+    /// <summary>Of an item: the tokens that its collection may have, both ends included. They are in one partition.</summary>
+    internal (Token First, Token Last) CollectionTokens =>
+        (new(Token.Value & ~ItemFormat.OwnBits), new(Token.Value | ItemFormat.OwnBits));
+
+    /// <summary>The first bytes of all plain keys, or of all items, in this key's bucket.</summary>
+    public ReadOnlySpan<byte> BucketStart => Encoded.AsSpan(..ItemFormat.HeadBytes(Encoded));
+
+    private ReadOnlySpan<byte> BucketName => BucketStart[1..];
 
     /// <summary>The reason why a bucket cannot have the name; null: it can.</summary>
     public static string? WhyNotBucket(string name) => name != DefaultBucket && Encoding.UTF8.GetByteCount(name) is var bytes && bytes is 0 or > MaxBucketBytes
@@ -61,7 +79,17 @@ public readonly struct StorageKey : IEquatable<StorageKey>
         return new StorageKey(EncodedStart(bucket, key));
     }
 
+    /// <summary>The item with a sort key in the collection of this key.</summary>
+    /// <param name="sortKey">Empty: the key without a sort key.</param>
+    public StorageKey WithSortKey(ReadOnlySpan<byte> sortKey) => Of(Bucket, Key, sortKey);
+
+    /// <param name="sortKey">Empty: the key is no item.</param>
+    /// <inheritdoc cref="Of(string, ReadOnlySpan{byte})"/>
+    public static StorageKey Of(string bucket, ReadOnlySpan<byte> key, ReadOnlySpan<byte> sortKey) =>
+        Of(bucket, key) is var plain && sortKey.IsEmpty ? plain : new(ItemFormat.Encode(plain.Encoded, sortKey));
+
     /// <summary>The first bytes of all encoded keys of a bucket that begin with some bytes.</summary>
+    /// <remarks>Items begin differently: match keys with <see cref="KeyPrefix"/>.</remarks>
     /// <param name="bucket">A valid name.</param>
     public static byte[] EncodedStart(string bucket, ReadOnlySpan<byte> prefix)
     {
@@ -87,7 +115,12 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     public static StorageKey At(Token place) => new([0, 0], place);
 
     /// <summary>True when the bytes are a valid <see cref="Encoded"/>.</summary>
-    public static bool IsEncoded(ReadOnlySpan<byte> bytes) => bytes is [var nameBytes and <= MaxBucketBytes, ..] && bytes.Length >= 2 + nameBytes;
+    public static bool IsEncoded(ReadOnlySpan<byte> bytes) => bytes switch
+    {
+        [var nameBytes and <= MaxBucketBytes, ..] => bytes.Length >= 2 + nameBytes,
+        [>= ItemFormat.Flag and <= ItemFormat.Flag + MaxBucketBytes, ..] => ItemFormat.IsValid(bytes),
+        _ => false,
+    };
 
     /// <exception cref="Wire.MalformedBytesException">The bytes are not an encoded key.</exception>
     public static StorageKey FromEncoded(ReadOnlySpan<byte> encoded) => new(Checked(encoded));
@@ -117,8 +150,17 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     /// <summary>For people: the key as text where it is printable UTF-8, as hex otherwise.</summary>
     public override string ToString()
     {
-        var text = KeyText(Key);
-        return Encoded[0] == 0 ? text : $"{Bucket}/{text}";
+        var text = IsItem ? $"{KeyText(Key)}[{KeyText(SortKey)}]" : KeyText(Key);
+        return BucketName.IsEmpty ? text : $"{Bucket}/{text}";
+    }
+
+    private static ulong HashOf(ReadOnlySpan<byte> bytes)
+    {
+        Span<byte> hash = stackalloc byte[MD5.HashSizeInBytes];
+        var md5 = t_md5 ??= IncrementalHash.CreateHash(HashAlgorithmName.MD5);
+        md5.AppendData(bytes);
+        md5.GetHashAndReset(hash);
+        return BinaryPrimitives.ReadUInt64BigEndian(hash);
     }
 
     private static byte[] Checked(ReadOnlySpan<byte> encoded) => IsEncoded(encoded) ? encoded.ToArray() : throw new Wire.MalformedBytesException("not an encoded key");

@@ -88,6 +88,9 @@ public interface IStorageEngine : IDisposable
 
     StoreFigures Figures { get; }
 
+    /// <summary>Some record or hint has a sort key. Cheap.</summary>
+    bool HasItems { get; }
+
     IWriteJournal Journal { get; }
 
     /// <summary>Cheap. A gap opens before a read can miss its records, so check this after the read.</summary>
@@ -103,6 +106,9 @@ public interface IStorageEngine : IDisposable
 
     /// <summary>The digest of the record, for those who need no more; 0 when there is none.</summary>
     ulong Digest(RecordKey key) => Read(key).Digest(key.Key);
+
+    /// <summary>The summary of an own record; its digest is 0 when there is none.</summary>
+    KeySummary Summary(StorageKey key);
 
     /// <summary>Like <see cref="Read"/>, but never waits for a disk.</summary>
     /// <returns>Null: the record is not in memory.</returns>
@@ -186,8 +192,13 @@ public interface IStorageEngine : IDisposable
     IReadOnlyList<KeySummary> ScanSummaries(Token first, Token last, StorageKey? after, int max);
 
     /// <summary>The first keys with a prefix, in scan order, deleted keys included. A short page is the last.</summary>
-    /// <param name="prefix">See <see cref="StorageKey.EncodedStart"/>.</param>
+    /// <param name="prefix">See <see cref="StorageKey.EncodedStart"/>. The items of such keys are listed too.</param>
     IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max);
+
+    /// <summary>The first items of a collection in a range, deleted ones included. A short page is the last.</summary>
+    /// <param name="item">Any item of the collection.</param>
+    /// <remarks>Reads only the name index, so an item may have no record.</remarks>
+    IReadOnlyList<StorageKey> ListItems(StorageKey item, SortRange range, int max);
 
     /// <summary>One live key of each bucket in a range, in scan order. A short page is the last.</summary>
     /// <remarks>The work is bounded: a page that ends with an entry that is not live continues after that entry.</remarks>

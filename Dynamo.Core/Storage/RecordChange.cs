@@ -12,5 +12,5 @@ public readonly record struct RecordChange(Token Token, ulong Digests, ulong Buc
 
     /// <summary>A hash of the bucket name in an encoded key; 0 for the default bucket.</summary>
     public static ulong BucketOf(ReadOnlySpan<byte> encoded) =>
-        encoded[0] == 0 ? 0 : XxHash3.HashToUInt64(encoded.Slice(1, encoded[0]));
+        encoded[1..ItemFormat.HeadBytes(encoded)] is { IsEmpty: false } name ? XxHash3.HashToUInt64(name) : 0;
 }

@@ -35,6 +35,16 @@ internal static class ListFormats
     public static T? Optional<T>(this ref ByteReader from, ItemReader<T> read)
         where T : struct => from.Bool() ? read(ref from) : null;
 
+    public static void Nullable<T>(this ByteWriter to, T? value, Action<ByteWriter, T> write)
+        where T : class
+    {
+        to.Bool(value is not null);
+        if (value is not null) write(to, value);
+    }
+
+    public static T? Nullable<T>(this ref ByteReader from, ItemReader<T> read)
+        where T : class => from.Bool() ? read(ref from) : null;
+
     public static T OneOf<T>(this ref ByteReader from)
         where T : struct, Enum => (T)Enum.ToObject(typeof(T), from.Byte()) is var value && Enum.IsDefined(value)
             ? value : throw new MalformedBytesException($"{value} is no {typeof(T).Name}");

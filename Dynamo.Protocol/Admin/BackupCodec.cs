@@ -11,9 +11,11 @@ internal static class BackupCodec
     {
         to.Fixed64(m.Id);
         to.Count(m.Partitions);
+        if (m.KnowsItems) to.Bool(true);
     }
 
-    public static TakeSnapshot ReadTake(ref ByteReader from) => new(from.Fixed64(), from.Int());
+    public static TakeSnapshot ReadTake(ref ByteReader from) =>
+        new(from.Fixed64(), from.Int()) { KnowsItems = from.TrySkip([1]) };
 
     public static void Write(ByteWriter to, SnapshotQuery m) => to.Fixed64(m.Id);
 
@@ -32,13 +34,14 @@ internal static class BackupCodec
             to.Count(part.Bytes);
         }
         to.Count(m.Unreadable);
+        if (m.HasItems) to.Bool(true);
     }
 
     public static SnapshotState ReadState(ref ByteReader from)
     {
         var (store, progress) = (new StoreId(from.Fixed64()), from.Double());
         var parts = from.List(4, static (ref item) => new PartDigest(item.Int(), item.Text(), item.Count(), item.Count()));
-        return new SnapshotState(store, progress, parts, from.Int());
+        return new SnapshotState(store, progress, parts, from.Int()) { HasItems = from.TrySkip([1]) };
     }
 
     public static void Write(ByteWriter to, SnapshotRecordsRequest m)

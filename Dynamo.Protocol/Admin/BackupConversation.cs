@@ -11,7 +11,11 @@ namespace Dynamo.Protocol;
 /// </summary>
 /// <param name="Id">Chosen by the asker.</param>
 /// <param name="Partitions">The snapshot is read in this many equal parts of the key space.</param>
-public sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage;
+public sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage
+{
+    /// <summary>The asker marks a backup with items; others are refused a snapshot with any. Needs feature level 0.7.0.</summary>
+    public bool KnowsItems { get; init; }
+}
 
 /// <summary>Asks how far a snapshot is; answered as <see cref="TakeSnapshot"/> is.</summary>
 public sealed record SnapshotQuery(ulong Id) : IWireMessage;
@@ -19,7 +23,11 @@ public sealed record SnapshotQuery(ulong Id) : IWireMessage;
 /// <param name="Progress">Up to 1: then it can be read.</param>
 /// <param name="Parts">All partitions that hold something, in order; empty before the end.</param>
 /// <param name="Unreadable">Damaged records and hints, which cannot be read.</param>
-public sealed record SnapshotState(StoreId Store, double Progress, ImmutableArray<PartDigest> Parts, int Unreadable) : IWireMessage;
+public sealed record SnapshotState(StoreId Store, double Progress, ImmutableArray<PartDigest> Parts, int Unreadable) : IWireMessage
+{
+    /// <summary>Some record has a sort key.</summary>
+    public bool HasItems { get; init; }
+}
 
 /// <summary>Since 0.6.0, for a finished snapshot; answered by <see cref="SnapshotCoverage"/>, or <see cref="AdminRefused"/>.</summary>
 public sealed record CoverageQuery(ulong Id) : IWireMessage;

@@ -25,7 +25,7 @@ public abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides Qu
     /// <summary>The client reads coded failures. Needs feature level 0.6.0.</summary>
     public bool WantsCodes { get; init; }
 
-    /// <summary>For gets and listings. Anything but <see cref="StaleReads.Never"/> needs feature level 0.7.0.</summary>
+    /// <summary>For gets, listings and queries. Anything but <see cref="StaleReads.Never"/> needs feature level 0.7.0.</summary>
     public StaleReads Stale { get; init; }
 
     /// <summary>Null: the request does not go around a slow replica.</summary>
@@ -82,6 +82,9 @@ public sealed record ListRequest(long Id, ListPlace Place, string Bucket, ReadOn
 
     /// <summary>With no bucket: lists the keys of all buckets, some deleted ones too. Needs feature level 0.6.0.</summary>
     public bool SpansBuckets { get; init; }
+
+    /// <summary>The client can read keys with a sort key. Needs feature level 0.7.0.</summary>
+    public bool KnowsItems { get; init; }
 }
 
 /// <summary>What few puts ask for.</summary>

@@ -26,11 +26,12 @@ public sealed record RequestLimits(int MaxKeyBytes, int MaxValueBytes)
     public string? Check(StorageKey key, int valueBytes) => Validate(key, valueBytes)?.Reason;
 
     public Violation? Validate(StorageKey key, int valueBytes) =>
-        key.Key.Length == 0 ? new("the key is empty: it must have at least 1 byte", "key")
-        : key.Key.Length > MaxKeyBytes ? TooLong("key", key.Key.Length, MaxKeyBytes, FailureCodes.BadRequest)
+        key.KeyBytes == 0 ? new("the key is empty: it must have at least 1 byte", "key")
+        : key.KeyBytes > MaxKeyBytes ? TooLong("key", key.KeyBytes, MaxKeyBytes, FailureCodes.BadRequest, key.IsItem)
         : valueBytes > MaxValueBytes ? TooLong("value", valueBytes, MaxValueBytes, FailureCodes.ValueTooLarge)
         : null;
 
-    private static Violation TooLong(string field, int bytes, int max, string code) =>
-        new($"the {field} has {bytes} bytes: {max} is the limit (dynamo.limits.{field}-bytes)", field, $"{max} bytes", code);
+    private static Violation TooLong(string field, int bytes, int max, string code, bool isItem = false) => new(
+        $"the {field}{(isItem ? " with its sort key" : "")} has {bytes} bytes: {max} is the limit (dynamo.limits.{field}-bytes)",
+        field, $"{max} bytes", code);
 }

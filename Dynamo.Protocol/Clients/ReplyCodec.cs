@@ -11,12 +11,12 @@ namespace Dynamo.Protocol;
 internal static class ReplyCodec
 {
     private const byte Got = 1, Done = 2, Failed = 3, GotPart = 4, GotData = 5, DoneOnTerms = 6, FailedCondition = 7, Listed = 8;
-    private const byte FailedWithCode = 10;
+    private const byte FailedWithCode = 10, Queried = 12;
 
     // Prefix of a get's reply.
     private const byte WithMetadata = 9;
 
-    // Prefix of a get's or a listing's reply, before any other prefix.
+    // Prefix of the reply to a get, listing or query, before any other prefix.
     private const byte MayBeStale = 11;
 
     public static void Write(ByteWriter to, ClientReplies replies)
@@ -78,6 +78,17 @@ internal static class ReplyCodec
                 to.Bool(listed.Next is not null);
                 if (listed.Next is { } next) RequestCodec.Write(to, next);
                 break;
+            case QueryReply page:
+                to.Byte(Queried);
+                to.Count(page.Id);
+                to.List(page.Items, item =>
+                {
+                    to.Bytes(item.SortKey.Span);
+                    to.Nullable(item.Got, WriteReply);
+                });
+                to.Bytes(page.ScannedTo.Span);
+                to.Count(page.R);
+                break;
             case RequestFailed failed: Write(to, failed); break;
         }
     }
@@ -90,16 +101,7 @@ internal static class ReplyCodec
         var id = from.Count();
         switch (kind)
         {
-            case Got or GotPart or GotData:
-                var answered = from.Int();
-                var context = from.Bytes();
-                var values = ImmutableArray.CreateBuilder<ReadOnlyMemory<byte>>(from.ListLength());
-                while (values.Count < values.Capacity) values.Add(from.Bytes());
-                var got = new GetReply(id, values.MoveToImmutable(), context, answered, kind == GotPart || (kind == GotData && from.Bool()))
-                {
-                    Metadata = metadata,
-                };
-                return kind == GotData ? got with { Data = ReadData(ref from) } : got;
+            case Got or GotPart or GotData: return ReadGot(ref from, kind, id, metadata);
             case Done or DoneOnTerms:
                 var w = from.Int();
                 var seen = from.Bytes();
@@ -109,10 +111,31 @@ internal static class ReplyCodec
                 var keys = ImmutableArray.CreateBuilder<StorageKey>(from.ListLength(3));
                 while (keys.Count < keys.Capacity) keys.Add(from.Key());
                 return new ListReply(id, keys.MoveToImmutable(), from.Bool() ? RequestCodec.ReadPlace(ref from) : null);
+            case Queried:
+                var items = from.List(2, static (ref item) => new QueriedItem(item.Bytes(), item.Nullable(ReadQueriedItem)));
+                return new QueryReply(id, items, from.Bytes(), from.Int());
             case Failed or FailedCondition or FailedWithCode: return ReadFailure(ref from, kind, id);
             default:
                 throw new MalformedBytesException($"unknown reply kind {kind}");
         }
+    }
+
+    private static GetReply ReadGot(ref ByteReader from, byte kind, long id, ReadMetadata? metadata)
+    {
+        var answered = from.Int();
+        var context = from.Bytes();
+        var values = ImmutableArray.CreateBuilder<ReadOnlyMemory<byte>>(from.ListLength());
+        while (values.Count < values.Capacity) values.Add(from.Bytes());
+        var hasMore = kind == GotPart || (kind == GotData && from.Bool());
+        var got = new GetReply(id, values.MoveToImmutable(), context, answered, hasMore) { Metadata = metadata };
+        return kind == GotData ? got with { Data = ReadData(ref from) } : got;
+    }
+
+    private static GetReply ReadQueriedItem(ref ByteReader from)
+    {
+        var metadata = from.TrySkip([WithMetadata]) ? ReadMetadataOf(ref from) : null;
+        return from.Byte() is (Got or GotData) and var kind
+            ? ReadGot(ref from, kind, from.Count(), metadata) : throw new MalformedBytesException("an item has no values");
     }
 
     private static void Write(ByteWriter to, RequestFailed failed)

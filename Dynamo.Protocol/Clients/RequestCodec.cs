@@ -12,6 +12,7 @@ namespace Dynamo.Protocol;
 internal static class RequestCodec
 {
     private const byte Get = 1, Put = 2, Delete = 3, PutOnTerms = 4, List = 5, Traced = 6, GetContext = 7, ListAll = 8;
+    private const byte ListWithItems = 9, ListAllWithItems = 10, Query = 11;
 
     // A flag in the kind, and the two bits below it, which hold StaleReads.
     private const byte WantsCodes = 0x80;
@@ -61,7 +62,9 @@ internal static class RequestCodec
         var flags = (request.WantsCodes ? WantsCodes : 0) | ((int)request.Stale << StaleShift);
         if (request is ListRequest list)
         {
-            to.Byte((byte)(flags | (list.SpansBuckets ? ListAll : List)));
+            to.Byte((byte)(flags | (list.KnowsItems
+                ? list.SpansBuckets ? ListAllWithItems : ListWithItems
+                : list.SpansBuckets ? ListAll : List)));
             to.Count(list.Id);
             Write(to, list.Place);
             to.Text(list.Bucket);
@@ -77,6 +80,7 @@ internal static class RequestCodec
             PutRequest { IsDelete: true } => Delete,
             PutRequest => Put,
             GetRequest { IsContextOnly: true } => GetContext,
+            QueryRequest => Query,
             _ => Get,
         };
         to.Byte((byte)(flags | kind));
@@ -86,6 +90,11 @@ internal static class RequestCodec
         // Gets are never forwarded, so older nodes ignore this byte in them.
         to.Bool(request is GetRequest get ? get.WantsMetadata : request.IsForwarded);
         Write(to, request.Quorum);
+        if (request is QueryRequest query)
+        {
+            ItemsCodec.Write(to, query.Range);
+            to.Count(query.Max);
+        }
         if (request is not PutRequest put) return;
         to.Fixed64(put.WriteId);
         to.Bytes(ContextField(put));
@@ -136,17 +145,26 @@ internal static class RequestCodec
     private static ClientRequest ReadRequest(ref ByteReader from, byte flagged)
     {
         var (kind, wantsCodes, stale) = (flagged & KindMask, flagged >= WantsCodes, (StaleReads)((flagged & ~WantsCodes) >> StaleShift));
-        if (kind is < Get or Traced or > ListAll || stale > (kind is Get or List ? StaleReads.Allowed : StaleReads.Never))
+        if (kind is < Get or Traced or > Query
+            || stale > (kind is Get or List or ListWithItems or Query ? StaleReads.Allowed : StaleReads.Never))
             throw new MalformedBytesException($"unknown request kind {flagged}");
         var id = from.Count();
-        if (kind is List or ListAll)
+        if (kind is List or ListAll or ListWithItems or ListAllWithItems)
             return new ListRequest(
                 id, ReadPlace(ref from), from.Text(), from.Bytes(), from.Int(), ReadQuorum(ref from), from.Int())
-            { WantsCodes = wantsCodes, SpansBuckets = kind == ListAll, Stale = stale };
-        var key = from.Key();
+            {
+                WantsCodes = wantsCodes,
+                SpansBuckets = kind is ListAll or ListAllWithItems,
+                KnowsItems = kind >= ListWithItems,
+                Stale = stale,
+            };
+        var key = kind == Query ? ItemsCodec.ReadItem(ref from) : from.Key();
         var timeout = from.Int();
         var forwarded = from.Bool();
         var quorum = ReadQuorum(ref from);
+        if (kind == Query)
+            return new QueryRequest(id, key, ItemsCodec.ReadRange(ref from), from.Int(), quorum, timeout)
+            { WantsCodes = wantsCodes, Stale = stale };
         if (kind is Get or GetContext)
             return new GetRequest(id, key, quorum, timeout)
             { WantsMetadata = forwarded, WantsCodes = wantsCodes, IsContextOnly = kind == GetContext, Stale = stale };

@@ -72,6 +72,7 @@ internal static class LinkCodec
         to.List(facts.Lost, to.Text);
         to.Text(facts.Refusal);
         to.Text(facts.Obstacle);
+        to.Bool(facts.TakesItems);
     }
 
     public static SiteFacts ReadFacts(ref ByteReader from) => new(ReadSettings(ref from))
@@ -82,6 +83,7 @@ internal static class LinkCodec
         Lost = from.Texts(),
         Refusal = from.Text(),
         Obstacle = from.Text(),
+        TakesItems = from.Bool(),
     };
 
     public static void Write(ByteWriter to, LinkSets m)

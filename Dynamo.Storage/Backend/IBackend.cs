@@ -47,8 +47,8 @@ internal interface IRowReader : IDisposable
     /// <returns>The value, which nobody changes afterwards; null if there is no such row.</returns>
     byte[]? Get(Table table, byte[] key);
 
-    /// <summary>Visits the rows with from &lt;= key &lt; to, in key order.</summary>
-    void Scan(Table table, byte[] from, byte[] to, RowVisitor visit);
+    /// <summary>Visits the rows with from &lt;= key &lt; to, in key order or its reverse.</summary>
+    void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false);
 }
 
 /// <summary>A key-value engine beneath the store: any thread reads, one thread at a time writes.</summary>

@@ -29,6 +29,9 @@ internal sealed class RowBatch
     /// <summary>The store's commit number once this batch is applied.</summary>
     public long Commit { get; set; }
 
+    /// <summary>The store holds items once this batch is applied.</summary>
+    public bool HasItems { get; set; }
+
     public ReadOnlySpan<byte> this[Range value] => Values.Written[value];
 
     /// <summary>Adds a row whose value is the bytes written to <see cref="Values"/> since the last edit.</summary>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Dynamo.Core.Storage;
 using Dynamo.Storage.Backend;
+using Dynamo.Storage.Legacy;
 using Dynamo.Storage.Store;
 
 namespace Dynamo.Storage.Disk;
@@ -25,6 +26,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     private IBackend? _backend = opened;
     private bool _hasCopyMark = options.IsCopy;
     private bool _isInspected = true;
+    private bool _allowsItems;
     private long _lastWritten;
     private volatile string[] _warnings = [];
 
@@ -83,7 +85,8 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
 
     public byte[]? Get(Table table, byte[] key) => Get(snapshot: null, table, key);
 
-    public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) => Scan(null, table, from, to, visit);
+    public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false) =>
+        Scan(null, table, from, to, visit, isReversed);
 
     public byte[]?[]? TryGetMany(Table table, IReadOnlyList<byte[]> keys)
     {
@@ -97,6 +100,8 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         try
         {
             _commits.Begin(Environment.TickCount64);
+            if (batch.HasItems && !_allowsItems) FormatMarker.AllowItems(folder.At(FormatMarker.FileName));
+            _allowsItems |= batch.HasItems;
             use.Backend.Write(batch, sync);
             _lastWritten = batch.Commit;
             _space.NoteWrite(use.Backend, batch.Values.Length);
@@ -208,7 +213,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         }
     }
 
-    private void Scan(IRowReader? snapshot, Table table, byte[] from, byte[] to, RowVisitor visit)
+    private void Scan(IRowReader? snapshot, Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed)
     {
         using var use = Use();
         var (rows, visited, began) = (Checked(snapshot, use), 0, Stopwatch.GetTimestamp());
@@ -218,13 +223,13 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
             {
                 if (++visited == 1) _reads.NoteSeek(Stopwatch.GetElapsedTime(began));
                 return visit(key, value);
-            });
+            }, isReversed);
             if (visited == 0) _reads.NoteSeek(Stopwatch.GetElapsedTime(began));
         }
         catch (StoreException e)
         {
             var left = (2 * visited) + 1;
-            _faults.NoteFailedRead(e, again => again.Scan(table, from, to, (_, _) => --left > 0));
+            _faults.NoteFailedRead(e, again => again.Scan(table, from, to, (_, _) => --left > 0, isReversed));
             throw;
         }
     }
@@ -234,6 +239,8 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
 
     private void Reopen(Action<KeyRange> mayLackWrites)
     {
+        // A rebuild may have replaced the marker.
+        _allowsItems = false;
         // A writable open discards the rest of a damaged log, so the inspection comes first.
         if (!Interlocked.Exchange(ref _isInspected, false)) Inspected(mayLackWrites).Dispose();
         try
@@ -310,8 +317,8 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     {
         public byte[]? Get(Table table, byte[] key) => disk.Get(rows, table, key);
 
-        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) =>
-            disk.Scan(rows, table, from, to, visit);
+        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false) =>
+            disk.Scan(rows, table, from, to, visit, isReversed);
 
         public void Dispose()
         {

@@ -114,11 +114,11 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
 
     private void CheckFormat(int? format, string? engine)
     {
-        if (format is > FormatMarker.Current or < FormatMarker.Oldest)
-            throw Refusal($"has format {format}; this program reads {FormatMarker.Oldest} to {FormatMarker.Current}");
+        if (format is > FormatMarker.WithItems or < FormatMarker.Oldest)
+            throw Refusal($"has format {format}; this program reads {FormatMarker.Oldest} to {FormatMarker.WithItems}");
         if (format < FormatMarker.Current && engine is not null)
             throw Refusal($"has files of two stores: {FormatMarker.FileName} of format {format}, and those of {engine}");
-        if (engine is null && format != FormatMarker.Current && folder.ClashingFile is { } foreign)
+        if (engine is null && format is not >= FormatMarker.Current && folder.ClashingFile is { } foreign)
             throw Refusal($"needs a folder of its own, because RocksDB would take over the file {foreign}: move it away");
     }
 

@@ -13,6 +13,9 @@ internal static class FormatMarker
     public const int Current = 5;
     public const int Oldest = 2;
 
+    /// <summary>The current format, from its first item on.</summary>
+    public const int WithItems = 6;
+
     /// <returns>Null: the file is missing, or an older release crashed while creating it.</returns>
     public static int? Read(string file)
     {
@@ -22,6 +25,18 @@ internal static class FormatMarker
         if (!connection.HasRows("sqlite_master")) return null;
         var row = connection.Prepare("SELECT value FROM meta WHERE name = 'store'");
         return row.Step() ? ByteReader.OfLent(row.Blob(0)).Int() : null;
+    }
+
+    /// <summary>Durably makes older releases refuse the folder. Call before an item is written.</summary>
+    public static void AllowItems(string file)
+    {
+        if (Read(file) is not { } format) Write(file);
+        else if (format == WithItems) return;
+        using var connection = Connection.Open(file, mayCreate: false);
+        connection.Execute($"""
+            PRAGMA synchronous = EXTRA; PRAGMA fullfsync = ON;
+            UPDATE meta SET value = x'{WithItems:x2}' WHERE name = 'store';
+            """);
     }
 
     public static void Write(string file)

@@ -23,12 +23,12 @@ internal sealed class MemoryBackend : IBackend
         }
     }
 
-    public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit)
+    public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false)
     {
         lock (_lock)
         {
             var rows = _tables[(int)table];
-            foreach (var key in rows.Between(from, to))
+            foreach (var key in rows.Between(from, to, isReversed))
                 if (!visit(key, rows.Values[key])) return;
         }
     }
@@ -72,9 +72,12 @@ internal sealed class MemoryBackend : IBackend
 
         public Dictionary<byte[], byte[]> Values { get; } = values;
 
-        public IEnumerable<byte[]> Between(byte[] from, byte[] to) => KeyComparer.Instance.Compare(from, to) >= 0
-            ? []
-            : _keys.GetViewBetween(from, to).Where(key => !KeyComparer.Instance.Equals(key, to));
+        public IEnumerable<byte[]> Between(byte[] from, byte[] to, bool isReversed = false)
+        {
+            if (KeyComparer.Instance.Compare(from, to) >= 0) return [];
+            var view = _keys.GetViewBetween(from, to);
+            return (isReversed ? view.Reverse() : view).Where(key => !KeyComparer.Instance.Equals(key, to));
+        }
 
         /// <param name="mayOverwrite">No snapshot shares the old array. Reusing it spares the collector a survivor.</param>
         public void Put(byte[] key, ReadOnlySpan<byte> value, bool mayOverwrite)

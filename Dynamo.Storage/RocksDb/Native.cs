@@ -60,6 +60,8 @@ internal static unsafe partial class Native
     [LibraryImport(Library)] public static partial void rocksdb_readoptions_set_fill_cache(nint options, byte fill);
     [LibraryImport(Library)]
     public static partial void rocksdb_readoptions_set_iterate_upper_bound(nint options, byte* key, nint length);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_readoptions_set_iterate_lower_bound(nint options, byte* key, nint length);
     [LibraryImport(Library)] public static partial nint rocksdb_create_snapshot(nint db);
     [LibraryImport(Library)] public static partial void rocksdb_release_snapshot(nint db, nint snapshot);
     [LibraryImport(Library)]
@@ -76,6 +78,8 @@ internal static unsafe partial class Native
     public static partial void rocksdb_iter_seek(nint iterator, ReadOnlySpan<byte> key, nint length);
     [LibraryImport(Library)] public static partial byte rocksdb_iter_valid(nint iterator);
     [LibraryImport(Library)] public static partial void rocksdb_iter_next(nint iterator);
+    [LibraryImport(Library)] public static partial void rocksdb_iter_prev(nint iterator);
+    [LibraryImport(Library)] public static partial void rocksdb_iter_seek_to_last(nint iterator);
     [LibraryImport(Library)] public static partial byte* rocksdb_iter_key(nint iterator, out nint length);
     [LibraryImport(Library)] public static partial byte* rocksdb_iter_value(nint iterator, out nint length);
     [LibraryImport(Library)] public static partial void rocksdb_iter_get_error(nint iterator, ref nint error);

@@ -77,7 +77,8 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         return null;
     }
 
-    public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) => Scan(0, table, from, to, visit);
+    public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false) =>
+        Scan(0, table, from, to, visit, isReversed);
 
     public void Write(RowBatch batch, bool sync)
     {
@@ -203,21 +204,26 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         }
     }
 
-    private void Scan(nint snapshot, Table table, byte[] from, byte[] to, RowVisitor visit)
+    private void Scan(nint snapshot, Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed)
     {
-        fixed (byte* end = to)
+        fixed (byte* start = from, end = to)
         {
             var options = rocksdb_readoptions_create();
             rocksdb_readoptions_set_snapshot(options, snapshot);
             rocksdb_readoptions_set_iterate_upper_bound(options, end, to.Length);
+            if (isReversed) rocksdb_readoptions_set_iterate_lower_bound(options, start, from.Length);
             rocksdb_readoptions_set_fill_cache(options, Convert.ToByte(table is not (Table.Records or Table.Trees)));
             var row = rocksdb_create_iterator_cf(_db, options, _families[(int)table]);
             try
             {
-                for (rocksdb_iter_seek(row, from, from.Length); rocksdb_iter_valid(row) != 0; rocksdb_iter_next(row))
+                if (isReversed) rocksdb_iter_seek_to_last(row);
+                else rocksdb_iter_seek(row, from, from.Length);
+                while (rocksdb_iter_valid(row) != 0)
                 {
                     var key = new ReadOnlySpan<byte>(rocksdb_iter_key(row, out var length), (int)length);
                     if (!visit(key, new ReadOnlySpan<byte>(rocksdb_iter_value(row, out length), (int)length))) return;
+                    if (isReversed) rocksdb_iter_prev(row);
+                    else rocksdb_iter_next(row);
                 }
                 nint error = 0;
                 rocksdb_iter_get_error(row, ref error);
@@ -270,8 +276,8 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
 
         public byte[]? Get(Table table, byte[] key) => _backend.Get(_options, table, key);
 
-        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) =>
-            _backend.Scan(_snapshot, table, from, to, visit);
+        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false) =>
+            _backend.Scan(_snapshot, table, from, to, visit, isReversed);
 
         public void Dispose()
         {

@@ -44,8 +44,8 @@ internal sealed class SqliteBackend : IBackend
         return value;
     }
 
-    public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) =>
-        Read(session => session.Scan(table, from, to, visit));
+    public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false) =>
+        Read(session => session.Scan(table, from, to, visit, isReversed));
 
     public void Write(RowBatch batch, bool sync)
     {
@@ -122,6 +122,7 @@ internal sealed class SqliteBackend : IBackend
         private readonly Statement _scan;
         private readonly Statement _put;
         private readonly Statement _delete;
+        private readonly Statement _reverseScan;
         private readonly Statement _freePages;
 
         /// <param name="setUp">Null: the connection only reads.</param>
@@ -134,6 +135,7 @@ internal sealed class SqliteBackend : IBackend
                 Connection.KeepsLog = setUp is null;
                 if (setUp is not null) Connection.Execute(setUp);
                 _scan = Connection.Prepare($"SELECT k, v {InRange} ORDER BY k");
+                _reverseScan = Connection.Prepare($"SELECT k, v {InRange} ORDER BY k DESC");
                 _put = Connection.Prepare("INSERT OR REPLACE INTO store VALUES (?1, ?2, ?3)");
                 _delete = Connection.Prepare($"DELETE {InRange}");
                 _freePages = Connection.Prepare("SELECT 1 FROM pragma_freelist_count WHERE freelist_count > 0");
@@ -160,13 +162,14 @@ internal sealed class SqliteBackend : IBackend
             return found;
         }
 
-        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit)
+        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false)
         {
+            var scan = isReversed ? _reverseScan : _scan;
             try
             {
-                _scan.Bind(1, (long)table).Bind(2, from).Bind(3, to);
-                while (_scan.Step())
-                    if (!visit(_scan.Blob(0), Checksum.Checked(_scan.Blob(1), _scan.Blob(0)))) return;
+                scan.Bind(1, (long)table).Bind(2, from).Bind(3, to);
+                while (scan.Step())
+                    if (!visit(scan.Blob(0), Checksum.Checked(scan.Blob(1), scan.Blob(0)))) return;
             }
             catch (MalformedBytesException e)
             {
@@ -174,7 +177,7 @@ internal sealed class SqliteBackend : IBackend
             }
             finally
             {
-                _scan.Reset();
+                scan.Reset();
             }
         }
 

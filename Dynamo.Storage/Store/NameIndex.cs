@@ -15,6 +15,8 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private const int MinMatchesToScan = 16;
     private const long RowsPerLookup = 4;
 
+    private const long MaxSkippedSummaries = 32_000;
+
     // The work that one page of buckets may spend on deleted and expired keys.
     private const int MaxDeadLookups = 128;
     private const int MaxScannedSummaries = 8192;
@@ -24,14 +26,16 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private int FirstSlice => Math.Max(RowKeys.SliceOf(range.First), RowKeys.SliceOf(range.After?.Token ?? default));
 
     /// <inheritdoc cref="IStorageEngine.ListKeys"/>
-    public List<KeySummary> WithPrefix(byte[] prefix, int max)
+    /// <param name="hasItems">False spares the seeks for items.</param>
+    public List<KeySummary> WithPrefix(byte[] plain, int max, bool hasItems)
     {
-        var (page, maxSorted) = (new List<KeySummary>(), (2L * max) + 64);
+        var (prefix, page, maxSorted) = (new KeyPrefix(plain), new List<KeySummary>(), (2L * max) + 64);
+        byte[][] starts = hasItems && plain.Length > 0 ? [prefix.Plain, prefix.OfItems] : [plain];
         for (var slice = FirstSlice; slice <= RowKeys.SliceOf(range.Last) && page.Count < max; slice++)
         {
-            PreloadSlices(slice, prefix);
-            var (from, matches) = (RowKeys.Name(slice, prefix), new List<StorageKey>());
-            ScanNames(from, RowKeys.PrefixEnd(from), key =>
+            PreloadSlices(slice, plain);
+            var matches = new List<StorageKey>();
+            ScanMatches(slice, starts, key =>
             {
                 matches.Add(key);
                 return matches.Count <= maxSorted;
@@ -39,15 +43,17 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
             var left = range;
             if (matches.Count >= MinMatchesToScan)
             {
-                // If all matches are known, lookups take over once the scan has cost as much as they would.
-                var budget = matches.Count > maxSorted ? long.MaxValue : matches.Count * RowsPerLookup;
+                // Lookups take over once the scan has cost as much as they would, or runs into another collection.
+                var areAllKnown = matches.Count <= maxSorted;
+                var budget = (matches.Count * RowsPerLookup) + (areAllKnown ? 0 : MaxSkippedSummaries);
                 ScanSummaries(slice, slice, summary =>
                 {
-                    if (summary.Key.Encoded.AsSpan().StartsWith(prefix)) page.Add(summary);
+                    if (prefix.Matches(summary.Key)) page.Add(summary);
                     left = range with { After = summary.Key };
                     return page.Count < max && --budget > 0;
                 });
                 if (budget > 0) continue;
+                if (!areAllKnown) matches = FirstMatches(slice, starts, left, max - page.Count);
             }
             matches.Sort(StorageKey.Compare);
             foreach (var keys in matches.Where(left.Contains).Chunk(ReadAhead.Window).TakeWhile(_ => page.Count < max))
@@ -57,6 +63,19 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
                     if (page.Count < max && rows.GetSummary(key) is { Exists: true } summary) page.Add(summary.For(key));
             }
         }
+        return page;
+    }
+
+    /// <inheritdoc cref="IStorageEngine.ListItems"/>
+    public List<StorageKey> Items(StorageKey item, SortRange sortKeys, int max)
+    {
+        var (start, page) = (RowKeys.Name(RowKeys.SliceOf(item.Token), item.Collection), new List<StorageKey>());
+        if (sortKeys.IsEmpty) return page;
+        ScanNames([.. start, .. sortKeys.Lower], sortKeys.Upper is { } end ? [.. start, .. end] : RowKeys.PrefixEnd(start), key =>
+        {
+            page.Add(key);
+            return page.Count < max;
+        }, sortKeys.IsDescending);
         return page;
     }
 
@@ -72,8 +91,9 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
             while (FirstKey(from, to) is { } key)
             {
                 var name = RowKeys.Name(slice, key.Encoded);
-                from = RowKeys.PrefixEnd(name.AsSpan(..^key.Key.Length));
-                if (buckets.Contains(key.Bucket)) continue;
+                from = RowKeys.PrefixEnd(RowKeys.Name(slice, key.BucketStart));
+                if (buckets.Contains(key.Bucket) || (key.IsItem && found.Exists(live => live.Key.Bucket == key.Bucket)))
+                    continue;
                 if (rows.GetSummary(key).For(key) is var summary && summary.IsLive(nowMs)) found.Add(summary);
                 else if (++dead > MaxDeadLookups) return FinishInTokenOrder(slice);
                 else from = RowKeys.After(name);
@@ -128,9 +148,35 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
         return first;
     }
 
-    private void ScanNames(byte[] from, byte[] to, Func<StorageKey, bool> visit) =>
+    // Reads all matching names of the slice, and keeps the first in token order that have a record.
+    private List<StorageKey> FirstMatches(int slice, byte[][] starts, KeyRange left, int max)
+    {
+        var first = new List<StorageKey>();
+        while (first.Count < max)
+        {
+            var least = new PriorityQueue<StorageKey, StorageKey>(Comparer<StorageKey>.Create((a, b) => StorageKey.Compare(b, a)));
+            ScanMatches(slice, starts, key =>
+            {
+                if (left.Contains(key)) least.Enqueue(key, key);
+                if (least.Count > max) least.Dequeue();
+                return true;
+            });
+            first.AddRange(least.UnorderedItems.Select(entry => entry.Element).Where(key => rows.GetSummary(key).Exists));
+            if (least.Count < max) break;
+            left = left with { After = least.Peek() };
+        }
+        return first;
+    }
+
+    private void ScanMatches(int slice, byte[][] starts, Func<StorageKey, bool> visit)
+    {
+        foreach (var from in starts.Select(start => RowKeys.Name(slice, start))) ScanNames(from, RowKeys.PrefixEnd(from), visit);
+    }
+
+    private void ScanNames(byte[] from, byte[] to, Func<StorageKey, bool> visit, bool isReversed = false) =>
         rows.Scan(Table.Names, from, to, (name, value) => visit(
-            StorageKey.FromEncoded(name[RowKeys.SliceBytes..], new Token(BinaryPrimitives.ReadUInt64LittleEndian(value)))));
+            StorageKey.FromEncoded(name[RowKeys.SliceBytes..], new Token(BinaryPrimitives.ReadUInt64LittleEndian(value)))),
+            isReversed);
 
     // Damage ends the scan with an exception: a listing must not skip keys.
     private void ScanSummaries(int firstSlice, int lastSlice, Func<KeySummary, bool> visit)

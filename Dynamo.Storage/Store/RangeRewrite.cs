@@ -13,6 +13,9 @@ namespace Dynamo.Storage.Store;
 internal sealed class RangeRewrite(IRowReader rows, DamagedRange range, Action<string> log)
 {
     private const int PageRows = 1000;
+
+    // A page of names ends with a slice, unless a large collection fills the slice.
+    private const int MaxPageNames = 50_000;
     private const int MaxLoggedKeys = 100;
 
     // Every read searches the gaps, so beyond this number a page opens only one.
@@ -35,15 +38,18 @@ internal sealed class RangeRewrite(IRowReader rows, DamagedRange range, Action<s
     {
         var (first, end) = (new Token(_next), new Token(TokenIn(range.Table, range.Last) | _stepMask));
         var page = ReadPage(first, end, open.State.Commits, out var last);
-        var (from, to) = range.Table == Table.Names
-            ? (RowKeys.Name(RowKeys.SliceOf(first), []), RowKeys.Name(RowKeys.SliceOf(last) + 1, []))
-            : RowKeys.Range(null, first, last, null);
-        open.Batch.DeleteRange(range.Table, from, to);
+        var (from, to) = range.Table == Table.Names ? WholeSlices(first, last) : RowKeys.Range(null, first, last, null);
+        if (from.AsSpan().SequenceCompareTo(to) < 0) open.Batch.DeleteRange(range.Table, from, to);
         if (range.Table == Table.Records) CopyRecords(open, page, from, to);
         else if (range.Table == Table.Names) page.ForEach(row => open.PutName(row.Key));
         else page.ForEach(row => open.PutSummary(RowKeys.Of(new RecordKey(row.Key)), WithDeletion(row.Key, row.Summary)));
         (_next, IsDone) = (last.Value + 1, last == end);
     }
+
+    // A slice that takes several commits is only overwritten, because reads go on. They skip names without a record.
+    private (byte[] From, byte[] To) WholeSlices(Token first, Token last) => (
+        RowKeys.Name(RowKeys.SliceOf(first) + ((first.Value & _stepMask) == 0 ? 0 : 1), []),
+        RowKeys.Name(RowKeys.SliceOf(last) + ((last.Value & _stepMask) == _stepMask ? 1 : 0), []));
 
     // The last key of a file may be the exclusive end of a deleted range, one slice beyond the ring.
     private static ulong TokenIn(Table table, byte[] key) => table == Table.Names
@@ -64,7 +70,8 @@ internal sealed class RangeRewrite(IRowReader rows, DamagedRange range, Action<s
                 ? SummaryRow.Read(value)
                 : SummaryRow.Of(key, RecordRows.Decode(key, ByteReader.OfLent(value)), commit);
             page.Add((key, summary));
-            if (page.Count >= PageRows || (bytes += summary.Bytes) >= PageRoom.MaxBytes) upTo = key.Token.Value | _stepMask;
+            if (page.Count >= PageRows || (bytes += summary.Bytes) >= PageRoom.MaxBytes)
+                upTo = key.Token.Value | (page.Count < MaxPageNames ? _stepMask : 0);
             return true;
         });
         last = new Token(upTo);

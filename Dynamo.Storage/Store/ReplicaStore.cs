@@ -47,11 +47,17 @@ public class ReplicaStore : IStorageEngine
 
     public bool IsSynced => _options.SyncsCommits;
 
-    public string? Warning => _backend.Warning;
+    public string? Warning => (_backend.Warning, CollectionSizes.WarningOf(_writer.State)) switch
+    {
+        ({ } disk, { } collections) => $"{disk}; {collections}",
+        var (disk, collections) => disk ?? collections,
+    };
 
     public string? Failure => _writer.Failure?.Message;
 
     public StoreFigures Figures => _writer.State.Figures;
+
+    public bool HasItems => _writer.State.Items > 0;
 
     public IWriteJournal Journal { get; }
 
@@ -87,6 +93,8 @@ public class ReplicaStore : IStorageEngine
         fill.Apply();
         return fill.Digest;
     }
+
+    public KeySummary Summary(StorageKey key) => _backend.GetSummary(key).For(key);
 
     public Record? Find(RecordKey key) => _options.IsDurable ? CacheOf(key)?.Find(key.Key) : Read(key);
 
@@ -128,7 +136,10 @@ public class ReplicaStore : IStorageEngine
         _backend.ScanSummaries(first, last, after, max);
 
     public IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max) =>
-        new NameIndex(_backend, range, _preloader).WithPrefix(prefix, max);
+        new NameIndex(_backend, range, _preloader).WithPrefix(prefix, max, HasItems);
+
+    public IReadOnlyList<StorageKey> ListItems(StorageKey item, SortRange range, int max) =>
+        new NameIndex(_backend, KeyRange.All).Items(item, range, max);
 
     public IReadOnlyList<KeySummary> ListBuckets(KeyRange range, long nowMs, int max) =>
         new NameIndex(_backend, range, _preloader).OnePerBucket(nowMs, max);
@@ -218,7 +229,7 @@ public class ReplicaStore : IStorageEngine
         ReadInOrder(() => ScanSummaries(first, last, after, max), handOver);
 
     public Task ListInOrder(KeyRange range, byte[] prefix, int max, Action<IReadOnlyList<KeySummary>> handOver) =>
-        ReadInOrder(() => new NameIndex(_backend, range).WithPrefix(prefix, max), handOver);
+        ReadInOrder(() => new NameIndex(_backend, range).WithPrefix(prefix, max, HasItems), handOver);
 
     public TreeCheckpoint? LoadTrees() => TreeJournal.Load(_backend);
 

@@ -21,11 +21,14 @@ internal static class RowKeys
     public static readonly byte[] JournalHead = "w"u8.ToArray();
     public static readonly byte[] Unsynced = "u"u8.ToArray();
     public static readonly byte[] FormerIds = "i"u8.ToArray();
+    public static readonly byte[] Items = "t"u8.ToArray();
     public static readonly byte[] TreeCheckpoint = "c"u8.ToArray();
 
     public static byte[] NamedValue(string name) => Encoding.UTF8.GetBytes($"n{name}");
 
     public static byte[] Bucket(string name) => Encoding.UTF8.GetBytes($"b{name}");
+
+    public static byte[] Collection(StorageKey item) => [(byte)'k', .. item.Collection];
 
     /// <summary>The name in a key of <see cref="NamedValue"/> or <see cref="Bucket"/>.</summary>
     public static string NameIn(ReadOnlySpan<byte> row) => Encoding.UTF8.GetString(row[1..]);
@@ -59,7 +62,7 @@ internal static class RowKeys
         var from = after is { } key && key.Token.Value >= first.Value
             ? After(Of(new RecordKey(key, hintFor)))
             : Join(owner, first.Value, []);
-        // An encoded key begins with the length of its bucket's name, which is below 0xff.
+        // An encoded key begins with the length of its bucket's name and perhaps a flag, together below 0xff.
         return (from, Join(owner, last.Value, [0xff]));
     }
 

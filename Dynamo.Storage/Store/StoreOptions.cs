@@ -36,6 +36,9 @@ internal sealed record StoreOptions(string Engine, StoreOwner Owner, Func<StoreI
     /// <summary>Wraps the code that notifies the callers of one commit, so that their replies share a send.</summary>
     public Action<Action> Notify { get; init; } = notify => notify();
 
+    /// <summary>The size above which a collection is named in a warning: a million, and room for the sampling error.</summary>
+    public long MaxCollectionItems { get; init; } = 1_130_000;
+
     /// <summary>Receives a line for the operator about each fault, recovery and conversion.</summary>
     public Action<string> Log { get; init; } = _ => { };
 

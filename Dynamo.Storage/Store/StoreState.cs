@@ -51,6 +51,12 @@ internal sealed record StoreState(StoreOwner Owner)
     /// <summary>See <see cref="IWriteJournal.Head"/>. In a row that only linked clusters have.</summary>
     public long JournalHead { get; set; }
 
+    /// <summary>Records and hints with a sort key. In a row that only stores with items have.</summary>
+    public long Items { get; set; }
+
+    /// <summary>See <see cref="CollectionSizes"/>. In the same row.</summary>
+    public ImmutableArray<string> LargeCollections { get; set; } = [];
+
     /// <summary>For a state that was read at the start: the files alone cannot prove that the last commits are there.</summary>
     public bool MayLackTail => IsUnsynced && !IsClean;
 
@@ -76,6 +82,10 @@ internal sealed record StoreState(StoreOwner Owner)
         while (!from.AtEnd) state.Hints = state.Hints.Add(new NodeId(from.Text()), from.Count());
         for (var ids = new ByteReader(rows.Get(Table.Meta, RowKeys.FormerIds) ?? []); !ids.AtEnd;)
             state.FormerIds = state.FormerIds.Add(new StoreId(ids.Fixed64()));
+        if (rows.Get(Table.Meta, RowKeys.Items) is not { } items) return state;
+        from = new ByteReader(items);
+        state.Items = from.Count();
+        while (!from.AtEnd) state.LargeCollections = state.LargeCollections.Add(from.Text());
         return state;
     }
 
@@ -110,6 +120,12 @@ internal sealed record StoreState(StoreOwner Owner)
             foreach (var id in FormerIds) to.Fixed64(id.Value);
             batch.Put(Table.Meta, RowKeys.FormerIds);
         }
+        if (Items != (stored?.Items ?? 0) || LargeCollections != (stored?.LargeCollections ?? LargeCollections))
+        {
+            to.Count(Items);
+            foreach (var name in LargeCollections) to.Text(name);
+            batch.Put(Table.Meta, RowKeys.Items);
+        }
         to.Text(Owner.Cluster);
         to.Text(Owner.Node);
         to.Fixed64(Id.Value);
@@ -124,6 +140,6 @@ internal sealed record StoreState(StoreOwner Owner)
             to.Count(count);
         }
         batch.Put(Table.Meta, RowKeys.State);
-        batch.Commit = Commits;
+        (batch.Commit, batch.HasItems) = (Commits, Items > 0);
     }
 }

@@ -18,6 +18,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
     private readonly List<(StorageKey Key, ulong Digest, Range Row)> _written = [];
     private readonly List<RecordChange> _changes = [];
     private readonly List<JournalEntry> _minted = [];
+    private readonly CollectionSizes _collections = new(rows, options.MaxCollectionItems);
     private MintingStore? _minting;
     private bool _isJournaling;
 
@@ -36,6 +37,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         Batch.Clear();
         _records.Clear();
         _buckets.Clear();
+        _collections.Clear();
         _written.Clear();
         _changes.Clear();
     }
@@ -129,6 +131,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         if (_minted.Count > 0) State.JournalHead = WriteJournal.Append(Batch, State.JournalHead, _minted);
         if (Batch.Edits.IsEmpty && State with { Commits = committed.Commits } == committed) return null;
         foreach (var (bucket, (keys, bytes)) in _buckets) CountBucket(bucket, keys, bytes);
+        _collections.Stage(Batch, State);
         var commit = new Committed(State.Commits, [.. _changes]);
         if (options.IsDurable) TreeJournal.Append(Batch, commit);
         State.Write(Batch, committed);
@@ -157,6 +160,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         if (key.HintFor is { } owner)
         {
             CountHint(owner, old, now);
+            if (key.Key.IsItem) State.Items += Growth(old, now).Rows;
             return;
         }
 
@@ -171,6 +175,11 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         var (keys, bytes) = Growth(before, after);
         if (keys < 0) Batch.Delete(Table.Names, RowKeys.Name(RowKeys.SliceOf(key.Token), key.Encoded));
         if (keys > 0) PutName(key);
+        if (keys != 0 && key.IsItem)
+        {
+            State.Items += keys;
+            _collections.Note(key, keys);
+        }
         Requeue(DueKind.Expiry, key, before.ExpiresMs, after.ExpiresMs);
         Requeue(DueKind.Tombstone, key, before.DeletedAt, after.DeletedAt);
         if (before.Digest != after.Digest) _changes.Add(RecordChange.Of(key, before.Digest ^ after.Digest));

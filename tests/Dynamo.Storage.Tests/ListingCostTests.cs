@@ -71,7 +71,7 @@ public sealed class ListingCostTests
             return inner.Get(table, key);
         }
 
-        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) => inner.Scan(table, from, to, (key, value) =>
+        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false) => inner.Scan(table, from, to, (key, value) =>
         {
             _count++;
             return visit(key, value);

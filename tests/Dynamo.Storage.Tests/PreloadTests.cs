@@ -213,10 +213,10 @@ public sealed class PreloadTests : IDisposable
             return row;
         }
 
-        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit)
+        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false)
         {
             Touch(table, from);
-            _rows.Scan(table, from, to, visit);
+            _rows.Scan(table, from, to, visit, isReversed);
         }
 
         public IRowReader Snapshot() => _rows.Snapshot();

@@ -209,6 +209,12 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
         return inner.ScanSummaries(first, last, after, max);
     }
 
+    public bool HasItems => inner.HasItems;
+
+    public KeySummary Summary(StorageKey key) => inner.Summary(key);
+
+    public IReadOnlyList<StorageKey> ListItems(StorageKey item, SortRange range, int max) => inner.ListItems(item, range, max);
+
     public IReadOnlyList<KeySummary> ListKeys(KeyRange range, byte[] prefix, int max) => inner.ListKeys(range, prefix, max);
 
     public IReadOnlyList<KeySummary> ListBuckets(KeyRange range, long nowMs, int max) => inner.ListBuckets(range, nowMs, max);

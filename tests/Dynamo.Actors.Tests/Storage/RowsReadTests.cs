@@ -198,7 +198,7 @@ public sealed class RowsReadTests : Akka.TestKit.Xunit2.TestKit
             return Rows.Get(table, key);
         }
 
-        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit) => Rows.Scan(table, from, to, (key, value) =>
+        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false) => Rows.Scan(table, from, to, (key, value) =>
         {
             Read.Add(table);
             return visit(key, value);

@@ -178,8 +178,8 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
 
     byte[]? IRowReader.Get(Table table, byte[] key) => IsDamaged(table, key) ? throw Damaged() : _rows.Get(table, key);
 
-    void IRowReader.Scan(Table table, byte[] from, byte[] to, RowVisitor visit) =>
-        _rows.Scan(table, from, to, (key, value) => IsDamaged(table, key) ? throw Damaged() : visit(key, value));
+    void IRowReader.Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed) =>
+        _rows.Scan(table, from, to, (key, value) => IsDamaged(table, key) ? throw Damaged() : visit(key, value), isReversed);
 
     void IBackend.EndRewrite(DamagedRange range, StoreException? failure) =>
         _damage = failure is null ? null : range with { };

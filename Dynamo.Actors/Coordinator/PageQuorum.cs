@@ -1,0 +1,118 @@
+using Akka.Actor;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Quorum;
+using Dynamo.Core.Ring;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Coordinator;
+
+/// <summary>
+/// Collects one page of a listing or query from R primaries of a partition, and from the joint quorum while the ring or
+/// N changes. Only the constructor reads the coordinator's state.
+/// </summary>
+/// <typeparam name="TPage">The response of a replica.</typeparam>
+internal sealed class PageQuorum<TPage>
+    where TPage : class
+{
+    private readonly ClientRequest _request;
+    private readonly int _partition;
+    private readonly QuorumGroup[] _groups;
+    private readonly Replica[] _replicas;
+    private readonly TimeSpan _timeout;
+    private readonly bool _allowsStale;
+    private readonly List<(Replica Replica, TPage Page)> _listed = [];
+    private string _refusal = "";
+    private int _refusers;
+    private bool _isHealthyOneLate;
+
+    /// <param name="quorums">Each bucket whose quorum the page must meet.</param>
+    public PageQuorum(
+        RequestContext context, ClientRequest request, string bucket, int partition,
+        IEnumerable<(string Bucket, QuorumRules Rules)> quorums)
+    {
+        var view = context.View;
+        (_request, _partition, _timeout) = (request, partition, context.Settings.Request.ReplicaTimeout);
+        _groups = [.. quorums.SelectMany(quorum => GroupsOf(view, quorum.Bucket, partition, quorum.Rules))];
+        _allowsStale = request.Stale.Allow(view.State, bucket);
+        _replicas =
+        [
+            .. from node in _groups.SelectMany(quorum => quorum.Nodes).Distinct()
+               let actor = context.Replicas.ActorOf(node, NodePaths.Replica)
+               where actor is not null && ((!IsJoint && !_allowsStale) || view.IsHealthy(node))
+               orderby !view.IsHealthy(node), node != view.Self
+               select new Replica(node, actor, view.IsHealthy(node)),
+        ];
+    }
+
+    /// <param name="isFirst">No replica has sent a page, and this one is the first of its round.</param>
+    /// <param name="allowsStale">The quorum is missed, so an incomplete replica may respond.</param>
+    public delegate IWireMessage RequestMaker(bool isFirst, bool allowsStale);
+
+    public bool IsJoint => _groups.Length > 1;
+
+    /// <summary>The pages missed the quorum, and the request allows that.</summary>
+    public bool MayBeStale { get; private set; }
+
+    public IEnumerable<TPage> Pages => _listed.Select(listed => listed.Page);
+
+    public IEnumerable<IActorRef> Senders => _listed.Select(listed => listed.Replica.Actor);
+
+    /// <returns>Null: the pages suffice.</returns>
+    public async Task<RequestFailed?> CollectAsync(RequestMaker request)
+    {
+        var (wanted, asked) = (IsJoint ? _replicas.Length : _groups[0].Needed, 0);
+        while (_listed.Count < wanted && asked < _replicas.Length)
+            asked += await AskAsync([.. _replicas.Skip(asked).Take(wanted - _listed.Count)], request);
+        // Replicas that refuse writes must not outvote the others.
+        if (_refusers == _listed.Count) await AskAsync([.. _replicas.Skip(asked).Where(replica => replica.IsHealthy)], request);
+        var shortfall = QuorumGroup.Shortfall(_groups, HasListed, min: 1)
+            ?? (_refusers == _listed.Count && _isHealthyOneLate ? (_refusers + 1, _refusers) : null);
+        if (shortfall is not var (needed, had)) return null;
+        if (_allowsStale) await AskAsync([.. _replicas.Where(replica => !HasListed(replica.Node))], request, allowsStale: true);
+        MayBeStale = _allowsStale && _listed.Count > 0;
+        var reason = (IsJoint && _request is not ListRequest { SpansBuckets: true } ? "the ring or N is changing, and " : "")
+            + $"{had} of the {needed} replicas needed listed partition {_partition}{_refusal}"
+            + (_request.Stale == StaleReads.AsBucket && !_allowsStale ? $"; {StaleReadRules.Hint}" : "");
+        return MayBeStale ? null : new RequestFailed(_request.Id, FailureKind.QuorumNotMet, reason, needed, had);
+    }
+
+    private static IEnumerable<QuorumGroup> GroupsOf(ClusterView view, string bucket, int partition, QuorumRules quorum)
+    {
+        var placed = Placement.For(view.State, bucket, partition, quorum.N);
+        yield return new([.. placed.Holders], quorum.R);
+        foreach (var former in placed.FormerGroups(view, isStrict: false)) yield return former;
+        if (placed.NextPrimaries is { IsEmpty: false } next) yield return QuorumGroup.Of(next, quorum.R);
+    }
+
+    private bool HasListed(NodeId node) => _listed.Exists(listed => listed.Replica.Node == node);
+
+    /// <returns>The number of replicas asked.</returns>
+    private async Task<int> AskAsync(Replica[] round, RequestMaker request, bool allowsStale = false)
+    {
+        var asks = round.Select((to, place) => AskAsync(to.Actor, request(place == 0 && _listed.Count == 0, allowsStale)));
+        foreach (var (replica, response) in round.Zip(await Task.WhenAll(asks)))
+        {
+            if (response is AdminRefused refused) _refusal = $"; {refused.Reason}";
+            _isHealthyOneLate |= response is null && replica.IsHealthy;
+            if (response is not TPage page) continue;
+            _listed.Add((replica, page));
+            if (response is KeysPage { RefusesWrites: true } or ItemsPage { RefusesWrites: true }) _refusers++;
+        }
+        return round.Length;
+    }
+
+    private async Task<object?> AskAsync(IActorRef replica, IWireMessage request)
+    {
+        try
+        {
+            return await replica.Ask<object>(request, _timeout);
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+
+    private sealed record Replica(NodeId Node, IActorRef Actor, bool IsHealthy);
+}

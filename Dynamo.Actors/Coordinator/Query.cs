@@ -1,0 +1,79 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Listing;
+using Dynamo.Core.Requests;
+using Dynamo.Core.Versioning;
+using Dynamo.Core.Wire;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Coordinator;
+
+/// <summary>
+/// One page of a query. R replicas send the digests of their next items, and one of them the sets too. The client gets
+/// the items on which they differ, which repairs them. The node keeps no state between pages.
+/// </summary>
+internal sealed class Query
+{
+    private readonly RequestContext _context;
+    private readonly ClientCall _call;
+    private readonly QueryRequest _request;
+    private readonly QuorumRules _rules;
+    private readonly PageQuorum<ItemsPage> _quorum;
+
+    private Query(RequestContext context, ClientCall call)
+    {
+        (_context, _call, _request) = (context, call, (QueryRequest)call.Request);
+        var (bucket, partition) = (_request.Key.Bucket, context.View.Ring.PartitionOf(_request.Key.Token));
+        var rules = _request.Quorum.Over(context.OptionsOf(bucket).Quorum);
+        _rules = rules with { R = Math.Max(rules.R, rules.PR) };
+        _quorum = new(context, _request, bucket, partition, [(bucket, _rules)]);
+    }
+
+    private int Max => Math.Clamp(_request.Max, 1, PageMerge.MaxKeys);
+
+    public static void Start(RequestContext context, ClientCall call)
+    {
+        var query = new Query(context, call);
+        context.Delegate(call, query._quorum.CollectAsync(query.RequestOf), query.ReplyOf);
+    }
+
+    private ItemsRequest RequestOf(bool isFirst, bool allowsStale) =>
+        new(_request.Key, _request.Range, Max, WantsSets: isFirst) { AllowsStale = allowsStale };
+
+    private ClientReply ReplyOf(RequestFailed? failed)
+    {
+        Outcome outcome = failed is null
+            ? new Outcome.Found(VersionSet.Empty, _rules.R) : new Outcome.NotMet(failed.Reason, failed.Needed, failed.Had);
+        _context.Node.Meter.Answered(_request, outcome, _context.Now - _call.ArrivedAt);
+        return failed ?? (ClientReply)PageOf([.. _quorum.Pages.Select(page => page.Items)]);
+    }
+
+    private QueryReply PageOf(ReplicaItems[] replicas)
+    {
+        var (merged, scannedTo) = ItemMerge.Of(replicas, _request.Range, Max);
+        var (items, room) = (ImmutableArray.CreateBuilder<QueriedItem>(merged.Length), new ByteBudget(2 * ItemMerge.MaxBytes));
+        var (isSettled, nowMs) = (!_quorum.IsJoint && replicas.Length >= UnsettledUpdates.Settling(_rules), _context.Clock.NowMs);
+        foreach (var (key, set) in merged)
+        {
+            GetReply? got = null;
+            if (set is not null)
+            {
+                var unsettled = isSettled || set.Updates.IsEmpty ? [] : UnsettledUpdates.Of(set, _ => false);
+                var found = new Outcome.Found(set, replicas.Length);
+                got = new(0, found.Values(nowMs), _context.Tokens.Seal(set.Clock, key, unsettled), found.Answered)
+                {
+                    Data = found.Data(nowMs),
+                    Metadata = ReadMetadata.Of(set, nowMs),
+                };
+            }
+            var item = new QueriedItem(key.Encoded.AsMemory(^key.SortKey.Length), got);
+            if (!room.TryTake(Replies.SizeOf(item)))
+            {
+                scannedTo = merged[items.Count - 1].Key;
+                break;
+            }
+            items.Add(item);
+        }
+        return new(_request.Id, items.DrainToImmutable(), scannedTo?.SortKey.ToArray(), _rules.R) { MayBeStale = _quorum.MayBeStale };
+    }
+}

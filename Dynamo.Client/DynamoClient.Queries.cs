@@ -1,0 +1,94 @@
+using System.Runtime.CompilerServices;
+using Dynamo.Client.Proxy;
+using Dynamo.Core.Listing;
+using Dynamo.Protocol;
+
+namespace Dynamo.Client;
+
+public sealed partial class DynamoClient
+{
+    private const int ItemsPerPage = 100;
+    private const int MaxPageBytes = 1 << 20;
+
+    // Items that the replicas disagree on are read this many at a time.
+    private const int ItemGetsAtOnce = 8;
+
+    /// <summary>
+    /// Reads the items of one collection in the order of their sort keys, page by page, with bounded memory. Each page
+    /// needs R primaries. An item that exists throughout is returned once; the items are no snapshot.
+    /// </summary>
+    /// <param name="query">The collection, and the items wanted.</param>
+    /// <param name="settings">R, and the timeout of one page.</param>
+    /// <param name="cancellation">Ends the query.</param>
+    /// <exception cref="DynamoBadRequestException">A bound or the limit is invalid.</exception>
+    /// <exception cref="DynamoException">See its derived types.</exception>
+    public async IAsyncEnumerable<DynamoItem> QueryAsync(
+        DynamoQuery query, RequestSettings? settings = null, [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        // An enumeration could not mark the items that a stale page lacks.
+        var (left, fresh) = (query.Limit, RequestSettings.Unmarked(settings));
+        for (var token = ""; token is not null;)
+        {
+            var next = query with { Limit = Math.Min(left ?? PageMerge.MaxKeys, PageMerge.MaxKeys) };
+            (var items, token) = await QueryPageAsync(next, token, fresh, cancellation).ConfigureAwait(false);
+            foreach (var item in items) yield return item;
+            if ((left -= items.Count) == 0) break;
+        }
+    }
+
+    /// <summary>One page of a query. It ends early after a second, or at about 1 MiB; see <see cref="QueryAsync"/>.</summary>
+    /// <param name="query">Its limit is the page size, at most 1000.</param>
+    /// <param name="token">The token of the page before; empty: the first page is wanted. It is valid on any node.</param>
+    /// <param name="settings">R, and the timeout of each request.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <exception cref="DynamoBadRequestException">A bound, the limit or the token is invalid.</exception>
+    /// <exception cref="DynamoException">See its derived types.</exception>
+    public async Task<QueryPage> QueryPageAsync(
+        DynamoQuery query, string token = "", RequestSettings? settings = null, CancellationToken cancellation = default)
+    {
+        var (range, max, asked) = (query.ToRange(), query.Limit ?? ItemsPerPage, settings ?? RequestSettings.Default);
+        if (max > PageMerge.MaxKeys)
+        {
+            throw DynamoBadRequestException.Of(
+                new($"a page has at most {PageMerge.MaxKeys} items (got {max})", "limit", $"from 1 to {PageMerge.MaxKeys}"));
+        }
+        var least = Stored(query.Collection with { Sort = new SortKey(new byte[1]) });
+        range = QueryToken.Resume(token, least, range);
+        var (items, bytes, mayBeStale, began) = (new List<DynamoItem>(), 0L, false, Now);
+        while (true)
+        {
+            var request = new QueryRequest(0, least, range, max - items.Count, asked, 0) { Stale = asked.Stale };
+            var reply = await AskAsync(ResultForm.Query, request, asked, cancellation).ConfigureAwait(false);
+            mayBeStale |= reply.MayBeStale;
+            var gets = new Task<DynamoResult<GetResult>>?[reply.Items.Length];
+            foreach (var (index, (sortKey, agreed)) in reply.Items.Index())
+            {
+                if (agreed is null && gets[index] is null) StartGets(reply, gets, index);
+                var got = agreed is not null ? ResultForm.Get.Of(agreed) : OrThrow(await gets[index]!.ConfigureAwait(false));
+                mayBeStale |= got.MayBeStale;
+                if (got.IsFound) items.Add(new(KeyOf(sortKey), reply.MayBeStale ? got with { MayBeStale = true } : got));
+                bytes += got.Values.Sum(value => (long)value.Length);
+                if (index < gets.Length - 1 && IsFull()) return PageTo(sortKey);
+            }
+            if (reply.ScannedTo.IsEmpty || items.Count == max || IsFull()) return PageTo(reply.ScannedTo);
+            range = range.Past(reply.ScannedTo.Span);
+        }
+
+        bool IsFull() => bytes >= MaxPageBytes || (Now - began >= PageTime);
+
+        DynamoKey KeyOf(ReadOnlyMemory<byte> sortKey) => query.Collection with { Sort = new SortKey(sortKey) };
+
+        QueryPage PageTo(ReadOnlyMemory<byte> last) =>
+            new(items, last.IsEmpty ? null : QueryToken.Of(least, query.Descending, last.Span)) { MayBeStale = mayBeStale };
+
+        // Fallbacks must not outvote the replica that has listed an item.
+        void StartGets(QueryReply reply, Task<DynamoResult<GetResult>>?[] gets, int first)
+        {
+            var primaries = asked with { R = reply.R, PR = reply.R };
+            foreach (var index in Enumerable.Range(first, gets.Length - first).Where(i => reply.Items[i].Got is null).Take(ItemGetsAtOnce))
+                gets[index] = TryGetAsync(KeyOf(reply.Items[index].SortKey), primaries, cancellation);
+        }
+
+        static GetResult OrThrow(DynamoResult<GetResult> got) => got.Value ?? throw got.Error!;
+    }
+}

@@ -1,0 +1,68 @@
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Client;
+
+/// <summary>Selects items of one collection by their sort keys. Without a prefix or bounds it selects all.</summary>
+/// <param name="Collection">The key that the items share, without a sort key.</param>
+public sealed record DynamoQuery(DynamoKey Collection)
+{
+    /// <summary>The first bytes of the sort keys.</summary>
+    public SortKey? Prefix { get; init; }
+
+    /// <summary>The lowest sort key, included.</summary>
+    public SortKey? From { get; init; }
+
+    /// <summary>Only higher sort keys; in place of <see cref="From"/>.</summary>
+    public SortKey? Above { get; init; }
+
+    /// <summary>The highest sort key, included.</summary>
+    public SortKey? To { get; init; }
+
+    /// <summary>Only lower sort keys; in place of <see cref="To"/>.</summary>
+    public SortKey? Below { get; init; }
+
+    /// <summary>The highest sort key comes first. The bounds keep their meaning.</summary>
+    public bool Descending { get; init; }
+
+    /// <summary>
+    /// The largest number of items, from 1: of the whole enumeration, or of one page. Null: all items, and 100 in a page.
+    /// </summary>
+    public int? Limit { get; init; }
+
+    /// <exception cref="DynamoBadRequestException">The query contradicts itself.</exception>
+    internal SortRange ToRange()
+    {
+        if (Collection.Sort is not null) throw Bad("sort", "a query names a collection, so its key must have no sort key");
+        if (Limit < 1) throw Bad("limit", $"the limit must be at least 1 (got {Limit})");
+        if (From is not null && Above is not null) throw Bad("above", "a query has one lower bound: 'from' or 'above'");
+        if (To is not null && Below is not null) throw Bad("below", "a query has one upper bound: 'to' or 'below'");
+        if ((From ?? Above, To ?? Below) is ({ } lower, { } upper) && lower.Bytes.Span.SequenceCompareTo(upper.Bytes.Span) > 0)
+            throw Bad(From is null ? "above" : "from", "the lower bound is above the upper bound; a descending query does not swap them");
+        var range = SortRange.All with { IsDescending = Descending };
+        if (Prefix is { } prefix) range = range.StartingWith(prefix.Bytes.Span);
+        if (From is { } from) range = range.AtLeast(from.Bytes.Span);
+        if (Above is { } above) range = range.Above(above.Bytes.Span);
+        if (To is { } to) range = range.AtMost(to.Bytes.Span);
+        return Below is { } below ? range.Below(below.Bytes.Span) : range;
+    }
+
+    private static DynamoBadRequestException Bad(string field, string reason) => DynamoBadRequestException.Of(new(reason, field));
+}
+
+/// <summary>An item that a query has found.</summary>
+/// <param name="Key">The item's key, for a put or delete.</param>
+/// <param name="Result">Its siblings and context, as from a get. It has at least one value.</param>
+public sealed record DynamoItem(DynamoKey Key, GetResult Result)
+{
+    /// <summary>The sort key of <see cref="Key"/>.</summary>
+    public SortKey Sort => Key.Sort.GetValueOrDefault();
+}
+
+/// <summary>One page of a query. It may be short or empty before the end.</summary>
+/// <param name="Items">In the order of the query.</param>
+/// <param name="Next">The token of the next page; null: this is the last one.</param>
+public sealed record QueryPage(IReadOnlyList<DynamoItem> Items, string? Next)
+{
+    /// <summary>The page missed its quorum: see <see cref="RequestSettings.AllowStale"/>.</summary>
+    public bool MayBeStale { get; init; }
+}

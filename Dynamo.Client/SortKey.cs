@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Client;
+
+/// <summary>
+/// Orders the items of a collection: any bytes, compared as unsigned. The factory methods encode numbers, times and tuples
+/// as text that sorts in their natural order (docs/queries.md). The encodings never change.
+/// </summary>
+[JsonConverter(typeof(SortKeyJsonConverter))]
+public readonly record struct SortKey
+{
+    private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss.fffffff'Z'";
+
+    /// <summary>Creates a sort key of bytes.</summary>
+    /// <param name="bytes">They are not copied. An item needs at least 1 byte.</param>
+    public SortKey(ReadOnlyMemory<byte> bytes) => Bytes = bytes;
+
+    /// <summary>The bytes that are compared.</summary>
+    public ReadOnlyMemory<byte> Bytes { get; }
+
+    /// <inheritdoc cref="FromText"/>
+    public static implicit operator SortKey(string text) => FromText(text);
+
+    /// <summary>Text as UTF-8, which sorts by code point.</summary>
+    /// <exception cref="DynamoBadRequestException">The text is not valid Unicode.</exception>
+    public static SortKey FromText(string text) => new(DynamoKey.Utf8Of(text, "sort key"));
+
+    /// <summary>A number that sorts by its value. 1.0 and 1 give the same key.</summary>
+    public static SortKey FromNumber(decimal number) => ParseNumber(number.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>As <see cref="FromNumber"/>, for a decimal number of any precision, such as "-12.5" or "1.2E+100".</summary>
+    /// <exception cref="DynamoBadRequestException">The text is no number, or its exponent is beyond ±499.</exception>
+    public static SortKey ParseNumber(string number) => SortKeyFormat.EncodeNumber(number)
+        ?? throw DynamoBadRequestException.Of(new($"'{number}' is not a decimal number with an exponent within ±499", "sort"));
+
+    /// <summary>A time in UTC, such as 2030-01-31T09:30:00.0000000Z.</summary>
+    public static SortKey FromTime(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
+
+    /// <summary>A tuple, which sorts by its first part, then by its second, and so on.</summary>
+    public static SortKey FromParts(params IEnumerable<SortKey> parts) => new(SortKeyFormat.Join(parts.Select(part => part.Bytes)));
+
+    /// <summary>The prefix of all longer tuples that begin with these parts.</summary>
+    public static SortKey PrefixOfParts(params IEnumerable<SortKey> parts) => FromParts(parts.Append(default));
+
+    /// <summary>The reverse of <see cref="FromParts"/>.</summary>
+    /// <exception cref="FormatException">The key is no tuple.</exception>
+    public IReadOnlyList<SortKey> ToParts() => [.. SortKeyFormat.Split(Bytes.Span).Select(part => new SortKey(part))];
+
+    /// <summary>The reverse of <see cref="FromNumber"/>.</summary>
+    /// <exception cref="FormatException">The key is no number.</exception>
+    /// <exception cref="OverflowException">The number is beyond the range of a decimal.</exception>
+    public decimal ToNumber() =>
+        decimal.Parse(SortKeyFormat.DecodeNumber(ToString()), NumberStyles.Float, CultureInfo.InvariantCulture);
+
+    /// <summary>The reverse of <see cref="FromTime"/>.</summary>
+    /// <exception cref="FormatException">The key is no time.</exception>
+    public DateTimeOffset ToTime() =>
+        DateTimeOffset.ParseExact(ToString(), TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
+
+    /// <inheritdoc/>
+    public bool Equals(SortKey other) => Bytes.Span.SequenceEqual(other.Bytes.Span);
+
+    /// <inheritdoc/>
+    public override int GetHashCode()
+    {
+        var hash = default(HashCode);
+        hash.AddBytes(Bytes.Span);
+        return hash.ToHashCode();
+    }
+
+    /// <summary>The key as text if it is valid UTF-8, and otherwise as hex after "0x".</summary>
+    public override string ToString() => System.Text.Unicode.Utf8.IsValid(Bytes.Span)
+        ? Encoding.UTF8.GetString(Bytes.Span) : $"0x{Convert.ToHexStringLower(Bytes.Span)}";
+}
+
+/// <summary>Writes a <see cref="SortKey"/> as base64, as the bytes of a <see cref="DynamoKey"/> are.</summary>
+public sealed class SortKeyJsonConverter : JsonConverter<SortKey>
+{
+    /// <inheritdoc/>
+    public override SortKey Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+        new(reader.GetBytesFromBase64());
+
+    /// <inheritdoc/>
+    public override void Write(Utf8JsonWriter writer, SortKey value, JsonSerializerOptions options) =>
+        writer.WriteBase64StringValue(value.Bytes.Span);
+}

@@ -1,0 +1,14 @@
+namespace Dynamo.Core.Ring;
+
+/// <summary>The keys of a bucket that begin with some bytes, and the items of such keys. Their encodings differ.</summary>
+public sealed class KeyPrefix
+{
+    /// <param name="plain">See <see cref="StorageKey.EncodedStart"/>; empty: all keys of all buckets.</param>
+    public KeyPrefix(byte[] plain) => (Plain, OfItems) = (plain, plain.Length == 0 ? [] : ItemFormat.StartOf(plain));
+
+    public byte[] Plain { get; }
+
+    public byte[] OfItems { get; }
+
+    public bool Matches(StorageKey key) => key.Encoded.AsSpan().StartsWith(key.IsItem ? OfItems : Plain);
+}
