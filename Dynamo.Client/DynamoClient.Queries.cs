@@ -23,7 +23,8 @@ public sealed partial class DynamoClient
     /// <exception cref="DynamoBadRequestException">A bound or the limit is invalid.</exception>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public async IAsyncEnumerable<DynamoItem> QueryAsync(
-        DynamoQuery query, RequestSettings? settings = null, [EnumeratorCancellation] CancellationToken cancellation = default)
+        DynamoQuery query, RequestSettings? settings = null,
+        [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         // An enumeration could not mark the items that a stale page lacks.
         var (left, fresh) = (query.Limit, RequestSettings.Unmarked(settings));
@@ -36,21 +37,22 @@ public sealed partial class DynamoClient
         }
     }
 
-    /// <summary>One page of a query. It ends early after a second, or at about 1 MiB; see <see cref="QueryAsync"/>.</summary>
+    /// <summary>One page of <see cref="QueryAsync"/>. It ends early after a second, or at about 1 MiB.</summary>
     /// <param name="query">Its limit is the page size, at most 1000.</param>
-    /// <param name="token">The token of the page before; empty: the first page is wanted. It is valid on any node.</param>
+    /// <param name="token">The token of the page before, from any node; empty: the first page is wanted.</param>
     /// <param name="settings">R, and the timeout of each request.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="DynamoBadRequestException">A bound, the limit or the token is invalid.</exception>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public async Task<QueryPage> QueryPageAsync(
-        DynamoQuery query, string token = "", RequestSettings? settings = null, CancellationToken cancellation = default)
+        DynamoQuery query, string token = "", RequestSettings? settings = null,
+        CancellationToken cancellation = default)
     {
         var (range, max, asked) = (query.ToRange(), query.Limit ?? ItemsPerPage, settings ?? RequestSettings.Default);
         if (max > PageMerge.MaxKeys)
         {
-            throw DynamoBadRequestException.Of(
-                new($"a page has at most {PageMerge.MaxKeys} items (got {max})", "limit", $"from 1 to {PageMerge.MaxKeys}"));
+            throw DynamoBadRequestException.Of(new(
+                $"a page has at most {PageMerge.MaxKeys} items (got {max})", "limit", $"from 1 to {PageMerge.MaxKeys}"));
         }
         var least = Stored(query.Collection with { Sort = new SortKey(new byte[1]) });
         range = QueryToken.Resume(token, least, range);
@@ -64,7 +66,8 @@ public sealed partial class DynamoClient
             foreach (var (index, (sortKey, agreed)) in reply.Items.Index())
             {
                 if (agreed is null && gets[index] is null) StartGets(reply, gets, index);
-                var got = agreed is not null ? ResultForm.Get.Of(agreed) : OrThrow(await gets[index]!.ConfigureAwait(false));
+                var got = agreed is not null ? ResultForm.Get.Of(agreed)
+                    : OrThrow(await gets[index]!.ConfigureAwait(false));
                 mayBeStale |= got.MayBeStale;
                 if (got.IsFound) items.Add(new(KeyOf(sortKey), reply.MayBeStale ? got with { MayBeStale = true } : got));
                 bytes += got.Values.Sum(value => (long)value.Length);
@@ -79,13 +82,15 @@ public sealed partial class DynamoClient
         DynamoKey KeyOf(ReadOnlyMemory<byte> sortKey) => query.Collection with { Sort = new SortKey(sortKey) };
 
         QueryPage PageTo(ReadOnlyMemory<byte> last) =>
-            new(items, last.IsEmpty ? null : QueryToken.Of(least, query.Descending, last.Span)) { MayBeStale = mayBeStale };
+            new(items, last.IsEmpty ? null : QueryToken.Of(least, query.Descending, last.Span))
+            { MayBeStale = mayBeStale };
 
         // Fallbacks must not outvote the replica that has listed an item.
         void StartGets(QueryReply reply, Task<DynamoResult<GetResult>>?[] gets, int first)
         {
             var primaries = asked with { R = reply.R, PR = reply.R };
-            foreach (var index in Enumerable.Range(first, gets.Length - first).Where(i => reply.Items[i].Got is null).Take(ItemGetsAtOnce))
+            var disputed = Enumerable.Range(first, gets.Length - first).Where(i => reply.Items[i].Got is null);
+            foreach (var index in disputed.Take(ItemGetsAtOnce))
                 gets[index] = TryGetAsync(KeyOf(reply.Items[index].SortKey), primaries, cancellation);
         }
 

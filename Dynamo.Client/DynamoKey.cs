@@ -98,11 +98,13 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
     }
 
     /// <summary>The key as logs show it: text if it is text, otherwise hex.</summary>
-    public override string ToString() => Bytes.IsEmpty ? "" : StorageKey.Of(Bucket, Bytes.Span, (Sort?.Bytes ?? default).Span).ToString();
+    public override string ToString() =>
+        Bytes.IsEmpty ? "" : StorageKey.Of(Bucket, Bytes.Span, (Sort?.Bytes ?? default).Span).ToString();
 
     /// <exception cref="DynamoBadRequestException">The key is empty, or its bucket has no valid name.</exception>
     internal StorageKey ToStorageKey() => _isValid ? StorageKey.FromEncoded(_encoded!)
-        : Sort is { Bytes.IsEmpty: true } ? throw DynamoBadRequestException.Of(new("the sort key is empty: it must have at least 1 byte", "sort"))
+        : Sort is { Bytes.IsEmpty: true }
+            ? throw DynamoBadRequestException.Of(new("the sort key is empty: it must have at least 1 byte", "sort"))
         : throw new DynamoBadRequestException(Bytes.IsEmpty ? "the key is empty: it must have at least 1 byte" : StorageKey.WhyNotBucket(Bucket)!);
 
     internal static DynamoKey Of(StorageKey key) => new(key.Key.ToArray(), key.Bucket)

@@ -32,12 +32,18 @@ public sealed record DynamoQuery(DynamoKey Collection)
     /// <exception cref="DynamoBadRequestException">The query contradicts itself.</exception>
     internal SortRange ToRange()
     {
-        if (Collection.Sort is not null) throw Bad("sort", "a query names a collection, so its key must have no sort key");
+        if (Collection.Sort is not null)
+            throw Bad("sort", "a query names a collection, so its key must have no sort key");
         if (Limit < 1) throw Bad("limit", $"the limit must be at least 1 (got {Limit})");
         if (From is not null && Above is not null) throw Bad("above", "a query has one lower bound: 'from' or 'above'");
         if (To is not null && Below is not null) throw Bad("below", "a query has one upper bound: 'to' or 'below'");
-        if ((From ?? Above, To ?? Below) is ({ } lower, { } upper) && lower.Bytes.Span.SequenceCompareTo(upper.Bytes.Span) > 0)
-            throw Bad(From is null ? "above" : "from", "the lower bound is above the upper bound; a descending query does not swap them");
+        if ((From ?? Above, To ?? Below) is ({ } lower, { } upper)
+            && lower.Bytes.Span.SequenceCompareTo(upper.Bytes.Span) > 0)
+        {
+            throw Bad(
+                From is null ? "above" : "from",
+                "the lower bound is above the upper bound; a descending query does not swap them");
+        }
         var range = SortRange.All with { IsDescending = Descending };
         if (Prefix is { } prefix) range = range.StartingWith(prefix.Bytes.Span);
         if (From is { } from) range = range.AtLeast(from.Bytes.Span);
@@ -46,7 +52,8 @@ public sealed record DynamoQuery(DynamoKey Collection)
         return Below is { } below ? range.Below(below.Bytes.Span) : range;
     }
 
-    private static DynamoBadRequestException Bad(string field, string reason) => DynamoBadRequestException.Of(new(reason, field));
+    private static DynamoBadRequestException Bad(string field, string reason) =>
+        DynamoBadRequestException.Of(new(reason, field));
 }
 
 /// <summary>An item that a query has found.</summary>

@@ -109,6 +109,7 @@ public interface IDynamoClient
     /// <inheritdoc cref="DynamoClient.QueryPageAsync"/>
     /// <remarks>The default implementation throws <see cref="NotSupportedException"/>.</remarks>
     Task<QueryPage> QueryPageAsync(
-        DynamoQuery query, string token = "", RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        DynamoQuery query, string token = "", RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(QueryPageAsync)}");
 }

@@ -44,7 +44,8 @@ internal static class QueryToken
         }
     }
 
-    private static ulong HashOf(StorageKey item, ReadOnlySpan<byte> last) => XxHash3.HashToUInt64([.. item.Collection, .. last]);
+    private static ulong HashOf(StorageKey item, ReadOnlySpan<byte> last) =>
+        XxHash3.HashToUInt64([.. item.Collection, .. last]);
 
     private static DynamoBadRequestException Bad(string reason) =>
         DynamoBadRequestException.Of(new($"the page token {reason}", "after", "the token `next` of a page"));

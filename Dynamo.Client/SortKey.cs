@@ -7,8 +7,8 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Client;
 
 /// <summary>
-/// Orders the items of a collection: any bytes, compared as unsigned. The factory methods encode numbers, times and tuples
-/// as text that sorts in their natural order (docs/queries.md). The encodings never change.
+/// Orders the items of a collection: any bytes, compared as unsigned. The factory methods encode numbers, times and
+/// tuples as text that sorts in their natural order (docs/queries.md). The encodings never change.
 /// </summary>
 [JsonConverter(typeof(SortKeyJsonConverter))]
 public readonly record struct SortKey
@@ -32,16 +32,19 @@ public readonly record struct SortKey
     /// <summary>A number that sorts by its value. 1.0 and 1 give the same key.</summary>
     public static SortKey FromNumber(decimal number) => ParseNumber(number.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>As <see cref="FromNumber"/>, for a decimal number of any precision, such as "-12.5" or "1.2E+100".</summary>
+    /// <summary>As <see cref="FromNumber"/>, for any precision, such as "-12.5" or "1.2E+100".</summary>
     /// <exception cref="DynamoBadRequestException">The text is no number, or its exponent is beyond ±499.</exception>
     public static SortKey ParseNumber(string number) => SortKeyFormat.EncodeNumber(number)
-        ?? throw DynamoBadRequestException.Of(new($"'{number}' is not a decimal number with an exponent within ±499", "sort"));
+        ?? throw DynamoBadRequestException.Of(
+            new($"'{number}' is not a decimal number with an exponent within ±499", "sort"));
 
     /// <summary>A time in UTC, such as 2030-01-31T09:30:00.0000000Z.</summary>
-    public static SortKey FromTime(DateTimeOffset time) => time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
+    public static SortKey FromTime(DateTimeOffset time) =>
+        time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
 
     /// <summary>A tuple, which sorts by its first part, then by its second, and so on.</summary>
-    public static SortKey FromParts(params IEnumerable<SortKey> parts) => new(SortKeyFormat.Join(parts.Select(part => part.Bytes)));
+    public static SortKey FromParts(params IEnumerable<SortKey> parts) =>
+        new(SortKeyFormat.Join(parts.Select(part => part.Bytes)));
 
     /// <summary>The prefix of all longer tuples that begin with these parts.</summary>
     public static SortKey PrefixOfParts(params IEnumerable<SortKey> parts) => FromParts(parts.Append(default));

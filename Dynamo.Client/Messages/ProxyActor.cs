@@ -20,7 +20,9 @@ internal sealed class ProxyActor(DynamoClient client) : UntypedActor
             case DynamoProxy.Delete delete: Answer(delete, _client.DeleteAsync(delete.Key, delete.Context, delete.Settings)); break;
             case DynamoProxy.Update update: Answer(update, _client.ApplyAsync(update.Key, update.Change, update.Settings)); break;
             case DynamoProxy.Query query:
-                Answer(query, _client.QueryPageAsync(query.Selection, query.Token, query.Settings), page => new DynamoProxy.Queried(query, page));
+                Answer(
+                    query, _client.QueryPageAsync(query.Selection, query.Token, query.Settings),
+                    page => new DynamoProxy.Queried(query, page));
                 break;
             default: Unhandled(message); break;
         }

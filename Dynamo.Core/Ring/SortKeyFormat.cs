@@ -68,9 +68,12 @@ internal static partial class SortKeyFormat
 
     private static string Complement(string digits) => string.Concat(digits.Select(digit => (char)('9' - digit + '0')));
 
-    [GeneratedRegex(@"\A[+-]?(?<whole>[0-9]*)(\.(?<fraction>[0-9]*))?([eE](?<exponent>[+-]?[0-9]{1,6}))?\z")]
+    // Both patterns take linear time, so they need no timeout.
+    [GeneratedRegex(
+        @"\A[+-]?(?<whole>[0-9]*)(\.(?<fraction>[0-9]*))?([eE](?<exponent>[+-]?[0-9]{1,6}))?\z",
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Number();
 
-    [GeneratedRegex(@"\A(p[0-9]{4,}|n[0-9]{4,}~)\z")]
+    [GeneratedRegex(@"\A(p[0-9]{4,}|n[0-9]{4,}~)\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex EncodedNumber();
 }
