@@ -15,7 +15,7 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
 
     private async Task SendAsync(Operation o)
     {
-        var (key, quorum) = (new DynamoKey(o.Key.Name, o.Key.Bucket), o.Quorum);
+        var (key, quorum) = (o.Key.ForClient, o.Quorum);
         var ttl = o.Ttl is { } seconds ? TimeSpan.FromSeconds(double.IsInfinity(seconds) ? 0 : seconds) : (TimeSpan?)null;
         var asked = new RequestSettings(R: quorum.R, W: quorum.W, PR: quorum.PR, PW: quorum.PW, Timeout: timeout, Ttl: ttl)
         {
@@ -41,7 +41,10 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
                     break;
                 case Verb.List:
                     await foreach (var listed in client.ListAsync(o.Key.Bucket, default, asked))
-                        o.Names = [.. o.Names, Encoding.UTF8.GetString(listed.Bytes.Span)];
+                        o.Names = [.. o.Names, Key.NameOf(listed)];
+                    break;
+                case Verb.Query:
+                    await QueryAsync(o, o.Selection!, asked);
                     break;
                 case Verb.Remove:
                     (o.Ending, o.Primaries) = (await client.RemoveAsync(key, asked) ? Ending.Ok : Ending.Denied, quorum.PW);
@@ -63,6 +66,28 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
         }
     }
 
+    private async Task QueryAsync(Operation o, Selection selection, RequestSettings asked)
+    {
+        var query = new DynamoQuery(new(selection.Collection, o.Key.Bucket))
+        {
+            From = selection.From is { } from ? from : default(SortKey?),
+            Below = selection.Below is { } below ? below : default(SortKey?),
+            Descending = selection.IsDescending,
+            Limit = selection.PageSize,
+        };
+        for (var token = ""; token is not null;)
+        {
+            var page = await client.QueryPageAsync(query, token, asked);
+            (token, o.MayBeStale) = (page.Next, o.MayBeStale || page.MayBeStale);
+            foreach (var item in page.Items)
+            {
+                var read = o.AddItem($"{item.Sort}");
+                Values.Show(read, item.Result.Values, item.Result.Data);
+                (read.Context, read.TtlShown) = ($"{item.Result.Context}", item.Result.DataTtl?.TotalSeconds);
+            }
+        }
+    }
+
     private static async Task ListPagesAsync(Operation o, Func<string, Task<ListPage>> list)
     {
         for (var token = ""; token is not null;)
@@ -70,7 +95,7 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
             var page = await list(token);
             (var keys, token) = page;
             o.MayBeStale |= page.MayBeStale;
-            var names = keys.Where(key => key.Bucket == o.Key.Bucket).Select(key => Encoding.UTF8.GetString(key.Bytes.Span));
+            var names = keys.Where(key => key.Bucket == o.Key.Bucket).Select(Key.NameOf);
             o.Names = [.. o.Names, .. names];
         }
     }

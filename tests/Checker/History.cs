@@ -48,6 +48,15 @@ public sealed class History(IReadOnlyDictionary<string, BucketOptions> buckets, 
 
     public IEnumerable<Key> Keys => _operations.Select(o => o.Key).Where(key => key.Name != "").Distinct();
 
+    /// <summary>The items that have been written so far.</summary>
+    public Key[] Items
+    {
+        get
+        {
+            lock (_gate) return [.. _writes.Keys.Where(key => key.Sort is not null)];
+        }
+    }
+
     public int WritesOf(Key key)
     {
         lock (_gate) return _writes.GetValueOrDefault(key);

@@ -23,7 +23,18 @@ public sealed class HistoryChecker
         [
             .. history.Keys.SelectMany(key => new HistoryChecker(
                 history, key, [.. byKey[key], .. byKey[new Key(key.Bucket, "")]], buckets[key.Bucket])._found),
+            .. history.Operations.Where(o => o is { Verb: Verb.Query, IsOk: true }).SelectMany(query => CheckOrder(query, byKey)),
         ];
+    }
+
+    private static IEnumerable<Violation> CheckOrder(Operation query, ILookup<Key, Operation> byKey)
+    {
+        var (selection, keys) = (query.Selection!, query.Items.ConvertAll(item => item.Key));
+        var sorted = keys.Distinct().Where(selection.Contains).OrderBy(key => key.Sort, StringComparer.Ordinal);
+        if (!keys.SequenceEqual(selection.IsDescending ? sorted.Reverse() : sorted))
+            yield return new(Rule.OrderedQueries, $"{query}: items repeat, or are out of order or range");
+        foreach (var key in keys.Where(key => !byKey.Contains(key)))
+            yield return new(Rule.NothingWritten, $"{query}: {key} was not written");
     }
 
     private void Check(Operation o)
@@ -31,10 +42,13 @@ public sealed class HistoryChecker
         if (o is { MayBeStale: true, AllowsStale: false }) Report(Rule.ReadsSeeWrites, o, "nobody allowed a stale response");
         switch (o.Verb, o.Ending)
         {
-            case (Verb.Get, Ending.Ok) when _key.Kind == KeyKind.Flag && o.Shown is [0]:
+            case (Verb.Query, Ending.Ok) when o.Selection is { } selection:
+                if (selection.Contains(_key)) Check(o.Items.Find(item => item.Key == _key) ?? o.ReadOf(_key));
+                break;
+            case (Verb.Get or Verb.Query, Ending.Ok) when _key.Kind == KeyKind.Flag && o.Shown is [0]:
                 RequirePresent(Rule.UpdatesApplyOnce, o);
                 break;
-            case (Verb.Get, Ending.Ok): CheckGet(o); break;
+            case (Verb.Get or Verb.Query, Ending.Ok): CheckGet(o); break;
             case (Verb.List, Ending.Ok): CheckListing(o, o.Names.Count(name => name == _key.Name)); break;
             case (Verb.PutIfAbsent, Ending.Denied) or (Verb.PutIfPresent, Ending.Ok):
                 RequirePresent(Rule.TrueConditions, o);
@@ -126,7 +140,8 @@ public sealed class HistoryChecker
     }
 
     private Rule RuleOf(Operation get, Rule general) =>
-        get.Session is not null ? Rule.Sessions : _key.Kind == KeyKind.LastWrite ? Rule.LastWriteWins : general;
+        get.Verb == Verb.Query ? Rule.CompleteQueries
+        : get.Session is not null ? Rule.Sessions : _key.Kind == KeyKind.LastWrite ? Rule.LastWriteWins : general;
 
     private void Report(Rule rule, Operation response, string why) => _found.Add(new(rule, $"{response}: {why}"));
 }

@@ -1,5 +1,7 @@
+using System.Text;
 using Dynamo.Client;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Tests.Checker;
 
@@ -27,6 +29,7 @@ public enum Verb
     /// <summary>Removes an element from a set or the fields from a map, or turns a flag off.</summary>
     Retract,
     List,
+    Query,
     Drop,
     SetTtl,
     SetQuorum,
@@ -47,12 +50,33 @@ public enum Ending
     NoEffect,
 }
 
-/// <param name="Name">Empty for an operation on the whole bucket.</param>
+/// <param name="Name">Empty for an operation on the whole bucket. A slash separates an item's collection and sort key.</param>
 public sealed record Key(string Bucket, string Name, KeyKind Kind = KeyKind.Siblings)
 {
     public bool IsTyped => Kind >= KeyKind.Counter;
 
+    /// <summary>The name without a sort key.</summary>
+    public string Collection => Name.Split('/')[0];
+
+    /// <summary>Null: the key is no item.</summary>
+    public string? Sort => Name.Split('/') is [_, var sort] ? sort : null;
+
+    public DynamoKey ForClient => new(Collection, Bucket) { Sort = Sort is null ? default(SortKey?) : Sort };
+
+    public StorageKey Stored => StorageKey.Of(Bucket, Encoding.UTF8.GetBytes(Collection), Encoding.UTF8.GetBytes(Sort ?? ""));
+
+    public static string NameOf(DynamoKey key) => Encoding.UTF8.GetString(key.Bytes.Span) + (key.Sort is { } sort ? $"/{sort}" : "");
+
     public override string ToString() => $"{Bucket}/{Name}";
+}
+
+/// <summary>The items that a query asks for.</summary>
+/// <param name="From">Inclusive; null: no lower bound.</param>
+/// <param name="Below">Exclusive; null: no upper bound.</param>
+public sealed record Selection(string Collection, string? From = null, string? Below = null, bool IsDescending = false, int PageSize = 100)
+{
+    public bool Contains(Key key) => key.Collection == Collection && key.Sort is { } sort
+        && string.CompareOrdinal(sort, From) >= 0 && (Below is null || string.CompareOrdinal(sort, Below) < 0);
 }
 
 /// <summary>One request and its response, as the client saw them. Times are seconds since the start of the run.</summary>
@@ -134,6 +158,12 @@ public sealed class Operation(Verb verb, Key key)
     /// <summary>The keys of a listing, or the nodes that an admin command did not reach.</summary>
     public IReadOnlyList<string> Names { get; set; } = [];
 
+    /// <summary>Of a query, whose key has an empty name.</summary>
+    public Selection? Selection { get; init; }
+
+    /// <summary>The results of a query, in order; see <see cref="AddItem"/>.</summary>
+    public List<Operation> Items { get; } = [];
+
     /// <summary>The primaries on a write's receipt.</summary>
     public int Primaries { get; set; }
 
@@ -148,6 +178,25 @@ public sealed class Operation(Verb verb, Key key)
 
     public bool IsWrite => AddsValue || IsDelete || verb == Verb.Retract;
 
+    /// <returns>The query's read of one item, in which the endpoint records the values and the context.</returns>
+    public Operation AddItem(string sort)
+    {
+        Items.Add(ReadOf(Workload.KeyOf(key.Bucket, $"{Selection!.Collection}/{sort}")));
+        return Items[^1];
+    }
+
+    /// <summary>The query as a read of one key, which shows nothing so far.</summary>
+    public Operation ReadOf(Key item) => new(verb, item)
+    {
+        Start = Start,
+        End = End,
+        Quorum = Quorum,
+        Site = Site,
+        AllowsStale = AllowsStale,
+        MayBeStale = MayBeStale,
+        Ending = Ending.Ok,
+    };
+
     public override string ToString() =>
         $"{Site} ".TrimStart()
         + $"{(IsFinal ? "final " : "")}{(SpansBuckets ? "one-pass " : "")}"
@@ -155,6 +204,7 @@ public sealed class Operation(Verb verb, Key key)
         + $" (r {Quorum.R}/{Quorum.PR}, on {Primaries} of {Quorum.N})" + (Ttl is null ? "" : $" ttl {Ttl}")
         + (Saw.Count > 0 ? $" saw {string.Join(',', Saw)}" : "") + (MayRepeat ? " resends" : "") + (MayBeStale ? " stale" : "")
         + (Reached.Count > 0 ? $" reached {string.Join(',', Reached)}" : "")
-        + (verb == Verb.Get && IsOk ? $" shows [{string.Join(',', Shown)}]" : "")
+        + (Selection is null ? "" : $" {Selection} [{string.Join(' ', Items.Select(item => item.Key.Sort))}]")
+        + (verb is Verb.Get or Verb.Query && IsOk ? $" shows [{string.Join(',', Shown)}]" : "")
         + $" {string.Join(',', Names)}{Error}".TrimEnd();
 }

@@ -16,6 +16,8 @@ public enum Rule
     Expiry,
     KeptTtl,
     CompleteListing,
+    CompleteQueries,
+    OrderedQueries,
     OptionsHold,
     DropHolds,
     BackupHolds,

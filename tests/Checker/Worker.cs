@@ -5,7 +5,7 @@ namespace Dynamo.Tests.Checker;
 /// <summary>A short sequence of requests, as an application would make it.</summary>
 public enum Step
 {
-    Modify, Delete, Overwrite, Lock, LastWrite, Expire, OwnData, SharedData, Scratch, Batch, Race, List, Export,
+    Modify, Delete, Overwrite, Lock, LastWrite, Expire, OwnData, SharedData, Scratch, Batch, Race, List, Export, Query,
 }
 
 /// <summary>Makes random requests of every kind through one endpoint.</summary>
@@ -61,6 +61,7 @@ public sealed class Worker(Workload workload, int number, Random random)
         Step.SharedData => UpdateAsync(SharedDataKey(Any(DataKinds)), mayDelete: OneIn(4)),
         Step.Scratch => SendAsync(new Operation(Verb.Put, workload.FreshKey(Workload.Scratch))),
         Step.Batch => BatchAsync(),
+        Step.Query => QueryAsync(),
         Step.Race => workload.RaceAsync(),
         _ => SendAsync(new Operation(Verb.List, new Key(Any([.. workload.History.Buckets.Keys]), ""))
         {
@@ -116,6 +117,22 @@ public sealed class Worker(Workload workload, int number, Random random)
         await SendAsync([.. gets.Select(get => WriteOf(Verb.Put, get.Key, get))]);
     }
 
+    // Bounds are sort keys in use, which is where an error by one shows. An item's context serves a write like a get's.
+    private async Task QueryAsync()
+    {
+        if (workload.History.Items is not [_, ..] items) return;
+        var item = OneIn(2) ? new Key(Workload.Plain, workload.NameOf("key", 1)) : Any(items);
+        var sorts = items.Where(other => other.Collection == item.Collection).Select(other => other.Sort).Append(item.Sort).ToArray();
+        string?[] bounds = [.. random.GetItems(sorts, 2).Order(StringComparer.Ordinal)];
+        var query = await SendAsync(new Operation(Verb.Query, new Key(item.Bucket, ""))
+        {
+            Selection = new(item.Collection, OneIn(3) ? bounds[0] : null, OneIn(3) ? bounds[1] : null, OneIn(2), Any(1, 2, 100, 100)),
+            AllowsStale = OneIn(8),
+        });
+        if (query is { IsOk: true, Items: [var first, ..] } && first.Key == KeyOf(Workload.Plain))
+            await SendAsync(WriteOf(Verb.Put, first.Key, first));
+    }
+
     private async Task InSessionAsync(Key key)
     {
         var seen = _seenInSession.GetValueOrDefault(key) ?? (_seenInSession[key] = []);
@@ -134,14 +151,14 @@ public sealed class Worker(Workload workload, int number, Random random)
     };
 
     private Key KeyOf(string bucket, string name = "key", int? keys = null) =>
-        new(bucket, $"{workload.Prefix}{name}-{random.Next(keys ?? workload.Keys)}");
+        new(bucket, workload.NameOf(name, random.Next(keys ?? workload.Keys)));
 
     // With one writer, no concurrent update can excuse a value that returns.
     private Key OwnDataKey() =>
         _own = _own is null || workload.History.WritesOf(_own) > 4 ? workload.FreshKey(Workload.Data, Any(DataKinds)) : _own;
 
     private Key SharedDataKey(KeyKind kind) => Enumerable.Range(0, int.MaxValue)
-        .Select(i => new Key(Workload.Data, $"{workload.Prefix}shared-{kind}-{i}", kind))
+        .Select(i => new Key(Workload.Data, workload.NameOf($"shared-{kind}", i + (int)kind), kind))
         .First(key => workload.History.WritesOf(key) < Values.MaxUpdates / 2);
 
     private Task<Operation> GetAsync(Key key) => SendAsync(new Operation(Verb.Get, key) { AllowsStale = OneIn(8) });

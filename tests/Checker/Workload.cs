@@ -59,8 +59,15 @@ public sealed class Workload(
 
     public Task PauseAsync(TimeSpan time) => pause(time);
 
+    /// <summary>Keys with odd numbers are the items of a collection.</summary>
+    public string NameOf(string stem, int number) => $"{Prefix}{stem}{(number % 2 == 1 ? '/' : '-')}{number}";
+
+    /// <summary>The key with its kind, which the bucket or the name tells.</summary>
+    public static Key KeyOf(string bucket, string name) => new(bucket, name, bucket == LastWrite ? KeyKind.LastWrite
+        : Enum.GetValues<KeyKind>().FirstOrDefault(kind => name.Contains($"{kind}", StringComparison.Ordinal)));
+
     public Key FreshKey(string bucket, KeyKind kind = KeyKind.Siblings) =>
-        new(bucket, $"{Prefix}{site}{(kind == KeyKind.Siblings ? "new" : kind)}-{Interlocked.Increment(ref _fresh)}", kind);
+        new(bucket, NameOf($"{site}{(kind == KeyKind.Siblings ? "new" : kind)}", Interlocked.Increment(ref _fresh)), kind);
 
     /// <returns>The first operation.</returns>
     public async Task<Operation> SendAsync(IEndpoint endpoint, bool isStrict, params Operation[] operations)
@@ -71,6 +78,7 @@ public sealed class Workload(
         foreach (var operation in operations) operation.Site = site;
         await endpoint.SendAsync(operations);
         foreach (var operation in operations) history.End(operation);
+        foreach (var item in operations[0].Items) (item.End, item.MayBeStale) = (operations[0].End, operations[0].MayBeStale);
         return operations[0];
     }
 

@@ -1,4 +1,3 @@
-using System.Text;
 using Dynamo.Client.DataTypes;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
@@ -20,7 +19,7 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
     public Site? Site { get; init; }
 
     /// <summary>The copy of the first primary.</summary>
-    public VersionSet SetOf(Key key) => SetAt(Primaries(cluster.State, Stored(key))[0], Stored(key));
+    public VersionSet SetOf(Key key) => SetAt(Primaries(cluster.State, key.Stored)[0], key.Stored);
 
     /// <summary>The reasons why the cluster has not converged. Lazy, with the cheap checks first.</summary>
     public IEnumerable<string> Obstacles()
@@ -44,7 +43,7 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
             if (owned > 0 != (member.Status == MemberStatus.Up))
                 yield return $"{member.Id} is {member.Status} and owns {owned} partitions";
         }
-        foreach (var obstacle in history.Keys.SelectMany(key => Obstacles(state, Stored(key)))) yield return obstacle;
+        foreach (var obstacle in history.Keys.SelectMany(key => Obstacles(state, key.Stored))) yield return obstacle;
     }
 
     /// <summary>
@@ -61,7 +60,7 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
         var (state, nowMs) = (cluster.State, cluster.World.TrueTimeMs + (1000 * SecondsAhead));
         foreach (var key in history.Keys.Where(isHeld ?? (_ => true)).ToArray())
         {
-            var copies = Primaries(state, Stored(key)).Select(node => new Outcome.Found(SetAt(node, Stored(key)), 1));
+            var copies = Primaries(state, key.Stored).Select(node => new Outcome.Found(SetAt(node, key.Stored), 1));
             foreach (var copy in copies.DistinctBy(copy => (copy.Merged, copy.Values(nowMs).Length)))
             {
                 var get = history.Begin(new Operation(Verb.Get, key) { IsFinal = true, Ending = Ending.Ok, Site = Site });
@@ -99,6 +98,4 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
     }
 
     private static VersionSet SetAt(SimNode node, StorageKey key) => node.Engine!.Read(new RecordKey(key)).Versions;
-
-    private static StorageKey Stored(Key key) => StorageKey.Of(key.Bucket, Encoding.UTF8.GetBytes(key.Name));
 }

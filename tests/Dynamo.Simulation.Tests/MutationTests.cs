@@ -36,6 +36,8 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.KeptTtl, "locks+KeepTtlDropped", 6 },
         { Rule.CompleteListing, "locks+ListingsEndEarly", 1 },
         { Rule.CompleteListing, "exports+ExportsReadOneReplica", 8 },
+        { Rule.CompleteQueries, "queries+QueriesReadOneReplica", 1 },
+        { Rule.OrderedQueries, "queries+QueriesIgnoreDirection", 1 },
         { Rule.OptionsHold, "sheds-load+OptionsNotAwaited", 1 },
         { Rule.DropHolds, "drops+DropSkipsHints", 4 },
         { Rule.BackupHolds, "restores+SnapshotsLackAPartition", 1 },

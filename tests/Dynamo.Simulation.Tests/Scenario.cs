@@ -30,6 +30,7 @@ public sealed record Scenario
         ["reaps-and-changes-ring"] = new() { Reaps = true, Focus = Step.Delete, ChangesRing = true, ChangesN = true },
         ["bursts"] = new() { Focus = Step.Batch, ChangesRing = true },
         ["exports"] = new() { Focus = Step.Export, ChangesN = true },
+        ["queries"] = new() { Focus = Step.Query, ChangesRing = true, ChangesN = true },
         ["lasting"] = new() { HasLastingFaults = true },
         ["restarts"] = new() { RestartsNodes = true, Faults = [Fault.SlowDisk, Fault.ClockJump] },
         ["linked"] = new() { IsLinked = true },

@@ -1,4 +1,3 @@
-using System.Text;
 using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
@@ -28,8 +27,7 @@ internal sealed class ViewSplitter(SimCluster cluster, Workload workload)
     {
         Key key;
         do key = workload.FreshKey(Workload.Plain);
-        while (StorageKey.Of(key.Bucket, Encoding.UTF8.GetBytes(key.Name))
-            .Token.PartitionOf(cluster.Shape.Partitions) != partition);
+        while (key.Stored.Token.PartitionOf(cluster.Shape.Partitions) != partition);
         // The first attempts may go to a node that the client no longer reaches.
         for (var attempt = 0; attempt < 3; attempt++)
         {

@@ -97,7 +97,7 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
         foreach (var key in _deleted)
             if ((await client.GetAsync(key, Patient)).IsFound) wrong.Add(new(Rule.DeletedStaysDeleted, $"{key} of the last round"));
         // So that a long run needs no more room than a short one.
-        _deleted = [.. history.Keys.Select(key => new DynamoKey(key.Name, key.Bucket))];
+        _deleted = [.. history.Keys.Select(key => key.ForClient)];
         foreach (var keys in _deleted.Chunk(8)) await Task.WhenAll(keys.Select(key => client.RemoveAsync(key, Patient)));
         return wrong.Concat(HistoryChecker.Check(history));
     }

@@ -67,7 +67,7 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
             foreach (var (name, start, end, records) in _complete)
             {
                 var read = new Operation(Verb.Get, key) { IsFinal = true, Ending = Ending.Ok, Start = start, End = end };
-                var found = new Outcome.Found(records.GetValueOrDefault(RestoreOperator.Stored(key), VersionSet.Empty), 1);
+                var found = new Outcome.Found(records.GetValueOrDefault(key.Stored, VersionSet.Empty), 1);
                 // At time 0 no value has expired.
                 Values.Show(read, found.Values(0), found.Data(0).Select(DynamoData.Of));
                 foreach (var write in model.Missing(read, read.Shown).Take(1))

@@ -24,8 +24,6 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
     private readonly DynamoAdmin _admin = cluster.Admin(BackupMutations.RestoreProcess);
     private readonly HashSet<Key> _keys = [];
 
-    public static StorageKey Stored(Key key) => StorageKey.Of(key.Bucket, Encoding.UTF8.GetBytes(key.Name));
-
     public async Task RunAsync()
     {
         while (!workload.IsOver)
@@ -60,7 +58,7 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
         _keys.UnionWith(puts.Select(put => put.Key));
         using var target = new MemoryTarget();
         var name = await WriteBackupAsync(
-            target, cluster.Shape.Default, puts.Select(put => (Stored(put.Key), Encoding.UTF8.GetBytes(Values.Of(put)))));
+            target, cluster.Shape.Default, puts.Select(put => (put.Key.Stored, Encoding.UTF8.GetBytes(Values.Of(put)))));
         if (unreachable is not null) network.Cut(BackupMutations.RestoreProcess, unreachable.Id.Name);
         // A part is read once to check it, and once to restore it.
         var (opens, isSlow) = (0, random.Next(3) > 0);

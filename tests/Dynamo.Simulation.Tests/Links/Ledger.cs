@@ -8,7 +8,7 @@ namespace Dynamo.Simulation.Tests.Links;
 /// <summary>A key of an <see cref="OperatedRun"/>. It is written once, and deleted at most once.</summary>
 internal sealed class LedgerKey(string bucket, int number)
 {
-    public DynamoKey Key { get; } = new($"k{number}", bucket);
+    public DynamoKey Key { get; } = new Key(bucket, number % 2 == 0 ? $"k{number}" : $"c{number % 7}/{number}").ForClient;
 
     public string Bucket => bucket;
 

@@ -54,6 +54,12 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
             await ReadAndWriteAsync(Verb.Update, workload.FreshKey(Workload.Data, KeyKind.Counter));
             await ReadAndWriteAsync(Verb.PutIfAbsent, workload.FreshKey(Workload.Plain));
         }
+        foreach (var item in history.Items.DistinctBy(item => (item.Bucket, item.Collection)).Take(Probes / 2))
+        {
+            await SendAsync(
+                new Operation(Verb.Query, new Key(item.Bucket, "")) { Selection = new(item.Collection) },
+                _oracle.CanRead(Oracle.RangeOfCollection(item), workload.Quorums[item.Bucket]));
+        }
         var canList = _oracle.Partitions.All(p => _oracle.CanRead(_oracle.RangeOf(p), workload.Quorums[Workload.Plain]));
         await SendAsync(new Operation(Verb.List, new Key(Workload.Plain, "")), canList);
         if (canList) return;

@@ -1,4 +1,3 @@
-using System.Text;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -37,8 +36,9 @@ internal sealed class Oracle(SimCluster cluster)
 
     public KeyRange RangeOf(int partition) => new(_ring.Tokens(partition).First, _ring.Tokens(partition).Last);
 
-    public static KeyRange RangeOf(Key key) =>
-        StorageKey.Of(key.Bucket, Encoding.UTF8.GetBytes(key.Name)).Token is var token ? new(token, token) : default;
+    public static KeyRange RangeOf(Key key) => new(key.Stored.Token, key.Stored.Token);
+
+    public static KeyRange RangeOfCollection(Key item) => new(item.Stored.CollectionTokens.First, item.Stored.CollectionTokens.Last);
 
     /// <param name="n">Null: the owners under the largest N.</param>
     public SimNode[] Primaries(KeyRange range, int? n = null) =>

@@ -92,6 +92,12 @@ public enum WireMutation
     /// <summary>A listing of all buckets is content with one replica of each.</summary>
     ExportsReadOneReplica,
 
+    /// <summary>A query is content with one replica.</summary>
+    QueriesReadOneReplica,
+
+    /// <summary>Every query ascends.</summary>
+    QueriesIgnoreDirection,
+
     /// <summary>A change of bucket options returns before the other nodes have it.</summary>
     OptionsNotAwaited,
 
