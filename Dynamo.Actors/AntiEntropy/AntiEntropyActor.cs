@@ -132,7 +132,8 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 
     // ---- opening and closing exchanges
 
-    private void Wait(double walked = 0) => Timers.StartSingleTimer("round", Due.Round, _pace.PauseAfterExchange(walked, _settings.AntiEntropy.Interval));
+    private void Wait(Exchange? last = null) => Timers.StartSingleTimer(
+        "round", Due.Round, _pace.PauseAfterExchange(last?.Walked ?? 0, _settings.AntiEntropy.Interval) + (last?.Rest ?? default));
 
     private void OnRound()
     {
@@ -194,7 +195,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             foreach (var partition in open.Exchange.ToStream) Context.Parent.Tell(new PartitionLags(partition, peer));
         OpenAsked();
         // A refill that retries must not keep postponing the regular rounds.
-        if (_open is null && !(open.Asker is { IsUrgent: false } && Timers.IsTimerActive("round"))) Wait(open.Exchange.Walked);
+        if (_open is null && !(open.Asker is { IsUrgent: false } && Timers.IsTimerActive("round"))) Wait(open.Exchange);
         var figures = open.Exchange.Figures;
         NodeMetrics.Exchanges.Add(1);
         if (failure is null) NodeMetrics.KeysDiffering.Add(figures.KeysDiffering);
@@ -229,9 +230,8 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case (ExchangeEffect.AskRoots, TreeDifferences theirs): exchange.AnsweredRoots(theirs.Partitions, theirs.NotCompared, effects); break;
             case (ExchangeEffect.AskHashes, TreeHashes theirs): exchange.AnsweredHashes(theirs.Hashes, effects); break;
             case (ExchangeEffect.AskKeys asked, KeyDigests theirs):
-                var answered = asked.Leaves[..Math.Min(theirs.Leaves, asked.Leaves.Length)];
-                exchange.AnsweredKeys(
-                    theirs.Keys.Select(k => KeyValuePair.Create(k.Key, k.Digest)), _trees.DigestsOf(asked.Partition, answered).Digests, answered.Length, _owners, effects);
+                var (aligned, ours) = _trees.Align(LeavesOf(asked), theirs);
+                exchange.AnsweredKeys(aligned, ours.Digests, ours.Leaves, _owners, effects, ours.CutAt);
                 break;
             case (ExchangeEffect.Pull, ReadAnswers theirs): exchange.AnsweredSets([.. theirs.Answers.Select(a => new PulledSet(a.Set, a.IsFailed))], effects); break;
             case (ExchangeEffect.Move, Moved): exchange.Moved(effects); break;
@@ -250,7 +250,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
                     Ask(open, open.AntiEntropy, effect, new TreeRoots(View.Self, View.Ring.Epoch, [.. asks.Roots.Select(r => new PartitionRoot(r.Partition, r.Hash))]));
                     break;
                 case ExchangeEffect.AskHashes asks: Ask(open, open.AntiEntropy, effect, new TreeNodes(asks.Partition, asks.Level, asks.Nodes)); break;
-                case ExchangeEffect.AskKeys asks: Ask(open, open.AntiEntropy, effect, new LeafKeys(asks.Partition, asks.Leaves)); break;
+                case ExchangeEffect.AskKeys asks: Ask(open, open.AntiEntropy, effect, LeavesOf(asks)); break;
                 case ExchangeEffect.Pull pull:
                     LargeSets.ReadAsync(open.Scanner, pull.Keys, _settings.Request.Timeout)
                         .PipeTo(Self, success: answers => new Answered(open, pull, answers), failure: _ => new Answered(open, pull, null));
@@ -262,6 +262,8 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             }
         }
     }
+
+    private static LeafKeys LeavesOf(ExchangeEffect.AskKeys ask) => new(ask.Partition, ask.Leaves) { After = ask.After };
 
     private void Ask(OpenExchange open, IActorRef peer, ExchangeEffect to, IWireMessage question) =>
         peer.Ask<object>(question, _settings.Request.Timeout)

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Background;
@@ -22,6 +21,10 @@ namespace Dynamo.Actors.AntiEntropy;
 internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine, DamagedRecords damaged, BackgroundPace pace, IActorRef owner, ILoggingAdapter log)
 {
     private const int KeysPerRead = 1000;
+
+    // A page is compared in one turn, and held in memory several times meanwhile.
+    private const int LeafPageBytes = 256 << 10;
+    private const int DigestBytes = 16;
 
     // Bounds the journal, and its replay after a restart, to about 20 MB. A checkpoint takes up to 10 MB.
     private const int ChangesPerCheckpoint = 1_000_000;
@@ -136,20 +139,13 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
         if (engine.HasSlowReads) engine.Preload([.. keys.Select(key => new KeyRead(new RecordKey(key)))]);
     }
 
-    /// <summary>The keys in some leaves of a partition, with their digests.</summary>
-    /// <param name="maxBytes">Bound of the keys; the first leaf is always read.</param>
-    /// <returns>The digests of the first leaves, and how many leaves these are.</returns>
-    public (Dictionary<StorageKey, ulong> Digests, int Leaves) DigestsOf(int partition, ImmutableArray<int> leaves, long maxBytes = long.MaxValue)
+    /// <summary>Reads the own keys that a peer's page covers, and cuts both pages where the shorter one ends.</summary>
+    public (IEnumerable<KeyValuePair<StorageKey, ulong>> Theirs, LeafPage Ours) Align(LeafKeys asked, KeyDigests answer)
     {
-        var (digests, room, read) = (new Dictionary<StorageKey, ulong>(), new ByteBudget(maxBytes), 0);
-        foreach (var (first, last) in engine.PreloadingSummaries(TreeAnswers.Tokens(partition, leaves, Forest)))
-        {
-            var leaf = DigestsOf(first, last);
-            if (!room.TryTake(leaf.Sum(d => d.Key.Encoded.Length + 16L))) break;
-            foreach (var (key, digest) in leaf) digests[key] = digest;
-            read++;
-        }
-        return (digests, read);
+        var theirs = new LeafPage([], Math.Min(answer.Leaves, asked.Leaves.Length), answer.CutAt);
+        foreach (var (key, digest) in answer.Keys) theirs.Digests[key] = digest;
+        var ours = PageOf(asked with { Leaves = asked.Leaves[..(theirs.CutAt is null ? theirs.Leaves : 1)] }, theirs.CutAt);
+        return (theirs.Within(ours, ours.Leaves == 0 ? default : Forest.Tokens(asked.Partition, asked.Leaves[ours.Leaves - 1]).Last), ours);
     }
 
     public TreeDifferences Compare(TreeRoots roots, Placement owners)
@@ -159,11 +155,11 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
         return new TreeDifferences(differing, notCompared);
     }
 
-    /// <summary>The keys of as many leaves as fit one message.</summary>
+    /// <summary>As many keys as fit one message.</summary>
     public KeyDigests Answer(LeafKeys asked)
     {
-        var (digests, leaves) = DigestsOf(asked.Partition, asked.Leaves, RecordSizes.SliceBytes);
-        return new KeyDigests([.. digests.Select(d => new KeyDigest(d.Key, d.Value))], leaves);
+        var page = PageOf(asked, upTo: null);
+        return new KeyDigests([.. page.Digests.Select(d => new KeyDigest(d.Key, d.Value))], page.Leaves) { CutAt = page.CutAt };
     }
 
     private void Rebuild(ReplicaForests unbuilt)
@@ -187,16 +183,34 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
             if (!_forests.TryApply(change) && _isScanning) _ahead.Add((commit.Number, change));
     }
 
-    private List<(StorageKey Key, ulong Digest)> DigestsOf(Token first, Token last)
+    // Only the first leaf is cut, and only for peers that know cuts.
+    private LeafPage PageOf(LeafKeys asked, StorageKey? upTo)
     {
-        var digests = new List<(StorageKey, ulong)>();
-        StorageKey? after = null;
-        while (damaged.ScanSummaries(engine, new KeyRange(first, last, after), KeysPerRead) is { Count: > 0 } page)
+        var (digests, room, read) = (new Dictionary<StorageKey, ulong>(), new ByteBudget(LeafPageBytes), 0);
+        foreach (var (first, last) in engine.PreloadingSummaries(TreeAnswers.Tokens(asked.Partition, asked.Leaves, Forest)))
         {
-            foreach (var summary in page) digests.Add((summary.Key, summary.Digest));
-            after = page[^1].Key;
+            var (leaf, cut) = (new List<KeySummary>(), upTo);
+            foreach (var summary in Summaries(new KeyRange(first, last, asked.After)))
+            {
+                if (upTo is { } end && StorageKey.Compare(summary.Key, end) > 0) break;
+                if (!room.TryTake(summary.Key.Encoded.Length + DigestBytes))
+                {
+                    if (read > 0) return new(digests, read);
+                    if (_state.Level >= FeatureLevel.V070 && (cut = leaf[^1].Key) is not null) break;
+                }
+                leaf.Add(summary);
+            }
+            foreach (var summary in leaf) digests[summary.Key] = summary.Digest;
+            if (cut is not null) return new(digests, 0, cut);
+            read++;
         }
-        return digests;
+        return new(digests, read);
+    }
+
+    private IEnumerable<KeySummary> Summaries(KeyRange range)
+    {
+        for (; damaged.ScanSummaries(engine, range, KeysPerRead) is [.., var last] page; range = range with { After = last.Key })
+            foreach (var summary in page) yield return summary;
     }
 
     // Until the scan succeeds, the node takes no part in anti-entropy for keys beyond this point.

@@ -62,6 +62,12 @@ public sealed class Exchange
     /// <summary>From 0, when all roots were equal, to 1 or more when as many differed as an exchange walks in vain.</summary>
     public double Walked => (double)Figures.Partitions / ExchangeTurns.MostInVain(_roots.Length);
 
+    /// <summary>
+    /// The extra pause after keys that were compared in vain, about ten times their cost. One write in flight makes a leaf
+    /// of a large collection differ, with thousands of equal keys.
+    /// </summary>
+    public TimeSpan Rest => TimeSpan.FromMicroseconds(20L * (Figures.KeysCompared - Figures.KeysDiffering));
+
     /// <summary>No key was passed over.</summary>
     public bool IsWhole => _movesFailed == 0;
 
@@ -98,15 +104,17 @@ public sealed class Exchange
     /// <param name="theirs">The peer's keys in the first leaves asked for, with their digests.</param>
     /// <param name="ours">This node's keys in the same leaves.</param>
     /// <param name="leaves">The number of these leaves: as many as fit the peer's message.</param>
+    /// <param name="cutAt">See <see cref="LeafPage.CutAt"/>.</param>
     public void AnsweredKeys(
-        IEnumerable<KeyValuePair<StorageKey, ulong>> theirs, IReadOnlyDictionary<StorageKey, ulong> ours, int leaves, Placement owners, List<ExchangeEffect> effects)
+        IEnumerable<KeyValuePair<StorageKey, ulong>> theirs, IReadOnlyDictionary<StorageKey, ulong> ours, int leaves, Placement owners, List<ExchangeEffect> effects,
+        StorageKey? cutAt = null)
     {
-        if (leaves == 0)
+        if (leaves == 0 && cutAt is null)
         {
             Failed(effects);
             return;
         }
-        foreach (var key in _walk.Answer(theirs, ours, leaves, k => owners.AreBothOwners(Peer, k))) _together.Enqueue(key);
+        foreach (var key in _walk.Answer(theirs, ours, leaves, k => owners.AreBothOwners(Peer, k), cutAt)) _together.Enqueue(key);
         GoOn(effects);
     }
 

@@ -29,7 +29,11 @@ public abstract record ExchangeEffect
     public sealed record AskHashes(int Partition, int Level, ImmutableArray<int> Nodes) : ExchangeEffect;
 
     /// <summary>Ask the peer for the keys in some leaves, with their digests.</summary>
-    public sealed record AskKeys(int Partition, ImmutableArray<int> Leaves) : ExchangeEffect;
+    public sealed record AskKeys(int Partition, ImmutableArray<int> Leaves) : ExchangeEffect
+    {
+        /// <summary>The keys up to this one are compared already.</summary>
+        public StorageKey? After { get; init; }
+    }
 
     /// <summary>Ask the peer for its sets of the keys.</summary>
     public sealed record Pull(ImmutableArray<StorageKey> Keys) : ExchangeEffect;

@@ -22,7 +22,7 @@ public sealed class TreeWalk(Forest forest)
     private const int MinLeavesToStream = 4 * LeavesPerQuestion;
 
     private readonly Queue<int> _partitions = [];
-    private readonly Queue<(int Level, ImmutableArray<int> Nodes)> _open = [];
+    private readonly Queue<(int Level, ImmutableArray<int> Nodes, StorageKey? After)> _open = [];
     private int _partition;
     private int _mostInVain;
 
@@ -63,11 +63,12 @@ public sealed class TreeWalk(Forest forest)
         {
             if (_partitionsLeft == 0 || !_partitions.TryDequeue(out _partition)) return null;
             _partitionsLeft--;
-            _open.Enqueue((0, [0]));
+            _open.Enqueue((0, [0], null));
             _leaves = default;
         }
-        var (level, nodes) = _open.Peek();
-        return level == forest.Depth ? new ExchangeEffect.AskKeys(_partition, nodes) : new ExchangeEffect.AskHashes(_partition, level, nodes);
+        var (level, nodes, after) = _open.Peek();
+        return level == forest.Depth ? new ExchangeEffect.AskKeys(_partition, nodes) { After = after }
+            : new ExchangeEffect.AskHashes(_partition, level, nodes);
     }
 
     /// <summary>Takes the peer's hashes below the nodes of the last question; the walk goes on where ours differ.</summary>
@@ -75,7 +76,7 @@ public sealed class TreeWalk(Forest forest)
     public bool TryAnswer(ImmutableArray<ulong> hashes)
     {
         if (!_open.TryPeek(out var asked) || hashes.Length != asked.Nodes.Length * HashTree.Fanout) return false;
-        var (level, nodes) = _open.Dequeue();
+        var (level, nodes, _) = _open.Dequeue();
         var differing = ImmutableArray.CreateBuilder<int>();
         for (var i = 0; i < nodes.Length; i++)
         {
@@ -86,26 +87,28 @@ public sealed class TreeWalk(Forest forest)
         }
         _figures.HashesCompared += hashes.Length;
         var perQuestion = level + 1 == forest.Depth ? LeavesPerQuestion : NodesPerQuestion;
-        foreach (var chunk in differing.Chunk(perQuestion)) _open.Enqueue((level + 1, [.. chunk]));
+        foreach (var chunk in differing.Chunk(perQuestion)) _open.Enqueue((level + 1, [.. chunk], null));
         return true;
     }
 
     /// <summary>Compares the keys in the leaves of the last question, with their digests, at the peer and here.</summary>
     /// <param name="leaves">The number of leaves that are answered, from the first; the others are asked for again.</param>
     /// <param name="isShared">Whether both nodes should hold the key: one of them may own no keys of a bucket with few replicas.</param>
+    /// <param name="cutAt">See <see cref="LeafPage.CutAt"/>.</param>
     /// <returns>The keys that only one side has, or whose digests differ.</returns>
     public IReadOnlyList<StorageKey> Answer(
-        IEnumerable<KeyValuePair<StorageKey, ulong>> theirs, IReadOnlyDictionary<StorageKey, ulong> ours, int leaves, Func<StorageKey, bool> isShared)
+        IEnumerable<KeyValuePair<StorageKey, ulong>> theirs, IReadOnlyDictionary<StorageKey, ulong> ours, int leaves, Func<StorageKey, bool> isShared,
+        StorageKey? cutAt = null)
     {
-        var (level, asked) = _open.Dequeue();
-        if (leaves < asked.Length) _open.Enqueue((level, asked[leaves..]));
+        var (level, asked, _) = _open.Dequeue();
+        if (leaves < asked.Length) _open.Enqueue((level, asked[leaves..], cutAt));
         var all = new Dictionary<StorageKey, ulong>();
         foreach (var (key, digest) in theirs) all[key] = digest;
         _figures.KeysCompared += all.Count + ours.Keys.Count(k => !all.ContainsKey(k));
         var differing = ours.Where(o => all.GetValueOrDefault(o.Key) != o.Value).Select(o => o.Key)
             .Concat(all.Keys.Where(k => !ours.ContainsKey(k))).Where(k => isShared(k) && (!IsOneWay || all.ContainsKey(k))).ToList();
         _figures.KeysDiffering += differing.Count;
-        if (TrySkipForStream(differing, ours, all)) return [];
+        if (TrySkipForStream(differing, ours, all, isCut: cutAt is not null)) return [];
         if (differing.Count > 0) _partitionsLeft = _mostInVain;
         return differing;
     }
@@ -121,9 +124,11 @@ public sealed class TreeWalk(Forest forest)
 
     // The first leaves are a sample of the partition. A peer that lacks most keys streams them in its own exchange.
     private bool TrySkipForStream(
-        List<StorageKey> differing, IReadOnlyDictionary<StorageKey, ulong> ours, Dictionary<StorageKey, ulong> theirs)
+        List<StorageKey> differing, IReadOnlyDictionary<StorageKey, ulong> ours, Dictionary<StorageKey, ulong> theirs,
+        bool isCut)
     {
-        var isMostlyDifferent = _leaves.Differing >= Math.Max(MinLeavesToStream, _leaves.Used / 2);
+        // A large collection fills few leaves.
+        var isMostlyDifferent = isCut || _leaves.Differing >= Math.Max(MinLeavesToStream, _leaves.Used / 2);
         _leaves = default;
         if (!MayStream || !isMostlyDifferent) return false;
         if (2 * differing.Count(key => !ours.ContainsKey(key)) > theirs.Count)

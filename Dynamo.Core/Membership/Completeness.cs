@@ -37,17 +37,10 @@ internal sealed class Completeness(ClusterView view, BucketOptions defaults, Sto
     /// <summary>False for a founder that has made a ring on its own, perhaps unaware of the cluster that it was in.</summary>
     public static bool KnowsMajority(ClusterState state) => 2 * state.UnmetOwners.Count() < state.Ring.To.Nodes.Count();
 
-    public CopyState For(int partition) =>
-        HasGap(partition) ? new CopyState.Filling(PeersOf(partition), FillCause.Gap)
-        : _owners.IsIncoming(partition) ? new CopyState.Filling([.. _owners.SendersOf(partition)], FillCause.Move)
-        : Losses.TryGetValue(partition, out var n) ? new CopyState.Lost(n)
-        : CopyState.Complete.Instance;
-
     /// <summary>A lost write may have only one other copy, so a refill needs every source.</summary>
     /// <returns>The sources; null: the partition has no gap, or its refill must wait.</returns>
     public ImmutableArray<NodeId>? RefillSources(int partition) =>
-        IsRefillDue && For(partition) is CopyState.Filling { Cause: FillCause.Gap, Sources: var all } && all.All(view.IsHealthy)
-            ? all : null;
+        IsRefillDue && HasGap(partition) && PeersOf(partition) is var all && all.All(view.IsHealthy) ? all : null;
 
     /// <summary>
     /// A move may skip a minority of its sources, unless a compared source is incomplete: the writes that this source has

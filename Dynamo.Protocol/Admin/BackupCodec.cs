@@ -10,12 +10,11 @@ internal static class BackupCodec
     public static void Write(ByteWriter to, TakeSnapshot m)
     {
         to.Fixed64(m.Id);
-        to.Count(m.Partitions);
-        if (m.KnowsItems) to.Bool(true);
+        to.FlaggedCount(m.Partitions, m.KnowsItems);
     }
 
     public static TakeSnapshot ReadTake(ref ByteReader from) =>
-        new(from.Fixed64(), from.Int()) { KnowsItems = from.TrySkip([1]) };
+        new(from.Fixed64(), from.FlaggedCount(out var knowsItems)) { KnowsItems = knowsItems };
 
     public static void Write(ByteWriter to, SnapshotQuery m) => to.Fixed64(m.Id);
 
@@ -33,15 +32,14 @@ internal static class BackupCodec
             to.Count(part.Records);
             to.Count(part.Bytes);
         }
-        to.Count(m.Unreadable);
-        if (m.HasItems) to.Bool(true);
+        to.FlaggedCount(m.Unreadable, m.HasItems);
     }
 
     public static SnapshotState ReadState(ref ByteReader from)
     {
         var (store, progress) = (new StoreId(from.Fixed64()), from.Double());
         var parts = from.List(4, static (ref item) => new PartDigest(item.Int(), item.Text(), item.Count(), item.Count()));
-        return new SnapshotState(store, progress, parts, from.Int()) { HasItems = from.TrySkip([1]) };
+        return new SnapshotState(store, progress, parts, from.FlaggedCount(out var hasItems)) { HasItems = hasItems };
     }
 
     public static void Write(ByteWriter to, SnapshotRecordsRequest m)

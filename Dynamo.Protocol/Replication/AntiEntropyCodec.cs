@@ -52,16 +52,19 @@ internal static class AntiEntropyCodec
 
     public static void Write(ByteWriter to, LeafKeys m)
     {
-        to.Count(m.Partition);
+        to.FlaggedCount(m.Partition, m.After is not null);
         to.Ints(m.Leaves);
+        if (m.After is { } after) to.Key(after);
     }
 
-    public static LeafKeys ReadLeaves(ref ByteReader from) => new(from.Int(), from.Ints());
+    public static LeafKeys ReadLeaves(ref ByteReader from) =>
+        new(from.FlaggedCount(out var resumes), from.Ints()) { After = resumes ? from.Key() : null };
 
     public static void Write(ByteWriter to, KeyDigests m)
     {
-        to.Count(m.Leaves);
+        to.FlaggedCount(m.Leaves, m.CutAt is not null);
         Write(to, m.Keys);
+        if (m.CutAt is { } cut) to.Key(cut);
     }
 
     public static void Write(ByteWriter to, ImmutableArray<KeyDigest> keys)
@@ -76,8 +79,8 @@ internal static class AntiEntropyCodec
 
     public static KeyDigests ReadKeys(ref ByteReader from)
     {
-        var leaves = from.Int();
-        return new KeyDigests(ReadDigests(ref from), leaves);
+        var leaves = from.FlaggedCount(out var isCut);
+        return new KeyDigests(ReadDigests(ref from), leaves) { CutAt = isCut ? from.Key() : null };
     }
 
     public static ImmutableArray<KeyDigest> ReadDigests(ref ByteReader from) =>

@@ -19,12 +19,20 @@ public sealed record TreeNodes(int Partition, int Level, ImmutableArray<int> Ind
 public sealed record TreeHashes(ImmutableArray<ulong> Hashes) : IWireMessage;
 
 /// <summary>Asks for the keys of some leaves.</summary>
-public sealed record LeafKeys(int Partition, ImmutableArray<int> Leaves) : IWireMessage;
+public sealed record LeafKeys(int Partition, ImmutableArray<int> Leaves) : IWireMessage
+{
+    /// <summary>The <see cref="KeyDigests.CutAt"/> of the page before. Needs feature level 0.7.0.</summary>
+    public StorageKey? After { get; init; }
+}
 
 public readonly record struct KeyDigest(StorageKey Key, ulong Digest);
 
 /// <param name="Leaves">How many of the leaves that were asked for, from the first, these keys are of: as many as fit the message.</param>
-public sealed record KeyDigests(ImmutableArray<KeyDigest> Keys, int Leaves) : IWireMessage;
+public sealed record KeyDigests(ImmutableArray<KeyDigest> Keys, int Leaves) : IWireMessage
+{
+    /// <summary>The last key, if not even the first leaf fits. Needs feature level 0.7.0.</summary>
+    public StorageKey? CutAt { get; init; }
+}
 
 /// <summary>Asks a node what its anti-entropy does, for an operator.</summary>
 public sealed record ExchangeQuery : IWireMessage

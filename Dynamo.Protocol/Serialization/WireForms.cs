@@ -7,6 +7,8 @@ namespace Dynamo.Protocol;
 /// <summary>The small forms that the conversations share.</summary>
 internal static class WireForms
 {
+    private const int CountFlag = 1 << 30;
+
     public static void Node(this ByteWriter to, NodeId node) => to.Text(node.Name);
 
     public static NodeId Node(this ref ByteReader from) => new(from.Text());
@@ -56,6 +58,16 @@ internal static class WireForms
     public static void MaybeKey(this ByteWriter to, StorageKey? key) => to.Bytes(key?.Encoded ?? []);
 
     public static StorageKey? MaybeKey(this ref ByteReader from) => from.BytesInPlace() is { IsEmpty: false } key ? StorageKey.FromEncoded(key) : null;
+
+    /// <summary>A small number, with a flag that a later release has added in bit 30.</summary>
+    public static void FlaggedCount(this ByteWriter to, int value, bool flag) => to.Count(value | (flag ? CountFlag : 0));
+
+    public static int FlaggedCount(this ref ByteReader from, out bool flag)
+    {
+        var value = from.Int();
+        flag = (value & CountFlag) != 0;
+        return value & ~CountFlag;
+    }
 
     /// <summary>A number that may be absent: 0, or the number plus one.</summary>
     public static void MaybeCount(this ByteWriter to, int? value) => to.Count(value + 1L ?? 0);

@@ -34,7 +34,8 @@ public abstract partial class EngineContract
 
         // Tokens lie close together, so that slices of the name index hold several keys.
         static StorageKey KeyOf(int i) =>
-            new(StorageKey.EncodedStart(Buckets[i % 3], Encoding.UTF8.GetBytes($"{i}")), new Token((ulong)(i * 37 % 90) << 48));
+            new(StorageKey.Of(Buckets[i % 3], Encoding.UTF8.GetBytes($"{i}"), i % 2 == 0 ? [] : "s"u8).Encoded,
+                new Token((ulong)(i * 37 % 90) << 48));
 
         Mutation Next()
         {
@@ -71,6 +72,31 @@ public abstract partial class EngineContract
         Assert.Equal([new DueKey(2, StorageKey.Of("a"))], _engine.ScanDue(DueKind.Tombstone, 2, null, 10));
     }
 
+    [Fact]
+    public async Task Items_are_listed_in_unsigned_order_between_any_bounds_in_both_directions()
+    {
+        byte[][] sorts = [[0], [0, 0], [0, 0xff], [0x7f], [0x80], [0xff], [0xff, 0xff]];
+        // Neighbours in the name index, were they to share a slice.
+        var token = new Token(1);
+        await _engine.StoreAsync(
+        [
+            .. from key in new[] { "a", "a\0", "ab" }
+               from sort in sorts.Append([])
+               select new MergeIn(new(Item(key, sort)), Given.Value("v", 1), ConflictMode.Siblings),
+        ]);
+        for (var from = 0; from < sorts.Length; from++)
+        {
+            for (var to = from; to <= sorts.Length; to++)
+            {
+                var (range, wanted) = (new SortRange(sorts[from], sorts.ElementAtOrDefault(to)), sorts[from..to].Select(s => Item("a", s)));
+                Assert.Equal(wanted, _engine.ListItems(Item("a", [1]), range, 100));
+                Assert.Equal(wanted.Reverse().Take(3), _engine.ListItems(Item("a", [1]), range with { IsDescending = true }, 3));
+            }
+        }
+
+        StorageKey Item(string key, byte[] sort) => new(StorageKey.Of("b", Encoding.UTF8.GetBytes(key), sort).Encoded, token);
+    }
+
     private void AssertIndexes()
     {
         var all = _engine.Scan(Lowest, Highest, null, 1000);
@@ -82,7 +108,7 @@ public abstract partial class EngineContract
         foreach (var prefix in Buckets.SelectMany(b => new[] { StorageKey.EncodedStart(b, []), StorageKey.EncodedStart(b, "1"u8) }))
         {
             var listed = Paged<KeySummary>(last => _engine.ListKeys(range with { After = last?.Key }, prefix, 4));
-            Assert.Equal(summaries.Where(s => s.Key.Encoded.AsSpan().StartsWith(prefix)), listed);
+            Assert.Equal(summaries.Where(s => new KeyPrefix(prefix).Matches(s.Key)), listed);
         }
         foreach (var some in summaries.Chunk(3))
         {
@@ -93,6 +119,7 @@ public abstract partial class EngineContract
         Assert.Equal(all.Where(r => r.Record.Versions.HasExpired(NowMs)).Select(r => r.Key), Due(DueKind.Expiry, NowMs));
         Assert.Equal(all.Where(r => r.Record.Versions.IsDeleted).Select(r => r.Key), Due(DueKind.Tombstone, long.MaxValue));
         Assert.Equal(all.Count(r => r.Record.Versions.IsDeleted), _engine.Tombstones);
+        Assert.Equal(all.Any(r => r.Key.IsItem), _engine.HasItems);
         Assert.Equal(
             all.GroupBy(r => r.Key.Bucket).OrderBy(g => g.Key).Select(g => new BucketSize(
                 g.Key, g.Count(r => !r.Record.Versions.IsDeleted), g.Sum(r => r.Key.Encoded.Length + r.Record.EncodedBytes))),

@@ -29,7 +29,7 @@ public sealed class ListingCostTests
     {
         using var rows = await FillAsync();
         var (prefix, listed) = (StorageKey.EncodedStart(bucket, Encoding.UTF8.GetBytes(start)), new List<StorageKey>());
-        for (var range = KeyRange.All; new NameIndex(rows, range).WithPrefix(prefix, 25) is [.., var last] page;)
+        for (var range = KeyRange.All; new NameIndex(rows, range).WithPrefix(prefix, 25, hasItems: false) is [.., var last] page;)
         {
             Assert.InRange(rows.TakeCount(), 1, maxRows);
             listed.AddRange(page.Select(summary => summary.Key));

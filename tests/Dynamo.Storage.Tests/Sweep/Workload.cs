@@ -55,6 +55,9 @@ internal static class Workload
         var summaries = Summaries(store);
         Assert.Equal(records.Select(r => (r.Key, r.Record.Digest(r.Key))), summaries.Select(s => (s.Key, s.Digest)));
         Assert.Equal(summaries, store.ListKeys(KeyRange.All, [0], int.MaxValue));
+        Assert.Equal(
+            summaries.Select(s => s.Key).Where(key => key.IsItem).OrderByDescending(key => key.SortKey[0]),
+            store.ListItems(StorageKey.Of("items").WithSortKey([0]), SortRange.All with { IsDescending = true }, 100));
         var deleted = records.Where(r => r.Record.Versions.IsDeleted).Select(r => r.Key).ToArray();
         var expiring = records.Where(r => r.Record.Versions.Siblings.Any(s => s.ExpiresMs != 0)).Select(r => r.Key);
         Assert.Equal(deleted, Due(store, DueKind.Tombstone));
@@ -121,5 +124,6 @@ internal static class Workload
     }
 
     private static IEnumerable<RecordKey> Keys(Range range, NodeId? hintFor) =>
-        Enumerable.Range(0, range.End.Value).Take(range).Select(i => new RecordKey(StorageKey.Of($"key-{i}"), hintFor));
+        Enumerable.Range(0, range.End.Value).Take(range).Select(i => new RecordKey(
+            i % 3 == 2 ? StorageKey.Of("items").WithSortKey([(byte)i]) : StorageKey.Of($"key-{i}"), hintFor));
 }
