@@ -15,7 +15,7 @@ internal static class CommandTree
         {
             UpCommand.Create(), DownCommand.Create(),
             PutCommand.Create(), GetCommand.Create(), DeleteCommand.Create(), ResolveCommand.Create(),
-            ListCommand.Create(), ImportCommand.Create(), ExportCommand.Create(),
+            QueryCommand.Create(), ListCommand.Create(), ImportCommand.Create(), ExportCommand.Create(),
             CounterCommand.Create(), SetCommand.Create(), RegisterCommand.Create(), FlagCommand.Create(),
             MapCommand.Create(),
             ExplainCommand.Create(), AdminCommand.Create(), BenchCommand.Create(), CompletionCommand.Create(),

@@ -56,8 +56,11 @@ public readonly record struct SortKey
     /// <summary>The reverse of <see cref="FromNumber"/>.</summary>
     /// <exception cref="FormatException">The key is no number.</exception>
     /// <exception cref="OverflowException">The number is beyond the range of a decimal.</exception>
-    public decimal ToNumber() =>
-        decimal.Parse(SortKeyFormat.DecodeNumber(ToString()), NumberStyles.Float, CultureInfo.InvariantCulture);
+    public decimal ToNumber() => decimal.Parse(ToScientific(), NumberStyles.Float, CultureInfo.InvariantCulture);
+
+    /// <summary>The reverse of <see cref="ParseNumber"/>, with all digits.</summary>
+    /// <exception cref="FormatException">The key is no number.</exception>
+    internal string ToScientific() => SortKeyFormat.DecodeNumber(ToString());
 
     /// <summary>The reverse of <see cref="FromTime"/>.</summary>
     /// <exception cref="FormatException">The key is no time.</exception>

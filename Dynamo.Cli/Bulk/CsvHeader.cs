@@ -19,7 +19,7 @@ internal sealed record CsvHeader(long Line, string Delimiter, string[] Names, bo
             .OrderBy(row => row.Line).ThenByDescending(row => row.Names.Length).ToArray();
         if (rows.Length == 0) throw new InvalidDataException("there is no header row");
         string[] needed = layout.IsExport ? [Fields.Key, Fields.Value]
-            : layout.Value is null ? layout.Key : [.. layout.Key, layout.Value];
+            : [.. layout.Key, .. new[] { layout.Sort?.Path, layout.Value }.OfType<string>()];
         // A title may consist of the key column's name.
         var match = rows.Where(row => needed.All(row.Has)).MinBy(row => row.Names.Length == 1);
         var header = match is null ? rows.MaxBy(row => row.Names.Length)! : HeaderAbove(match, rows) ?? match;
@@ -32,6 +32,12 @@ internal sealed record CsvHeader(long Line, string Delimiter, string[] Names, bo
             throw new InvalidDataException($"the header on line {header.Line} has the column '{twice}' twice");
         return header;
     }
+
+    /// <summary>Whether it has all columns of an export, with or without items.</summary>
+    public bool IsCompleteExport() => Fields.PlainColumns.All(Has) || Fields.ItemColumns.All(Has);
+
+    /// <summary>In a complete export without items, a column named sort is a further column like any other.</summary>
+    public bool HasSortColumn() => Has(Fields.Sort) && (!Fields.PlainColumns.All(Has) || Has(Fields.OtherSiblings));
 
     public bool Has(string name) => IndexOf(name) >= 0;
 
@@ -67,7 +73,8 @@ internal sealed record CsvHeader(long Line, string Delimiter, string[] Names, bo
         var missing = Array.Find(needed, name => !Has(name));
         if (!isExport) return missing is null ? null : $"there is no column '{missing}'";
         // Only a complete export may have further columns. In any other file they are data, which would be lost.
-        return missing is null && (Fields.All.All(Has) || Fields.All.Count(Has) == Names.Length)
+        var known = Math.Max(Fields.OfRecord.Count(Has), Has(Fields.Sort) ? Fields.ItemColumns.Count(Has) : 0);
+        return missing is null && (IsCompleteExport() || known == Names.Length)
             ? null
             : "this is not an export, so name the key column with --key";
     }

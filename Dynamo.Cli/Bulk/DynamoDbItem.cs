@@ -12,6 +12,13 @@ internal static class DynamoDbItem
             ? item
             : null;
 
+    /// <summary>The type descriptor of an attribute, such as N, by its name or a path such as Item.id.N.</summary>
+    /// <returns>Null if there is no such attribute.</returns>
+    public static string? Descriptor(JsonElement attributes, string path) =>
+        attributes.Optional(path) is { ValueKind: JsonValueKind.Object } typed
+            ? typed.EnumerateObject().Select(field => field.Name).FirstOrDefault()
+            : path.Split('.') is ["Item", _, .., var last] ? last : null;
+
     /// <summary>Removes the type descriptors. Sets become arrays, and binary data stays base64.</summary>
     public static string ToPlainJson(JsonElement attributes) =>
         Encoding.UTF8.GetString(JsonValues.Serialize(json => Write(json, "M", attributes)).Span);

@@ -23,6 +23,24 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
             _expectedBytes = Math.Max(writer.Write(record), _expectedBytes * 15 / 16);
             Exported++;
         });
+        await foreach (var page in PagesAsync(bucket, prefix))
+            foreach (var key in page.Keys) await window.AddAsync(ReadAsync(key), _expectedBytes);
+        await window.DrainAsync();
+    }
+
+    /// <summary>Lists keys up to the first item that <see cref="RunAsync"/> would write.</summary>
+    public async Task<bool> FindsItemAsync(string? bucket, ReadOnlyMemory<byte> prefix)
+    {
+        await foreach (var page in PagesAsync(bucket, prefix))
+        {
+            foreach (var item in page.Keys.Where(key => key.Sort is not null))
+                if (await ReadAsync(item) is not null) return true;
+        }
+        return false;
+    }
+
+    private async IAsyncEnumerable<ListPage> PagesAsync(string? bucket, ReadOnlyMemory<byte> prefix)
+    {
         foreach (var name in bucket is null ? await retry.RunAsync(ListingsAsync) : [bucket])
         {
             for (var listing = ListAsync(name, prefix, ""); listing is not null;)
@@ -31,10 +49,9 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
                 listing = page.Next is { } next ? ListAsync(name, prefix, next) : null;
                 // Leave the client's completion thread before writing to the file.
                 await Task.Yield();
-                foreach (var key in page.Keys) await window.AddAsync(ReadAsync(key), _expectedBytes);
+                yield return page;
             }
         }
-        await window.DrainAsync();
     }
 
     /// <returns>The buckets to list; null stands for all of them.</returns>

@@ -37,15 +37,26 @@ internal static class Fields
 {
     public const string Bucket = "bucket";
     public const string Key = "key";
+    public const string Sort = "sort";
     public const string Value = "value";
     public const string Type = "type";
     public const string ContentType = "contentType";
     public const string ContentEncoding = "contentEncoding";
     public const string Expires = "expires";
     public const string Siblings = "siblings";
+    public const string OtherSiblings = "otherSiblings";
 
     public static readonly string[] OfValue = [Value, Type, ContentType, ContentEncoding, Expires];
-    public static readonly string[] All = [Bucket, Key, .. OfValue, Siblings];
+    public static readonly string[] OfRecord = [Bucket, Key, Sort, .. OfValue, Siblings];
+
+    /// <summary>The CSV header of an export without items.</summary>
+    public static readonly string[] PlainColumns = [Bucket, Key, .. OfValue, Siblings];
+
+    /// <summary>
+    /// The CSV header of an export with items. It must lack one of <see cref="PlainColumns"/>: otherwise 0.6.0 would
+    /// ignore the sort column, and keep one item of each collection.
+    /// </summary>
+    public static readonly string[] ItemColumns = [Bucket, Key, Sort, .. OfValue, OtherSiblings];
 
     /// <summary>A file's field names, shortened for an error message.</summary>
     public static string List(IEnumerable<string> names) => string.Join(", ", names) switch

@@ -8,7 +8,7 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Bulk;
 
-/// <summary>The export format as CSV cells, in the order of <see cref="Fields.All"/>.</summary>
+/// <summary>The export format as CSV cells, in the order of <see cref="Fields.ItemColumns"/>.</summary>
 internal static partial class RecordCsv
 {
     private const string Binary = "base64:";
@@ -19,21 +19,22 @@ internal static partial class RecordCsv
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, -1)]
     private static partial Regex NeedsApostrophe { get; }
 
-    public static string[] Write(KeyRecord record)
+    public static string[] Write(KeyRecord record, bool hasSortColumn = false)
     {
+        string[] sort = hasSortColumn ? [Escape(record.Key.Sort.GetValueOrDefault().Bytes.Span)] : [];
         var first = record.Values[0];
         var value = first.Data is { } data ? JsonValues.Serialize(j => DynamoJson.WriteValue(j, data)) : first.Bytes;
         var siblings = record.Values.Count > 1 ? JsonValues.Serialize(j => RecordJson.WriteSiblings(j, record)) : null;
         return
         [
-            Escape(record.Key.Bucket), Escape(record.Key.Bytes.Span), Escape(value.Span), Escape(first.Data?.TypeName),
-            Escape(first.ContentType), Escape(first.ContentEncoding), Escape(RecordJson.FormatTime(first.Expires)),
-            Escape(siblings.Span),
+            Escape(record.Key.Bucket), Escape(record.Key.Bytes.Span), .. sort, Escape(value.Span),
+            Escape(first.Data?.TypeName), Escape(first.ContentType), Escape(first.ContentEncoding),
+            Escape(RecordJson.FormatTime(first.Expires)), Escape(siblings.Span),
         ];
     }
 
     /// <param name="cell">Looks up a cell by its column's name.</param>
-    public static KeyRecord Read(Func<string, string> cell)
+    public static KeyRecord Read(Func<string, string> cell, bool hasSortColumn)
     {
         var type = Text(Fields.Type);
         var first = new RecordValue(
@@ -42,8 +43,10 @@ internal static partial class RecordCsv
             Text(Fields.ContentType),
             Text(Fields.ContentEncoding),
             RecordJson.ParseTime(Text(Fields.Expires)));
-        var siblings = Text(Fields.Siblings) is { } array ? JsonValues.Parse(array, RecordJson.ReadSiblings) : [];
+        var array = (hasSortColumn ? Text(Fields.OtherSiblings) : null) ?? Text(Fields.Siblings);
+        var siblings = array is null ? [] : JsonValues.Parse(array, RecordJson.ReadSiblings);
         var key = new DynamoKey(Bytes(Fields.Key), Text(Fields.Bucket) ?? StorageKey.DefaultBucket);
+        if (hasSortColumn && Bytes(Fields.Sort) is [_, ..] sort) key = key with { Sort = new SortKey(sort) };
         return new KeyRecord(key, [first, .. siblings]);
 
         string? Text(string column) => Bytes(column) is [_, ..] bytes ? Encoding.UTF8.GetString(bytes) : null;

@@ -18,6 +18,11 @@ internal static class RecordJson
         json.WriteString(Fields.Bucket, record.Key.Bucket);
         json.WritePropertyName(Fields.Key);
         DynamoJson.WriteBytes(json, record.Key.Bytes.Span);
+        if (record.Key.Sort is { } sort)
+        {
+            json.WritePropertyName(Fields.Sort);
+            DynamoJson.WriteBytes(json, sort.Bytes.Span);
+        }
         WriteValue(json, record.Values[0]);
         if (record.Values.Count > 1)
         {
@@ -29,10 +34,12 @@ internal static class RecordJson
 
     public static KeyRecord Read(JsonElement json)
     {
-        var first = ReadValue(json, Fields.All);
+        var first = ReadValue(json, Fields.OfRecord);
         var bucket = json.Text(Fields.Bucket) ?? StorageKey.DefaultBucket;
         var siblings = json.Optional(Fields.Siblings) is { } array ? ReadSiblings(array) : [];
-        return new KeyRecord(new DynamoKey(json.Required(Fields.Key).Bytes("the key"), bucket), [first, .. siblings]);
+        var key = new DynamoKey(json.Required(Fields.Key).Bytes("the key"), bucket);
+        if (json.Optional(Fields.Sort) is { } sort) key = key with { Sort = new(sort.Bytes("the sort key")) };
+        return new KeyRecord(key, [first, .. siblings]);
     }
 
     public static void WriteSiblings(Utf8JsonWriter json, KeyRecord record)

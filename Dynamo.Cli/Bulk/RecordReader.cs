@@ -75,8 +75,8 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
         }
     }
 
-    private static KeyRecord Plain(string key, ReadOnlyMemory<byte> value, bool isJson) =>
-        new(new DynamoKey(key), [new RecordValue(value, ContentType: isJson ? JsonType : null)]);
+    private static KeyRecord Plain(DynamoKey key, ReadOnlyMemory<byte> value, bool isJson) =>
+        new(key, [new RecordValue(value, ContentType: isJson ? JsonType : null)]);
 
     private static KeyRecord FromExport(JsonElement json, bool isFirst) => isFirst && json.Optional(Fields.Key) is null
         ? throw new InvalidDataException("this is not an export, so name the key field with --key")
@@ -114,12 +114,24 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
     // A key such as Item.id.S addresses a DynamoDB item as written, so the item keeps its type descriptors.
     private KeyRecord FromJson(JsonElement json) =>
         DynamoDbItem.Attributes(json) is { } attributes && !layout.Key[0].StartsWith("Item.", StringComparison.Ordinal)
-            ? JsonValues.Parse(DynamoDbItem.ToPlainJson(attributes), FromFields)
-            : FromFields(json);
+            ? JsonValues.Parse(DynamoDbItem.ToPlainJson(attributes), plain => FromFields(plain, attributes))
+            : FromFields(json, DynamoDbItem.Attributes(json));
 
-    private KeyRecord FromFields(JsonElement json)
+    /// <param name="attributes">The typed attributes if the record is a DynamoDB item.</param>
+    private DynamoKey KeyOf(JsonElement json, JsonElement? attributes)
     {
-        var key = layout.JoinKey(path => JsonKey.Of(json, path));
+        var text = layout.JoinKey(path => JsonKey.Of(json, path));
+        if (layout.Sort is not { } sort) return new DynamoKey(text);
+        var key = layout.Key is [var only] && Descriptor(only) == "B"
+            ? new DynamoKey(JsonValues.Base64(text, "the key")) : new DynamoKey(text);
+        return key with { Sort = sort.OfJson(json, Descriptor(sort.Path)) };
+
+        string? Descriptor(string path) => attributes is { } typed ? DynamoDbItem.Descriptor(typed, path) : null;
+    }
+
+    private KeyRecord FromFields(JsonElement json, JsonElement? attributes)
+    {
+        var key = KeyOf(json, attributes);
         var value = layout.Value is null ? json : FieldPath.Get(json, layout.Value);
         var isJson = value.ValueKind != JsonValueKind.String;
         return Plain(key, Encoding.UTF8.GetBytes(isJson ? value.GetRawText() : value.GetString()!), isJson);
@@ -131,22 +143,27 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
         var header = CsvHeader.Find(head, layout);
         if (header.Names.Any(name => name.Contains(TextInput.Undecodable)))
             throw new InvalidDataException($"the header is {WrongEncoding()}");
+        var (isComplete, hasSortColumn) = (header.IsCompleteExport(), header.HasSortColumn());
+        if (layout.IsExport && header.Has(Fields.Sort) && !hasSortColumn)
+            warn($"the column 'sort' is ignored; if it holds sort keys, rename 'siblings' to '{Fields.OtherSiblings}'");
         foreach (var row in CsvRow.Read(input.Reader, header.Delimiter, trims: header.IsPadded))
         {
             input.BeginRecord();
             if (!row.IsEmpty && row.Line < header.Line) warn($"line {row.Line}: skipped, as the header is on line {header.Line}");
-            if (!row.IsEmpty && row.Line > header.Line) yield return Parse(new Place(row.Line), row.Text, () => FromCsv(header, row));
+            if (!row.IsEmpty && row.Line > header.Line)
+                yield return Parse(new Place(row.Line), row.Text, () => FromCsv(header, row, isComplete, hasSortColumn));
             _place = new Place(row.LastLine + 1);
         }
     }
 
-    private KeyRecord FromCsv(CsvHeader header, CsvRow row)
+    private KeyRecord FromCsv(CsvHeader header, CsvRow row, bool isComplete, bool hasSortColumn)
     {
         var cells = header.CellsOf(row);
-        if (layout.IsExport) return RecordCsv.Read(header.Names.Length >= Fields.All.Length ? Cell : HandwrittenCell);
+        if (layout.IsExport) return RecordCsv.Read(isComplete ? Cell : HandwrittenCell, hasSortColumn);
+        var key = new DynamoKey(layout.JoinKey(Cell)) { Sort = layout.Sort?.OfCell(Cell(layout.Sort.Path)) };
         return layout.Value is null
-            ? Plain(layout.JoinKey(Cell), JsonValues.Serialize(json => header.WriteObject(json, cells)), isJson: true)
-            : Plain(layout.JoinKey(Cell), Encoding.UTF8.GetBytes(Cell(layout.Value)), isJson: false);
+            ? Plain(key, JsonValues.Serialize(json => header.WriteObject(json, cells)), isJson: true)
+            : Plain(key, Encoding.UTF8.GetBytes(Cell(layout.Value)), isJson: false);
 
         string Cell(string column) => header.IndexOf(column) is >= 0 and var index ? cells[index] : "";
 
@@ -168,6 +185,7 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
             if (text.Contains(TextInput.Undecodable)) throw new BadRecordException(WrongEncoding());
             var record = parse();
             if (record.Key.Bytes.IsEmpty) throw new BadRecordException("the key is empty");
+            if (record.Key.Sort is { Bytes.IsEmpty: true }) throw new BadRecordException("the sort key is empty");
             if (StorageKey.WhyNotBucket(record.Key.Bucket) is { } reason) throw new BadRecordException(reason);
             return new Row(place, text.Length, record, null);
         }

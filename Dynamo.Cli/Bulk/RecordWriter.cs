@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using CsvHelper;
 using Dynamo.Cli.Output;
+using Dynamo.Cli.Shared;
 
 namespace Dynamo.Cli.Bulk;
 
@@ -12,8 +13,9 @@ internal abstract class RecordWriter : IDisposable
 {
     private const int BufferBytes = 64 << 10;
 
-    public static RecordWriter Create(Stream output, string format) =>
-        format == FileFormat.Csv ? new Csv(output) : new JsonLines(output);
+    /// <param name="hasSortColumn">CSV only: the file can hold items.</param>
+    public static RecordWriter Create(Stream output, string format, bool hasSortColumn = false) =>
+        format == FileFormat.Csv ? new Csv(output, hasSortColumn) : new JsonLines(output);
 
     /// <returns>The approximate size of the record in bytes.</returns>
     public abstract long Write(KeyRecord record);
@@ -46,16 +48,20 @@ internal abstract class RecordWriter : IDisposable
     private sealed class Csv : RecordWriter
     {
         private readonly CsvWriter _csv;
+        private readonly bool _hasSortColumn;
 
-        public Csv(Stream output)
+        public Csv(Stream output, bool hasSortColumn)
         {
+            _hasSortColumn = hasSortColumn;
             // With a BOM, which Excel needs to recognize UTF-8.
             var text = new StreamWriter(output, Encoding.UTF8, BufferBytes, leaveOpen: true);
             _csv = new CsvWriter(text, CultureInfo.InvariantCulture);
-            WriteRow(Fields.All);
+            WriteRow(hasSortColumn ? Fields.ItemColumns : Fields.PlainColumns);
         }
 
-        public override long Write(KeyRecord record) => WriteRow(RecordCsv.Write(record));
+        public override long Write(KeyRecord record) => _hasSortColumn || record.Key.Sort is null
+            ? WriteRow(RecordCsv.Write(record, _hasSortColumn))
+            : throw new FailedException($"the item {record.Key} is newer than the header, which has no sort column: export again");
 
         public override void Dispose() => _csv.Dispose();
 

@@ -25,7 +25,9 @@ internal sealed class RepeatedKeys(int capacity = 7_000_000)
 
     public void Add(DynamoKey key)
     {
-        byte[] name = [.. Encoding.UTF8.GetBytes(key.Bucket), 0xFF, .. key.Bytes.Span];
+        var sort = key.Sort.GetValueOrDefault().Bytes.Span;
+        byte[] name =
+            [.. Encoding.UTF8.GetBytes(key.Bucket), 0xFF, .. key.Bytes.Span, .. sort, .. BitConverter.GetBytes(sort.Length)];
         var hash = BitConverter.ToUInt64(SHA256.HashData(name)) >> 2;
         var i = (int)(hash % (ulong)_slots.Length);
         while (_slots[i] != 0 && _slots[i] >> 2 != hash) i = (i + 1) % _slots.Length;

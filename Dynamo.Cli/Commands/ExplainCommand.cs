@@ -17,15 +17,16 @@ internal static class ExplainCommand
         var key = new Argument<string>("key") { Description = "The key, as text (or as hex with --hex)." };
         var hex = CommandLine.Hex();
         var bucket = CommandLine.Bucket();
-        var cluster = new ClusterOptions();
+        var (sort, cluster) = (new SortOptions(), new ClusterOptions());
         var command = cluster.AddTo(new Command("explain", "Shows a key's replicas, what each holds, and what a get would return.") { key, hex, bucket });
+        foreach (var option in sort.All) command.Options.Add(option);
         command.SetAction(async (parsed, cancellation) =>
         {
             var admin = Connections.Admin(cluster.Client(parsed));
-            var name = KeySyntax.Parse(parsed.GetValue(key)!, parsed.GetValue(hex), parsed.GetValue(bucket) ?? "default");
+            var name = KeySyntax.Parse(parsed.GetValue(key)!, parsed.GetValue(hex), parsed.GetValue(bucket) ?? "default", sort.Of(parsed));
             var (contact, _) = await cluster.FindAsync(parsed, admin, cancellation);
             var explained = await admin.ExplainAsync(contact, name, cluster.Timeout(parsed), cancellation);
-            if (cluster.IsJson(parsed)) PrintJson(explained);
+            if (cluster.IsJson(parsed)) PrintJson(explained, sort.Text(parsed));
             else PrintText(explained);
             return ExitCodes.Done;
         });
@@ -66,9 +67,9 @@ internal static class ExplainCommand
         _ => "transfer",
     };
 
-    private static void PrintJson(Explanation explained) => JsonLine.Print(json =>
+    private static void PrintJson(Explanation explained, string? sort) => JsonLine.Print(json =>
     {
-        json.WriteString("key", explained.Key);
+        new KeyName(explained.Key, sort).Write(json);
         json.WriteString("token", explained.Token);
         json.WriteNumber("partition", explained.Partition);
         json.WriteNumber("n", explained.N);

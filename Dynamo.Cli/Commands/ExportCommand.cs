@@ -32,8 +32,11 @@ internal static class ExportCommand
                 await using var progress = path == "-" && !Console.IsOutputRedirected
                     ? null
                     : new LiveLine(() => $"exporting: {exporter.Exported:n0} keys", logs: true);
-                using var writer = RecordWriter.Create(output, bulk.Format(parsed, path) ?? FileFormat.JsonLines);
+                var format = bulk.Format(parsed, path) ?? FileFormat.JsonLines;
                 var start = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
+                // A CSV header depends on the rows below it, and a pipe cannot be rewritten.
+                var hasSortColumn = format == FileFormat.Csv && await exporter.FindsItemAsync(parsed.GetValue(bucket), start);
+                using var writer = RecordWriter.Create(output, format, hasSortColumn);
                 await exporter.RunAsync(parsed.GetValue(bucket), start, writer);
             });
             // Standard output may carry the data.

@@ -7,10 +7,12 @@ using Dynamo.Client;
 namespace Dynamo.Cli.Commands;
 
 /// <summary>What put, get and delete have in common: the key, the quorum, the contacts.</summary>
-internal sealed class KeyOptions(bool isWrite = false, bool isPlainRead = false)
+/// <param name="isCollection">The key names all its items, so it takes no sort key.</param>
+internal sealed class KeyOptions(bool isWrite = false, bool isPlainRead = false, bool isCollection = false)
 {
     private readonly Argument<string> _key = new("key") { Description = "The key, as text (or as hex with --hex)." };
     private readonly Option<bool> _hex = CommandLine.Hex();
+    private readonly SortOptions? _sort = isCollection ? null : new();
     private readonly Option<string?> _bucket = CommandLine.Bucket();
     private readonly Option<string> _dir = CommandLine.Dir();
     private readonly Option<string[]> _contact = CommandLine.Contact();
@@ -29,23 +31,25 @@ internal sealed class KeyOptions(bool isWrite = false, bool isPlainRead = false)
     public Command AddTo(Command command)
     {
         command.Arguments.Insert(0, _key);
-        foreach (var option in (Option[])[_hex, _bucket, .. _quorum.All, _timeout, _contact, _dir, _hostname, Json]) command.Options.Add(option);
+        foreach (var option in (Option[])[_hex, .. _sort?.All ?? [], _bucket, .. _quorum.All, _timeout, _contact, _dir, _hostname, Json])
+            command.Options.Add(option);
         if (isWrite) command.Options.Add(_waitFor);
         if (isPlainRead) command.Options.Add(_stale.Flag);
         return command;
     }
 
     public DynamoKey Key(ParseResult parsed) =>
-        KeySyntax.Parse(KeyText(parsed), parsed.GetValue(_hex), parsed.GetValue(_bucket) ?? "default");
+        KeySyntax.Parse(KeyText(parsed).Key, parsed.GetValue(_hex), parsed.GetValue(_bucket) ?? "default", _sort?.Of(parsed));
 
     public void PrintNotFound(ParseResult parsed)
     {
         var text = KeyText(parsed);
-        var hint = !parsed.GetValue(_hex) && KeySyntax.LooksBinary(text) ? " (for a binary key, add --hex)" : "";
-        Console.Error.WriteLine($"dynamo: not found: {TerminalText.Line(text)}{hint}");
+        var hint = !parsed.GetValue(_hex) && KeySyntax.LooksBinary(text.Key) ? " (for a binary key, add --hex)"
+            : _sort?.MayNeedHex(parsed) is true ? " (for a binary sort key, add --sort-type hex)" : "";
+        Console.Error.WriteLine($"dynamo: not found: {TerminalText.Line($"{text}")}{hint}");
     }
 
-    public string KeyText(ParseResult parsed) => parsed.GetValue(_key)!;
+    public KeyName KeyText(ParseResult parsed) => new(parsed.GetValue(_key)!, _sort?.Text(parsed));
 
     public RequestSettings Settings(ParseResult parsed) => _quorum.Of(parsed) with
     {

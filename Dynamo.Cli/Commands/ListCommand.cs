@@ -20,10 +20,12 @@ internal static class ListCommand
         var after = new Option<string?>("--after") { Description = "Resume from this page token." };
         var limit = CommandLine.Number("--limit", "Print about this many keys, then a token for --after on stderr.");
         var hex = CommandLine.Flag("--hex", "Print every key in hex, for 'get --hex'. Default: only binary keys.");
+        var items = CommandLine.Flag(
+            "--items", "Also list items, as the key, a tab and the sort key. Without it, an item ends the listing with status 2.");
         var r = CommandLine.Number("--r", "Read quorum for each partition.");
         var (stale, cluster) = (new StaleOption(), new ClusterOptions());
         var command = cluster.AddTo(
-            new Command("list", "Lists the keys of a bucket, one per line, in hash order.") { bucket, prefix, buckets, after, limit, hex, r, stale.Flag });
+            new Command("list", "Lists the keys of a bucket, one per line, in hash order.") { bucket, prefix, buckets, after, limit, hex, items, r, stale.Flag });
         command.SetAction(async (parsed, cancellation) =>
         {
             if (parsed.GetValue(buckets) && (parsed.GetValue(bucket) ?? parsed.GetValue(prefix) ?? parsed.GetValue(after)) is not null)
@@ -49,8 +51,11 @@ internal static class ListCommand
                 var page = await dynamo.ListPageAsync(parsed.GetValue(bucket) ?? "default", prefixBytes, token, (int)Math.Min(left, 1000), settings, cancellation);
                 StaleOption.Warn(page.MayBeStale && !hasWarned);
                 hasWarned |= page.MayBeStale;
+                // A script that knows no sort keys would take an item for a plain key.
+                if (!parsed.GetValue(items) && page.Keys.Any(key => key.Sort is not null))
+                    throw new UsageException("the listing is incomplete, as the bucket has keys with a sort key: list them with --items");
                 foreach (var key in page.Keys)
-                    output.WriteLine(cluster.IsJson(parsed) ? JsonLine.Of(j => Write(j, key)) : KeySyntax.Format(key.Bytes.Span, parsed.GetValue(hex)));
+                    output.WriteLine(cluster.IsJson(parsed) ? JsonLine.Of(j => Write(j, key)) : Format(key, parsed.GetValue(hex)));
                 left -= page.Keys.Count;
                 if (page.Next is not { } next) return ExitCodes.Done;
                 token = next;
@@ -63,9 +68,16 @@ internal static class ListCommand
         return command;
     }
 
+    // A key that contains a tab is printed as hex, so the tab only ever separates.
+    private static string Format(DynamoKey key, bool asHex) => KeySyntax.Format(key.Bytes.Span, asHex)
+        + (key.Sort is { } sort ? $"\t{KeySyntax.Format(sort.Bytes.Span, asHex)}" : "");
+
     private static void Write(System.Text.Json.Utf8JsonWriter json, DynamoKey key)
     {
         json.WritePropertyName("key");
         DynamoJson.WriteBytes(json, key.Bytes.Span);
+        if (key.Sort is not { } sort) return;
+        json.WritePropertyName("sort");
+        DynamoJson.WriteBytes(json, sort.Bytes.Span);
     }
 }

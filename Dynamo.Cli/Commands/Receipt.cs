@@ -6,7 +6,7 @@ namespace Dynamo.Cli.Commands;
 /// <summary>Prints the receipt of a write.</summary>
 internal static class Receipt
 {
-    public static void Print(string key, PutResult put, string done, bool asJson)
+    public static void Print(KeyName key, PutResult put, string done, bool asJson)
     {
         if (!asJson)
         {
@@ -18,7 +18,7 @@ internal static class Receipt
         }
         JsonLine.Print(json =>
         {
-            json.WriteString("key", key);
+            key.Write(json);
             json.WriteString("context", put.Context.ToString());
             if (put.Counter is { } counter) json.WriteNumber("counter", counter);
             json.WriteStartObject("receipt");

@@ -14,14 +14,14 @@ internal static class KeySyntax
             : $"0x{Convert.ToHexStringLower(key)}";
 
     /// <exception cref="UsageException">Hex was expected.</exception>
-    public static DynamoKey Parse(string text, bool isHex, string bucket) => isHex
-        ? new DynamoKey(FromHex(text) ?? throw new UsageException($"the key '{text}' is not hex"), bucket)
-        : new DynamoKey(text, bucket);
+    public static DynamoKey Parse(string text, bool isHex, string bucket, SortKey? sort = null) => isHex
+        ? new DynamoKey(FromHex(text) ?? throw new UsageException($"the key '{text}' is not hex"), bucket) { Sort = sort }
+        : new DynamoKey(text, bucket) { Sort = sort };
 
     /// <summary>True if <see cref="Format"/> prints some binary key as this text.</summary>
     public static bool LooksBinary(string text) => FromHex(text) is [_, ..] key && Format(key) == text;
 
-    private static byte[]? FromHex(string text)
+    public static byte[]? FromHex(string text)
     {
         var digits = text.StartsWith("0x", StringComparison.OrdinalIgnoreCase) ? text[2..] : text;
         return digits.Length % 2 == 0 && digits.All(char.IsAsciiHexDigit) ? Convert.FromHexString(digits) : null;

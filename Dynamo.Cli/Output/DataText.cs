@@ -23,9 +23,14 @@ internal static class DataText
         }
     }
 
-    public static void PrintJson(string key, GetResult got) => JsonLine.Print(json =>
+    public static void PrintJson(KeyName key, GetResult got) => JsonLine.Print(json =>
     {
-        json.WriteString("key", key);
+        key.Write(json);
+        WriteResult(json, got);
+    });
+
+    public static void WriteResult(Utf8JsonWriter json, GetResult got)
+    {
         json.WriteStartArray("values");
         foreach (var value in got.Values) DynamoJson.WriteBytes(json, value.Span);
         json.WriteEndArray();
@@ -43,7 +48,7 @@ internal static class DataText
         json.WriteStartArray("metadata");
         foreach (var metadata in got.Metadata) Write(json, metadata);
         json.WriteEndArray();
-    });
+    }
 
     /// <summary>Prints the remaining TTLs on standard error, so that standard output holds only the values.</summary>
     public static void PrintExpiry(GetResult got)
@@ -65,12 +70,13 @@ internal static class DataText
         json.WriteEndObject();
     }
 
-    private static string OnOneLine(DynamoData data) => data switch
+    public static string OnOneLine(DynamoData data) => data switch
     {
         CounterData counter => counter.Value.ToString(System.Globalization.CultureInfo.InvariantCulture),
         SetData set => string.Join(", ", set.Texts),
         RegisterData register => register.Text ?? "",
         FlagData flag => flag.IsOn ? "on" : "off",
+        MapData map => string.Join("; ", map.Fields.Select(field => $"{field.Key}: {OnOneLine(field.Value)}")),
         _ => "",
     };
 

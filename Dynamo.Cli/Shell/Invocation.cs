@@ -12,7 +12,8 @@ internal static class Invocation
     public static async Task<int> RunAsync(RootCommand root, IReadOnlyList<string> words, CancellationToken cancellation = default)
     {
         var parsed = Parse(root, words);
-        if ((CommandLine.UnknownOption(parsed) ?? (parsed.Errors.Count > 0 ? CommandLine.Mistake(parsed) : CommandLine.NoText(words))) is { } mistake)
+        if ((SortKeyOption.Missing(parsed, words) ?? CommandLine.UnknownOption(parsed)
+            ?? (parsed.Errors.Count > 0 ? CommandLine.Mistake(parsed) : CommandLine.NoText(words))) is { } mistake)
         {
             Console.Error.WriteLine($"dynamo: {TerminalText.Line(mistake)} See '{CommandLine.Of(parsed)} --help'.");
             return ExitCodes.BadUsage;

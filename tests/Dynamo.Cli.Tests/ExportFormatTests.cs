@@ -1,6 +1,7 @@
 using System.Text;
 using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Input;
+using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.DataTypes;
 
@@ -26,16 +27,21 @@ public sealed class ExportFormatTests
     }
 
     [Theory]
-    [InlineData(FileFormat.JsonLines)]
-    [InlineData(FileFormat.Csv)]
-    public void Any_record_survives_export_and_import(string format)
+    [InlineData(FileFormat.JsonLines, false)]
+    [InlineData(FileFormat.JsonLines, true)]
+    [InlineData(FileFormat.Csv, false)]
+    [InlineData(FileFormat.Csv, true)]
+    public void Any_record_survives_export_and_import(string format, bool hasItems)
     {
         var random = new Random(1);
         var records = Enumerable.Range(0, 2000).Select(i => new KeyRecord(
-            new DynamoKey(Bytes(1), i % 2 == 0 ? "=b\e" : "default"),
+            new DynamoKey(Bytes(1), i % 2 == 0 ? "=b\e" : "default")
+            {
+                Sort = hasItems && i % 3 > 0 ? new SortKey(Bytes(1)) : default(SortKey?),
+            },
             [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => Value())])).ToArray();
         var file = new MemoryStream();
-        using (var writer = RecordWriter.Create(file, format))
+        using (var writer = RecordWriter.Create(file, format, hasItems))
             foreach (var record in records) writer.Write(record);
 
         var text = Encoding.UTF8.GetString(file.ToArray());
@@ -69,6 +75,31 @@ public sealed class ExportFormatTests
     [InlineData("", "cart:1", "Zoë", "{\"a\":1}", "")]
     public void Cells_stay_text_in_a_spreadsheet(string prefix, params string[] values) => Assert.All(values, value =>
         Assert.Equal(prefix + value, RecordCsv.Write(new KeyRecord("k", [new(Encoding.UTF8.GetBytes(value))]))[2]));
+
+    // 0.6.0 refuses an unknown JSON field, and a further CSV column unless all of its own columns are there.
+    [Theory]
+    [InlineData(FileFormat.JsonLines, null, "{\"bucket\":\"default\",\"key\":\"k\",\"value\":\"v\"}\n")]
+    [InlineData(FileFormat.JsonLines, "s", "{\"bucket\":\"default\",\"key\":\"k\",\"sort\":\"s\",\"value\":\"v\"}\n")]
+    [InlineData(FileFormat.Csv, null,
+        "\uFEFFbucket,key,value,type,contentType,contentEncoding,expires,siblings\r\ndefault,k,v,,,,,\r\n")]
+    [InlineData(FileFormat.Csv, "s",
+        "\uFEFFbucket,key,sort,value,type,contentType,contentEncoding,expires,otherSiblings\r\ndefault,k,s,v,,,,,\r\n")]
+    public void Only_items_change_the_format(string format, string? sort, string expected)
+    {
+        var key = sort is null ? new DynamoKey("k") : new DynamoKey("k") { Sort = sort };
+        var file = new MemoryStream();
+        using (var writer = RecordWriter.Create(file, format, hasSortColumn: sort is not null))
+            writer.Write(new KeyRecord(key, [new("v"u8.ToArray())]));
+        Assert.Equal(expected, Encoding.UTF8.GetString(file.ToArray()));
+    }
+
+    [Fact]
+    public void An_item_is_never_written_under_a_header_without_a_sort_column()
+    {
+        using var writer = RecordWriter.Create(new MemoryStream(), FileFormat.Csv);
+        var item = new KeyRecord(new DynamoKey("k") { Sort = "s" }, [new("v"u8.ToArray())]);
+        Assert.EndsWith("export again", Assert.Throws<FailedException>(() => writer.Write(item)).Message);
+    }
 
     [Fact]
     public async Task An_empty_export_is_valid_gzip()

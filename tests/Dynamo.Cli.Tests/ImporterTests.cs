@@ -64,6 +64,16 @@ public sealed class ImporterTests
     }
 
     [Fact]
+    public void An_item_repeats_only_with_the_same_key_and_sort_key()
+    {
+        var keys = new RepeatedKeys(capacity: 100);
+        keys.Add("abc");
+        foreach (var (key, sort) in new[] { ("a", "bc"), ("ab", "c"), ("a", "b"), ("abc", "b"), ("a", "b") })
+            keys.Add(new DynamoKey(key) { Sort = sort });
+        Assert.Equal((5, 1, "a[b]"), (keys.Distinct, keys.Count, $"{keys.First}"));
+    }
+
+    [Fact]
     public void Beyond_its_capacity_the_count_of_repeats_is_a_lower_bound()
     {
         var keys = new RepeatedKeys(capacity: 100);

@@ -27,6 +27,15 @@ internal static class ReferencePage
 
         At a terminal, control characters in values are printed as `\x1b`; pipes and files get them unchanged. `list`
         prints binary keys as `0x…`, for `get --hex`. For keys of any kind, use `list --hex` or `--json`.
+
+        `--sort` makes a key an [item](queries.md), and `--sort-type` encodes a number or a time as the client's helpers do.
+        A date means its midnight in UTC.
+
+        ```sh
+        dynamo put ann --sort 17 --sort-type number '3 apples'
+        dynamo query ann --sort-type number --descending --limit 20
+        dynamo list --items
+        ```
         """;
 
     public static string Of(RootCommand root)

@@ -1,0 +1,138 @@
+using System.CommandLine;
+using System.Text;
+using System.Text.Json;
+using Dynamo.Cli.Options;
+using Dynamo.Cli.Output;
+using Dynamo.Cli.Shared;
+using Dynamo.Cli.Shell;
+using Dynamo.Client;
+
+namespace Dynamo.Cli.Commands;
+
+/// <summary>`dynamo query`.</summary>
+internal sealed class QueryCommand
+{
+    private const int MaxPageItems = 1000;
+    private const int BrokenPipe = 32;
+
+    private readonly KeyOptions _key = new(isPlainRead: true, isCollection: true);
+    private readonly SortKeyOption _prefix = new("--prefix", "Only sort keys that begin with this text or hex.");
+    private readonly SortKeyOption _from = new("--from", "The lowest sort key, included.");
+    private readonly SortKeyOption _above = new("--above", "Only higher sort keys; in place of --from.");
+    private readonly SortKeyOption _to = new("--to", "The highest sort key, included.");
+    private readonly SortKeyOption _below = new("--below", "Only lower sort keys; in place of --to.");
+
+    private readonly SortTypeOption _type = new(
+        "How bounds are written and sort keys printed: text (default), hex, number or time. Others print as 0x and hex.");
+
+    private readonly Option<bool> _descending =
+        CommandLine.Flag("--descending", "Start at the highest sort key. The bounds keep their meaning.");
+
+    private readonly Option<int?> _limit =
+        CommandLine.Number("--limit", "Print at most this many items, then a token for --after on stderr. Default: all.");
+
+    private readonly Option<string?> _after = new("--after") { Description = "Resume from this page token." };
+
+    public static Command Create() => new QueryCommand().Build();
+
+    private Command Build()
+    {
+        const string description = "Prints a key's items in order, a line per sibling: the sort key, a tab and the value "
+            + "with control characters escaped. --json prints exact values and contexts. See docs/queries.md.";
+        var command = new Command("query", description)
+        {
+            _prefix, _from, _above, _to, _below, _type, _descending, _limit, _after,
+        };
+        _key.AddTo(command).SetAction(RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        var query = QueryOf(parsed);
+        var dynamo = await Connections.ClientAsync(await _key.ClientAsync(parsed, cancellation), cancellation);
+        try
+        {
+            if (await PrintAsync(parsed, dynamo, query, cancellation) is { } token)
+                await Console.Error.WriteLineAsync($"dynamo: there may be more: --after {token}");
+        }
+        catch (IOException e) when (e.HResult == BrokenPipe)
+        {
+            // A reader such as `head` has all that it wants.
+        }
+        return ExitCodes.Done;
+    }
+
+    private DynamoQuery QueryOf(ParseResult parsed)
+    {
+        var type = TypeOf(parsed);
+        if (parsed.GetValue(_limit) is < 1 and var limit) throw new UsageException($"--limit must be at least 1 (got {limit})");
+        if (type == SortType.Number && parsed.GetValue(_prefix) is not null)
+            throw new UsageException("--prefix does not apply to numbers: use --from and --below");
+        var query = new DynamoQuery(_key.Key(parsed))
+        {
+            // A time is stored as text in UTC, so 2030-01 selects a month.
+            Prefix = _prefix.Of(parsed, type == SortType.Time ? SortType.Text : type),
+            From = _from.Of(parsed, type),
+            Above = _above.Of(parsed, type),
+            To = _to.Of(parsed, type),
+            Below = _below.Of(parsed, type),
+            Descending = parsed.GetValue(_descending),
+            Limit = parsed.GetValue(_limit),
+        };
+        // Contradictory bounds are reported without a cluster.
+        _ = query.ToRange();
+        return query;
+    }
+
+    private SortType TypeOf(ParseResult parsed) => _type.Of(parsed) ?? SortType.Text;
+
+    /// <returns>The token of the next page; null: the query has ended.</returns>
+    private async Task<string?> PrintAsync(
+        ParseResult parsed, DynamoClient dynamo, DynamoQuery query, CancellationToken cancellation)
+    {
+        await using var output = new StreamWriter(StandardOutput.Open(), new UTF8Encoding(false), 64 << 10);
+        var (key, type, isJson) = (_key.KeyText(parsed), TypeOf(parsed), parsed.GetValue(_key.Json));
+        var (left, hasWarned) = (query.Limit ?? long.MaxValue, false);
+        string? token = parsed.GetValue(_after) ?? "";
+        while (token is not null && left > 0)
+        {
+            var next = query with { Limit = (int)Math.Min(left, MaxPageItems) };
+            var page = await dynamo.QueryPageAsync(next, token, _key.Settings(parsed), cancellation);
+            StaleOption.Warn(page.MayBeStale && !hasWarned);
+            foreach (var line in page.Items.SelectMany(item => isJson ? [JsonOf(key, item, type)] : LinesOf(item, type)))
+                output.WriteLine(line);
+            await output.FlushAsync(cancellation);
+            (left, token, hasWarned) = (left - page.Items.Count, page.Next, hasWarned || page.MayBeStale);
+        }
+        return token;
+    }
+
+    private static IEnumerable<string> LinesOf(DynamoItem item, SortType type)
+    {
+        var sort = SortSyntax.Format(item.Sort, type) ?? KeySyntax.Format(item.Sort.Bytes.Span, asHex: true);
+        return item.Result.Values.Select(value => Encoding.UTF8.GetString(value.Span))
+            .Concat(item.Result.Data.Select(DataText.OnOneLine))
+            .Select(value => $"{sort}\t{TerminalText.Line(value)}");
+    }
+
+    private static string JsonOf(KeyName key, DynamoItem item, SortType type) => JsonLine.Of(json =>
+    {
+        key.Write(json);
+        WriteSort(json, item.Sort, type);
+        DataText.WriteResult(json, item.Result);
+    });
+
+    // A string can be passed to --sort with the same --sort-type.
+    private static void WriteSort(Utf8JsonWriter json, SortKey sort, SortType type)
+    {
+        if (SortSyntax.Format(sort, type) is { } text)
+        {
+            json.WriteString("sort", text);
+            return;
+        }
+        json.WriteStartObject("sort");
+        json.WriteBase64String("base64", sort.Bytes.Span);
+        json.WriteEndObject();
+    }
+}

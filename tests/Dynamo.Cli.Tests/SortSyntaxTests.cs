@@ -1,0 +1,57 @@
+using Dynamo.Cli.Options;
+using Dynamo.Cli.Shell;
+using Dynamo.Client;
+
+namespace Dynamo.Cli.Tests;
+
+public sealed class SortSyntaxTests
+{
+    [Theory]
+    [InlineData("Text", "0x00", "0x00")]
+    [InlineData("Hex", "00FF", "0x00ff")]
+    [InlineData("Number", "100.0", "100")]
+    [InlineData("Number", "-0.050", "-0.05")]
+    [InlineData("Number", "0", "0")]
+    [InlineData("Number", "1E+100", "0.1E101")]
+    [InlineData("Number", "1.2345678901234567890123456789012345678", "0.12345678901234567890123456789012345678E1")]
+    [InlineData("Time", "2030-01-31", "2030-01-31T00:00:00.0000000Z")]
+    [InlineData("Time", "2030-01-31T09:30+01:00", "2030-01-31T08:30:00.0000000Z")]
+    [InlineData("Time", "2030-01-31 09:30:01.5-02", "2030-01-31T11:30:01.5000000Z")]
+    public void A_sort_key_is_printed_so_that_it_parses_back(string name, string text, string printed)
+    {
+        var type = Enum.Parse<SortType>(name);
+        var key = SortSyntax.Parse(text, type)!.Value;
+        Assert.Equal(printed, SortSyntax.Format(key, type));
+        Assert.Equal(key, SortSyntax.Parse(printed, type));
+    }
+
+    [Theory]
+    [InlineData("Text", "a\e[2J")]
+    [InlineData("Number", "17")]
+    [InlineData("Number", "p50010")]
+    [InlineData("Time", "2030-01-31")]
+    public void A_sort_key_of_another_type_is_not_printed_as_this_one(string type, string stored) =>
+        Assert.Null(SortSyntax.Format(SortKey.FromText(stored), Enum.Parse<SortType>(type)));
+
+    [Theory]
+    [InlineData("set add k --sort= a b", "--sort has no value.")]
+    [InlineData("put k v --sort --json", "--sort has no value.")]
+    [InlineData("query k --from --limit=1", "--from has no value.")]
+    [InlineData("put k v --sort=--json", null)]
+    [InlineData("put k v --sort -5", null)]
+    [InlineData("put k -- --sort=", null)]
+    public void The_next_word_does_not_replace_a_missing_sort_key(string line, string? mistake) =>
+        Assert.Equal(mistake, SortKeyOption.Missing(Invocation.Parse(CommandTree.Create(), line.Split(' ')), line.Split(' ')));
+
+    [Fact]
+    public void Every_command_on_a_key_takes_a_sort_key()
+    {
+        var commands = CommandTree.Create().Subcommands.SelectMany(command => command.Subcommands.Append(command))
+            .Where(command => command.Arguments is [{ Name: "key" }, ..]);
+        Assert.Equal("query", Assert.Single(commands, command => command.Options.All(o => o.Name != "--sort")).Name);
+    }
+
+    [Fact]
+    public void Sort_types_are_completed() =>
+        Assert.Contains("number", CommandTree.Create().Parse("get k --sort-type n").GetCompletions().Select(c => c.Label));
+}

@@ -1,0 +1,73 @@
+using System.Text.Json.Nodes;
+
+namespace Dynamo.Cluster.Tests;
+
+/// <summary>Sort keys and queries. Most commands run in one shell, to save process starts.</summary>
+public sealed partial class DataCommandsTests
+{
+    [Fact]
+    public async Task Items_are_written_queried_and_listed_apart_from_their_plain_key()
+    {
+        string[] script =
+        [
+            "put ann plain", "put ann --sort 10 --sort-type number ten", "put ann --sort 9 --sort-type number nine",
+            "put ann --sort 9.0 --sort-type number 'a\e[2J' --blind", "counter incr ann --sort -1 --sort-type number 5",
+            "put ann --sort ff00 --sort-type hex binary", "put ann --sort gone x", "delete ann --sort gone",
+            "put ann --sort r x", "put ann --sort r x --blind", "resolve ann --sort r 2", "explain ann --sort r",
+            "get ann", "get ann --sort 0xff00 --sort-type hex", "query ann --prefix r",
+            "query ann --sort-type number --above -1 --to 9", "query ann --sort-type number --below 9", "list --items",
+            "query ann --sort-type number --to 10 --descending --limit 1 --json",
+        ];
+        var ran = await nodes.Cli.RunOnAsync(script, "shell", "--bucket", "orders", "--timeout", "30s");
+        Assert.True(ran.Status == 0, ran.Errors);
+        Assert.Contains("key orders/ann[r]: token", ran.Output);
+        var lines = ran.Output.Split('\n').SkipWhile(line => line != "plain").ToArray();
+        Assert.Equal(["plain", "binary", "r\tx"], lines[..3]);
+        Assert.Equal(["9\ta\\x1b[2J", "9\tnine"], lines[3..5].Order(StringComparer.Ordinal));
+        Assert.Equal("-1\t5", lines[5]);
+        Assert.Equal(
+            ["ann", "ann\t0xff00", "ann\tn4998~", "ann\tp5009", "ann\tp5011", "ann\tr"], lines[6..12].Order(StringComparer.Ordinal));
+        Assert.StartsWith("""{"key":"ann","sort":"10","values":["ten"],"siblings":1,"context":""", lines[12]);
+
+        var token = ran.Errors.Trim().Split(' ')[^1];
+        (string Line, string Error)[] mistakes =
+        [
+            ("list", "list them with --items"), ("list --json", "list them with --items"),
+            ("delete ann --sort ''", "--sort is empty"), ("delete ann --sort-type hex", "--sort-type requires --sort"),
+            ("get ann --sort gone", "not found: ann[gone]"), ("query ann --from x --sort-type number", "'x' is not a number"),
+            ("query ann --from b --to a", "lower bound is above"), ("query ann --from a --above a", "one lower bound"),
+            ("query ann --limit 0", "--limit must be at least 1"), ("query ann --after x", "not one of a query"),
+            ($"query ann --after {token}", "other direction"),
+        ];
+        var rest = await nodes.Cli.RunOnAsync(
+            [$"query ann --descending --below p5009 --after {token}", .. mistakes.Select(mistake => mistake.Line)],
+            "shell", "--bucket", "orders", "--timeout", "30s");
+        Assert.Equal(2, rest.Status);
+        // A listing prints the pages before its first item.
+        Assert.Matches("^n4998~\t5\n(ann\n{\"key\":\"ann\"}\n)?$", rest.Output);
+        var errors = rest.Errors.TrimEnd().Split('\n');
+        Assert.Equal(mistakes.Length, errors.Length);
+        Assert.All(mistakes.Zip(errors), pair => Assert.Contains(pair.First.Error, pair.Second));
+    }
+
+    [Fact]
+    public async Task A_DynamoDB_table_becomes_collections_that_survive_export_and_import()
+    {
+        string[] numbers = ["10", "-2.5", "9", "1E+1"];
+        await File.WriteAllLinesAsync(PathOf("table.json"), numbers.Select(
+            n => $$$$"""{"Item":{"pk":{"S":"bob"},"sk":{"N":"{{{{n}}}}"},"v":{"S":"v{{{{n}}}}"}}}"""));
+        string[] script =
+        [
+            "import table.json --key pk --sort sk --value v --bucket table", "put bob plain --bucket table",
+            "export table.csv --bucket table", "import table.csv --bucket table2", "export table.jsonl --bucket table2",
+            "import table.jsonl --bucket table3", "import table.csv --bucket table3 --json",
+            "query bob --bucket table3 --sort-type number", "get bob --bucket table3",
+        ];
+        var ran = await nodes.Cli.RunOnAsync(script, "shell", "--timeout", "30s");
+        Assert.True(ran.Status == 0, ran.Errors);
+        Assert.Contains("keys: 1 of 3 occurred more than once, such as 'table/bob[p5011]'", ran.Output);
+        var summary = JsonNode.Parse(ran.Output.Split('\n').Single(line => line.StartsWith('{')))!;
+        Assert.Equal((4, 0), ((int)summary["imported"]!, (int)summary["repeatedKeys"]!));
+        Assert.EndsWith("\n-2.5\tv-2.5\n9\tv9\n10\tv1E+1\nplain\n", ran.Output);
+    }
+}
