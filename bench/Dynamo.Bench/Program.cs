@@ -5,6 +5,7 @@ using Dynamo.Bench.Disk;
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Links;
 using Dynamo.Bench.Overload;
+using Dynamo.Bench.Ranges;
 using Dynamo.Bench.Scale;
 using Dynamo.Bench.Strains;
 using Dynamo.Bench.Tail;
@@ -17,7 +18,7 @@ var root = new RootCommand("Compares the product with bare sockets, Akka Distrib
 {
     LargeCommand.Create(), CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), ScaleCommand.Create(),
     LinksCommand.Create(), Site.CreateChildCommand(), TailCommand.Create(), TailCommand.CreateChildCommand(),
-    DiskCommand.Create(),
+    DiskCommand.Create(), RangesCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

@@ -68,6 +68,9 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
 
     public long PeakBytes => Average("status", "VmHWM:") << 10;
 
+    /// <summary>The peak RSS of each node since its start.</summary>
+    public IEnumerable<long> PeakBytesOfNodes => OfNodes("status", "VmHWM:").Select(kibibytes => kibibytes << 10);
+
     /// <summary>The size of the first node's data folder.</summary>
     public long FolderBytes => FilesOf(nodes.NodeIds[0]).Sum(file => file.Exists ? file.Length : 0);
 
@@ -172,11 +175,19 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
 
     /// <summary>Runs an operation once for each key of a range, 256 at a time.</summary>
     public Task<Throughput> ForEachAsync(int from, int to, Func<string, Task> operation) =>
+        ForEachNumberAsync(from, to, key => operation(DataSet.KeyOf(key)));
+
+    /// <summary>Runs an operation once for each number of a range, 256 at a time.</summary>
+    public Task<Throughput> ForEachNumberAsync(int from, int to, Func<int, Task> operation) =>
         RunAsync(256, () => Interlocked.Increment(ref from) - 1 is var key && key < to ? key : null, operation);
 
     /// <summary>Runs an operation on uniformly chosen keys, <see cref="InFlight"/> at a time.</summary>
     public Task<Throughput> RunUntilAsync(Task end, Func<string, Task> operation, int maxKeys = int.MaxValue) =>
-        RunAsync(InFlight, () => end.IsCompleted ? null : Random.Shared.Next(Math.Min(Keys, maxKeys)), operation);
+        RunOnNumbersAsync(end, Math.Min(Keys, maxKeys), key => operation(DataSet.KeyOf(key)));
+
+    /// <summary>Runs an operation on uniformly chosen numbers below a count, <see cref="InFlight"/> at a time.</summary>
+    public Task<Throughput> RunOnNumbersAsync(Task end, int count, Func<int, Task> operation) =>
+        RunAsync(InFlight, () => end.IsCompleted ? null : Random.Shared.Next(count), operation);
 
     public Task<Throughput> RunForAsync(TimeSpan time, Func<string, Task> operation, int maxKeys = int.MaxValue) =>
         RunUntilAsync(Task.Delay(time, cancellation), operation, maxKeys);
@@ -211,20 +222,20 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
             : _etcd.PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFrom(value) });
     }
 
-    private async Task<Throughput> RunAsync(int inFlight, Func<int?> nextKey, Func<string, Task> operation)
+    private async Task<Throughput> RunAsync(int inFlight, Func<int?> nextKey, Func<int, Task> operation)
     {
         var (nodeCpu, clientCpu) = (nodes.CpuOfNodes(), Environment.CpuUsage.TotalTime);
         var (clock, done) = (Stopwatch.StartNew(), 0L);
         await Task.WhenAll(Enumerable.Range(0, inFlight).Select(async _ =>
         {
-            for (; nextKey() is { } key; Interlocked.Increment(ref done)) await RetryAsync(operation, DataSet.KeyOf(key));
+            for (; nextKey() is { } key; Interlocked.Increment(ref done)) await RetryAsync(operation, key);
         })).WaitAsync(cancellation);
         // Leaves the socket thread of the floor's client.
         await Task.Yield();
         return new Throughput(done, clock.Elapsed, nodes.CpuOfNodes() - nodeCpu, Environment.CpuUsage.TotalTime - clientCpu);
     }
 
-    private async Task RetryAsync(Func<string, Task> operation, string key)
+    private async Task RetryAsync(Func<int, Task> operation, int key)
     {
         for (var tries = 1; ; tries++)
         {
@@ -242,7 +253,9 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
         }
     }
 
-    private long Average(string file, string field) => (long)nodes.NodeIds.Average(id => long.Parse(
+    private long Average(string file, string field) => (long)OfNodes(file, field).Average();
+
+    private IEnumerable<long> OfNodes(string file, string field) => nodes.NodeIds.Select(id => long.Parse(
         File.ReadLines($"/proc/{id}/{file}").First(line => line.StartsWith(field, StringComparison.Ordinal))
             .Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1]));
 }

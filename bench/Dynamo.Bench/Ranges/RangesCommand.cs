@@ -1,0 +1,41 @@
+using System.CommandLine;
+using Dynamo.Bench.Compare;
+using Dynamo.Bench.Large;
+using Dynamo.Bench.Processes;
+
+namespace Dynamo.Bench.Ranges;
+
+/// <summary>`ranges`: inserts and queries of items on three durable nodes, against plain keys and batch gets.</summary>
+internal static class RangesCommand
+{
+    public static Command Create()
+    {
+        var items = CompareCommand.Number("--items", "Items to load.", 2_000_000, 1000, 1_000_000_000);
+        var rounds = CompareCommand.Number("--rounds", "Turns of each kind of read.", 5, 1, 100);
+        var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
+        var build = CompareCommand.OneBuild();
+        var maintenance = new Option<bool>("--maintenance")
+        {
+            Description = "Afterwards take the large collection through a refill, a join, a backup and a restore.",
+        };
+        var command = new Command("ranges", "Measures items and queries against plain keys and batch gets.")
+        {
+            items, rounds, memory, build, maintenance,
+        };
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var wanted = Build.Parse(parsed.GetValue(build)!) with { MemoryMiB = parsed.GetValue(memory) };
+            var half = parsed.GetValue(items) / 2 / ItemSet.SmallSize * ItemSet.SmallSize;
+            var plain = new DataSet(half / RangesTable.ItemsPerPlainKey, ValueBytes: 100);
+            using var frames = new FrameFolder();
+            await using var system = await LoadedSystem.StartAsync("dynamo-durable", wanted, plain, frames, cancellation);
+            await using var cluster = new ClusterControl(system, cancellation);
+            var large = new ItemSet(CollectionMaintenance.MovingName(await cluster.InfoAsync()), half, half);
+            var small = new ItemSet("small", half, ItemSet.SmallSize);
+            await new RangesTable(system, [small, large], cancellation).RunAsync(parsed.GetValue(rounds));
+            if (!parsed.GetValue(maintenance)) return;
+            await new CollectionMaintenance(system, cluster, large, (2L * half) + system.Keys, cancellation).RunAsync();
+        });
+        return command;
+    }
+}
