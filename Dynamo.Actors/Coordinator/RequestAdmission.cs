@@ -158,9 +158,7 @@ internal sealed class RequestAdmission
             return new($"the prefix has {bytes} bytes: {limits.MaxKeyBytes} is the limit of a key (dynamo.limits.key-bytes)", "prefix", $"{limits.MaxKeyBytes} bytes");
         if (request is ListRequest list)
             return list.Bucket.Length > 0 && StorageKey.WhyNotBucket(list.Bucket) is { } why ? new(why, "bucket") : null;
-        // An inclusive bound travels as an exclusive one, which is a byte longer.
-        if (request is QueryRequest { Range: var range } && Math.Max(range.Lower.Length, range.Upper?.Length ?? 0) > limits.MaxKeyBytes + 1)
-            return new($"a bound of the query is over the {limits.MaxKeyBytes} bytes of a key (dynamo.limits.key-bytes)", "sort", $"{limits.MaxKeyBytes} bytes");
+        if (request is QueryRequest query && limits.ValidateBounds(query.Range) is { } tooLong) return tooLong;
         if (request is not PutRequest put) return limits.Validate(request.Key, 0);
         var valueBytes = (int)Math.Min(put.Terms?.Operation?.Bytes ?? put.Value.Length, int.MaxValue);
         if (limits.Validate(put.Key, valueBytes) is { } tooLarge) return tooLarge;

@@ -158,8 +158,9 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void Begin(Call call, RequestLimits limits, TimeSpan now)
     {
-        if (limits.Validate(call.Request.Key, call.Request is PutRequest put ? put.Value.Length : 0) is var invalid
-            && (invalid ?? WhyNoItems(call.Request)) is { } reason)
+        var invalid = limits.Validate(call.Request.Key, call.Request is PutRequest put ? put.Value.Length : 0)
+            ?? (call.Request is QueryRequest query ? limits.ValidateBounds(query.Range) : null);
+        if ((invalid ?? WhyNoItems(call.Request)) is { } reason)
         {
             End(call, DynamoBadRequestException.Of(reason));
             return;

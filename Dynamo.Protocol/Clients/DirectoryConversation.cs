@@ -31,6 +31,12 @@ public sealed record RequestLimits(int MaxKeyBytes, int MaxValueBytes)
         : valueBytes > MaxValueBytes ? TooLong("value", valueBytes, MaxValueBytes, FailureCodes.ValueTooLarge)
         : null;
 
+    // An inclusive bound travels as an exclusive one, which is a byte longer.
+    public Violation? ValidateBounds(SortRange range) =>
+        Math.Max(range.Lower.Length, range.Upper?.Length ?? 0) <= MaxKeyBytes + 1 ? null : new(
+            $"a bound of the query is over the {MaxKeyBytes} bytes of a key (dynamo.limits.key-bytes)", "sort",
+            $"{MaxKeyBytes} bytes");
+
     private static Violation TooLong(string field, int bytes, int max, string code, bool isItem = false) => new(
         $"the {field}{(isItem ? " with its sort key" : "")} has {bytes} bytes: {max} is the limit (dynamo.limits.{field}-bytes)",
         field, $"{max} bytes", code);

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Dynamo.Client.Messages;
+using Dynamo.Core.Errors;
 using Dynamo.Protocol;
 using Dynamo.Tests.Support;
 
@@ -23,5 +24,14 @@ public sealed class MessagesTests(Peers peers) : ClientTest(peers)
         var failed = ExpectMsg<Status.Failure>(Given.Long);
         Assert.Same(empty, failed.State);
         Assert.IsType<DynamoBadRequestException>(failed.Cause);
+
+        var all = new DynamoQuery("c17");
+        // The client refuses a long bound itself, because it may not fit into a frame.
+        foreach (var (query, field) in new[] { (all with { Limit = 1001 }, "limit"), (all with { To = new string('z', 1025) }, "sort") })
+        {
+            dynamo.Tell(new DynamoProxy.Query(query), TestActor);
+            var refused = Assert.IsType<DynamoBadRequestException>(ExpectMsg<Status.Failure>(Given.Long).Cause);
+            Assert.Equal((field, FailureCodes.BadRequest), (refused.Field, refused.Code));
+        }
     }
 }
