@@ -53,7 +53,7 @@ public readonly record struct SortKey
     /// <exception cref="FormatException">The key is no tuple.</exception>
     public IReadOnlyList<SortKey> ToParts() => [.. SortKeyFormat.Split(Bytes.Span).Select(part => new SortKey(part))];
 
-    /// <summary>The reverse of <see cref="FromNumber"/>.</summary>
+    /// <summary>The reverse of <see cref="FromNumber"/>. It rounds to the 28 digits and places of a decimal.</summary>
     /// <exception cref="FormatException">The key is no number.</exception>
     /// <exception cref="OverflowException">The number is beyond the range of a decimal.</exception>
     public decimal ToNumber() => decimal.Parse(ToScientific(), NumberStyles.Float, CultureInfo.InvariantCulture);

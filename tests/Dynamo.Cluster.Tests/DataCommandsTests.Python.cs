@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Dynamo.Client;
+using Dynamo.Tests.Support;
 
 namespace Dynamo.Cluster.Tests;
 
@@ -29,14 +30,5 @@ public sealed partial class DataCommandsTests
             Assert.True(ran.Status == 0, ran.Errors);
             return ran.Output;
         }
-    }
-}
-
-public sealed class PythonFactAttribute : FactAttribute
-{
-    public PythonFactAttribute()
-    {
-        var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
-        if (!folders.Any(folder => File.Exists(Path.Combine(folder, "python3")))) Skip = "python3 is not installed";
     }
 }
