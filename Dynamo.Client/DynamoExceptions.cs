@@ -68,10 +68,19 @@ public sealed class DynamoConditionException(string message, DynamoContext conte
 }
 
 /// <summary>A key has siblings, and its bucket's resolver refuses to choose.</summary>
-public sealed class DynamoConflictException(int siblings) : DynamoException($"the key has {siblings} siblings and no conflict resolver")
+public sealed class DynamoConflictException : DynamoException
 {
+    /// <summary>Creates the exception for a key with this many siblings.</summary>
+    public DynamoConflictException(int siblings)
+        : this(siblings, "the key")
+    {
+    }
+
+    internal DynamoConflictException(int siblings, string subject)
+        : base($"{subject} has {siblings} siblings and no conflict resolver") => Siblings = siblings;
+
     /// <summary>How many siblings there are.</summary>
-    public int Siblings { get; } = siblings;
+    public int Siblings { get; }
 }
 
 /// <summary>What a key holds is no value of its typed bucket.</summary>

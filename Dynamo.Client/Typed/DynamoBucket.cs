@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Threading.Channels;
+using Dynamo.Core.Errors;
 
 namespace Dynamo.Client.Typed;
 
@@ -16,11 +17,19 @@ public sealed class DynamoBucket<T>
     private readonly IDynamoCodec<T> _codec;
     private readonly IConflictResolver<T> _resolver;
 
-    internal DynamoBucket(IDynamoClient client, string name, IDynamoCodec<T> codec, IConflictResolver<T> resolver) =>
-        (_client, Name, _codec, _resolver) = (client, name, codec, resolver);
+    // Set in the views through which a DynamoCollection reaches its items.
+    private readonly SortKey? _sort;
+
+    internal DynamoBucket(
+        IDynamoClient client, string name, IDynamoCodec<T> codec, IConflictResolver<T> resolver, SortKey? sort = null) =>
+        (_client, Name, _codec, _resolver, _sort) = (client, name, codec, resolver, sort);
 
     /// <summary>The bucket's name.</summary>
     public string Name { get; }
+
+    /// <summary>The items of a key: values with sort keys, which a query reads in order.</summary>
+    /// <param name="key">At least 1 byte of UTF-8.</param>
+    public DynamoCollection<T> Collection(string key) => new(_client, this, key);
 
     /// <summary>Reads a key. Siblings are resolved; they stay in the store until a put with the context replaces them.</summary>
     /// <param name="key">At least 1 byte of UTF-8.</param>
@@ -124,7 +133,7 @@ public sealed class DynamoBucket<T>
     /// <param name="settings">Overrides of the bucket's options for each request.</param>
     /// <param name="cancellation">Ends the reading.</param>
     public IAsyncEnumerable<KeyResult<Versioned<T>>> GetManyAsync(IEnumerable<string> keys, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        ManyAsync(keys, key => key, (key, token) => GetAsync(key, settings, token), cancellation);
+        ManyAsync(keys, (key, token) => GetAsync(key, settings, token), ResultOf, cancellation);
 
     /// <summary>Writes many keys, some at a time, and gives each result as it comes. A key that fails does not end the others.</summary>
     /// <param name="values">The keys and values. The puts replace nothing: values that are there stay as siblings.</param>
@@ -132,15 +141,32 @@ public sealed class DynamoBucket<T>
     /// <param name="cancellation">Ends the writing; puts under way may still take effect.</param>
     public IAsyncEnumerable<KeyResult<PutResult>> PutManyAsync(
         IEnumerable<KeyValuePair<string, T>> values, RequestSettings? settings = null, CancellationToken cancellation = default) =>
-        ManyAsync(values, v => v.Key, (v, token) => PutAsync(v.Key, v.Value, DynamoContext.None, settings, token), cancellation);
+        ManyAsync(
+            values, (v, token) => PutAsync(v.Key, v.Value, DynamoContext.None, settings, token),
+            (v, put) => ResultOf(v.Key, put), cancellation);
 
     /// <summary>Lists the keys of the bucket; those that are not UTF-8 are left out.</summary>
+    /// <remarks>
+    /// A string cannot name an item, so the listing fails with a <see cref="DynamoBadRequestException"/> when it meets
+    /// one. <see cref="IDynamoClient.ListAsync"/> lists both kinds of key.
+    /// </remarks>
     /// <inheritdoc cref="DynamoClient.ListAsync"/>
     public async IAsyncEnumerable<string> ListAsync(string prefix = "", RequestSettings? settings = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         await foreach (var key in _client.ListAsync(Name, Encoding.UTF8.GetBytes(prefix), settings, cancellation).ConfigureAwait(false))
+        {
+            if (key.Sort is not null)
+            {
+                throw DynamoBadRequestException.Of(new(
+                    $"a typed bucket cannot list the item {key}: use IDynamoClient.ListAsync, or query its collection",
+                    "sort", Code: FailureCodes.Unsupported));
+            }
             if (System.Text.Unicode.Utf8.IsValid(key.Bytes.Span)) yield return Encoding.UTF8.GetString(key.Bytes.Span);
+        }
     }
+
+    /// <summary>A view in which each key stands for its item with this sort key.</summary>
+    internal DynamoBucket<T> At(SortKey sort) => new(_client, Name, _codec, _resolver, sort);
 
     private async Task<Versioned<T>> ReadAndPutAsync(
         string key, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl, int maxTries,
@@ -178,17 +204,21 @@ public sealed class DynamoBucket<T>
         }
     }
 
-    private static async IAsyncEnumerable<KeyResult<TResult>> ManyAsync<TItem, TResult>(
-        IEnumerable<TItem> items, Func<TItem, string> keyOf, Func<TItem, CancellationToken, Task<TResult>> act, [EnumeratorCancellation] CancellationToken cancellation)
-        where TResult : class
+    private static KeyResult<TValue> ResultOf<TValue>(string key, DynamoResult<TValue> result)
+        where TValue : class => new(key, result.Value, result.Error);
+
+    internal static async IAsyncEnumerable<TResult> ManyAsync<TItem, TValue, TResult>(
+        IEnumerable<TItem> items, Func<TItem, CancellationToken, Task<TValue>> act,
+        Func<TItem, DynamoResult<TValue>, TResult> resultOf, [EnumeratorCancellation] CancellationToken cancellation)
+        where TValue : class
     {
         // Bounded, so that a slow reader holds up the requests.
-        var results = Channel.CreateBounded<KeyResult<TResult>>(AtOnce);
+        var results = Channel.CreateBounded<TResult>(AtOnce);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var acting = Parallel.ForEachAsync(items, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = ended.Token }, async (item, token) =>
         {
-            var (value, error) = await DynamoResult.OfAsync(act(item, token)).ConfigureAwait(false);
-            await results.Writer.WriteAsync(new KeyResult<TResult>(keyOf(item), value, error), token).ConfigureAwait(false);
+            var outcome = await DynamoResult.OfAsync(act(item, token)).ConfigureAwait(false);
+            await results.Writer.WriteAsync(resultOf(item, outcome), token).ConfigureAwait(false);
         }).ContinueWith(done => results.Writer.Complete(CauseOf(done.Exception)), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
         try
         {
@@ -204,14 +234,17 @@ public sealed class DynamoBucket<T>
     // The first failure cancels the requests under way, and these are in the same exception.
     private static Exception? CauseOf(AggregateException? failed) => failed?.Flatten().InnerExceptions is { } all ? all.FirstOrDefault(e => e is not OperationCanceledException, all[0]) : null;
 
-    private Versioned<T> Resolved(string key, GetResult got)
+    internal Versioned<T> Resolved(string key, GetResult got)
     {
-        if (got.Data.Count > 0) throw new DynamoFormatException($"the key {key} holds a value of a data type", got.Context);
+        if (got.Data.Count > 0) throw new DynamoFormatException($"{Subject(key)} holds a value of a data type", got.Context);
         var siblings = Decoded(key, got);
         if (siblings.Length == 0) return new Versioned<T>(false, default, got.Context, 0) { MayBeStale = got.MayBeStale };
         // Equal siblings are no conflict. An application's own resolver still gets them all: it may add them up.
         var isSettled = siblings.Length == 1
             || (_resolver is ConflictResolver.Refusal<T> && got.Values.All(v => v.Span.SequenceEqual(got.Values[0].Span)));
+        // The caller of a query cannot know which item was refused.
+        if (!isSettled && _sort is not null && _resolver is ConflictResolver.Refusal<T>)
+            throw new DynamoConflictException(siblings.Length, Subject(key));
         return new Versioned<T>(true, isSettled ? siblings[0] : _resolver.Resolve(siblings), got.Context, siblings.Length)
         { MayBeStale = got.MayBeStale };
     }
@@ -228,12 +261,14 @@ public sealed class DynamoBucket<T>
         }
         catch (FormatException e)
         {
-            throw new DynamoFormatException($"the key {key}: {e.Message}", got.Context, e);
+            throw new DynamoFormatException($"{Subject(key)}: {e.Message}", got.Context, e);
         }
     }
 
     // Nobody could read it.
     private ReadOnlyMemory<byte> Encoded(T value) => value is null ? throw new ArgumentNullException(nameof(value)) : _codec.Encode(value);
 
-    private DynamoKey Key(string key) => new(key, Name);
+    private DynamoKey Key(string key) => new(key, Name) { Sort = _sort };
+
+    private string Subject(string key) => _sort is null ? $"the key {key}" : $"the item {Key(key)}";
 }

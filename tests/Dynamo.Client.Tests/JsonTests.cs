@@ -26,6 +26,14 @@ public sealed class JsonTests
 
     [Fact]
     public void A_key_survives_serialization() => Assert.All(
-        [new DynamoKey("cart", "shop"), default],
+        [new DynamoKey("cart", "shop"), default, new DynamoKey("c\0", "shop") { Sort = new SortKey(new byte[] { 0, 255 }) }],
         key => Assert.Equal(key, JsonSerializer.Deserialize<DynamoKey>(JsonSerializer.Serialize(key))));
+
+    [Fact]
+    public void Only_the_json_of_an_item_has_a_sort_key()
+    {
+        var key = new DynamoKey("cart", "shop");
+        Assert.Equal("""{"Bytes":"Y2FydA==","Bucket":"shop"}""", JsonSerializer.Serialize(key));
+        Assert.Equal("""{"Bytes":"Y2FydA==","Sort":"YQ==","Bucket":"shop"}""", JsonSerializer.Serialize(key with { Sort = "a" }));
+    }
 }

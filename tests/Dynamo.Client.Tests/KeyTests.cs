@@ -38,6 +38,34 @@ public sealed class KeyTests
     }
 
     [Fact]
+    public void An_item_differs_from_its_plain_key_and_from_other_items()
+    {
+        var plain = new DynamoKey("a\0b", "shop");
+        var item = plain with { Sort = "1" };
+        DynamoKey[] keys = [plain, item, item with { Sort = "2" }, new("a\0", "shop") { Sort = "b1" }];
+        Assert.Equal(keys.Length, keys.Distinct().Count());
+        Assert.Equal(keys, keys.Select(key => DynamoKey.Of(key.ToStorageKey())));
+        Assert.Equal(plain, item with { Sort = null });
+    }
+
+    [Fact]
+    public void An_empty_sort_key_fails_its_requests() => Assert.Equal(
+        "sort", Assert.Throws<DynamoBadRequestException>(() => new DynamoKey("cart") { Sort = "" }.ToStorageKey()).Field);
+
+    [Fact]
+    public async Task Only_operations_on_the_same_item_take_turns()
+    {
+        var turns = new KeyTurns((_, _) => new TaskCompletionSource().Task);
+        var (item, first) = (new DynamoKey("cart") { Sort = "1" }, new TaskCompletionSource<int>());
+        _ = turns.RunAsync(item, () => first.Task, TimeSpan.MaxValue, default);
+        Task<int>[] later = [.. new[] { item with { Sort = "2" }, "cart", item with { Sort = "1" } }
+            .Select(key => turns.RunAsync(key, () => Task.FromResult(0), TimeSpan.MaxValue, default))];
+        Assert.Equal([true, true, false], later.Select(operation => operation.IsCompleted));
+        first.SetResult(0);
+        await later[^1];
+    }
+
+    [Fact]
     public void The_default_key_is_empty() =>
         Assert.Contains("the key is empty", Assert.Throws<DynamoBadRequestException>(() => default(DynamoKey).ToStorageKey()).Message, StringComparison.Ordinal);
 }

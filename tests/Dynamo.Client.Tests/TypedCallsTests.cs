@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text;
 using Dynamo.Client.DataTypes;
@@ -6,7 +7,7 @@ using Dynamo.Client.Typed;
 namespace Dynamo.Client.Tests;
 
 /// <summary>Typed buckets, batches and data type reads over scripted gets.</summary>
-public sealed class TypedCallsTests
+public sealed partial class TypedCallsTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
     private static readonly GetResult Missing = Holding();
@@ -131,10 +132,24 @@ public sealed class TypedCallsTests
 
         internal List<RequestSettings?> Writes { get; } = [];
 
+        /// <summary>Each call's method and first argument.</summary>
+        internal ConcurrentQueue<(string Method, object? Subject)> Calls { get; } = [];
+
+        /// <summary>The response to listings and queries.</summary>
+        internal QueryPage Page { get; set; } = new([], null);
+
         protected override object Invoke(MethodInfo? targetMethod, object?[]? args)
         {
-            if (targetMethod!.Name == nameof(IDynamoClient.GetAsync)) return Get!((DynamoKey)args![0]!);
-            Writes.Add(args!.OfType<RequestSettings>().SingleOrDefault());
+            Calls.Enqueue((targetMethod!.Name, args![0]));
+            switch (targetMethod.Name)
+            {
+                case nameof(IDynamoClient.GetAsync): return Get!((DynamoKey)args[0]!);
+                case nameof(IDynamoClient.RemoveAsync): return Task.FromResult(true);
+                case nameof(IDynamoClient.QueryAsync): return Page.Items.ToAsyncEnumerable();
+                case nameof(IDynamoClient.QueryPageAsync): return Task.FromResult(Page with { Next = $"after {args[1]}" });
+                case nameof(IDynamoClient.ListAsync): return Page.Items.Select(item => item.Key).ToAsyncEnumerable();
+            }
+            Writes.Add(args.OfType<RequestSettings>().SingleOrDefault());
             return Task.FromResult(new PutResult(default, 2, []));
         }
     }

@@ -1,0 +1,148 @@
+namespace Dynamo.Client.Typed;
+
+/// <summary>
+/// The items of one key of a typed bucket; made by <see cref="DynamoBucket{T}.Collection"/>. It has the bucket's
+/// operations, with a sort key in place of the key, and queries.
+/// </summary>
+/// <example><code>
+/// var latest = orders.Collection("c17").QueryAsync(all => all with { Descending = true, Limit = 20 });
+/// </code></example>
+/// <typeparam name="T">The type of the values.</typeparam>
+public sealed class DynamoCollection<T>
+{
+    private readonly IDynamoClient _client;
+    private readonly DynamoBucket<T> _bucket;
+
+    internal DynamoCollection(IDynamoClient client, DynamoBucket<T> bucket, string key) =>
+        (_client, _bucket, Key) = (client, bucket, key);
+
+    /// <summary>The key that the items share.</summary>
+    public string Key { get; }
+
+    /// <summary>Reads items in the order of their sort keys, and resolves the siblings of each.</summary>
+    /// <param name="select">Adds bounds, a direction or a limit to the query of all items; null: all are read.</param>
+    /// <param name="settings">R, and the timeout of one page.</param>
+    /// <param name="cancellation">Ends the query.</param>
+    /// <exception cref="DynamoFormatException">A value is not one of this type.</exception>
+    /// <exception cref="DynamoException">See <see cref="DynamoClient.QueryAsync"/>.</exception>
+    public IAsyncEnumerable<VersionedItem<T>> QueryAsync(
+        Func<DynamoQuery, DynamoQuery>? select = null, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        _client.QueryAsync(QueryOf(select), settings, cancellation).Select(Resolved);
+
+    /// <summary>One page of <see cref="QueryAsync"/>. It may be short or empty before the end.</summary>
+    /// <param name="select">As for <see cref="QueryAsync"/>. The limit is the page size, at most 1000.</param>
+    /// <param name="token">The token of the page before; empty: the first page is wanted.</param>
+    /// <param name="settings">R, and the timeout of each request.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <inheritdoc cref="QueryAsync" path="/exception"/>
+    public async Task<VersionedPage<T>> QueryPageAsync(
+        Func<DynamoQuery, DynamoQuery>? select = null, string token = "", RequestSettings? settings = null,
+        CancellationToken cancellation = default)
+    {
+        var page = await _client.QueryPageAsync(QueryOf(select), token, settings, cancellation).ConfigureAwait(false);
+        return new([.. page.Items.Select(Resolved)], page.Next) { MayBeStale = page.MayBeStale };
+    }
+
+    /// <inheritdoc cref="DynamoBucket{T}.GetAsync"/>
+    public Task<Versioned<T>> GetAsync(
+        SortKey sort, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        _bucket.At(sort).GetAsync(Key, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.PutAsync"/>
+    public Task<PutResult> PutAsync(
+        SortKey sort, T value, DynamoContext context, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        _bucket.At(sort).PutAsync(Key, value, context, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.OverwriteAsync"/>
+    public Task<PutResult> OverwriteAsync(
+        SortKey sort, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        _bucket.At(sort).OverwriteAsync(Key, value, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.RemoveAsync"/>
+    public Task<bool> RemoveAsync(
+        SortKey sort, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        _bucket.At(sort).RemoveAsync(Key, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.PutIfAbsentAsync"/>
+    public Task<PutResult> PutIfAbsentAsync(
+        SortKey sort, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        _bucket.At(sort).PutIfAbsentAsync(Key, value, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.PutIfUnchangedAsync"/>
+    public Task<PutResult> PutIfUnchangedAsync(
+        SortKey sort, T value, DynamoContext context, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        _bucket.At(sort).PutIfUnchangedAsync(Key, value, context, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.DeleteAsync"/>
+    public Task<PutResult> DeleteAsync(
+        SortKey sort, DynamoContext context, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        _bucket.At(sort).DeleteAsync(Key, context, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.DeleteIfUnchangedAsync"/>
+    public Task<PutResult> DeleteIfUnchangedAsync(
+        SortKey sort, DynamoContext context, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        _bucket.At(sort).DeleteIfUnchangedAsync(Key, context, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.TryGetAsync"/>
+    public Task<DynamoResult<Versioned<T>>> TryGetAsync(
+        SortKey sort, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        _bucket.At(sort).TryGetAsync(Key, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.TryPutAsync"/>
+    public Task<DynamoResult<PutResult>> TryPutAsync(
+        SortKey sort, T value, DynamoContext context, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        _bucket.At(sort).TryPutAsync(Key, value, context, settings, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.UpdateAsync"/>
+    public Task<Versioned<T>> UpdateAsync(
+        SortKey sort, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20,
+        CancellationToken cancellation = default) =>
+        _bucket.At(sort).UpdateAsync(Key, mutate, settings, maxTries, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.UpdateKeepingTtlAsync"/>
+    public Task<Versioned<T>> UpdateKeepingTtlAsync(
+        SortKey sort, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20,
+        CancellationToken cancellation = default) =>
+        _bucket.At(sort).UpdateKeepingTtlAsync(Key, mutate, settings, maxTries, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.GetBatchAsync"/>
+    public Task<IReadOnlyList<Versioned<T>>> GetBatchAsync(
+        IEnumerable<SortKey> sorts, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        BatchReads.InOrderAsync(sorts, (sort, token) => GetAsync(sort, settings, token), cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.GetManyAsync"/>
+    public IAsyncEnumerable<ItemResult<Versioned<T>>> GetManyAsync(
+        IEnumerable<SortKey> sorts, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        DynamoBucket<T>.ManyAsync(sorts, (sort, token) => GetAsync(sort, settings, token), ResultOf, cancellation);
+
+    /// <inheritdoc cref="DynamoBucket{T}.PutManyAsync"/>
+    public IAsyncEnumerable<ItemResult<PutResult>> PutManyAsync(
+        IEnumerable<KeyValuePair<SortKey, T>> values, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        DynamoBucket<T>.ManyAsync(
+            values, (v, token) => PutAsync(v.Key, v.Value, DynamoContext.None, settings, token),
+            (v, put) => ResultOf(v.Key, put), cancellation);
+
+    private static ItemResult<TValue> ResultOf<TValue>(SortKey sort, DynamoResult<TValue> result)
+        where TValue : class => new(sort, result.Value, result.Error);
+
+    private DynamoQuery QueryOf(Func<DynamoQuery, DynamoQuery>? select)
+    {
+        var all = new DynamoQuery(new DynamoKey(Key, _bucket.Name));
+        var query = select?.Invoke(all) ?? all;
+        return query.Collection == all.Collection ? query
+            : throw new ArgumentException($"the query must stay in the collection {all.Collection}", nameof(select));
+    }
+
+    private VersionedItem<T> Resolved(DynamoItem item)
+    {
+        var got = _bucket.At(item.Sort).Resolved(Key, item.Result);
+        return new(item.Sort, got.Value!, got.Context, got.Siblings) { MayBeStale = got.MayBeStale };
+    }
+}
