@@ -1,5 +1,6 @@
 using Dynamo.Caching;
 using Dynamo.Client;
+using Dynamo.Client.Typed;
 using Microsoft.Extensions.Caching.Hybrid;
 
 var builder = WebApplication.CreateBuilder(args);
@@ -25,4 +26,31 @@ app.MapGet("/visits", async (HttpContext http) =>
 app.MapGet("/prices/{item}", (string item, HybridCache cache) =>
     cache.GetOrCreateAsync($"price:{item}", _ => ValueTask.FromResult(Random.Shared.Next())));
 
+// A customer's orders are one collection, sorted by time. The id keeps orders of the same instant apart.
+var orders = app.Services.GetRequiredService<IDynamoClient>().Bucket("orders", DynamoCodec.WebJson<Order>());
+
+app.MapPost("/customers/{customer}/orders", async (string customer, string item) =>
+{
+    var order = new Order(Guid.NewGuid(), DateTimeOffset.UtcNow, item);
+    var sort = SortKey.FromParts(SortKey.FromTime(order.Placed), $"{order.Id}");
+    await orders.Collection(customer).PutAsync(sort, order, DynamoContext.None);
+    return order;
+});
+
+// The latest 20 orders. Pass `next` as `after` for the 20 before them.
+app.MapGet("/customers/{customer}/orders", async (string customer, string after = "") =>
+{
+    try
+    {
+        var page = await orders.Collection(customer).QueryPageAsync(all => all with { Descending = true, Limit = 20 }, after);
+        return Results.Ok(new { Orders = page.Items.Select(item => item.Value), page.Next });
+    }
+    catch (DynamoBadRequestException e)
+    {
+        return Results.BadRequest(e.Message);
+    }
+});
+
 app.Run();
+
+internal sealed record Order(Guid Id, DateTimeOffset Placed, string Item);

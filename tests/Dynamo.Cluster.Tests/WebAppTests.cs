@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Dynamo.Client;
 
 namespace Dynamo.Cluster.Tests;
@@ -13,7 +15,7 @@ public sealed class WebAppTests : IDisposable
     private readonly List<Process> _apps = [];
 
     [Fact]
-    public async Task Sessions_and_HybridCache_lose_nothing_when_a_node_is_killed()
+    public async Task Sessions_HybridCache_and_orders_lose_nothing_when_a_node_is_killed()
     {
         var up = await _dynamo.RunAsync(
             "up", "--nodes", "3", "-d", "--engine", "memory", "--port", $"{Cli.FreePorts(3)}");
@@ -25,6 +27,8 @@ public sealed class WebAppTests : IDisposable
         var price = await http.GetStringAsync($"{first}/prices/apple");
         var key = new DynamoKey("price:apple", "cache");
         await Waiting.UntilAsync(async () => (await client.TryGetAsync(key)).Value?.IsFound == true, Limit);
+        var orders = $"{first}/customers/c17/orders";
+        for (var item = 1; item <= 25; item++) (await http.PostAsync($"{orders}?item={item}", null)).EnsureSuccessStatusCode();
 
         await Task.WhenAll(Enumerable.Range(0, 12).Select(async user =>
         {
@@ -35,6 +39,15 @@ public sealed class WebAppTests : IDisposable
                 if ((user, visit) == (0, 3)) Cli.Kill(_dynamo.Processes()[0]);
             }
         }));
+
+        var items = new List<string?>();
+        for (var after = ""; after is not null;)
+        {
+            var page = await http.GetFromJsonAsync<JsonElement>($"{orders}?after={after}");
+            items.AddRange(page.GetProperty("orders").EnumerateArray().Select(order => order.GetProperty("item").GetString()));
+            after = page.GetProperty("next").GetString();
+        }
+        Assert.Equal(Enumerable.Range(1, 25).Reverse().Select(item => $"{item}"), items);
 
         // A new process has nothing in memory.
         Assert.Equal(price, await http.GetStringAsync($"{await StartAppAsync(contacts)}/prices/apple"));
