@@ -2,6 +2,7 @@ using Dynamo.Caching;
 using Dynamo.Client;
 using Dynamo.Client.Typed;
 using Microsoft.Extensions.Caching.Hybrid;
+using WebApp;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddDynamoClient(builder.Configuration.GetSection("ConnectionStrings:dynamo"));
@@ -52,5 +53,3 @@ app.MapGet("/customers/{customer}/orders", async (string customer, string after 
 });
 
 app.Run();
-
-internal sealed record Order(Guid Id, DateTimeOffset Placed, string Item);

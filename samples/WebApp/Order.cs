@@ -1,0 +1,3 @@
+namespace WebApp;
+
+internal sealed record Order(Guid Id, DateTimeOffset Placed, string Item);
