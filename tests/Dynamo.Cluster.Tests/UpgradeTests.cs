@@ -87,6 +87,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         Assert.Matches("""^{"code":"bad-request",.*"field":"r","limit":"from 1 to 3",""", refused.Errors);
         _dynamo.Program = before;
         await VerifyAsync(load);
+        await AssertOldClientMissesNoItemAsync(dynamo);
         // Without a new feature level, a node of the release is never refused.
         if (NewLevel != OldLevel) await AssertOldNodeIsRefusedAsync();
 
@@ -94,6 +95,16 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         foreach (var log in Directory.GetFiles(Path.Combine(_dynamo.Folder, ".dynamo"), "*.log"))
             Assert.DoesNotContain(await File.ReadAllLinesAsync(log),
                 line => line.Contains("manifest", StringComparison.Ordinal) || line.StartsWith("[ERROR]", StringComparison.Ordinal));
+    }
+
+    private async Task AssertOldClientMissesNoItemAsync(DynamoClient dynamo)
+    {
+        var item = new DynamoKey("u17", "orders") { Sort = "1" };
+        // The client may not have heard of the new level yet.
+        await Waiting.UntilAsync(async () => (await dynamo.TryOverwriteAsync(item, new byte[1])).IsDone, Limit);
+        Assert.Equal(item, Assert.Single((await dynamo.QueryPageAsync(new(item with { Sort = null }))).Items).Key);
+        var listed = await _dynamo.RunAsync("list", "--bucket", "orders", "--timeout", "30s");
+        Assert.Contains("need a client of 0.7.0", listed.Errors, StringComparison.Ordinal);
     }
 
     private async Task AssertOldNodeIsRefusedAsync()
