@@ -7,8 +7,8 @@ namespace Dynamo.Client;
 
 public sealed partial class DynamoClient
 {
-    private const int ItemsPerPage = 100;
-    private const int MaxPageBytes = 1 << 20;
+    internal const int ItemsPerPage = 100;
+    internal const int MaxPageBytes = 1 << 20;
 
     // Items that the replicas disagree on are read this many at a time.
     private const int ItemGetsAtOnce = 8;
@@ -70,7 +70,7 @@ public sealed partial class DynamoClient
                     : OrThrow(await gets[index]!.ConfigureAwait(false));
                 mayBeStale |= got.MayBeStale;
                 if (got.IsFound) items.Add(new(KeyOf(sortKey), reply.MayBeStale ? got with { MayBeStale = true } : got));
-                bytes += got.Values.Sum(value => (long)value.Length);
+                bytes += ResultSize.Of(got);
                 if (index < gets.Length - 1 && IsFull()) return PageTo(sortKey);
             }
             if (reply.ScannedTo.IsEmpty || items.Count == max || IsFull()) return PageTo(reply.ScannedTo);
