@@ -18,7 +18,7 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
         Of("/admin/transfers", "getTransfers", "Partitions in transfer, and what each waits for", typeof(TransfersDocument), TransfersAsync),
         Of("/admin/hints", "getHints", "Pending hints by holder and owner", typeof(HintsDocument), HintsAsync),
         Of("/admin/explain/{bucket}/{key}", "explainKey", "A key's replicas, and what a get would return", typeof(ExplanationDocument), ExplainAsync)
-            with { Parameters = [.. Names.Key, .. RequestOptions.Timeout] },
+            with { Parameters = [.. Names.KeyOrItem, .. RequestOptions.Timeout] },
     ];
 
     private static Route Of(string pattern, string name, string summary, Type type, RequestDelegate handler) => new("GET", pattern, name, "admin", summary, handler)
@@ -51,7 +51,8 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
 
     private async Task ExplainAsync(HttpContext http)
     {
-        var (key, timeout) = (PathNames.KeyOf(http), TimeoutOf(http));
+        var query = new QueryText(http.Request, [.. Parameters, Names.Sort.Name]);
+        var (key, timeout) = (PathNames.KeyOf(http, query), RequestOptions.TimeoutOf(query) ?? node.Timeout);
         await Answer.JsonAsync(http, ExplanationDocument.Of(await node.Admin.ExplainAsync(node.Self, key, timeout, http.RequestAborted)), HttpJson.Plain.ExplanationDocument);
     }
 

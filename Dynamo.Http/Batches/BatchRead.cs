@@ -32,7 +32,7 @@ internal sealed class BatchRead(NodeAccess node, HttpContext http, RequestSettin
                 if (!await _memory.TryReserveAsync(bytes, _waits))
                 {
                     _waits = false;
-                    yield return KeyResults.JsonOf(KeyResults.Failed(new ByteText(keys[done++].Bytes), RequestMemory.Refusal));
+                    yield return KeyResults.JsonOf(KeyResults.Failed(keys[done++], RequestMemory.Refusal));
                     continue;
                 }
                 window.Enqueue(ReadAsync(keys[done], bytes));
@@ -62,7 +62,7 @@ internal sealed class BatchRead(NodeAccess node, HttpContext http, RequestSettin
         Interlocked.Add(ref _heldBytes, reservedBytes);
         var got = await node.Client.TryGetAsync(key, settings, _aborted);
         if (got.IsDone) node.Reads.Note(key, got.Value);
-        var json = KeyResults.JsonOf(got.IsDone ? KeyResult.Of(key, got.Value) : KeyResults.Failed(new(key.Bytes), got.Error));
+        var json = KeyResults.JsonOf(got.IsDone ? KeyResult.Of(key, got.Value) : KeyResults.Failed(key, got.Error));
         var extra = Math.Max(0, json.Length - reservedBytes);
         if (extra > 0 && (Volatile.Read(ref _heldBytes) + extra > 2 * WindowBytes || !_memory.Lease.TryAdmit(extra)))
             return new Result(null, reservedBytes, json.Length);

@@ -29,8 +29,9 @@ internal sealed class BatchRoutes(NodeAccess node)
     [
         new("POST", "/buckets/{bucket}/batch-get", "batchGet", "keys", "Reads many keys", GetAsync)
         {
+            Description = "`keys` names plain keys, and `items` names keys with their sort keys. Results follow in that order.",
             Parameters = [Names.Bucket, .. RequestOptions.Read],
-            Body = new(typeof(BatchGet), GetExample, $"Up to {MaxKeys} keys."),
+            Body = new(typeof(BatchGet), GetExample, $"Up to {MaxKeys} keys and items together."),
             Answers = Responses,
         },
         new("POST", "/buckets/{bucket}/batch-put", "batchPut", "keys", "Writes many keys", PutAsync)
@@ -47,7 +48,9 @@ internal sealed class BatchRoutes(NodeAccess node)
         Preconditions.Refuse(http.Request, "a batch");
         var (bucket, settings) = (PathNames.BucketOf(http), RequestOptions.Of(new QueryText(http.Request, Reads)));
         var batch = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.BatchGet, GetExample);
-        var keys = Checked(batch.Keys, "keys", GetExample).Select(key => new DynamoKey(key.Bytes, bucket));
+        var names = batch.Keys?.Select(key => new KeyName(key)).ToList();
+        if (batch.Items is { } items) names = [.. names ?? [], .. items];
+        var keys = Checked(names, batch.Items is null ? "keys" : "items", GetExample).Select(name => name.In(bucket));
         await KeyResults.SendAsync(http, new BatchRead(node, http, settings).ResultsOf([.. keys]));
     }
 
@@ -57,7 +60,7 @@ internal sealed class BatchRoutes(NodeAccess node)
         var (bucket, query) = (PathNames.BucketOf(http), new QueryText(http.Request, Puts));
         var (settings, overwrites) = (RequestOptions.Of(query), query.Flag("overwrite"));
         var batch = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.BatchPut, PutExample);
-        var keys = Checked(batch.Items, "items", PutExample).Select(i => new DynamoKey(i.Key.Bytes, bucket)).ToArray();
+        var keys = Checked(batch.Items, "items", PutExample).Select(i => new KeyName(i.Key, i.Sort).In(bucket)).ToArray();
         // The puts run concurrently, so two of one key would become siblings.
         if (keys.CountBy(key => key).FirstOrDefault(count => count.Value > 1) is { Value: > 1, Key: var repeated })
             throw new ProblemException(400, $"items: the key {repeated} is given more than once", "items", "once");
@@ -82,13 +85,13 @@ internal sealed class BatchRoutes(NodeAccess node)
                 ? node.Client.TryOverwriteAsync(key, item.Value.Bytes, settings, aborted)
                 : node.Client.TryPutAsync(key, item.Value.Bytes, context, settings, aborted));
             return put.IsDone
-                ? new KeyResult(item.Key, StatusCodes.Status200OK, Context: put.Value.Context.ToString(),
+                ? new KeyResult(item.Key, item.Sort, StatusCodes.Status200OK, Context: put.Value.Context.ToString(),
                     Datacenters: ReceiptDocument.DatacentersOf(put.Value))
-                : KeyResults.Failed(item.Key, put.Error);
+                : KeyResults.Failed(key, put.Error);
         }
         catch (Exception e) when (e is ProblemException or DynamoException)
         {
-            return KeyResults.Failed(item.Key, e);
+            return KeyResults.Failed(key, e);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using Dynamo.Client;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;
@@ -16,10 +17,10 @@ internal static class KeyResults
 
     private const int FlushBytes = 40 << 10;
 
-    public static KeyResult Failed(ByteText key, Exception error)
+    public static KeyResult Failed(DynamoKey key, Exception error)
     {
         var problem = Problems.Of(error) ?? throw error;
-        return new KeyResult(key, problem.Status, Problem: problem);
+        return new KeyResult(new ByteText(key.Bytes), KeyName.SortOf(key), problem.Status, Problem: problem);
     }
 
     public static byte[] JsonOf(KeyResult result) => JsonSerializer.SerializeToUtf8Bytes(result, HttpJson.Plain.KeyResult);
@@ -45,6 +46,15 @@ internal static class KeyResults
         head.Write(fields.Span);
         head.Write(fields.IsEmpty ? "\"results\":["u8 : ",\"results\":["u8);
         return WriteAsync(http, head, results, isLines: false);
+    }
+
+    /// <param name="document">A JSON object whose last member is an empty array, which receives the elements.</param>
+    public static Task FillAsync(HttpContext http, ReadOnlySpan<byte> document, IAsyncEnumerable<byte[]> elements)
+    {
+        http.Response.ContentType = MediaTypes.Json;
+        var head = new ArrayBufferWriter<byte>();
+        head.Write(document[..^"]}".Length]);
+        return WriteAsync(http, head, elements, isLines: false);
     }
 
     public static Task WriteLinesAsync(HttpContext http, IAsyncEnumerable<byte[]> results) =>

@@ -13,8 +13,8 @@ namespace Dynamo.Http.DataTypes;
 /// <summary>Reads and updates values that merge by themselves.</summary>
 internal sealed class DataRoutes(NodeAccess node)
 {
-    private static readonly string[] Reads = RequestOptions.NamesOf(RequestOptions.Read);
-    private static readonly string[] Writes = RequestOptions.NamesOf(RequestOptions.Update);
+    private static readonly string[] Reads = RequestOptions.NamesOf([.. RequestOptions.Read, Names.Sort]);
+    private static readonly string[] Writes = RequestOptions.NamesOf([.. RequestOptions.Update, Names.Sort]);
 
     public IEnumerable<Route> All =>
     [
@@ -36,7 +36,7 @@ internal sealed class DataRoutes(NodeAccess node)
         [
             new("GET", pattern, $"get{name}", "data types", $"Reads a {type}", GetAsync)
             {
-                Parameters = [.. Names.Key, .. RequestOptions.Read],
+                Parameters = [.. Names.KeyOrItem, .. RequestOptions.Read],
                 Answers =
                 [
                     new(200, "The value.", typeof(DataDocument), MediaTypes.Json) { Headers = ResponseHeaders.Read },
@@ -47,7 +47,7 @@ internal sealed class DataRoutes(NodeAccess node)
             new("POST", pattern, $"update{name}", "data types", summary, PostAsync)
             {
                 Description = "The update needs no context. The node sends it to another replica if one does not answer, and it counts once; a request that you send again counts again. To delete the key, delete it under /keys/.",
-                Parameters = [.. Names.Key, .. RequestOptions.Update],
+                Parameters = [.. Names.KeyOrItem, .. RequestOptions.Update],
                 Body = new(typeof(TUpdate), example, "Text in it is UTF-8; {\"base64\":\"…\"} stands for other bytes.", IsRequired: otherwise is null),
                 Answers =
                 [
@@ -60,8 +60,9 @@ internal sealed class DataRoutes(NodeAccess node)
 
         async Task GetAsync(HttpContext http)
         {
-            var key = PathNames.KeyOf(http);
-            var got = await node.Reads.GetAsync(http, key, RequestOptions.Of(new QueryText(http.Request, Reads)));
+            var query = new QueryText(http.Request, Reads);
+            var key = PathNames.KeyOf(http, query);
+            var got = await node.Reads.GetAsync(http, key, RequestOptions.Of(query));
             Answer.AddContext(http.Response, got);
             if (!got.IsFound) throw Failures.NoValue(key);
             if (got is not { Values.Count: 0, Data: [TData data] }) throw new ProblemException(409, $"the key {key} holds {Held(got)}, not a {type} alone");
@@ -72,8 +73,8 @@ internal sealed class DataRoutes(NodeAccess node)
         async Task PostAsync(HttpContext http)
         {
             Preconditions.Refuse(http.Request, "an update of a data type");
-            var (key, query) = (PathNames.KeyOf(http), new QueryText(http.Request, Writes));
-            var (settings, keepsTtl) = (RequestOptions.Of(query), query.Flag("keep-ttl"));
+            var query = new QueryText(http.Request, Writes);
+            var (key, settings, keepsTtl) = (PathNames.KeyOf(http, query), RequestOptions.Of(query), query.Flag("keep-ttl"));
             var update = read(await Body.JsonAsync(http, node.MaxValueBytes, json, example, otherwise));
             if (keepsTtl) update = update.KeepTtl();
             var put = await node.Client.ApplyAsync(key, update, settings, http.RequestAborted);

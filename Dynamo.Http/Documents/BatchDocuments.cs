@@ -3,14 +3,15 @@ using Dynamo.Client;
 
 namespace Dynamo.Http.Documents;
 
-internal sealed record BatchGet(IReadOnlyList<ByteText> Keys);
+/// <summary>At least one of the lists is needed. The results of the keys precede those of the items.</summary>
+internal sealed record BatchGet(IReadOnlyList<ByteText>? Keys = null, IReadOnlyList<KeyName>? Items = null);
 
 internal sealed record BatchPut(IReadOnlyList<PutItem> Items);
 
 /// <param name="Ttl">Overrides the request's ttl parameter.</param>
 internal sealed record PutItem(
     [property: JsonRequired] ByteText Key, [property: JsonRequired] ByteText Value, string? Context = null,
-    string? ContentType = null, string? ContentEncoding = null, string? Ttl = null);
+    string? ContentType = null, string? ContentEncoding = null, string? Ttl = null, ByteText? Sort = null);
 
 internal sealed record BatchDocument(IReadOnlyList<KeyResult> Results);
 
@@ -18,15 +19,15 @@ internal sealed record BatchDocument(IReadOnlyList<KeyResult> Results);
 /// <param name="Status">The status that a request for this key alone would get.</param>
 /// <param name="Problem">Absent with 200, 300 and 404.</param>
 internal sealed record KeyResult(
-    ByteText Key, int Status, IReadOnlyList<ByteText>? Values = null, IReadOnlyList<MetadataDocument>? Metadata = null,
-    IReadOnlyList<TypedValue>? Data = null, long? DataTtlMs = null, string? Context = null, Problem? Problem = null,
-    IReadOnlyList<string>? Datacenters = null, bool? MayBeStale = null)
+    ByteText Key, ByteText? Sort, int Status, IReadOnlyList<ByteText>? Values = null,
+    IReadOnlyList<MetadataDocument>? Metadata = null, IReadOnlyList<TypedValue>? Data = null, long? DataTtlMs = null,
+    string? Context = null, Problem? Problem = null, IReadOnlyList<string>? Datacenters = null, bool? MayBeStale = null)
 {
     public static KeyResult Of(DynamoKey key, GetResult got)
     {
         var held = KeyDocument.Of(key, got);
         var status = held.Siblings switch { 0 => 404, 1 => 200, _ => 300 };
-        return new KeyResult(held.Key, status, held.Values, held.Metadata, held.Data, held.DataTtlMs, held.Context)
+        return new KeyResult(held.Key, held.Sort, status, held.Values, held.Metadata, held.Data, held.DataTtlMs, held.Context)
         { MayBeStale = got.MayBeStale ? true : null };
     }
 }

@@ -4,14 +4,17 @@ using Dynamo.Client.DataTypes;
 namespace Dynamo.Http.Documents;
 
 /// <summary>All that a key holds.</summary>
+/// <param name="Sort">Absent: the key is plain.</param>
 /// <param name="Values">The plain values: siblings of each other.</param>
 /// <param name="Siblings">The number of values, those of data types included.</param>
 /// <param name="Data">The values of data types; absent: there are none.</param>
-internal sealed record KeyDocument(ByteText Key, IReadOnlyList<ByteText> Values, int Siblings, IReadOnlyList<TypedValue>? Data, string Context)
+internal sealed record KeyDocument(
+    ByteText Key, ByteText? Sort, IReadOnlyList<ByteText> Values, int Siblings, IReadOnlyList<TypedValue>? Data, string Context)
 {
     public static KeyDocument Of(DynamoKey key, GetResult got) => new(
-        new ByteText(key.Bytes), [.. got.Values.Select(v => new ByteText(v))], got.Values.Count + got.Data.Count,
-        got.Data.Count > 0 ? [.. got.Data.Select(TypedValue.Of)] : null, got.Context.ToString())
+        new ByteText(key.Bytes), KeyName.SortOf(key), [.. got.Values.Select(v => new ByteText(v))],
+        got.Values.Count + got.Data.Count, got.Data.Count > 0 ? [.. got.Data.Select(TypedValue.Of)] : null,
+        got.Context.ToString())
     {
         Metadata = MetadataDocument.Of(got.Metadata),
         DataTtlMs = (long?)got.DataTtl?.TotalMilliseconds,
@@ -76,12 +79,17 @@ internal sealed record ConditionDocument(string CheckedBy, bool First, int Answe
 
 /// <summary>One page of a listing.</summary>
 /// <param name="Next">The token of the next page, for `after`; absent: this is the last one.</param>
-/// <param name="Results">With values=true: one per key. They are streamed, so this only describes them.</param>
+/// <param name="Keys">The plain keys.</param>
+/// <param name="Items">With items=true: the keys that have a sort key.</param>
+/// <param name="Results">With values=true: one per key, then one per item. They are streamed, not set here.</param>
 internal sealed record KeysDocument(
-    IReadOnlyList<ByteText> Keys, string? Next, IReadOnlyList<KeyResult>? Results = null);
+    IReadOnlyList<ByteText> Keys, string? Next, IReadOnlyList<KeyName>? Items,
+    IReadOnlyList<KeyResult>? Results = null);
 
-/// <summary>One line of a streamed listing.</summary>
-internal sealed record KeyLine(ByteText Key);
+/// <summary>One page of a query.</summary>
+/// <param name="Next">The token of the next page, for `after`; absent: this is the last one.</param>
+/// <param name="Items">They are streamed, so they must stay the last member.</param>
+internal sealed record QueryDocument(string? Next, bool? MayBeStale, IReadOnlyList<KeyDocument> Items);
 
 /// <summary>One line of a streamed listing of buckets.</summary>
 internal sealed record BucketLine(string Bucket);

@@ -31,16 +31,16 @@ internal sealed class KeyRoutes(NodeAccess node)
         Failures.NotReplicated,
     ];
 
-    private static readonly string[] Reads = RequestOptions.NamesOf(RequestOptions.Read);
-    private static readonly string[] Writes = RequestOptions.NamesOf(RequestOptions.Put);
-    private static readonly string[] Deletes = RequestOptions.NamesOf(RequestOptions.Delete);
+    private static readonly string[] Reads = RequestOptions.NamesOf([.. RequestOptions.Read, Names.Sort]);
+    private static readonly string[] Writes = RequestOptions.NamesOf([.. RequestOptions.Put, Names.Sort]);
+    private static readonly string[] Deletes = RequestOptions.NamesOf([.. RequestOptions.Delete, Names.Sort]);
 
     public IEnumerable<Route> All =>
     [
         new("GET", Pattern, "getKey", "keys", "Reads a key", GetAsync)
         {
             Description = $"One value is the body as it was put. The context is in {Answer.ContextHeader}: give it to the next put or delete of the key.",
-            Parameters = [.. Names.Key, .. RequestOptions.Read, IfMatch, new("If-None-Match", ParameterPlace.Header, typeof(string), "An ETag: 304 if the key still holds the same.")],
+            Parameters = [.. Names.KeyOrItem, .. RequestOptions.Read, IfMatch, new("If-None-Match", ParameterPlace.Header, typeof(string), "An ETag: 304 if the key still holds the same.")],
             HasHead = true,
             Answers =
             [
@@ -60,14 +60,14 @@ internal sealed class KeyRoutes(NodeAccess node)
         new("PUT", Pattern, "putKey", "keys", "Writes a key", PutAsync)
         {
             Description = "Without overwrite, a context or a condition the put is blind: existing values remain as siblings.",
-            Parameters = [.. Names.Key, .. RequestOptions.Put, Encoding, Context, IfMatch, IfNoneMatch, Prefer],
+            Parameters = [.. Names.KeyOrItem, .. RequestOptions.Put, Encoding, Context, IfMatch, IfNoneMatch, Prefer],
             Body = new(null, "apple", $"Any bytes, up to dynamo.limits.value-bytes ({node.MaxValueBytes} on this node). The Content-Type is stored with them.", IsRequired: false),
             Answers = [.. Receipts, Failures.Condition, Failures.TooLarge, .. Failures.Request],
         },
         new("DELETE", Pattern, "deleteKey", "keys", "Deletes a key", DeleteAsync)
         {
             Description = "Deletes what the context has seen. Without a context the key is read first, and what that shows is deleted; a concurrent write stays.",
-            Parameters = [.. Names.Key, .. RequestOptions.Delete, Context, IfMatch, IfNoneMatch, Prefer],
+            Parameters = [.. Names.KeyOrItem, .. RequestOptions.Delete, Context, IfMatch, IfNoneMatch, Prefer],
             Answers =
             [
                 .. Receipts,
@@ -78,8 +78,9 @@ internal sealed class KeyRoutes(NodeAccess node)
 
     private async Task GetAsync(HttpContext http)
     {
-        var key = PathNames.KeyOf(http);
-        var got = await node.Reads.GetAsync(http, key, RequestOptions.Of(new QueryText(http.Request, Reads)));
+        var query = new QueryText(http.Request, Reads);
+        var key = PathNames.KeyOf(http, query);
+        var got = await node.Reads.GetAsync(http, key, RequestOptions.Of(query));
         if (!got.IsFound)
         {
             Answer.AddContext(http.Response, got);
@@ -96,13 +97,15 @@ internal sealed class KeyRoutes(NodeAccess node)
             ContentType = StorableHeaders.Type(http.Request.ContentType),
             ContentEncoding = StorableHeaders.Encoding(http.Request.Headers.ContentEncoding),
         };
-        var (write, overwrites) = (new KeyWrite(node.Client, node.Reads, http, settings), query.Flag("overwrite"));
+        var write = new KeyWrite(node.Client, node.Reads, http, PathNames.KeyOf(http, query), settings);
+        var overwrites = query.Flag("overwrite");
         await ReceiptAsync(http, await write.PutAsync(await Body.ValueAsync(http, node.MaxValueBytes), overwrites));
     }
 
     private async Task DeleteAsync(HttpContext http)
     {
-        var write = new KeyWrite(node.Client, node.Reads, http, RequestOptions.Of(new QueryText(http.Request, Deletes)));
+        var query = new QueryText(http.Request, Deletes);
+        var write = new KeyWrite(node.Client, node.Reads, http, PathNames.KeyOf(http, query), RequestOptions.Of(query));
         await ReceiptAsync(http, await write.DeleteAsync());
     }
 

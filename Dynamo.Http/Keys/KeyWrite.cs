@@ -8,10 +8,10 @@ using Microsoft.AspNetCore.Http;
 namespace Dynamo.Http.Keys;
 
 /// <summary>One PUT or DELETE. With preconditions it reads, evaluates, and writes if the key is unchanged.</summary>
-internal sealed class KeyWrite(DynamoClient client, CountedReads reads, HttpContext http, RequestSettings settings)
+internal sealed class KeyWrite(
+    DynamoClient client, CountedReads reads, HttpContext http, DynamoKey key, RequestSettings settings)
 {
     private const int MaxAttempts = 16;
-    private readonly DynamoKey _key = PathNames.KeyOf(http);
     private readonly Preconditions _conditions = Preconditions.Of(http.Request);
     private readonly CancellationToken _aborted = http.RequestAborted;
 
@@ -19,11 +19,11 @@ internal sealed class KeyWrite(DynamoClient client, CountedReads reads, HttpCont
     {
         var given = _conditions.GivenContext(http.Request);
         RequestOptions.CheckOverwrite(overwrites, given);
-        if (_conditions.IsEmpty && overwrites) return client.OverwriteAsync(_key, value, settings, _aborted);
-        if (_conditions.IsEmpty) return client.PutAsync(_key, value, given, settings, _aborted);
-        if (_conditions.IsCreateOnly) return client.PutIfAbsentAsync(_key, value, settings, _aborted);
+        if (_conditions.IsEmpty && overwrites) return client.OverwriteAsync(key, value, settings, _aborted);
+        if (_conditions.IsEmpty) return client.PutAsync(key, value, given, settings, _aborted);
+        if (_conditions.IsCreateOnly) return client.PutIfAbsentAsync(key, value, settings, _aborted);
         return CompareAndSetAsync(
-            mustExist: false, seen => client.TryPutIfUnchangedAsync(_key, value, seen, settings, _aborted));
+            mustExist: false, seen => client.TryPutIfUnchangedAsync(key, value, seen, settings, _aborted));
     }
 
     public async Task<PutResult> DeleteAsync()
@@ -31,9 +31,9 @@ internal sealed class KeyWrite(DynamoClient client, CountedReads reads, HttpCont
         var given = _conditions.GivenContext(http.Request);
         if (!_conditions.IsEmpty)
             return await CompareAndSetAsync(
-                mustExist: given.IsNone, seen => client.TryDeleteIfUnchangedAsync(_key, seen, settings, _aborted));
+                mustExist: given.IsNone, seen => client.TryDeleteIfUnchangedAsync(key, seen, settings, _aborted));
         var context = given.IsNone ? (await ReadAsync(mustExist: true)).Context : given;
-        return await client.DeleteAsync(_key, context, settings, _aborted);
+        return await client.DeleteAsync(key, context, settings, _aborted);
     }
 
     // A lost race is evaluated again, because the preconditions may hold for the new value too (If-Match: *).
@@ -52,14 +52,14 @@ internal sealed class KeyWrite(DynamoClient client, CountedReads reads, HttpCont
         }
         // Not 412: the preconditions held each time.
         throw new ProblemException(
-            409, $"the key {_key} changed during each of {MaxAttempts} attempts, and nothing was written: try again");
+            409, $"the key {key} changed during each of {MaxAttempts} attempts, and nothing was written: try again");
     }
 
     private async Task<GetResult> ReadAsync(bool mustExist)
     {
-        var got = await reads.GetAsync(http, _key, RequestSettings.Fresh(settings));
+        var got = await reads.GetAsync(http, key, RequestSettings.Fresh(settings));
         if (got.IsFound || !mustExist) return got;
         Answer.AddContext(http.Response, got);
-        throw Failures.NoValue(_key);
+        throw Failures.NoValue(key);
     }
 }

@@ -5,6 +5,7 @@ using Dynamo.Core.Listing;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Batches;
 using Dynamo.Http.Documents;
+using Dynamo.Http.Errors;
 using Dynamo.Http.Memory;
 using Dynamo.Http.Requests;
 using Dynamo.Http.Routing;
@@ -18,7 +19,7 @@ internal sealed class ListingRoutes(NodeAccess node)
     private const int KeysPerPage = PageMerge.MaxKeys;
     private const int KeyOverhead = 48;
     private static readonly string[] Buckets = ["r", "timeout"];
-    private static readonly string[] Keys = ["prefix", "after", "limit", "values", "r", "timeout", "allow-stale"];
+    private static readonly string[] Keys = ["prefix", "after", "limit", "values", "items", "r", "timeout", "allow-stale"];
 
     private static readonly RouteParameter R = new("r", ParameterPlace.Query, typeof(int), "Replicas of each partition that must answer, 1 to N. Default: the bucket's.");
 
@@ -39,6 +40,9 @@ internal sealed class ListingRoutes(NodeAccess node)
                 new("after", ParameterPlace.Query, typeof(string), "The `next` token of the previous page. Default: from the start."),
                 new("limit", ParameterPlace.Query, typeof(int), $"Maximum keys per page, 1 to {KeysPerPage}. Any page may be short or empty. Default {KeysPerPage}."),
                 new("values", ParameterPlace.Query, typeof(bool), "true: add each key's result, as in batch-get."),
+                new(
+                    "items", ParameterPlace.Query, typeof(bool),
+                    "true: list items too, with their sort keys. Default: a page that meets an item fails."),
                 R, .. RequestOptions.Timeout, RequestOptions.AllowStale,
             ],
             Answers = [new(200, "A page, or a line for each key.", typeof(KeysDocument), MediaTypes.Json, MediaTypes.Lines), .. Failures.Request],
@@ -70,42 +74,59 @@ internal sealed class ListingRoutes(NodeAccess node)
     {
         var (bucket, query) = (PathNames.BucketOf(http), new QueryText(http.Request, Keys));
         var (settings, prefix, token) = (RequestOptions.Of(query), query.Bytes("prefix"), query.Text("after") ?? "");
-        var (limit, hasValues) = (query.Number("limit", 1, KeysPerPage), query.Flag("values"));
+        var limit = query.Number("limit", 1, KeysPerPage) ?? KeysPerPage;
+        var (hasValues, hasItems) = (query.Flag("values"), query.Flag("items"));
         http.Response.Headers.Vary = "Accept";
         if (MediaTypes.Preferred(http.Request, MediaTypes.Json, MediaTypes.Lines) == MediaTypes.Lines)
         {
             // The headers precede all pages.
             Answer.MarkStale(http.Response, settings.AllowStale == true);
-            await LinesAsync(http, bucket, prefix, token, limit ?? KeysPerPage, hasValues, RequestSettings.Unmarked(settings));
+            await LinesAsync(http, bucket, prefix, token, limit, hasValues, hasItems, RequestSettings.Unmarked(settings));
             return;
         }
-        var page = await node.Client.ListPageAsync(bucket, prefix, token, limit ?? KeysPerPage, settings, http.RequestAborted);
+        var page = await node.Client.ListPageAsync(bucket, prefix, token, limit, settings, http.RequestAborted);
+        if (!hasItems) await RefuseItemsAsync(http, page.Keys);
         Answer.MarkStale(http.Response, page.MayBeStale);
+        var (plain, items) = (page.Keys.Where(key => key.Sort is null), page.Keys.Where(key => key.Sort is not null));
         var document = JsonSerializer.SerializeToUtf8Bytes(
-            new KeysDocument([.. page.Keys.Select(k => new ByteText(k.Bytes))], page.Next), HttpJson.Plain.KeysDocument);
+            new KeysDocument(
+                [.. plain.Select(k => new ByteText(k.Bytes))], page.Next, hasItems ? [.. items.Select(KeyName.Of)] : null),
+            HttpJson.Plain.KeysDocument);
         // The keys, and their JSON twice.
         await RequestMemory.Of(http).ReserveAsync((hasValues ? 3L : 2L) * document.Length);
-        if (hasValues) await KeyResults.SendAsync(http, Read(http, page.Keys, settings), document.AsMemory(1..^1));
+        if (hasValues) await KeyResults.SendAsync(http, Read(http, [.. plain, .. items], settings), document.AsMemory(1..^1));
         else await Answer.SendAsync(http, document, MediaTypes.Json);
     }
 
     // One page is in memory at a time, and a reader that is slow slows the listing.
-    private async Task LinesAsync(HttpContext http, string bucket, byte[] prefix, string? token, int limit, bool hasValues, RequestSettings settings)
+    private async Task LinesAsync(
+        HttpContext http, string bucket, byte[] prefix, string? token, int limit, bool hasValues, bool hasItems,
+        RequestSettings settings)
     {
         var memory = RequestMemory.Of(http);
         while (token is not null)
         {
             (var keys, token) = await node.Client.ListPageAsync(bucket, prefix, token, limit, settings, http.RequestAborted);
+            if (!hasItems) await RefuseItemsAsync(http, keys);
             if (!http.Response.HasStarted) http.Response.ContentType = MediaTypes.Lines;
-            var pageBytes = keys.Sum(key => KeyOverhead + key.Bytes.Length);
+            var pageBytes = keys.Sum(key => KeyOverhead + key.Bytes.Length + (key.Sort?.Bytes.Length ?? 0));
             await memory.ReserveAsync(pageBytes);
             await KeyResults.WriteLinesAsync(http, hasValues ? Read(http, keys, settings) : keys.Select(LineOf).ToAsyncEnumerable());
             memory.Lease.Release(pageBytes);
         }
     }
 
-    private static byte[] LineOf(DynamoKey key) =>
-        JsonSerializer.SerializeToUtf8Bytes(new KeyLine(new ByteText(key.Bytes)), HttpJson.Plain.KeyLine);
+    // A caller that does not know sort keys would take an item for a plain key.
+    private static async Task RefuseItemsAsync(HttpContext http, IReadOnlyList<DynamoKey> keys)
+    {
+        const string reason = "items: the bucket has keys with sort keys: list them with items=true";
+        if (keys.All(key => key.Sort is null)) return;
+        // A stream has sent its status already. The reason is no JSON, so that no parser takes it for a key.
+        if (http.Response.HasStarted) await http.Response.WriteAsync($"{reason}\n", http.RequestAborted);
+        throw new ProblemException(400, reason, "items", "true");
+    }
+
+    private static byte[] LineOf(DynamoKey key) => JsonSerializer.SerializeToUtf8Bytes(KeyName.Of(key), HttpJson.Plain.KeyName);
 
     private IAsyncEnumerable<byte[]> Read(HttpContext http, IReadOnlyList<DynamoKey> keys, RequestSettings asked) =>
         new BatchRead(node, http, asked).ResultsOf(keys);

@@ -31,6 +31,7 @@ internal sealed class BrowseRoutes(NodeAccess node)
             [
                 new("bucket", ParameterPlace.Query, typeof(string), "The bucket. Default: default."),
                 new("key", ParameterPlace.Query, typeof(string), "The key's bytes, percent-encoded. Required."),
+                Names.Sort,
             ],
             Answers = [new(200, "One per sibling.", typeof(PreviewDocument), MediaTypes.Json), .. Failures.Request],
         },
@@ -53,8 +54,8 @@ internal sealed class BrowseRoutes(NodeAccess node)
 
     private async Task PreviewAsync(HttpContext http)
     {
-        var query = new QueryText(http.Request, "bucket", "key");
-        var key = new DynamoKey(query.Bytes("key"), query.Text("bucket") ?? "default");
+        var query = new QueryText(http.Request, "bucket", "key", "sort");
+        var key = new DynamoKey(query.Bytes("key"), query.Text("bucket") ?? "default") { Sort = query.SortKey("sort") };
         var got = await node.Reads.GetAsync(http, key, RequestSettings.Fresh(null));
         var values = got.Values.Zip(got.Metadata, Preview).Concat(got.Data.Select(data => Preview(data, got.DataTtl)));
         http.Response.Headers.CacheControl = "no-store";

@@ -1,5 +1,4 @@
 using Dynamo.Client;
-using Dynamo.Client.DataTypes;
 using Microsoft.AspNetCore.Http;
 
 namespace Dynamo.Http.Memory;
@@ -8,7 +7,9 @@ namespace Dynamo.Http.Memory;
 internal sealed class CountedReads(DynamoClient client)
 {
     private const int UnknownBytes = 256 << 10;
-    private const int ElementBytes = 32;
+
+    // The objects and the context of an item in a page.
+    private const int ItemBytes = 256;
 
     // By the bucket's hash; 0: no read yet. A lost update only delays the estimate.
     private readonly int[] _meanBytes = new int[1024];
@@ -22,32 +23,46 @@ internal sealed class CountedReads(DynamoClient client)
         var (memory, expected) = (RequestMemory.Of(http), ExpectedBytes(key));
         await memory.ReserveAsync(expected);
         var got = await client.GetAsync(key, settings, http.RequestAborted);
-        var extra = Note(key, got) - expected;
-        if (extra < 0) memory.Lease.Release(-extra);
-        else if (extra > 0) await memory.ReserveAsync(extra);
+        await SettleAsync(memory, Note(key, got) - expected);
         return got;
+    }
+
+    /// <summary>The page, and the JSON of one item at a time, count against the request's memory.</summary>
+    /// <exception cref="Errors.ProblemException">There was no room in time.</exception>
+    public async Task<QueryPage> QueryAsync(HttpContext http, DynamoQuery query, string token, RequestSettings settings)
+    {
+        var (memory, each) = (RequestMemory.Of(http), (long)ExpectedBytes(query.Collection) + ItemBytes);
+        var expected = Math.Min(each * (query.Limit ?? DynamoClient.ItemsPerPage), DynamoClient.MaxPageBytes + each);
+        await memory.ReserveAsync(expected);
+        var page = await client.QueryPageAsync(query, token, settings, http.RequestAborted);
+        var (total, largest) = (0L, 0L);
+        foreach (var item in page.Items)
+        {
+            var bytes = ItemBytes + item.Key.Bytes.Length + item.Sort.Bytes.Length + Note(item.Key, item.Result);
+            (total, largest) = (total + bytes, Math.Max(largest, bytes));
+        }
+        // Base64 makes a value a third longer.
+        await SettleAsync(memory, total + (largest / 2 * 3) - expected);
+        return page;
     }
 
     /// <summary>Adds a result to its bucket's mean.</summary>
     /// <returns>Its size.</returns>
     public int Note(DynamoKey key, GetResult got)
     {
-        var bytes = ElementBytes;
-        for (var i = 0; i < got.Values.Count; i++) bytes += ElementBytes + got.Values[i].Length;
-        for (var i = 0; i < got.Data.Count; i++) bytes += BytesOf(got.Data[i]);
+        var bytes = ResultSize.Of(got);
         ref var mean = ref MeanOf(key);
         mean = mean == 0 ? bytes : mean + ((bytes - mean) / 8);
         return bytes;
     }
 
+    /// <param name="extra">The result's size minus the reserved bytes.</param>
+    private static ValueTask SettleAsync(RequestMemory memory, long extra)
+    {
+        if (extra < 0) memory.Lease.Release(-extra);
+        return extra > 0 ? memory.ReserveAsync(extra) : default;
+    }
+
     private ref int MeanOf(DynamoKey key) =>
         ref _meanBytes[StringComparer.Ordinal.GetHashCode(key.Bucket) & (_meanBytes.Length - 1)];
-
-    private static int BytesOf(DynamoData data) => ElementBytes + data switch
-    {
-        SetData set => set.Elements.Sum(element => ElementBytes + element.Length),
-        RegisterData register => register.Value?.Length ?? 0,
-        MapData map => map.Fields.Sum(field => field.Key.Name.Length + BytesOf(field.Value)),
-        _ => 0,
-    };
 }

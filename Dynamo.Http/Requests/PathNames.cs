@@ -15,9 +15,12 @@ internal sealed record PathNames(string? Bucket, ReadOnlyMemory<byte>? Key)
 {
     private const string Place = "-";
 
-    /// <exception cref="ProblemException">The path has no bucket or no key.</exception>
-    public static DynamoKey KeyOf(HttpContext http) =>
-        http.Features.Get<PathNames>() is { Key: { } key, Bucket: { } bucket } ? new DynamoKey(key, bucket) : throw new ProblemException(404, "the path names no key");
+    /// <summary>The path's key, with the query's sort key if it has one.</summary>
+    /// <exception cref="ProblemException">The path has no bucket or no key, or the sort key is empty.</exception>
+    public static DynamoKey KeyOf(HttpContext http, QueryText query) =>
+        http.Features.Get<PathNames>() is { Key: { } key, Bucket: { } bucket }
+            ? new DynamoKey(key, bucket) { Sort = query.SortKey("sort") }
+            : throw new ProblemException(404, "the path names no key");
 
     /// <exception cref="ProblemException">The path has no bucket.</exception>
     public static string BucketOf(HttpContext http) => http.Features.Get<PathNames>()?.Bucket ?? throw new ProblemException(404, "the path names no bucket");

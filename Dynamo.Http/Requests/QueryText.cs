@@ -1,6 +1,7 @@
 using System.Globalization;
 using Dynamo.Http.Errors;
 using Microsoft.AspNetCore.Http;
+using SortKey = Dynamo.Client.SortKey;
 
 namespace Dynamo.Http.Requests;
 
@@ -29,6 +30,13 @@ internal sealed class QueryText
     }
 
     public byte[] Bytes(string name) => _values.GetValueOrDefault(name) ?? [];
+
+    /// <returns>Null: it is not given.</returns>
+    /// <exception cref="ProblemException">It is empty.</exception>
+    public SortKey? SortKey(string name) => !_values.TryGetValue(name, out var bytes) ? default(SortKey?)
+        : bytes.Length > 0 ? new SortKey(bytes)
+        : throw new ProblemException(
+            400, $"{name}: the sort key is empty: it must have at least 1 byte", name, "at least 1 byte");
 
     /// <exception cref="ProblemException">It is neither true nor false, in any case: Python sends True.</exception>
     public bool Flag(string name) => Text(name) is { } text

@@ -9,4 +9,12 @@ internal static class Names
 
     public static readonly ImmutableArray<RouteParameter> Key =
         [Bucket, new("key", ParameterPlace.Path, typeof(string), "The key: any bytes but zero, percent-encoded (a slash is %2F); from 1 byte to dynamo.limits.key-bytes, 1 KiB.")];
+
+    public static readonly RouteParameter Sort = new(
+        "sort", ParameterPlace.Query, typeof(string),
+        "The sort key of an item: at least 1 byte, percent-encoded (a plus sign is %2B). "
+        + "dynamo.limits.key-bytes bounds it together with the key. Default: the plain key.");
+
+    /// <summary>A plain key, or an item.</summary>
+    public static readonly ImmutableArray<RouteParameter> KeyOrItem = [.. Key, Sort];
 }

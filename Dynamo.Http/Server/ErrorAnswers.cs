@@ -24,6 +24,8 @@ internal sealed partial class ErrorAnswers(RequestDelegate next, ILogger<ErrorAn
         {
             var problem = Problems.Of(e);
             if (problem is null) Failed(logger, e, http.Request.Method, http.Request.Path);
+            // Abort would discard the reason that the route has written. Kestrel sends it, and then cuts the connection.
+            if (http.Response.HasStarted && e is ProblemException { Problem.Status: 400 }) throw;
             if (http.Response.HasStarted) http.Abort();
             else await Answer.ProblemAsync(http, problem ?? Problem.Of(500, "internal error: see the node's log"));
         }

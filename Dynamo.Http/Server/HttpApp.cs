@@ -106,7 +106,7 @@ internal static class HttpApp
         var readings = new ClusterReadings(node);
         return
         [
-            .. new KeyRoutes(node).All, .. new BatchRoutes(node).All,
+            .. new KeyRoutes(node).All, .. new BatchRoutes(node).All, .. new QueryRoutes(node).All,
             .. new DataRoutes(node).All, .. new ListingRoutes(node).All, .. new AdminReads(node, readings).All, .. new AdminOrders(node).All,
             .. new LiveRoutes(new ClusterWatch(readings), stopping).All,
             .. new HealthRoutes(node, settings.Node.Id.Name, expectsPeers: settings.Cluster.Founders.Length > 1).All,

@@ -34,6 +34,8 @@ public sealed class AccessTests : IAsyncLifetime
     [InlineData("bearer app", "/buckets", 200)]
     [InlineData("Bearer nobody", "/buckets", 401)]
     [InlineData("Bearer old", "/buckets", 401)]
+    [InlineData("", "/buckets/b/collections/k", 401)]
+    [InlineData("Bearer app", "/buckets/b/collections/k", 200)]
     [InlineData("Basic !", "/buckets", 401)]
     [InlineData("Bearer app", "/admin/status", 403)]
     [InlineData("Bearer app", "/ADMIN/status", 403)]

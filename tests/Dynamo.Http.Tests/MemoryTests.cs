@@ -113,6 +113,32 @@ public sealed class MemoryTests : IAsyncLifetime, IDisposable
         Until(() => Budget.Used == 0);
     }
 
+    [Theory]
+    [InlineData("PUT", "keys")]
+    [InlineData("POST", "registers")]
+    public async Task A_page_of_large_items_is_short_and_waits_for_room(string method, string route)
+    {
+        const string query = "/buckets/large/collections/c";
+        foreach (var sort in "abcd")
+        {
+            var body = new StringContent($$"""{"value":"{{Value}}"}""", Encoding.UTF8, "application/json");
+            Assert.Equal(200, (await _node.SendAsync(method, $"/buckets/large/{route}/c?sort={sort}", body)).Status);
+        }
+        Until(() => Budget.Used == 0);
+        Task<Answered> reading;
+        using (var lease = Budget.Open())
+        {
+            lease.Add(Budget.Limit - ValueBytes);
+            reading = _node.GetAsync(query);
+            Until(() => Budget.Used > lease.Bytes);
+            Assert.False(reading.IsCompleted);
+        }
+        var page = (await reading).Json;
+        Assert.InRange(page.GetProperty("items").GetArrayLength(), 1, 2);
+        Assert.True(page.TryGetProperty("next", out _));
+        Until(() => Budget.Used == 0);
+    }
+
     [Fact]
     public async Task The_gets_of_a_client_that_does_not_read_wait_until_it_does()
     {

@@ -38,6 +38,18 @@ const page = await api.GET("/buckets/{bucket}/keys", { params: { path, query: { 
 if (typeof page.data !== "object") throw new Error("expected a page");
 equal<Bytes[] | undefined>(page.data.results?.map(result => result.key), page.data.keys);
 
+const orders = { bucket: "orders", key: "ada" };
+const sorts: Bytes[] = ["a+b", { base64: "/w==" }];
+await api.POST("/buckets/{bucket}/batch-put", {
+  params: { path: orders }, body: { items: sorts.map(sort => ({ key: orders.key, sort, value: "tea" })) },
+});
+const queried = await api.GET("/buckets/{bucket}/collections/{key}", {
+  params: { path: orders, query: { from: "a+b", descending: true } },
+});
+equal<(Bytes | undefined)[] | undefined>(queried.data?.items.map(item => item.sort).reverse(), sorts);
+const order = await api.GET("/buckets/{bucket}/keys/{key}", { params: { path: orders, query: { sort: "a+b" } } });
+equal(order.response.status, 200);
+
 const map = { params: { path: { ...path, key: "profile" } } };
 await api.POST("/buckets/{bucket}/maps/{key}", { ...map, body: { update: { tags: { add: ["red"] } } } });
 const profile = await api.GET("/buckets/{bucket}/maps/{key}", map);
