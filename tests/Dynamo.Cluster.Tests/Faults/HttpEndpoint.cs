@@ -27,6 +27,7 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
         try
         {
             if (operations is [{ Verb: Verb.List } list]) await ListAsync(list);
+            else if (operations is [{ Verb: Verb.Query } query]) await QueryAsync(query, query.Selection!);
             else if (operations is [{ IsInBatch: false } one]) await SendAsync(one);
             else await SendBatchAsync(operations);
         }
@@ -41,7 +42,8 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
     {
         var isUpdate = o.Verb is Verb.Update or Verb.Retract;
         var method = isUpdate ? HttpMethod.Post : o.IsDelete ? HttpMethod.Delete : o.IsWrite ? HttpMethod.Put : HttpMethod.Get;
-        using var request = RequestOf(o, method, $"{(isUpdate ? $"{o.Key.Kind}s".ToLowerInvariant() : "keys")}/{o.Key.Name}");
+        var path = $"{(isUpdate ? $"{o.Key.Kind}s".ToLowerInvariant() : "keys")}/{o.Key.Collection}";
+        using var request = RequestOf(o, method, path, Parameter("sort", o.Key.Sort));
         // A delete gets empty content. HttpClient resends a request without content if the node dies before it
         // responds, and then reports only the refused second connection, as if nothing had been sent.
         request.Content = isUpdate ? JsonContent.Create(BodyOf(o, o.Key.Kind))
@@ -64,10 +66,12 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
     private async Task SendBatchAsync(IReadOnlyList<Operation> batch)
     {
         using var request = RequestOf(batch[0], HttpMethod.Post, batch[0].IsWrite ? "batch-put" : "batch-get");
-        request.Content = !batch[0].IsWrite ? JsonContent.Create(new { keys = batch.Select(o => o.Key.Name) })
+        request.Content = !batch[0].IsWrite
+            ? JsonContent.Create(new { items = batch.Select(o => new { key = o.Key.Collection, sort = o.Key.Sort }) })
             : JsonContent.Create(new
             {
-                items = batch.Select(o => new { key = o.Key.Name, value = Values.Of(o), context = o.Basis?.Context }),
+                items = batch.Select(o =>
+                    new { key = o.Key.Collection, sort = o.Key.Sort, value = Values.Of(o), context = o.Basis?.Context }),
             });
         using var response = await _http.SendAsync(request);
         var body = await BodyAsync(response);
@@ -82,14 +86,39 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
     {
         for (var after = ""; after is not null;)
         {
-            using var request = RequestOf(list, HttpMethod.Get, "keys", after == "" ? "" : $"&after={after}");
+            using var request = RequestOf(list, HttpMethod.Get, "keys", $"&items=true&after={after}");
             using var response = await _http.SendAsync(request);
             var page = await BodyAsync(response);
             Record(list, (int)response.StatusCode, page);
-            list.Names = [.. list.Names, .. Items(page["keys"]).Select(key => (string)key!)];
+            var items = Items(page["items"]).Select(item => $"{item["key"]}/{item["sort"]}");
+            list.Names = [.. list.Names, .. Items(page["keys"]).Select(key => (string)key!), .. items];
             after = (string?)page["next"];
         }
     }
+
+    private async Task QueryAsync(Operation query, Selection selection)
+    {
+        var options = Parameter("from", selection.From) + Parameter("below", selection.Below)
+            + $"&descending={selection.IsDescending}&limit={selection.PageSize}";
+        for (var after = ""; after is not null;)
+        {
+            using var request = RequestOf(
+                query, HttpMethod.Get, $"collections/{selection.Collection}", $"{options}&after={after}");
+            using var response = await _http.SendAsync(request);
+            var page = await BodyAsync(response);
+            Record(query, (int)response.StatusCode, page);
+            query.MayBeStale |= (bool?)page["mayBeStale"] ?? false;
+            foreach (var item in Items(page["items"]))
+            {
+                var read = query.AddItem((string)item["sort"]!);
+                Record(read, (int)response.StatusCode, item);
+                read.TtlShown = (double?)item["dataTtlMs"] / 1000;
+            }
+            after = (string?)page["next"];
+        }
+    }
+
+    private static string Parameter(string name, string? value) => value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
 
     private HttpRequestMessage RequestOf(Operation o, HttpMethod method, string path, string query = "")
     {
