@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using Deque.AxeCore.Playwright;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
@@ -99,6 +100,51 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
         Assert.Equal(360, await page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
         Assert.Equal(["GET"], methods);
         Assert.Empty(_errors);
+    }
+
+    [BrowserFact]
+    public async Task Items_are_listed_opened_and_queried_and_stay_text()
+    {
+        object[] items =
+        [
+            new { key = new { base64 = "Yf8=" }, sort = new { base64 = "AP8=" }, value = "binary" },
+            new { key = "a<b>", sort = "<img>+", value = "markup" },
+            .. Enumerable.Range(0, 102).Select(i => new { key = "c/d", sort = $"{i:000}", value = $"order {i}" }),
+        ];
+        using var http = new HttpClient();
+        (await http.PostAsJsonAsync($"{cluster.PageOf("n1")}buckets/orders/batch-put", new { items })).EnsureSuccessStatusCode();
+        var page = await OpenAsync();
+        var (rows, value) = (page.Locator("#keys li"), page.Locator("#siblings pre"));
+        await page.GetByLabel("In bucket").FillAsync("orders");
+        await page.GetByLabel("Prefix").FillAsync("a");
+        await page.Keyboard.PressAsync("Enter");
+        await Expect(rows).ToHaveTextAsync(["0x61ff › 0x00ff", "a<b> › <img>+"]);
+        await rows.GetByText("<img>+").PressAsync("Enter");
+        await Expect(value).ToHaveTextAsync("markup");
+        await Expect(page.Locator("#data img, #data b")).ToHaveCountAsync(0);
+        await rows.GetByText("0x61ff").PressAsync("Enter");
+        await Expect(page.Locator("#keys h3")).ToHaveTextAsync("1 item of 0x61ff");
+        await rows.GetByText("0x00ff").PressAsync("Enter");
+        await Expect(value).ToHaveTextAsync("binary");
+
+        await page.Locator("#query select").SelectOptionAsync("Descending");
+        await QueryAsync("collection", "c/d");
+        await page.GetByText("Next page").PressAsync("Enter");
+        await Expect(rows).ToHaveTextAsync(["001", "000"]);
+        await QueryAsync("prefix", "01");
+        await QueryAsync("from", "018");
+        await Expect(rows).ToHaveTextAsync(["019", "018"]);
+        await rows.GetByText("018").PressAsync("Enter");
+        await Expect(value).ToHaveTextAsync("order 18");
+        await QueryAsync("to", "0");
+        await Expect(page.Locator("#keys .failed")).ToContainTextAsync("the lower bound is above the upper bound");
+        Assert.Empty(_errors);
+
+        async Task QueryAsync(string field, string text)
+        {
+            await page.Locator($"#query [name={field}]").FillAsync(text);
+            await page.Keyboard.PressAsync("Enter");
+        }
     }
 
     [BrowserFact]

@@ -1,18 +1,29 @@
-// The data browser: buckets, keys by prefix, and a key's siblings. It only reads, and only on request.
+// The data browser: buckets, keys by prefix, a collection's items, and a key's siblings. It only reads, and only on request.
 
 import { byId, el, table } from './dom.js';
 import { getJson } from './request.js';
 import { bytes, count, duration, list, plural } from './words.js';
 
 const [MaxBuckets, PageSize] = [500, 100];
-const form = byId('browse');
+const [form, queryForm] = ['browse', 'query'].map(byId);
 const [buckets, keys, values] = ['buckets', 'keys', 'siblings'].map(id => panel(byId(id)));
+
+// The collection that was last selected in the list. The form holds only its name, which is not a binary key's bytes.
+let selected = '';
 
 export function browse() {
   form.addEventListener('submit', event => {
     event.preventDefault();
     values(() => []);
     showKeys(form.elements.bucket.value, form.elements.prefix.value);
+  });
+  queryForm.addEventListener('submit', event => {
+    event.preventDefault();
+    if (!form.reportValidity()) return;
+    const { collection, ...fields } = Object.fromEntries(new FormData(queryForm));
+    const options = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
+    values(() => []);
+    showItems(form.elements.bucket.value, collection === keyName(selected) ? selected : collection, options);
   });
   byId('reload').addEventListener('click', showBuckets);
   showBuckets();
@@ -58,30 +69,63 @@ const bucketRow = bucket => [
 ];
 
 const showKeys = (bucket, prefix, after = '') => keys(async signal => {
-  if (bucket === '.' || bucket === '..') throw new Error('A browser cannot list this bucket: use dynamo list.');
+  if (isDots(bucket)) throw new Error('A browser cannot list this bucket: use dynamo list.');
   const found = [];
   let next = after;
   // Any page may be short or empty.
   while (next !== undefined && found.length < PageSize) {
-    const query = new URLSearchParams({ prefix, after: next, limit: PageSize - found.length });
+    const query = new URLSearchParams({ prefix, after: next, limit: PageSize - found.length, items: true });
     const page = await getJson(`buckets/${encodeURIComponent(bucket)}/keys?${query}`, signal);
-    found.push(...page.keys);
+    found.push(...page.keys.map(key => ({ key })), ...page.items);
     next = page.next;
   }
   const isComplete = !after && !next;
-  if (isComplete) found.sort((a, b) => keyName(a).localeCompare(keyName(b), 'en', { numeric: true }));
+  if (isComplete) found.sort((a, b) => fullName(a).localeCompare(fullName(b), 'en', { numeric: true }));
   return [
     el('h3', {}, `${plural(found.length, 'key')}${isComplete ? '' : ' on this page, in hash order'}`),
-    el('ul', {}, found.map(key => el('li', {}, link(keyName(key), () => showValues(bucket, key))))),
+    el('ul', {}, found.map(name => keyRow(bucket, name))),
     next && link('Next page', () => showKeys(bucket, prefix, next)),
   ];
 });
 
-const showValues = (bucket, key) => values(async signal => {
-  const encoded = key.base64 ? hex(key.base64, '%') : encodeURIComponent(key);
-  const got = await getJson(`admin/preview?bucket=${encodeURIComponent(bucket)}&key=${encoded}`, signal);
+function keyRow(bucket, { key, sort }) {
+  const open = () => showValues(bucket, { key, sort });
+  if (sort === undefined) return el('li', {}, link(keyName(key), open));
+  return el('li', {}, link(keyName(key), () => selectCollection(bucket, key)), ' › ', link(keyName(sort), open));
+}
+
+function selectCollection(bucket, key) {
+  selected = key;
+  form.elements.bucket.value = bucket;
+  queryForm.reset();
+  queryForm.elements.collection.value = keyName(key);
+  queryForm.requestSubmit();
+}
+
+const showItems = (bucket, key, options, after = '') => keys(async signal => {
+  if (isDots(bucket) || isDots(key) || encoded(key).includes('%00')) {
+    throw new Error('A browser cannot query this collection: use dynamo query.');
+  }
+  const path = `buckets/${encodeURIComponent(bucket)}/collections/${encoded(key)}`;
+  let page = { items: [], next: after };
+  // A page may be empty. A short one is not filled up, because its values may be large.
+  while (page.items.length === 0 && page.next !== undefined) {
+    page = await getJson(`${path}?${new URLSearchParams({ ...options, after: page.next, limit: PageSize })}`, signal);
+  }
+  const { items, next, mayBeStale } = page;
   return [
-    el('h3', {}, keyName(key)),
+    el('h3', {}, `${plural(items.length, 'item')} of ${keyName(key)}${after || next ? ' on this page' : ''}`),
+    mayBeStale && note('This page missed its quorum, and may be stale.'),
+    el('ul', {}, items.map(({ sort }) => el('li', {}, link(keyName(sort), () => showValues(bucket, { key, sort }))))),
+    next && link('Next page', () => showItems(bucket, key, options, next)),
+  ];
+});
+
+const showValues = (bucket, name) => values(async signal => {
+  const sort = name.sort === undefined ? '' : `&sort=${encoded(name.sort)}`;
+  const got = await getJson(`admin/preview?bucket=${encodeURIComponent(bucket)}&key=${encoded(name.key)}${sort}`, signal);
+  return [
+    el('h3', {}, fullName(name)),
     got.values.length === 0 && note('This key was deleted or has expired.'),
     got.values.length > 1 && note(`${got.values.length} siblings, written concurrently`),
     el('ul', {}, got.values.map(value => card(value, got.hasMetadata))),
@@ -113,3 +157,10 @@ const hex = (base64, prefix) => [...atob(base64)].map(byte => prefix + code(byte
 const visible = (text, kept = '') => text.replace(/\p{Cc}/gu, c => kept.includes(c) ? c : `\\x${code(c)}`);
 
 const keyName = key => key.base64 ? `0x${hex(key.base64, '')}` : visible(key);
+
+const fullName = ({ key, sort }) => sort === undefined ? keyName(key) : `${keyName(key)} › ${keyName(sort)}`;
+
+const encoded = key => key.base64 ? hex(key.base64, '%') : encodeURIComponent(key);
+
+// A browser resolves these names in a path, even if they are percent-encoded.
+const isDots = name => name === '.' || name === '..';

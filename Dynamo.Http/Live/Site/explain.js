@@ -12,24 +12,25 @@ export function explainOn(form, answer, found) {
   let asked = 0;
   form.addEventListener('submit', async event => {
     event.preventDefault();
-    const { bucket, key } = Object.fromEntries(new FormData(form));
+    const { bucket, key, sort } = Object.fromEntries(new FormData(form));
     const turn = ++asked;
     // The answer to another key must not stand below this one: a silent replica costs seconds.
     update(answer, el('p', { class: 'calm' }, 'Querying replicas…'));
     found(null);
-    const { said, partition } = await ask(bucket, key);
+    const { said, partition } = await ask(bucket, key, sort);
     if (turn !== asked) return;
     update(answer, said);
     found(partition);
   });
 }
 
-async function ask(bucket, key) {
+async function ask(bucket, key, sort) {
   const failed = text => ({ said: [el('p', { class: 'failed' }, text)], partition: null });
   // A browser takes them for folders, also when they are encoded.
   if ([bucket, key].some(name => name === '.' || name === '..')) return failed('A browser cannot ask for a name that is "." or "..": use dynamo explain.');
   try {
-    const document = await getJson(`admin/explain/${encodeURIComponent(bucket)}/${encodeURIComponent(key)}`);
+    const query = sort ? `?${new URLSearchParams({ sort })}` : '';
+    const document = await getJson(`admin/explain/${encodeURIComponent(bucket)}/${encodeURIComponent(key)}${query}`);
     return { said: explained(document), partition: document.partition };
   } catch (error) {
     return failed(error.message);
