@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
@@ -117,12 +118,16 @@ public sealed class Chaos
         Next();
     }
 
+    /// <summary>The nodes that healing has resumed, or whose clock it has moved forward as far as a pause does.</summary>
+    public IReadOnlyList<SimNode> Woken { get; private set; } = [];
+
     /// <summary>Ends all faults: every process runs again and the network is whole.</summary>
     public void Heal()
     {
         _isOver = true;
         Meetings.Forget();
         _cluster.World.Network.Faults = LinkFaults.None;
+        Woken = [.. _cluster.Nodes.Where(node => node.Process.IsPaused || node.Process.ClockSkew < -Lifecycle.MinPause)];
         // Values expire when the clocks of the nodes agree.
         foreach (var node in _cluster.Nodes) node.Process.ClockSkew = TimeSpan.FromMilliseconds(_random.Next(-100, 100));
         Mend();

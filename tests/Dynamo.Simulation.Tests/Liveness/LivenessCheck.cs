@@ -29,6 +29,8 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
     public IReadOnlyList<Violation> Run()
     {
         cluster.World.RunFor(DetectionTime);
+        // No member is left to tell the others that they were not removed meanwhile (docs/availability.md).
+        if (Running.All(chaos.Woken.Contains)) cluster.World.RunFor(TimeSpan.FromSeconds(30));
         _oracle = new Oracle(cluster);
         Demand(OpenRefills);
         cluster.Finish(ProbeAsync());
