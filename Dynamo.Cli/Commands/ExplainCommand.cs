@@ -23,7 +23,8 @@ internal static class ExplainCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var admin = Connections.Admin(cluster.Client(parsed));
-            var name = KeySyntax.Parse(parsed.GetValue(key)!, parsed.GetValue(hex), parsed.GetValue(bucket) ?? "default", sort.Of(parsed));
+            var name = KeySyntax.Parse(
+                parsed.GetValue(key)!, parsed.GetValue(hex), parsed.GetValue(bucket) ?? "default", sort.Of(parsed));
             var (contact, _) = await cluster.FindAsync(parsed, admin, cancellation);
             var explained = await admin.ExplainAsync(contact, name, cluster.Timeout(parsed), cancellation);
             if (cluster.IsJson(parsed)) PrintJson(explained, sort.Text(parsed));

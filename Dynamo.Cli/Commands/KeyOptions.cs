@@ -31,8 +31,8 @@ internal sealed class KeyOptions(bool isWrite = false, bool isPlainRead = false,
     public Command AddTo(Command command)
     {
         command.Arguments.Insert(0, _key);
-        foreach (var option in (Option[])[_hex, .. _sort?.All ?? [], _bucket, .. _quorum.All, _timeout, _contact, _dir, _hostname, Json])
-            command.Options.Add(option);
+        Option[] all = [_hex, .. _sort?.All ?? [], _bucket, .. _quorum.All, _timeout, _contact, _dir, _hostname, Json];
+        foreach (var option in all) command.Options.Add(option);
         if (isWrite) command.Options.Add(_waitFor);
         if (isPlainRead) command.Options.Add(_stale.Flag);
         return command;

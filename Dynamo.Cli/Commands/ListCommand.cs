@@ -24,8 +24,10 @@ internal static class ListCommand
             "--items", "Also list items, as the key, a tab and the sort key. Without it, an item ends the listing with status 2.");
         var r = CommandLine.Number("--r", "Read quorum for each partition.");
         var (stale, cluster) = (new StaleOption(), new ClusterOptions());
-        var command = cluster.AddTo(
-            new Command("list", "Lists the keys of a bucket, one per line, in hash order.") { bucket, prefix, buckets, after, limit, hex, items, r, stale.Flag });
+        var command = cluster.AddTo(new Command("list", "Lists the keys of a bucket, one per line, in hash order.")
+        {
+            bucket, prefix, buckets, after, limit, hex, items, r, stale.Flag,
+        });
         command.SetAction(async (parsed, cancellation) =>
         {
             if (parsed.GetValue(buckets) && (parsed.GetValue(bucket) ?? parsed.GetValue(prefix) ?? parsed.GetValue(after)) is not null)
@@ -53,7 +55,8 @@ internal static class ListCommand
                 hasWarned |= page.MayBeStale;
                 // A script that knows no sort keys would take an item for a plain key.
                 if (!parsed.GetValue(items) && page.Keys.Any(key => key.Sort is not null))
-                    throw new UsageException("the listing is incomplete, as the bucket has keys with a sort key: list them with --items");
+                    throw new UsageException(
+                        "the listing is incomplete, as the bucket has keys with a sort key: list them with --items");
                 foreach (var key in page.Keys)
                     output.WriteLine(cluster.IsJson(parsed) ? JsonLine.Of(j => Write(j, key)) : Format(key, parsed.GetValue(hex)));
                 left -= page.Keys.Count;

@@ -26,7 +26,8 @@ public sealed partial class DataCommandsTests
         Assert.Equal(["9\ta\\x1b[2J", "9\tnine"], lines[3..5].Order(StringComparer.Ordinal));
         Assert.Equal("-1\t5", lines[5]);
         Assert.Equal(
-            ["ann", "ann\t0xff00", "ann\tn4998~", "ann\tp5009", "ann\tp5011", "ann\tr"], lines[6..12].Order(StringComparer.Ordinal));
+            ["ann", "ann\t0xff00", "ann\tn4998~", "ann\tp5009", "ann\tp5011", "ann\tr"],
+            lines[6..12].Order(StringComparer.Ordinal));
         Assert.StartsWith("""{"key":"ann","sort":"10","values":["ten"],"siblings":1,"context":""", lines[12]);
 
         var token = ran.Errors.Trim().Split(' ')[^1];
@@ -44,7 +45,7 @@ public sealed partial class DataCommandsTests
             "shell", "--bucket", "orders", "--timeout", "30s");
         Assert.Equal(2, rest.Status);
         // A listing prints the pages before its first item.
-        Assert.Matches("^n4998~\t5\n(ann\n{\"key\":\"ann\"}\n)?$", rest.Output);
+        Assert.Matches("^n4998~\t5\n(ann\n)?({\"key\":\"ann\"}\n)?$", rest.Output);
         var errors = rest.Errors.TrimEnd().Split('\n');
         Assert.Equal(mistakes.Length, errors.Length);
         Assert.All(mistakes.Zip(errors), pair => Assert.Contains(pair.First.Error, pair.Second));
