@@ -54,7 +54,7 @@ public sealed partial class DynamoClient
             throw DynamoBadRequestException.Of(new(
                 $"a page has at most {PageMerge.MaxKeys} items (got {max})", "limit", $"from 1 to {PageMerge.MaxKeys}"));
         }
-        var least = Stored(query.Collection with { Sort = new SortKey(new byte[1]) });
+        var least = Stored(query.Collection with { Sort = new DynamoSortKey(new byte[1]) });
         range = QueryToken.Resume(token, least, range);
         var (items, bytes, mayBeStale, began) = (new List<DynamoItem>(), 0L, false, Now);
         while (true)
@@ -79,7 +79,7 @@ public sealed partial class DynamoClient
 
         bool IsFull() => bytes >= MaxPageBytes || (Now - began >= PageTime);
 
-        DynamoKey KeyOf(ReadOnlyMemory<byte> sortKey) => query.Collection with { Sort = new SortKey(sortKey) };
+        DynamoKey KeyOf(ReadOnlyMemory<byte> sortKey) => query.Collection with { Sort = new DynamoSortKey(sortKey) };
 
         QueryPage PageTo(ReadOnlyMemory<byte> last) =>
             new(items, last.IsEmpty ? null : QueryToken.Of(least, query.Descending, last.Span))

@@ -63,9 +63,9 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
     /// <see cref="DynamoClient.QueryAsync"/> reads in order. Requests with an empty sort key fail.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public SortKey? Sort
+    public DynamoSortKey? Sort
     {
-        get => IsItem ? new SortKey(_encoded.AsMemory(ItemFormat.SortStart(_encoded))) : default(SortKey?);
+        get => IsItem ? new DynamoSortKey(_encoded.AsMemory(ItemFormat.SortStart(_encoded))) : default(DynamoSortKey?);
         init
         {
             if (_encoded is null || (value is null && !IsItem)) return;
@@ -109,7 +109,7 @@ public readonly record struct DynamoKey : IEquatable<DynamoKey>
 
     internal static DynamoKey Of(StorageKey key) => new(key.Key.ToArray(), key.Bucket)
     {
-        Sort = key.IsItem ? new SortKey(key.SortKey.ToArray()) : default(SortKey?),
+        Sort = key.IsItem ? new DynamoSortKey(key.SortKey.ToArray()) : default(DynamoSortKey?),
     };
 
     internal static byte[] Utf8Of(string text, string subject)

@@ -7,19 +7,19 @@ namespace Dynamo.Client;
 public sealed record DynamoQuery(DynamoKey Collection)
 {
     /// <summary>The first bytes of the sort keys.</summary>
-    public SortKey? Prefix { get; init; }
+    public DynamoSortKey? Prefix { get; init; }
 
     /// <summary>The lowest sort key, included.</summary>
-    public SortKey? From { get; init; }
+    public DynamoSortKey? From { get; init; }
 
     /// <summary>Only higher sort keys; in place of <see cref="From"/>.</summary>
-    public SortKey? Above { get; init; }
+    public DynamoSortKey? Above { get; init; }
 
     /// <summary>The highest sort key, included.</summary>
-    public SortKey? To { get; init; }
+    public DynamoSortKey? To { get; init; }
 
     /// <summary>Only lower sort keys; in place of <see cref="To"/>.</summary>
-    public SortKey? Below { get; init; }
+    public DynamoSortKey? Below { get; init; }
 
     /// <summary>The highest sort key comes first. The bounds keep their meaning.</summary>
     public bool Descending { get; init; }
@@ -62,7 +62,7 @@ public sealed record DynamoQuery(DynamoKey Collection)
 public sealed record DynamoItem(DynamoKey Key, GetResult Result)
 {
     /// <summary>The sort key of <see cref="Key"/>.</summary>
-    public SortKey Sort => Key.Sort.GetValueOrDefault();
+    public DynamoSortKey Sort => Key.Sort.GetValueOrDefault();
 }
 
 /// <summary>One page of a query. It may be short or empty before the end.</summary>

@@ -46,7 +46,7 @@ internal static partial class RecordCsv
         var array = (hasSortColumn ? Text(Fields.OtherSiblings) : null) ?? Text(Fields.Siblings);
         var siblings = array is null ? [] : JsonValues.Parse(array, RecordJson.ReadSiblings);
         var key = new DynamoKey(Bytes(Fields.Key), Text(Fields.Bucket) ?? StorageKey.DefaultBucket);
-        if (hasSortColumn && Bytes(Fields.Sort) is [_, ..] sort) key = key with { Sort = new SortKey(sort) };
+        if (hasSortColumn && Bytes(Fields.Sort) is [_, ..] sort) key = key with { Sort = new DynamoSortKey(sort) };
         return new KeyRecord(key, [first, .. siblings]);
 
         string? Text(string column) => Bytes(column) is [_, ..] bytes ? Encoding.UTF8.GetString(bytes) : null;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Dynamo.Cli.Options;
-using SortKey = Dynamo.Client.SortKey;
+using Dynamo.Client;
 
 namespace Dynamo.Cli.Bulk;
 
@@ -10,18 +10,18 @@ namespace Dynamo.Cli.Bulk;
 internal sealed record SortField(string Path, SortType? Type = null)
 {
     /// <exception cref="BadRecordException">The cell is not of the type.</exception>
-    public SortKey OfCell(string cell) => Parse(cell, Type ?? SortType.Text);
+    public DynamoSortKey OfCell(string cell) => Parse(cell, Type ?? SortType.Text);
 
     /// <param name="descriptor">The attribute's type if the record is a DynamoDB item, such as N.</param>
     /// <exception cref="BadRecordException">The field is missing, or not of the type.</exception>
-    public SortKey OfJson(JsonElement record, string? descriptor)
+    public DynamoSortKey OfJson(JsonElement record, string? descriptor)
     {
         var (field, text) = (FieldPath.Get(record, Path), JsonKey.Of(record, Path));
-        if (descriptor == "B" && Type is null) return new SortKey(JsonValues.Base64(text, "the sort key"));
+        if (descriptor == "B" && Type is null) return new DynamoSortKey(JsonValues.Base64(text, "the sort key"));
         var own = descriptor == "N" ? SortType.Number : TypeOf(field);
         // MongoDB writes a date as ISO 8601, or as milliseconds since 1970.
         return own == SortType.Time && Type is null or SortType.Time && FromUnixMs(text) is { } time
-            ? SortKey.FromTime(time)
+            ? DynamoSortKey.FromTime(time)
             : Parse(text, Type ?? own);
     }
 
@@ -42,6 +42,6 @@ internal sealed record SortField(string Path, SortType? Type = null)
         && ms >= DateTimeOffset.MinValue.ToUnixTimeMilliseconds() && ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
             ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
 
-    private SortKey Parse(string text, SortType type) => SortSyntax.Parse(text, type) ?? throw new BadRecordException(
+    private DynamoSortKey Parse(string text, SortType type) => SortSyntax.Parse(text, type) ?? throw new BadRecordException(
         $"the sort field \"{Path}\" must be {SortSyntax.Expected(type)} (got '{(text.Length > 50 ? $"{text[..50]}…" : text)}')");
 }

@@ -124,7 +124,7 @@ internal sealed class QueryCommand
     });
 
     // A string can be passed to --sort with the same --sort-type.
-    private static void WriteSort(Utf8JsonWriter json, SortKey sort, SortType type)
+    private static void WriteSort(Utf8JsonWriter json, DynamoSortKey sort, SortType type)
     {
         if (SortSyntax.Format(sort, type) is { } text)
         {

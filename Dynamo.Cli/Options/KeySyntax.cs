@@ -14,7 +14,7 @@ internal static class KeySyntax
             : $"0x{Convert.ToHexStringLower(key)}";
 
     /// <exception cref="UsageException">Hex was expected.</exception>
-    public static DynamoKey Parse(string text, bool isHex, string bucket, SortKey? sort = null) => isHex
+    public static DynamoKey Parse(string text, bool isHex, string bucket, DynamoSortKey? sort = null) => isHex
         ? new DynamoKey(FromHex(text) ?? throw new UsageException($"the key '{text}' is not hex"), bucket) { Sort = sort }
         : new DynamoKey(text, bucket) { Sort = sort };
 

@@ -20,7 +20,7 @@ internal sealed class SortOptions
         _type.Of(parsed) is null && Text(parsed) is { } text && KeySyntax.LooksBinary(text);
 
     /// <exception cref="UsageException">The sort key is empty, missing or not of its type.</exception>
-    public SortKey? Of(ParseResult parsed) => Text(parsed) is null && _type.Of(parsed) is not null
+    public DynamoSortKey? Of(ParseResult parsed) => Text(parsed) is null && _type.Of(parsed) is not null
         ? throw new UsageException("--sort-type requires --sort")
         : _sort.Of(parsed, _type.Of(parsed) ?? SortType.Text);
 }
@@ -48,7 +48,7 @@ internal sealed class SortKeyOption : Option<string?>
 
     /// <returns>Null: the option is not given.</returns>
     /// <exception cref="UsageException">The value is empty or not of the type.</exception>
-    public SortKey? Of(ParseResult parsed, SortType type)
+    public DynamoSortKey? Of(ParseResult parsed, SortType type)
     {
         if (parsed.GetValue(this) is not { } text) return null;
         var key = SortSyntax.Parse(text, type);

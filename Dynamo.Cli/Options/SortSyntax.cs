@@ -1,6 +1,5 @@
 using System.Globalization;
 using Dynamo.Client;
-using SortKey = Dynamo.Client.SortKey;
 
 namespace Dynamo.Cli.Options;
 
@@ -13,7 +12,7 @@ internal enum SortType
     Time,
 }
 
-/// <summary>How sort keys are parsed and printed. The encodings are those of <see cref="SortKey"/>.</summary>
+/// <summary>How sort keys are parsed and printed. The encodings are those of <see cref="DynamoSortKey"/>.</summary>
 internal static class SortSyntax
 {
     // A time of day needs a zone, or the sort key would depend on the machine.
@@ -27,14 +26,14 @@ internal static class SortSyntax
     ];
 
     /// <returns>Null: the text is not of the type; see <see cref="Expected"/>.</returns>
-    public static SortKey? Parse(string text, SortType type) => type switch
+    public static DynamoSortKey? Parse(string text, SortType type) => type switch
     {
-        SortType.Hex => KeySyntax.FromHex(text) is { } bytes ? new SortKey(bytes) : default(SortKey?),
+        SortType.Hex => KeySyntax.FromHex(text) is { } bytes ? new DynamoSortKey(bytes) : default(DynamoSortKey?),
         SortType.Number => ParseNumber(text.Trim()),
         SortType.Time => DateTimeOffset.TryParseExact(
             text.Trim(), TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-            ? SortKey.FromTime(time) : default(SortKey?),
-        _ => SortKey.FromText(text),
+            ? DynamoSortKey.FromTime(time) : default(DynamoSortKey?),
+        _ => DynamoSortKey.FromText(text),
     };
 
     public static string Expected(SortType type) => type switch
@@ -46,17 +45,17 @@ internal static class SortSyntax
 
     /// <summary>The reverse of <see cref="Parse"/>.</summary>
     /// <returns>Null: the key is not of the type, or is text that cannot be passed as an argument.</returns>
-    public static string? Format(SortKey key, SortType type)
+    public static string? Format(DynamoSortKey key, SortType type)
     {
         var text = type == SortType.Number ? FormatNumber(key) : KeySyntax.Format(key.Bytes.Span, type == SortType.Hex);
         return text is not null && Parse(text, type) == key ? text : null;
     }
 
-    private static SortKey? ParseNumber(string text)
+    private static DynamoSortKey? ParseNumber(string text)
     {
         try
         {
-            return SortKey.ParseNumber(text);
+            return DynamoSortKey.ParseNumber(text);
         }
         catch (DynamoBadRequestException)
         {
@@ -65,13 +64,13 @@ internal static class SortSyntax
     }
 
     // A number that a decimal would round stays in scientific notation.
-    private static string? FormatNumber(SortKey key)
+    private static string? FormatNumber(DynamoSortKey key)
     {
         try
         {
             var exact = key.ToScientific();
             return decimal.TryParse(exact, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-                && SortKey.FromNumber(number) == key ? number.ToString(CultureInfo.InvariantCulture) : exact;
+                && DynamoSortKey.FromNumber(number) == key ? number.ToString(CultureInfo.InvariantCulture) : exact;
         }
         catch (FormatException)
         {

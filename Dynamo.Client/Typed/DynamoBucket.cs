@@ -18,10 +18,10 @@ public sealed class DynamoBucket<T>
     private readonly IConflictResolver<T> _resolver;
 
     // Set in the views through which a DynamoCollection reaches its items.
-    private readonly SortKey? _sort;
+    private readonly DynamoSortKey? _sort;
 
     internal DynamoBucket(
-        IDynamoClient client, string name, IDynamoCodec<T> codec, IConflictResolver<T> resolver, SortKey? sort = null) =>
+        IDynamoClient client, string name, IDynamoCodec<T> codec, IConflictResolver<T> resolver, DynamoSortKey? sort = null) =>
         (_client, Name, _codec, _resolver, _sort) = (client, name, codec, resolver, sort);
 
     /// <summary>The bucket's name.</summary>
@@ -166,7 +166,7 @@ public sealed class DynamoBucket<T>
     }
 
     /// <summary>A view in which each key stands for its item with this sort key.</summary>
-    internal DynamoBucket<T> At(SortKey sort) => new(_client, Name, _codec, _resolver, sort);
+    internal DynamoBucket<T> At(DynamoSortKey sort) => new(_client, Name, _codec, _resolver, sort);
 
     private async Task<Versioned<T>> ReadAndPutAsync(
         string key, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl, int maxTries,

@@ -46,90 +46,90 @@ public sealed class DynamoCollection<T>
 
     /// <inheritdoc cref="DynamoBucket{T}.GetAsync"/>
     public Task<Versioned<T>> GetAsync(
-        SortKey sort, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        DynamoSortKey sort, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         _bucket.At(sort).GetAsync(Key, settings, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.PutAsync"/>
     public Task<PutResult> PutAsync(
-        SortKey sort, T value, DynamoContext context, RequestSettings? settings = null,
+        DynamoSortKey sort, T value, DynamoContext context, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
         _bucket.At(sort).PutAsync(Key, value, context, settings, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.OverwriteAsync"/>
     public Task<PutResult> OverwriteAsync(
-        SortKey sort, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        DynamoSortKey sort, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         _bucket.At(sort).OverwriteAsync(Key, value, settings, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.RemoveAsync"/>
     public Task<bool> RemoveAsync(
-        SortKey sort, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        DynamoSortKey sort, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         _bucket.At(sort).RemoveAsync(Key, settings, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.PutIfAbsentAsync"/>
     public Task<PutResult> PutIfAbsentAsync(
-        SortKey sort, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        DynamoSortKey sort, T value, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         _bucket.At(sort).PutIfAbsentAsync(Key, value, settings, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.PutIfUnchangedAsync"/>
     public Task<PutResult> PutIfUnchangedAsync(
-        SortKey sort, T value, DynamoContext context, RequestSettings? settings = null,
+        DynamoSortKey sort, T value, DynamoContext context, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
         _bucket.At(sort).PutIfUnchangedAsync(Key, value, context, settings, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.DeleteAsync"/>
     public Task<PutResult> DeleteAsync(
-        SortKey sort, DynamoContext context, RequestSettings? settings = null,
+        DynamoSortKey sort, DynamoContext context, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
         _bucket.At(sort).DeleteAsync(Key, context, settings, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.DeleteIfUnchangedAsync"/>
     public Task<PutResult> DeleteIfUnchangedAsync(
-        SortKey sort, DynamoContext context, RequestSettings? settings = null,
+        DynamoSortKey sort, DynamoContext context, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
         _bucket.At(sort).DeleteIfUnchangedAsync(Key, context, settings, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.TryGetAsync"/>
     public Task<DynamoResult<Versioned<T>>> TryGetAsync(
-        SortKey sort, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        DynamoSortKey sort, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         _bucket.At(sort).TryGetAsync(Key, settings, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.TryPutAsync"/>
     public Task<DynamoResult<PutResult>> TryPutAsync(
-        SortKey sort, T value, DynamoContext context, RequestSettings? settings = null,
+        DynamoSortKey sort, T value, DynamoContext context, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
         _bucket.At(sort).TryPutAsync(Key, value, context, settings, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.UpdateAsync"/>
     public Task<Versioned<T>> UpdateAsync(
-        SortKey sort, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20,
+        DynamoSortKey sort, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20,
         CancellationToken cancellation = default) =>
         _bucket.At(sort).UpdateAsync(Key, mutate, settings, maxTries, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.UpdateKeepingTtlAsync"/>
     public Task<Versioned<T>> UpdateKeepingTtlAsync(
-        SortKey sort, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20,
+        DynamoSortKey sort, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20,
         CancellationToken cancellation = default) =>
         _bucket.At(sort).UpdateKeepingTtlAsync(Key, mutate, settings, maxTries, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.GetBatchAsync"/>
     public Task<IReadOnlyList<Versioned<T>>> GetBatchAsync(
-        IEnumerable<SortKey> sorts, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        IEnumerable<DynamoSortKey> sorts, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         BatchReads.InOrderAsync(sorts, (sort, token) => GetAsync(sort, settings, token), cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.GetManyAsync"/>
     public IAsyncEnumerable<ItemResult<Versioned<T>>> GetManyAsync(
-        IEnumerable<SortKey> sorts, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        IEnumerable<DynamoSortKey> sorts, RequestSettings? settings = null, CancellationToken cancellation = default) =>
         DynamoBucket<T>.ManyAsync(sorts, (sort, token) => GetAsync(sort, settings, token), ResultOf, cancellation);
 
     /// <inheritdoc cref="DynamoBucket{T}.PutManyAsync"/>
     public IAsyncEnumerable<ItemResult<PutResult>> PutManyAsync(
-        IEnumerable<KeyValuePair<SortKey, T>> values, RequestSettings? settings = null,
+        IEnumerable<KeyValuePair<DynamoSortKey, T>> values, RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
         DynamoBucket<T>.ManyAsync(
             values, (v, token) => PutAsync(v.Key, v.Value, DynamoContext.None, settings, token),
             (v, put) => ResultOf(v.Key, put), cancellation);
 
-    private static ItemResult<TValue> ResultOf<TValue>(SortKey sort, DynamoResult<TValue> result)
+    private static ItemResult<TValue> ResultOf<TValue>(DynamoSortKey sort, DynamoResult<TValue> result)
         where TValue : class => new(sort, result.Value, result.Error);
 
     private DynamoQuery QueryOf(Func<DynamoQuery, DynamoQuery>? select)

@@ -6,7 +6,7 @@ namespace Dynamo.Client.Typed;
 /// <param name="Context">Has seen all siblings, so that a put with it replaces them.</param>
 /// <param name="Siblings">How many siblings there were.</param>
 /// <typeparam name="T">The type of the value.</typeparam>
-public sealed record VersionedItem<T>(SortKey Sort, T Value, DynamoContext Context, int Siblings)
+public sealed record VersionedItem<T>(DynamoSortKey Sort, T Value, DynamoContext Context, int Siblings)
 {
     /// <inheritdoc cref="GetResult.MayBeStale"/>
     public bool MayBeStale { get; init; }
@@ -25,5 +25,5 @@ public sealed record VersionedPage<T>(IReadOnlyList<VersionedItem<T>> Items, str
 /// <param name="Value">The result; null: the request failed.</param>
 /// <param name="Error">Why it failed; null: it succeeded.</param>
 /// <typeparam name="T">The type of the result.</typeparam>
-public sealed record ItemResult<T>(SortKey Sort, T? Value, DynamoException? Error) : DynamoResult<T>(Value, Error)
+public sealed record ItemResult<T>(DynamoSortKey Sort, T? Value, DynamoException? Error) : DynamoResult<T>(Value, Error)
     where T : class;

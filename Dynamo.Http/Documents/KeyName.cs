@@ -12,5 +12,5 @@ internal sealed record KeyName([property: JsonRequired] ByteText Key, ByteText? 
     public static ByteText? SortOf(DynamoKey key) => key.Sort is { } sort ? new ByteText(sort.Bytes) : null;
 
     public DynamoKey In(string bucket) =>
-        new(Key.Bytes, bucket) { Sort = Sort is { } sort ? new SortKey(sort.Bytes) : default(SortKey?) };
+        new(Key.Bytes, bucket) { Sort = Sort is { } sort ? new DynamoSortKey(sort.Bytes) : default(DynamoSortKey?) };
 }

@@ -53,7 +53,7 @@ internal sealed class QueryRoutes(NodeAccess node)
         var text = new QueryText(http.Request, Known);
         var query = new DynamoQuery(PathNames.KeyOf(http, text))
         {
-            Prefix = new SortKey(text.Bytes("prefix")),
+            Prefix = new DynamoSortKey(text.Bytes("prefix")),
             From = text.SortKey("from"),
             Above = text.SortKey("above"),
             To = text.SortKey("to"),

@@ -1,7 +1,7 @@
 using System.Globalization;
+using Dynamo.Client;
 using Dynamo.Http.Errors;
 using Microsoft.AspNetCore.Http;
-using SortKey = Dynamo.Client.SortKey;
 
 namespace Dynamo.Http.Requests;
 
@@ -33,8 +33,8 @@ internal sealed class QueryText
 
     /// <returns>Null: it is not given.</returns>
     /// <exception cref="ProblemException">It is empty.</exception>
-    public SortKey? SortKey(string name) => !_values.TryGetValue(name, out var bytes) ? default(SortKey?)
-        : bytes.Length > 0 ? new SortKey(bytes)
+    public DynamoSortKey? SortKey(string name) => !_values.TryGetValue(name, out var bytes) ? default(DynamoSortKey?)
+        : bytes.Length > 0 ? new DynamoSortKey(bytes)
         : throw new ProblemException(
             400, $"{name}: the sort key is empty: it must have at least 1 byte", name, "at least 1 byte");
 

@@ -33,7 +33,7 @@ var orders = app.Services.GetRequiredService<IDynamoClient>().Bucket("orders", D
 app.MapPost("/customers/{customer}/orders", async (string customer, string item) =>
 {
     var order = new Order(Guid.NewGuid(), DateTimeOffset.UtcNow, item);
-    var sort = SortKey.FromParts(SortKey.FromTime(order.Placed), $"{order.Id}");
+    var sort = DynamoSortKey.FromParts(DynamoSortKey.FromTime(order.Placed), $"{order.Id}");
     await orders.Collection(customer).PutAsync(sort, order, DynamoContext.None);
     return order;
 });

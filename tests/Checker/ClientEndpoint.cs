@@ -70,8 +70,8 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
     {
         var query = new DynamoQuery(new(selection.Collection, o.Key.Bucket))
         {
-            From = selection.From is { } from ? from : default(SortKey?),
-            Below = selection.Below is { } below ? below : default(SortKey?),
+            From = selection.From is { } from ? from : default(DynamoSortKey?),
+            Below = selection.Below is { } below ? below : default(DynamoSortKey?),
             Descending = selection.IsDescending,
             Limit = selection.PageSize,
         };

@@ -61,7 +61,7 @@ public sealed record Key(string Bucket, string Name, KeyKind Kind = KeyKind.Sibl
     /// <summary>Null: the key is no item.</summary>
     public string? Sort => Name.Split('/') is [_, var sort] ? sort : null;
 
-    public DynamoKey ForClient => new(Collection, Bucket) { Sort = Sort is null ? default(SortKey?) : Sort };
+    public DynamoKey ForClient => new(Collection, Bucket) { Sort = Sort is null ? default(DynamoSortKey?) : Sort };
 
     public StorageKey Stored => StorageKey.Of(Bucket, Encoding.UTF8.GetBytes(Collection), Encoding.UTF8.GetBytes(Sort ?? ""));
 

@@ -37,7 +37,7 @@ public sealed class ExportFormatTests
         var records = Enumerable.Range(0, 2000).Select(i => new KeyRecord(
             new DynamoKey(Bytes(1), i % 2 == 0 ? "=b\e" : "default")
             {
-                Sort = hasItems && i % 3 > 0 ? new SortKey(Bytes(1)) : default(SortKey?),
+                Sort = hasItems && i % 3 > 0 ? new DynamoSortKey(Bytes(1)) : default(DynamoSortKey?),
             },
             [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => Value())])).ToArray();
         var file = new MemoryStream();

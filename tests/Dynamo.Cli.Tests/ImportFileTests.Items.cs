@@ -40,7 +40,7 @@ public sealed partial class ImportFileTests
     {
         const string number = "-1234567890123456789012345678901234.5678";
         var item = $$$$"""{"Item":{"k":{"S":"a"},"s":{"N":"{{{{number}}}}"}}}""";
-        Assert.StartsWith($"a[{SortKey.ParseNumber(number)}]=", Read(item, new FileLayout(key) { Sort = new(sort) })[0]);
+        Assert.StartsWith($"a[{DynamoSortKey.ParseNumber(number)}]=", Read(item, new FileLayout(key) { Sort = new(sort) })[0]);
     }
 
     [Fact]

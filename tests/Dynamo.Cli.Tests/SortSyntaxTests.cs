@@ -31,7 +31,7 @@ public sealed class SortSyntaxTests
     [InlineData("Number", "p50010")]
     [InlineData("Time", "2030-01-31")]
     public void A_sort_key_of_another_type_is_not_printed_as_this_one(string type, string stored) =>
-        Assert.Null(SortSyntax.Format(SortKey.FromText(stored), Enum.Parse<SortType>(type)));
+        Assert.Null(SortSyntax.Format(DynamoSortKey.FromText(stored), Enum.Parse<SortType>(type)));
 
     [Theory]
     [InlineData("set add k --sort= a b", "--sort has no value.")]

@@ -26,7 +26,7 @@ public sealed class JsonTests
 
     [Fact]
     public void A_key_survives_serialization() => Assert.All(
-        [new DynamoKey("cart", "shop"), default, new DynamoKey("c\0", "shop") { Sort = new SortKey(new byte[] { 0, 255 }) }],
+        [new DynamoKey("cart", "shop"), default, new DynamoKey("c\0", "shop") { Sort = new DynamoSortKey(new byte[] { 0, 255 }) }],
         key => Assert.Equal(key, JsonSerializer.Deserialize<DynamoKey>(JsonSerializer.Serialize(key))));
 
     [Fact]

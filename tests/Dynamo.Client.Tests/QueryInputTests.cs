@@ -21,7 +21,7 @@ public sealed class QueryInputTests
             (All with { To = "a", Below = "a" }, "below"),
             (All with { From = "b", To = "a" }, "from"),
             (All with { Above = "b", Below = "a", Descending = true }, "above"),
-            (All with { From = new SortKey(new byte[] { 0x80 }), To = "\u007f" }, "from"),
+            (All with { From = new DynamoSortKey(new byte[] { 0x80 }), To = "\u007f" }, "from"),
             (new(All.Collection with { Sort = "a" }), "sort"),
         ];
         Assert.All(cases, bad => Assert.Equal(bad.Field, Assert.Throws<DynamoBadRequestException>(bad.Query.ToRange).Field));
@@ -41,7 +41,7 @@ public sealed class QueryInputTests
         static string Selected(DynamoQuery query)
         {
             var range = query.ToRange();
-            return string.Join(' ', new SortKey[] { "a", "ab", "b" }.Where(sort =>
+            return string.Join(' ', new DynamoSortKey[] { "a", "ab", "b" }.Where(sort =>
                 sort.Bytes.Span.SequenceCompareTo(range.Lower) >= 0
                 && (range.Upper is null || sort.Bytes.Span.SequenceCompareTo(range.Upper) < 0)));
         }

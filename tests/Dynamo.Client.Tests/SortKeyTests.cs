@@ -15,14 +15,14 @@ public sealed class SortKeyTests
     private readonly Random _random = new(17);
 
     [Fact]
-    public void Numbers_match_their_vectors() => CheckVectors("numbers", number => SortKey.ParseNumber(number.GetString()!));
+    public void Numbers_match_their_vectors() => CheckVectors("numbers", number => DynamoSortKey.ParseNumber(number.GetString()!));
 
     [Fact]
-    public void Times_match_their_vectors() => CheckVectors("times", time => SortKey.FromTime(time.GetDateTimeOffset()));
+    public void Times_match_their_vectors() => CheckVectors("times", time => DynamoSortKey.FromTime(time.GetDateTimeOffset()));
 
     [Fact]
     public void Tuples_match_their_vectors() => CheckVectors(
-        "tuples", parts => SortKey.FromParts(parts.EnumerateArray().Select(part => SortKey.FromText(part.GetString()!))));
+        "tuples", parts => DynamoSortKey.FromParts(parts.EnumerateArray().Select(part => DynamoSortKey.FromText(part.GetString()!))));
 
     [PythonFact]
     public async Task The_Python_sample_matches_all_vectors()
@@ -49,9 +49,9 @@ public sealed class SortKeyTests
             Exponent: _random.Next(2) == 0 ? _random.Next(-2, 3) : _random.Next(-130, 126)))
             .Select(n => (
                 Value: BigInteger.Parse(n.Digits, CultureInfo.InvariantCulture) * BigInteger.Pow(10, n.Exponent + 130),
-                Key: SortKey.ParseNumber($"{n.Digits}E{n.Exponent}"))).ToArray();
+                Key: DynamoSortKey.ParseNumber($"{n.Digits}E{n.Exponent}"))).ToArray();
         CheckOrder(numbers, (a, b) => a.Value.CompareTo(b.Value), number => number.Key);
-        CheckOrder(numbers, (a, b) => a.Value.CompareTo(b.Value), number => SortKey.FromParts(number.Key, "z"));
+        CheckOrder(numbers, (a, b) => a.Value.CompareTo(b.Value), number => DynamoSortKey.FromParts(number.Key, "z"));
     }
 
     [Fact]
@@ -59,8 +59,8 @@ public sealed class SortKeyTests
     {
         decimal[] numbers = [decimal.MinValue, 0, decimal.MaxValue, .. Draw(() => new decimal(
             _random.Next(), _random.Next(2), _random.Next(2), _random.Next(2) == 0, (byte)_random.Next(29)))];
-        CheckOrder(numbers, decimal.Compare, SortKey.FromNumber);
-        Assert.Equal(numbers, numbers.Select(number => SortKey.FromNumber(number).ToNumber()));
+        CheckOrder(numbers, decimal.Compare, DynamoSortKey.FromNumber);
+        Assert.Equal(numbers, numbers.Select(number => DynamoSortKey.FromNumber(number).ToNumber()));
     }
 
     [Fact]
@@ -69,8 +69,8 @@ public sealed class SortKeyTests
         var times = Draw(() => DateTimeOffset.MinValue
             .AddTicks(TimeSpan.TicksPerDay + (_random.NextInt64(3_000_000 * TimeSpan.TicksPerDay) >> _random.Next(62)))
             .ToOffset(TimeSpan.FromHours(_random.Next(-14, 15))));
-        CheckOrder(times, DateTimeOffset.Compare, SortKey.FromTime);
-        Assert.Equal(times, times.Select(time => SortKey.FromTime(time).ToTime()));
+        CheckOrder(times, DateTimeOffset.Compare, DynamoSortKey.FromTime);
+        Assert.Equal(times, times.Select(time => DynamoSortKey.FromTime(time).ToTime()));
     }
 
     [Fact]
@@ -78,43 +78,43 @@ public sealed class SortKeyTests
     {
         byte[] bytes = [0x00, 0x09, 0x0a, 0x1f, 0x20, 0x21, 0x22, 0x30, 0x7f, 0x80, 0xff];
         var tuples = Draw(() => Enumerable.Range(0, _random.Next(1, 4))
-            .Select(_ => new SortKey(_random.GetItems(bytes, _random.Next(3)))).ToArray());
+            .Select(_ => new DynamoSortKey(_random.GetItems(bytes, _random.Next(3)))).ToArray());
         CheckOrder(
             tuples, (a, b) => a.Zip(b, Compare).FirstOrDefault(order => order != 0, a.Length - b.Length),
-            parts => SortKey.FromParts(parts));
-        Assert.All(tuples, parts => Assert.Equal(parts, SortKey.FromParts(parts).ToParts()));
+            parts => DynamoSortKey.FromParts(parts));
+        Assert.All(tuples, parts => Assert.Equal(parts, DynamoSortKey.FromParts(parts).ToParts()));
         foreach (var first in tuples.Take(20).Select(parts => parts[0]))
         {
             Assert.Equal(
                 tuples.Where(parts => parts.Length > 1 && parts[0] == first),
-                tuples.Where(parts => SortKey.FromParts(parts).Bytes.Span.StartsWith(SortKey.PrefixOfParts(first).Bytes.Span)));
+                tuples.Where(parts => DynamoSortKey.FromParts(parts).Bytes.Span.StartsWith(DynamoSortKey.PrefixOfParts(first).Bytes.Span)));
         }
     }
 
     [Fact]
     public void A_key_of_another_encoding_does_not_decode()
     {
-        Assert.Throws<FormatException>(() => SortKey.FromText("17").ToNumber());
-        Assert.Throws<FormatException>(() => SortKey.FromText("2030-01-31").ToTime());
-        Assert.All(["a!", "a!2", "a!zz"], text => Assert.Throws<FormatException>(() => SortKey.FromText(text).ToParts()));
-        Assert.Throws<OverflowException>(() => SortKey.ParseNumber("1E+100").ToNumber());
-        Assert.Throws<DynamoBadRequestException>(() => SortKey.FromText("\ud800"));
+        Assert.Throws<FormatException>(() => DynamoSortKey.FromText("17").ToNumber());
+        Assert.Throws<FormatException>(() => DynamoSortKey.FromText("2030-01-31").ToTime());
+        Assert.All(["a!", "a!2", "a!zz"], text => Assert.Throws<FormatException>(() => DynamoSortKey.FromText(text).ToParts()));
+        Assert.Throws<OverflowException>(() => DynamoSortKey.ParseNumber("1E+100").ToNumber());
+        Assert.Throws<DynamoBadRequestException>(() => DynamoSortKey.FromText("\ud800"));
     }
 
-    private static int Compare(SortKey a, SortKey b) => a.Bytes.Span.SequenceCompareTo(b.Bytes.Span);
+    private static int Compare(DynamoSortKey a, DynamoSortKey b) => a.Bytes.Span.SequenceCompareTo(b.Bytes.Span);
 
     private static T[] Draw<T>(Func<T> next) => [.. Enumerable.Range(0, Samples).Select(_ => next())];
 
-    private static void CheckOrder<T>(T[] values, Comparison<T> natural, Func<T, SortKey> encode)
+    private static void CheckOrder<T>(T[] values, Comparison<T> natural, Func<T, DynamoSortKey> encode)
     {
         var sorted = values.Order(Comparer<T>.Create(natural)).ToArray();
         foreach (var (a, b) in sorted.Zip(sorted.Skip(1)))
             Assert.True(Math.Sign(natural(a, b)) == Math.Sign(Compare(encode(a), encode(b))), $"{encode(a)}, {encode(b)}");
     }
 
-    private static void CheckVectors(string kind, Func<JsonElement, SortKey> encode)
+    private static void CheckVectors(string kind, Func<JsonElement, DynamoSortKey> encode)
     {
-        var keys = new List<SortKey>();
+        var keys = new List<DynamoSortKey>();
         foreach (var vector in Vectors.GetProperty(kind).EnumerateArray())
         {
             if (vector[1].GetString() is not { } expected)
@@ -126,6 +126,6 @@ public sealed class SortKeyTests
             Assert.Equal(expected, keys[^1].ToString());
         }
         Assert.NotEmpty(keys);
-        Assert.Equal(keys.Order(Comparer<SortKey>.Create(Compare)), keys);
+        Assert.Equal(keys.Order(Comparer<DynamoSortKey>.Create(Compare)), keys);
     }
 }

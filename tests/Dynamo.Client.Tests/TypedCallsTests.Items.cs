@@ -99,7 +99,7 @@ public sealed partial class TypedCallsTests
         Assert.All(counters, seen => Assert.Equal(ContextOf(seen.Key, seen.Value), session.ContextOf(seen.Key)));
     }
 
-    private static DynamoItem Item(SortKey sort, params string[] values) =>
+    private static DynamoItem Item(DynamoSortKey sort, params string[] values) =>
         new(Customer with { Sort = sort }, Holding(values));
 
     private static DynamoContext ContextOf(DynamoKey key, int counter)

@@ -119,7 +119,7 @@ public sealed class QueryTests
     [InlineData(true)]
     public void Sort_keys_compare_as_unsigned_bytes_within_their_own_collection(bool descending) => Run(s =>
     {
-        SortKey[] sorts = [.. new byte[][] { [0], [0, 0], [0x7f], [0x80], [0xff], [0xff, 0] }.Select(bytes => new SortKey(bytes))];
+        DynamoSortKey[] sorts = [.. new byte[][] { [0], [0, 0], [0x7f], [0x80], [0xff], [0xff, 0] }.Select(bytes => new DynamoSortKey(bytes))];
         foreach (var key in new[] { "a", "ab", "a\0" }.SelectMany(key => sorts.Select(sort => new DynamoKey(key) { Sort = sort })))
             s.Cluster.Finish(s.Client.PutAsync(key, key.Bytes, DynamoContext.None));
         var all = new DynamoQuery("a") { Descending = descending };
@@ -129,7 +129,7 @@ public sealed class QueryTests
         Check(all with { From = sorts[2], Below = sorts[5] }, sorts[2..5]);
         Check(all with { Prefix = sorts[4] }, sorts[4..]);
 
-        void Check(DynamoQuery query, SortKey[] expected)
+        void Check(DynamoQuery query, DynamoSortKey[] expected)
         {
             var page = s.Cluster.Run(s.Client.QueryPageAsync(query), Limit);
             Assert.Equal(descending ? expected.Reverse() : expected, page.Items.Select(item => item.Sort));

@@ -13,7 +13,7 @@ internal sealed record ItemSet(string Name, int Count, int Size)
 
     public DynamoKey CollectionOf(int item, string bucket = Bucket) => new($"{Name}-{item / Size}", bucket);
 
-    public SortKey SortOf(int item) => $"{item % Size:D9}";
+    public DynamoSortKey SortOf(int item) => $"{item % Size:D9}";
 
     public DynamoKey KeyOf(int item) => CollectionOf(item) with { Sort = SortOf(item) };
 

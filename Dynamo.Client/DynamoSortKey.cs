@@ -10,48 +10,48 @@ namespace Dynamo.Client;
 /// Orders the items of a collection: any bytes, compared as unsigned. The factory methods encode numbers, times and
 /// tuples as text that sorts in their natural order (docs/queries.md). The encodings never change.
 /// </summary>
-[JsonConverter(typeof(SortKeyJsonConverter))]
-public readonly record struct SortKey
+[JsonConverter(typeof(DynamoSortKeyJsonConverter))]
+public readonly record struct DynamoSortKey
 {
     private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss.fffffff'Z'";
 
     /// <summary>Creates a sort key of bytes.</summary>
     /// <param name="bytes">They are not copied. An item needs at least 1 byte.</param>
-    public SortKey(ReadOnlyMemory<byte> bytes) => Bytes = bytes;
+    public DynamoSortKey(ReadOnlyMemory<byte> bytes) => Bytes = bytes;
 
     /// <summary>The bytes that are compared.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
     /// <inheritdoc cref="FromText"/>
-    public static implicit operator SortKey(string text) => FromText(text);
+    public static implicit operator DynamoSortKey(string text) => FromText(text);
 
     /// <summary>Text as UTF-8, which sorts by code point.</summary>
     /// <exception cref="DynamoBadRequestException">The text is not valid Unicode.</exception>
-    public static SortKey FromText(string text) => new(DynamoKey.Utf8Of(text, "sort key"));
+    public static DynamoSortKey FromText(string text) => new(DynamoKey.Utf8Of(text, "sort key"));
 
     /// <summary>A number that sorts by its value. 1.0 and 1 give the same key.</summary>
-    public static SortKey FromNumber(decimal number) => ParseNumber(number.ToString(CultureInfo.InvariantCulture));
+    public static DynamoSortKey FromNumber(decimal number) => ParseNumber(number.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>As <see cref="FromNumber"/>, for any precision, such as "-12.5" or "1.2E+100".</summary>
     /// <exception cref="DynamoBadRequestException">The text is no number, or its exponent is beyond ±499.</exception>
-    public static SortKey ParseNumber(string number) => SortKeyFormat.EncodeNumber(number)
+    public static DynamoSortKey ParseNumber(string number) => SortKeyFormat.EncodeNumber(number)
         ?? throw DynamoBadRequestException.Of(
             new($"'{number}' is not a decimal number with an exponent within ±499", "sort"));
 
     /// <summary>A time in UTC, such as 2030-01-31T09:30:00.0000000Z.</summary>
-    public static SortKey FromTime(DateTimeOffset time) =>
+    public static DynamoSortKey FromTime(DateTimeOffset time) =>
         time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
 
     /// <summary>A tuple, which sorts by its first part, then by its second, and so on.</summary>
-    public static SortKey FromParts(params IEnumerable<SortKey> parts) =>
+    public static DynamoSortKey FromParts(params IEnumerable<DynamoSortKey> parts) =>
         new(SortKeyFormat.Join(parts.Select(part => part.Bytes)));
 
     /// <summary>The prefix of all longer tuples that begin with these parts.</summary>
-    public static SortKey PrefixOfParts(params IEnumerable<SortKey> parts) => FromParts(parts.Append(default));
+    public static DynamoSortKey PrefixOfParts(params IEnumerable<DynamoSortKey> parts) => FromParts(parts.Append(default));
 
     /// <summary>The reverse of <see cref="FromParts"/>.</summary>
     /// <exception cref="FormatException">The key is no tuple.</exception>
-    public IReadOnlyList<SortKey> ToParts() => [.. SortKeyFormat.Split(Bytes.Span).Select(part => new SortKey(part))];
+    public IReadOnlyList<DynamoSortKey> ToParts() => [.. SortKeyFormat.Split(Bytes.Span).Select(part => new DynamoSortKey(part))];
 
     /// <summary>The reverse of <see cref="FromNumber"/>. It rounds to the 28 digits and places of a decimal.</summary>
     /// <exception cref="FormatException">The key is no number.</exception>
@@ -68,7 +68,7 @@ public readonly record struct SortKey
         DateTimeOffset.ParseExact(ToString(), TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
 
     /// <inheritdoc/>
-    public bool Equals(SortKey other) => Bytes.Span.SequenceEqual(other.Bytes.Span);
+    public bool Equals(DynamoSortKey other) => Bytes.Span.SequenceEqual(other.Bytes.Span);
 
     /// <inheritdoc/>
     public override int GetHashCode()
@@ -83,14 +83,14 @@ public readonly record struct SortKey
         ? Encoding.UTF8.GetString(Bytes.Span) : $"0x{Convert.ToHexStringLower(Bytes.Span)}";
 }
 
-/// <summary>Writes a <see cref="SortKey"/> as base64, as the bytes of a <see cref="DynamoKey"/> are.</summary>
-public sealed class SortKeyJsonConverter : JsonConverter<SortKey>
+/// <summary>Writes a <see cref="DynamoSortKey"/> as base64, as the bytes of a <see cref="DynamoKey"/> are.</summary>
+public sealed class DynamoSortKeyJsonConverter : JsonConverter<DynamoSortKey>
 {
     /// <inheritdoc/>
-    public override SortKey Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+    public override DynamoSortKey Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
         new(reader.GetBytesFromBase64());
 
     /// <inheritdoc/>
-    public override void Write(Utf8JsonWriter writer, SortKey value, JsonSerializerOptions options) =>
+    public override void Write(Utf8JsonWriter writer, DynamoSortKey value, JsonSerializerOptions options) =>
         writer.WriteBase64StringValue(value.Bytes.Span);
 }
