@@ -62,7 +62,8 @@ public sealed partial class DynamoClient
         var reply = await SubmitAsync(site, ResultForm.TryReply, request, timeout, cancellation).ConfigureAwait(false);
         if (reply.Error is { MayHaveTakenEffect: true }) _choice?.Unconfirmed(site);
         // Overload would follow the clients to the next site, and a request's own quorum may be more than a healthy site has.
-        if (reply.Error is not DynamoOverloadedException && (reply.Error is not DynamoQuorumException || request.Quorum.IsNone))
+        if (reply.Error is not DynamoOverloadedException
+            && (reply.Error is not DynamoQuorumException || request.Quorum.IsNone))
             _choice?.Count(site, request is PutRequest, reply.Error is DynamoUnavailableException or DynamoQuorumException);
         return reply;
     }

@@ -51,7 +51,8 @@ public readonly record struct DynamoSortKey
 
     /// <summary>The reverse of <see cref="FromParts"/>.</summary>
     /// <exception cref="FormatException">The key is no tuple.</exception>
-    public IReadOnlyList<DynamoSortKey> ToParts() => [.. SortKeyFormat.Split(Bytes.Span).Select(part => new DynamoSortKey(part))];
+    public IReadOnlyList<DynamoSortKey> ToParts() =>
+        [.. SortKeyFormat.Split(Bytes.Span).Select(part => new DynamoSortKey(part))];
 
     /// <summary>The reverse of <see cref="FromNumber"/>. It rounds to the 28 digits and places of a decimal.</summary>
     /// <exception cref="FormatException">The key is no number.</exception>

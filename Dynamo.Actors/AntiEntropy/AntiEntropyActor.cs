@@ -133,7 +133,8 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     // ---- opening and closing exchanges
 
     private void Wait(Exchange? last = null) => Timers.StartSingleTimer(
-        "round", Due.Round, _pace.PauseAfterExchange(last?.Walked ?? 0, _settings.AntiEntropy.Interval) + (last?.Rest ?? default));
+        "round", Due.Round,
+        _pace.PauseAfterExchange(last?.Walked ?? 0, _settings.AntiEntropy.Interval) + (last?.Rest ?? default));
 
     private void OnRound()
     {

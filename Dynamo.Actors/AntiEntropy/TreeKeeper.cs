@@ -145,7 +145,8 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
         var theirs = new LeafPage([], Math.Min(answer.Leaves, asked.Leaves.Length), answer.CutAt);
         foreach (var (key, digest) in answer.Keys) theirs.Digests[key] = digest;
         var ours = PageOf(asked with { Leaves = asked.Leaves[..(theirs.CutAt is null ? theirs.Leaves : 1)] }, theirs.CutAt);
-        return (theirs.Within(ours, ours.Leaves == 0 ? default : Forest.Tokens(asked.Partition, asked.Leaves[ours.Leaves - 1]).Last), ours);
+        var end = ours.Leaves == 0 ? default : Forest.Tokens(asked.Partition, asked.Leaves[ours.Leaves - 1]).Last;
+        return (theirs.Within(ours, end), ours);
     }
 
     public TreeDifferences Compare(TreeRoots roots, Placement owners)
@@ -159,7 +160,7 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
     public KeyDigests Answer(LeafKeys asked)
     {
         var page = PageOf(asked, upTo: null);
-        return new KeyDigests([.. page.Digests.Select(d => new KeyDigest(d.Key, d.Value))], page.Leaves) { CutAt = page.CutAt };
+        return new([.. page.Digests.Select(d => new KeyDigest(d.Key, d.Value))], page.Leaves) { CutAt = page.CutAt };
     }
 
     private void Rebuild(ReplicaForests unbuilt)
@@ -209,8 +210,11 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
 
     private IEnumerable<KeySummary> Summaries(KeyRange range)
     {
-        for (; damaged.ScanSummaries(engine, range, KeysPerRead) is [.., var last] page; range = range with { After = last.Key })
+        while (damaged.ScanSummaries(engine, range, KeysPerRead) is [.., var last] page)
+        {
             foreach (var summary in page) yield return summary;
+            range = range with { After = last.Key };
+        }
     }
 
     // Until the scan succeeds, the node takes no part in anti-entropy for keys beyond this point.

@@ -72,7 +72,8 @@ internal sealed class ClientMemory(InFlightBudget budget, int maxWaiting) : IDis
     {
         Holding? held = null;
         if (_inFlight.Count > 0) _inFlight.Remove(call, out held);
-        if (reply is GetReply or QueryReply && (held is not null || bytes > LargeBytes) && ClientBacklog.Of(call.Client) is { } backlog)
+        if (reply is GetReply or QueryReply && (held is not null || bytes > LargeBytes)
+            && ClientBacklog.Of(call.Client) is { } backlog)
         {
             held ??= new Holding(budget.Open(), LaneOf(call.Client));
             var lane = held.Lane!;

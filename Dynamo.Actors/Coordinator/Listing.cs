@@ -41,7 +41,8 @@ internal sealed class Listing(
         var max = Math.Clamp(request.Max, 1, PageMerge.MaxKeys);
         var keys = new KeysRequest(first, last, request.Place.After, request.Bucket, request.Prefix, max)
         { SpansBuckets = request.SpansBuckets };
-        if (await quorum.CollectAsync((_, allowsStale) => keys with { AllowsStale = allowsStale }) is { } failed) return failed;
+        if (await quorum.CollectAsync((_, allowsStale) => keys with { AllowsStale = allowsStale }) is { } failed)
+            return failed;
 
         var merged = PageMerge.Of([.. quorum.Pages.Select(listed => listed.Page)], max);
         var dead = new HashSet<StorageKey>();
@@ -57,15 +58,18 @@ internal sealed class Listing(
         return request.KnowsItems ? page : WithoutItems(page);
     }
 
-    private static ListPlace? Past(Token token) => token.Value == ulong.MaxValue ? null : new(new Token(token.Value + 1), null);
+    private static ListPlace? Past(Token token) =>
+        token.Value == ulong.MaxValue ? null : new(new Token(token.Value + 1), null);
 
     // An older client cannot decode an item. It needs only the bucket of a key that stands for one.
     private ClientReply WithoutItems(ListReply page)
     {
-        if (request is not { Bucket: "", SpansBuckets: false } && page.Keys.Where(key => key.IsItem).ToArray() is [var item, ..])
+        if (request is not { Bucket: "", SpansBuckets: false }
+            && page.Keys.Where(key => key.IsItem).ToArray() is [var item, ..])
         {
             return RequestFailed.Of(request.Id, new(
-                $"bucket {item.Bucket} has keys with a sort key, which need a client of 0.7.0 or later", Code: FailureCodes.Unsupported));
+                $"bucket {item.Bucket} has keys with a sort key, which need a client of 0.7.0 or later",
+                Code: FailureCodes.Unsupported));
         }
         return page with
         {

@@ -65,11 +65,13 @@ internal sealed class PageQuorum<TPage>
         while (_listed.Count < wanted && asked < _replicas.Length)
             asked += await AskAsync([.. _replicas.Skip(asked).Take(wanted - _listed.Count)], request);
         // Replicas that refuse writes must not outvote the others.
-        if (_refusers == _listed.Count) await AskAsync([.. _replicas.Skip(asked).Where(replica => replica.IsHealthy)], request);
+        if (_refusers == _listed.Count)
+            await AskAsync([.. _replicas.Skip(asked).Where(replica => replica.IsHealthy)], request);
         var shortfall = QuorumGroup.Shortfall(_groups, HasListed, min: 1)
             ?? (_refusers == _listed.Count && _isHealthyOneLate ? (_refusers + 1, _refusers) : null);
         if (shortfall is not var (needed, had)) return null;
-        if (_allowsStale) await AskAsync([.. _replicas.Where(replica => !HasListed(replica.Node))], request, allowsStale: true);
+        if (_allowsStale)
+            await AskAsync([.. _replicas.Where(replica => !HasListed(replica.Node))], request, allowsStale: true);
         MayBeStale = _allowsStale && _listed.Count > 0;
         var reason = (IsJoint && _request is not ListRequest { SpansBuckets: true } ? "the ring or N is changing, and " : "")
             + $"{had} of the {needed} replicas needed listed partition {_partition}{_refusal}"

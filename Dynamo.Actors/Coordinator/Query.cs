@@ -52,7 +52,8 @@ internal sealed class Query
     {
         var (merged, scannedTo) = ItemMerge.Of(replicas, _request.Range, Max);
         var (items, room) = (ImmutableArray.CreateBuilder<QueriedItem>(merged.Length), new ByteBudget(2 * ItemMerge.MaxBytes));
-        var (isSettled, nowMs) = (!_quorum.IsJoint && replicas.Length >= UnsettledUpdates.Settling(_rules), _context.Clock.NowMs);
+        var (isSettled, nowMs) =
+            (!_quorum.IsJoint && replicas.Length >= UnsettledUpdates.Settling(_rules), _context.Clock.NowMs);
         foreach (var (key, set) in merged)
         {
             GetReply? got = null;
@@ -74,6 +75,9 @@ internal sealed class Query
             }
             items.Add(item);
         }
-        return new(_request.Id, items.DrainToImmutable(), scannedTo?.SortKey.ToArray(), _rules.R) { MayBeStale = _quorum.MayBeStale };
+        return new(_request.Id, items.DrainToImmutable(), scannedTo?.SortKey.ToArray(), _rules.R)
+        {
+            MayBeStale = _quorum.MayBeStale,
+        };
     }
 }

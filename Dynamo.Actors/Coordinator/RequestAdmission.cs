@@ -189,7 +189,8 @@ internal sealed class RequestAdmission
         : _context.View.Ring.IsNone ? "has no ring yet"
         : _context.View.IsInDoubt ? "may have been removed and is confirming its membership"
         // The client has seen the higher level at another node.
-        : _context.View.Level < FeatureLevel.V070 && request.Key.IsItem ? "is not at feature level 0.7.0 yet, which sort keys need"
+        : _context.View.Level < FeatureLevel.V070 && request.Key.IsItem
+            ? "is not at feature level 0.7.0 yet, which sort keys need"
         : _context.View.State.Links.IsEmpty ? null
         : Site.IsSeeding && Reads(request) ? Site.WhyUnready
         : request is PutRequest && CleanStops.MustNotWriteAlone(_context.View, Site.Name)

@@ -24,7 +24,8 @@ internal sealed class ItemScan(ItemsRequest request, IStorageEngine engine, Dama
         // One more name tells whether the page is the last. Only a run of dead items needs a second read of names.
         for (var count = _liveLeft + 1; ; count = PageMerge.MaxKeys + 1)
         {
-            var names = engine.ListItems(request.Item, last is { } key ? request.Range.Past(key.SortKey) : request.Range, count);
+            var rest = last is { } key ? request.Range.Past(key.SortKey) : request.Range;
+            var names = engine.ListItems(request.Item, rest, count);
             foreach (var item in engine.Preloading(names, name => new(new RecordKey(name), IsDigestOnly: !request.WantsSets)))
             {
                 if (_liveLeft == 0 || !TryAdd(item)) return PageTo(last);
@@ -53,7 +54,9 @@ internal sealed class ItemScan(ItemsRequest request, IStorageEngine engine, Dama
     private (ListedKey Listed, VersionSet? Set)? Read(StorageKey item)
     {
         if (!request.WantsSets)
-            return damaged.TrySummary(engine, item) is { } summary ? (new(item, summary.Digest, summary.IsLive(nowMs)), null) : null;
+            return damaged.TrySummary(engine, item) is { } summary
+                ? (new(item, summary.Digest, summary.IsLive(nowMs)), null)
+                : null;
         if (damaged.TryRead(engine, new RecordKey(item)) is not { } record) return null;
         var isLive = !record.Versions.IsGone(nowMs);
         return (new(item, record.Digest(item), isLive), isLive ? record.Versions : null);

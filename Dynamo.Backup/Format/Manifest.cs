@@ -70,7 +70,9 @@ public sealed record Manifest(
             using (var json = JsonDocument.Parse(content))
             {
                 var form = json.RootElement.GetProperty("form").GetInt32();
-                if (form > ItemsForm) throw new BackupException($"the backup {name} has format {form}, newer than this program's {ItemsForm}: use a newer program");
+                if (form > ItemsForm)
+                    throw new BackupException(
+                        $"the backup {name} has format {form}, newer than this program's {ItemsForm}: use a newer program");
             }
             return JsonSerializer.Deserialize<Manifest>(content, Json)!;
         }

@@ -61,7 +61,8 @@ internal abstract class RecordWriter : IDisposable
 
         public override long Write(KeyRecord record) => _hasSortColumn || record.Key.Sort is null
             ? WriteRow(RecordCsv.Write(record, _hasSortColumn))
-            : throw new FailedException($"the item {record.Key} is newer than the header, which has no sort column: export again");
+            : throw new FailedException(
+                $"the item {record.Key} is newer than the header, which has no sort column: export again");
 
         public override void Dispose() => _csv.Dispose();
 

@@ -58,7 +58,8 @@ internal static class ListCommand
                     throw new UsageException(
                         "the listing is incomplete, as the bucket has keys with a sort key: list them with --items");
                 foreach (var key in page.Keys)
-                    output.WriteLine(cluster.IsJson(parsed) ? JsonLine.Of(j => Write(j, key)) : Format(key, parsed.GetValue(hex)));
+                    output.WriteLine(
+                        cluster.IsJson(parsed) ? JsonLine.Of(j => Write(j, key)) : Format(key, parsed.GetValue(hex)));
                 left -= page.Keys.Count;
                 if (page.Next is not { } next) return ExitCodes.Done;
                 token = next;

@@ -66,7 +66,8 @@ internal sealed class QueryCommand
     private DynamoQuery QueryOf(ParseResult parsed)
     {
         var type = TypeOf(parsed);
-        if (parsed.GetValue(_limit) is < 1 and var limit) throw new UsageException($"--limit must be at least 1 (got {limit})");
+        if (parsed.GetValue(_limit) is < 1 and var limit)
+            throw new UsageException($"--limit must be at least 1 (got {limit})");
         if (type == SortType.Number && parsed.GetValue(_prefix) is not null)
             throw new UsageException("--prefix does not apply to numbers: use --from and --below");
         var query = new DynamoQuery(_key.Key(parsed))

@@ -106,15 +106,16 @@ public sealed class Exchange
     /// <param name="leaves">The number of these leaves: as many as fit the peer's message.</param>
     /// <param name="cutAt">See <see cref="LeafPage.CutAt"/>.</param>
     public void AnsweredKeys(
-        IEnumerable<KeyValuePair<StorageKey, ulong>> theirs, IReadOnlyDictionary<StorageKey, ulong> ours, int leaves, Placement owners, List<ExchangeEffect> effects,
-        StorageKey? cutAt = null)
+        IEnumerable<KeyValuePair<StorageKey, ulong>> theirs, IReadOnlyDictionary<StorageKey, ulong> ours, int leaves,
+        Placement owners, List<ExchangeEffect> effects, StorageKey? cutAt = null)
     {
         if (leaves == 0 && cutAt is null)
         {
             Failed(effects);
             return;
         }
-        foreach (var key in _walk.Answer(theirs, ours, leaves, k => owners.AreBothOwners(Peer, k), cutAt)) _together.Enqueue(key);
+        foreach (var key in _walk.Answer(theirs, ours, leaves, k => owners.AreBothOwners(Peer, k), cutAt))
+            _together.Enqueue(key);
         GoOn(effects);
     }
 

@@ -97,8 +97,8 @@ public sealed class TreeWalk(Forest forest)
     /// <param name="cutAt">See <see cref="LeafPage.CutAt"/>.</param>
     /// <returns>The keys that only one side has, or whose digests differ.</returns>
     public IReadOnlyList<StorageKey> Answer(
-        IEnumerable<KeyValuePair<StorageKey, ulong>> theirs, IReadOnlyDictionary<StorageKey, ulong> ours, int leaves, Func<StorageKey, bool> isShared,
-        StorageKey? cutAt = null)
+        IEnumerable<KeyValuePair<StorageKey, ulong>> theirs, IReadOnlyDictionary<StorageKey, ulong> ours, int leaves,
+        Func<StorageKey, bool> isShared, StorageKey? cutAt = null)
     {
         var (level, asked, _) = _open.Dequeue();
         if (leaves < asked.Length) _open.Enqueue((level, asked[leaves..], cutAt));

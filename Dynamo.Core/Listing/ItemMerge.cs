@@ -29,7 +29,8 @@ internal static class ItemMerge
             for (var i = 0; i < sent.Length; i++)
                 if (sent[i] is { IsKnownByDigest: true } set) sets[page.Keys[i].Key] = set;
         return new(
-            ImmutableArray.CreateRange(merged.Keys, key => new MergedItem(key.Key, key.IsSure ? sets.GetValueOrDefault(key.Key) : null)),
+            ImmutableArray.CreateRange(merged.Keys, key =>
+                new MergedItem(key.Key, key.IsSure ? sets.GetValueOrDefault(key.Key) : null)),
             merged.ScannedTo);
     }
 }

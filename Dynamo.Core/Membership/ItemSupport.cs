@@ -18,7 +18,8 @@ internal static class ItemSupport
         if (site.Site.IsEmpty) return null;
         foreach (var peer in site.Links.PeersOf(site.Name))
         {
-            if (site.Site[MarkKind.OlderSite, peer] is { Stage: MarkStage.Open } mark && mark.Version == IdOf(site.Links, peer))
+            if (site.Site[MarkKind.OlderSite, peer] is { Stage: MarkStage.Open } mark
+                && mark.Version == IdOf(site.Links, peer))
                 return $"sort keys need feature level 0.7.0 in the linked data centre {peer} too: {Remedy}";
         }
         return null;

@@ -61,7 +61,8 @@ internal static partial class SortKeyFormat
             if (tuple[at] == Separator) parts.Add([]);
             else if (tuple[at] != Escape) parts[^1].Add(tuple[at]);
             else if ((at += 2) >= tuple.Length) throw new FormatException("the sort key ends within an escape");
-            else parts[^1].Add(byte.Parse(tuple.Slice(at - 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture));
+            else parts[^1].Add(
+                byte.Parse(tuple.Slice(at - 1, 2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture));
         }
         return parts.Select(part => part.ToArray());
     }

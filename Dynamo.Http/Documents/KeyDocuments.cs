@@ -9,7 +9,8 @@ namespace Dynamo.Http.Documents;
 /// <param name="Siblings">The number of values, those of data types included.</param>
 /// <param name="Data">The values of data types; absent: there are none.</param>
 internal sealed record KeyDocument(
-    ByteText Key, ByteText? Sort, IReadOnlyList<ByteText> Values, int Siblings, IReadOnlyList<TypedValue>? Data, string Context)
+    ByteText Key, ByteText? Sort, IReadOnlyList<ByteText> Values, int Siblings, IReadOnlyList<TypedValue>? Data,
+    string Context)
 {
     public static KeyDocument Of(DynamoKey key, GetResult got) => new(
         new ByteText(key.Bytes), KeyName.SortOf(key), [.. got.Values.Select(v => new ByteText(v))],

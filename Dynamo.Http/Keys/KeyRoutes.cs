@@ -40,7 +40,11 @@ internal sealed class KeyRoutes(NodeAccess node)
         new("GET", Pattern, "getKey", "keys", "Reads a key", GetAsync)
         {
             Description = $"One value is the body as it was put. The context is in {Answer.ContextHeader}: give it to the next put or delete of the key.",
-            Parameters = [.. Names.KeyOrItem, .. RequestOptions.Read, IfMatch, new("If-None-Match", ParameterPlace.Header, typeof(string), "An ETag: 304 if the key still holds the same.")],
+            Parameters =
+            [
+                .. Names.KeyOrItem, .. RequestOptions.Read, IfMatch,
+                new("If-None-Match", ParameterPlace.Header, typeof(string), "An ETag: 304 if the key still holds the same."),
+            ],
             HasHead = true,
             Answers =
             [

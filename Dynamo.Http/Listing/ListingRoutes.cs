@@ -126,7 +126,8 @@ internal sealed class ListingRoutes(NodeAccess node)
         throw new ProblemException(400, reason, "items", "true");
     }
 
-    private static byte[] LineOf(DynamoKey key) => JsonSerializer.SerializeToUtf8Bytes(KeyName.Of(key), HttpJson.Plain.KeyName);
+    private static byte[] LineOf(DynamoKey key) =>
+        JsonSerializer.SerializeToUtf8Bytes(KeyName.Of(key), HttpJson.Plain.KeyName);
 
     private IAsyncEnumerable<byte[]> Read(HttpContext http, IReadOnlyList<DynamoKey> keys, RequestSettings asked) =>
         new BatchRead(node, http, asked).ResultsOf(keys);

@@ -13,7 +13,9 @@ namespace Dynamo.Protocol;
 /// <param name="Partitions">The snapshot is read in this many equal parts of the key space.</param>
 public sealed record TakeSnapshot(ulong Id, int Partitions) : IWireMessage
 {
-    /// <summary>The asker marks a backup with items; others are refused a snapshot with any. Needs feature level 0.7.0.</summary>
+    /// <summary>
+    /// The asker marks a backup with items; others are refused a snapshot with any. Needs feature level 0.7.0.
+    /// </summary>
     public bool KnowsItems { get; init; }
 }
 
@@ -23,7 +25,8 @@ public sealed record SnapshotQuery(ulong Id) : IWireMessage;
 /// <param name="Progress">Up to 1: then it can be read.</param>
 /// <param name="Parts">All partitions that hold something, in order; empty before the end.</param>
 /// <param name="Unreadable">Damaged records and hints, which cannot be read.</param>
-public sealed record SnapshotState(StoreId Store, double Progress, ImmutableArray<PartDigest> Parts, int Unreadable) : IWireMessage
+public sealed record SnapshotState(StoreId Store, double Progress, ImmutableArray<PartDigest> Parts, int Unreadable)
+    : IWireMessage
 {
     /// <summary>Some record has a sort key.</summary>
     public bool HasItems { get; init; }

@@ -25,7 +25,9 @@ public abstract record ClientRequest(long Id, StorageKey Key, QuorumOverrides Qu
     /// <summary>The client reads coded failures. Needs feature level 0.6.0.</summary>
     public bool WantsCodes { get; init; }
 
-    /// <summary>For gets, listings and queries. Anything but <see cref="StaleReads.Never"/> needs feature level 0.7.0.</summary>
+    /// <summary>
+    /// For gets, listings and queries. Anything but <see cref="StaleReads.Never"/> needs feature level 0.7.0.
+    /// </summary>
     public StaleReads Stale { get; init; }
 
     /// <summary>Null: the request does not go around a slow replica.</summary>

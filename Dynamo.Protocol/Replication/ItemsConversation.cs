@@ -6,7 +6,9 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol;
 
-/// <summary>Asks a replica for the next items of a query. Needs feature level 0.7.0, as all messages of this file do.</summary>
+/// <summary>
+/// Asks a replica for the next items of a query. Needs feature level 0.7.0, as all messages of this file do.
+/// </summary>
 /// <param name="Item">Any item of the collection.</param>
 /// <param name="Max">The page ends after this many live items.</param>
 /// <param name="WantsSets">False: digests suffice.</param>

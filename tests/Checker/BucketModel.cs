@@ -37,7 +37,8 @@ internal sealed class BucketModel(History history, string bucket)
         if (read.SpansBuckets) r = Quorums(read.Site, read.Start, read.End).Min(quorum => quorum.R);
         var ns = Ns(read.Site, read.Start, read.End);
         if (read.Verb is Verb.Update or Verb.Retract && r + w <= ns.Max()) (r, pr) = (Math.Min(r, w), Math.Min(pr, pw));
-        return Overlap(write, read, read.Verb is Verb.List or Verb.Query || (read.Site?.Nodes ?? history.Nodes) <= ns.Min() ? r : pr);
+        var asksOnlyPrimaries = read.Verb is Verb.List or Verb.Query || (read.Site?.Nodes ?? history.Nodes) <= ns.Min();
+        return Overlap(write, read, asksOnlyPrimaries ? r : pr);
     }
 
     /// <summary>In a last-write-wins bucket: the later write's quorum held the earlier write.</summary>

@@ -23,7 +23,8 @@ public sealed class HistoryChecker
         [
             .. history.Keys.SelectMany(key => new HistoryChecker(
                 history, key, [.. byKey[key], .. byKey[new Key(key.Bucket, "")]], buckets[key.Bucket])._found),
-            .. history.Operations.Where(o => o is { Verb: Verb.Query, IsOk: true }).SelectMany(query => CheckOrder(query, byKey)),
+            .. history.Operations.Where(o => o is { Verb: Verb.Query, IsOk: true }).SelectMany(query =>
+                CheckOrder(query, byKey)),
         ];
     }
 

@@ -65,7 +65,8 @@ public sealed record Key(string Bucket, string Name, KeyKind Kind = KeyKind.Sibl
 
     public StorageKey Stored => StorageKey.Of(Bucket, Encoding.UTF8.GetBytes(Collection), Encoding.UTF8.GetBytes(Sort ?? ""));
 
-    public static string NameOf(DynamoKey key) => Encoding.UTF8.GetString(key.Bytes.Span) + (key.Sort is { } sort ? $"/{sort}" : "");
+    public static string NameOf(DynamoKey key) =>
+        Encoding.UTF8.GetString(key.Bytes.Span) + (key.Sort is { } sort ? $"/{sort}" : "");
 
     public override string ToString() => $"{Bucket}/{Name}";
 }
@@ -73,7 +74,8 @@ public sealed record Key(string Bucket, string Name, KeyKind Kind = KeyKind.Sibl
 /// <summary>The items that a query asks for.</summary>
 /// <param name="From">Inclusive; null: no lower bound.</param>
 /// <param name="Below">Exclusive; null: no upper bound.</param>
-public sealed record Selection(string Collection, string? From = null, string? Below = null, bool IsDescending = false, int PageSize = 100)
+public sealed record Selection(string Collection, string? From = null, string? Below = null, bool IsDescending = false,
+    int PageSize = 100)
 {
     public bool Contains(Key key) => key.Collection == Collection && key.Sort is { } sort
         && string.CompareOrdinal(sort, From) >= 0 && (Below is null || string.CompareOrdinal(sort, Below) < 0);

@@ -122,11 +122,13 @@ public sealed class Worker(Workload workload, int number, Random random)
     {
         if (workload.History.Items is not [_, ..] items) return;
         var item = OneIn(2) ? new Key(Workload.Plain, workload.NameOf("key", 1)) : Any(items);
-        var sorts = items.Where(other => other.Collection == item.Collection).Select(other => other.Sort).Append(item.Sort).ToArray();
+        var sorts = items.Where(other => other.Collection == item.Collection).Select(other => other.Sort).Append(item.Sort)
+            .ToArray();
         string?[] bounds = [.. random.GetItems(sorts, 2).Order(StringComparer.Ordinal)];
         var query = await SendAsync(new Operation(Verb.Query, new Key(item.Bucket, ""))
         {
-            Selection = new(item.Collection, OneIn(3) ? bounds[0] : null, OneIn(3) ? bounds[1] : null, OneIn(2), Any(1, 2, 100, 100)),
+            Selection = new(
+                item.Collection, OneIn(3) ? bounds[0] : null, OneIn(3) ? bounds[1] : null, OneIn(2), Any(1, 2, 100, 100)),
             AllowsStale = OneIn(8),
         });
         if (query is { IsOk: true, Items: [var first, ..] } && first.Key == KeyOf(Workload.Plain))

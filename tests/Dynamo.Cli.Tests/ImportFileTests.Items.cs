@@ -13,7 +13,8 @@ public sealed partial class ImportFileTests
     [InlineData("""{"Item":{"k":{"N":"5"},"s":{"N":"17.0"},"v":{"S":"x"}}}""", null, "5[p50117]=x")]
     [InlineData("""{"Item":{"k":{"B":"YQ=="},"s":{"B":"Yg=="},"v":{"S":"x"}}}""", null, "a[b]=x")]
     [InlineData("""{"Item":{"k":{"S":"a"},"s":{"B":"?"},"v":{"S":"x"}}}""", null, "1: the sort key is not valid base64")]
-    [InlineData("""{"Item":{"k":{"S":"a"},"s":{"S":"2030-01-31"},"v":{"S":"x"}}}""", "Time", "a[2030-01-31T00:00:00.0000000Z]=x")]
+    [InlineData("""{"Item":{"k":{"S":"a"},"s":{"S":"2030-01-31"},"v":{"S":"x"}}}""", "Time",
+        "a[2030-01-31T00:00:00.0000000Z]=x")]
     [InlineData("""{"k":"a","s":17,"v":"x"}""", null, "a[p50117]=x")]
     [InlineData("""{"k":"a","s":17,"v":"x"}""", "Text", "a[17]=x")]
     [InlineData("""{"k":"a","s":{"$numberLong":"17"},"v":"x"}""", null, "a[p50117]=x")]
@@ -48,7 +49,8 @@ public sealed partial class ImportFileTests
         Assert.StartsWith("YQ===", Read("""{"Item":{"id":{"B":"YQ=="}}}""", ById)[0]);
 
     [Fact]
-    public void A_missing_sort_column_is_named() => Assert.StartsWith("there is no column 's'", Assert.Throws<InvalidDataException>(
+    public void A_missing_sort_column_is_named() =>
+        Assert.StartsWith("there is no column 's'", Assert.Throws<InvalidDataException>(
         () => Read("id,v\n1,a", ById with { Sort = new("s") })).Message);
 
     [Theory]
@@ -63,7 +65,8 @@ public sealed partial class ImportFileTests
         var text = $"{string.Join(',', Fields.PlainColumns)},sort\nb,k,v,,,,,,1";
         using var input = new TextInput(new MemoryStream(Encoding.UTF8.GetBytes(text)));
         var notices = new List<string>();
-        Assert.Equal(new DynamoKey("k", "b"), new RecordReader(input, new FileLayout(), notices.Add).Read().Single().Record!.Key);
+        Assert.Equal(
+            new DynamoKey("k", "b"), new RecordReader(input, new FileLayout(), notices.Add).Read().Single().Record!.Key);
         Assert.StartsWith("the column 'sort' is ignored", Assert.Single(notices));
     }
 }

@@ -26,7 +26,8 @@ public sealed class JsonTests
 
     [Fact]
     public void A_key_survives_serialization() => Assert.All(
-        [new DynamoKey("cart", "shop"), default, new DynamoKey("c\0", "shop") { Sort = new DynamoSortKey(new byte[] { 0, 255 }) }],
+        [new DynamoKey("cart", "shop"), default,
+            new DynamoKey("c\0", "shop") { Sort = new DynamoSortKey(new byte[] { 0, 255 }) }],
         key => Assert.Equal(key, JsonSerializer.Deserialize<DynamoKey>(JsonSerializer.Serialize(key))));
 
     [Fact]
@@ -34,6 +35,7 @@ public sealed class JsonTests
     {
         var key = new DynamoKey("cart", "shop");
         Assert.Equal("""{"Bytes":"Y2FydA==","Bucket":"shop"}""", JsonSerializer.Serialize(key));
-        Assert.Equal("""{"Bytes":"Y2FydA==","Sort":"YQ==","Bucket":"shop"}""", JsonSerializer.Serialize(key with { Sort = "a" }));
+        Assert.Equal("""{"Bytes":"Y2FydA==","Sort":"YQ==","Bucket":"shop"}""",
+            JsonSerializer.Serialize(key with { Sort = "a" }));
     }
 }

@@ -27,7 +27,8 @@ public sealed class MessagesTests(Peers peers) : ClientTest(peers)
 
         var all = new DynamoQuery("c17");
         // The client refuses a long bound itself, because it may not fit into a frame.
-        foreach (var (query, field) in new[] { (all with { Limit = 1001 }, "limit"), (all with { To = new string('z', 1025) }, "sort") })
+        foreach (var (query, field) in new[] { (all with { Limit = 1001 }, "limit"),
+            (all with { To = new string('z', 1025) }, "sort") })
         {
             dynamo.Tell(new DynamoProxy.Query(query), TestActor);
             var refused = Assert.IsType<DynamoBadRequestException>(ExpectMsg<Status.Failure>(Given.Long).Cause);

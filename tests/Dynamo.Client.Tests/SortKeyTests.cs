@@ -15,14 +15,16 @@ public sealed class SortKeyTests
     private readonly Random _random = new(17);
 
     [Fact]
-    public void Numbers_match_their_vectors() => CheckVectors("numbers", number => DynamoSortKey.ParseNumber(number.GetString()!));
+    public void Numbers_match_their_vectors() =>
+        CheckVectors("numbers", number => DynamoSortKey.ParseNumber(number.GetString()!));
 
     [Fact]
     public void Times_match_their_vectors() => CheckVectors("times", time => DynamoSortKey.FromTime(time.GetDateTimeOffset()));
 
     [Fact]
     public void Tuples_match_their_vectors() => CheckVectors(
-        "tuples", parts => DynamoSortKey.FromParts(parts.EnumerateArray().Select(part => DynamoSortKey.FromText(part.GetString()!))));
+        "tuples", parts =>
+            DynamoSortKey.FromParts(parts.EnumerateArray().Select(part => DynamoSortKey.FromText(part.GetString()!))));
 
     [PythonFact]
     public async Task The_Python_sample_matches_all_vectors()
@@ -87,7 +89,8 @@ public sealed class SortKeyTests
         {
             Assert.Equal(
                 tuples.Where(parts => parts.Length > 1 && parts[0] == first),
-                tuples.Where(parts => DynamoSortKey.FromParts(parts).Bytes.Span.StartsWith(DynamoSortKey.PrefixOfParts(first).Bytes.Span)));
+                tuples.Where(parts =>
+                    DynamoSortKey.FromParts(parts).Bytes.Span.StartsWith(DynamoSortKey.PrefixOfParts(first).Bytes.Span)));
         }
     }
 
@@ -96,7 +99,8 @@ public sealed class SortKeyTests
     {
         Assert.Throws<FormatException>(() => DynamoSortKey.FromText("17").ToNumber());
         Assert.Throws<FormatException>(() => DynamoSortKey.FromText("2030-01-31").ToTime());
-        Assert.All(["a!", "a!2", "a!zz"], text => Assert.Throws<FormatException>(() => DynamoSortKey.FromText(text).ToParts()));
+        Assert.All(["a!", "a!2", "a!zz"], text =>
+            Assert.Throws<FormatException>(() => DynamoSortKey.FromText(text).ToParts()));
         Assert.Throws<OverflowException>(() => DynamoSortKey.ParseNumber("1E+100").ToNumber());
         Assert.Throws<DynamoBadRequestException>(() => DynamoSortKey.FromText("\ud800"));
     }

@@ -15,7 +15,8 @@ public sealed partial class TypedCallsTests
     [Fact]
     public void A_collection_has_every_operation_of_a_bucket_but_the_listing() => Assert.Equal(
         [nameof(Texts.ListAsync)],
-        Texts.GetType().GetMethods().Select(method => method.Name).Where(name => name.EndsWith("Async", StringComparison.Ordinal))
+        Texts.GetType().GetMethods().Select(method => method.Name).Where(name =>
+            name.EndsWith("Async", StringComparison.Ordinal))
             .Except(Orders.GetType().GetMethods().Select(method => method.Name)));
 
     [Fact]

@@ -161,7 +161,8 @@ public sealed class ItemTests(HttpNode node) : IClassFixture<HttpNode>
 
     private static IEnumerable<string> Results(Answered response, string field) =>
         response.Json.GetProperty("results").EnumerateArray()
-            .Select(result => $"{(result.TryGetProperty("sort", out var sort) ? Hex(sort) : "-")} {result.GetProperty(field)}");
+            .Select(result =>
+                $"{(result.TryGetProperty("sort", out var sort) ? Hex(sort) : "-")} {result.GetProperty(field)}");
 
     private async Task PutAsync(params string[] sortKeys)
     {

@@ -112,7 +112,8 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
             .. Enumerable.Range(0, 102).Select(i => new { key = "c/d", sort = $"{i:000}", value = $"order {i}" }),
         ];
         using var http = new HttpClient();
-        (await http.PostAsJsonAsync($"{cluster.PageOf("n1")}buckets/orders/batch-put", new { items })).EnsureSuccessStatusCode();
+        (await http.PostAsJsonAsync($"{cluster.PageOf("n1")}buckets/orders/batch-put", new { items }))
+            .EnsureSuccessStatusCode();
         var page = await OpenAsync();
         var (rows, value) = (page.Locator("#keys li"), page.Locator("#siblings pre"));
         await page.GetByLabel("In bucket").FillAsync("orders");

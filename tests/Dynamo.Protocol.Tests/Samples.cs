@@ -222,14 +222,18 @@ internal static class Samples
         ["drain state"] = new DrainState(true, 2, 300),
         ["gaps request"] = GapsRequest.Instance,
         ["gaps"] = new GapsReport(new StoreId(7), Core.Storage.StoreGaps.None.Open(new Token(1), new Token(2))),
-        ["items request"] = new ItemsRequest(Item, new SortRange([1], [2], IsDescending: true), 20, WantsSets: true) { AllowsStale = true },
+        ["items request"] =
+            new ItemsRequest(Item, new SortRange([1], [2], IsDescending: true), 20, WantsSets: true) { AllowsStale = true },
         ["items page"] = new ItemsPage(new(new([new(Item, 7, true), new(Item, 8, false)], Item, false), [Apple, null]), true),
         ["items held query"] = ItemsHeldQuery.Instance,
         ["items held"] = new ItemsHeld(true),
-        ["query"] = new ClientBatch([new QueryRequest(1, Item, SortRange.All, 20, QuorumOverrides.None, 0) { Stale = StaleReads.Allowed }]),
+        ["query"] = new ClientBatch(
+            [new QueryRequest(1, Item, SortRange.All, 20, QuorumOverrides.None, 0) { Stale = StaleReads.Allowed }]),
         ["queried"] = new ClientReplies(
-            [new QueryReply(1, [new("a"u8.ToArray(), new(0, ["v"u8.ToArray()], default, 2)), new("b"u8.ToArray(), null)], "c"u8.ToArray(), 2)], 0),
-        ["list with items"] = new ClientBatch([new ListRequest(1, default, "b", default, 1, QuorumOverrides.None, 0) { KnowsItems = true }]),
+            [new QueryReply(1, [new("a"u8.ToArray(), new(0, ["v"u8.ToArray()], default, 2)), new("b"u8.ToArray(), null)],
+                "c"u8.ToArray(), 2)], 0),
+        ["list with items"] =
+            new ClientBatch([new ListRequest(1, default, "b", default, 1, QuorumOverrides.None, 0) { KnowsItems = true }]),
         ["leaf keys after a cut"] = new LeafKeys(1, [2]) { After = Item },
         ["key digests with a cut"] = new KeyDigests([new(Item, 7)], 0) { CutAt = Item },
         ["take snapshot with items"] = new TakeSnapshot(1, 16) { KnowsItems = true },

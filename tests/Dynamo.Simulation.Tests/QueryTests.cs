@@ -30,7 +30,8 @@ public sealed class QueryTests
     {
         var random = new Random(1);
         for (var i = 0; i < 60; i++)
-            s.Store(Sort(i), Value(random.Next(4) == 0 ? random.Next(300_000) : 1), s.Nodes.Where((_, node) => node != i / 3 % 4));
+            s.Store(Sort(i), Value(random.Next(4) == 0 ? random.Next(300_000) : 1),
+                s.Nodes.Where((_, node) => node != i / 3 % 4));
         Assert.Equal(Sorts(0, 60, descending), s.Query(descending, pageSize: 1000));
     });
 
@@ -59,7 +60,8 @@ public sealed class QueryTests
         foreach (var other in s.Nodes.Skip(1)) s.Cluster.Kill(other, losesTail: false);
         s.Cluster.World.RunFor(TimeSpan.FromSeconds(10));
         foreach (var live in new[] { 0, Dead + 1 }) s.Store(Sort(live), Value(1), [only]);
-        foreach (var keys in dead.Chunk(4000)) s.Write(only, keys.Select(key => new MergeIn(new(key), tombstone, ConflictMode.Siblings)));
+        foreach (var keys in dead.Chunk(4000))
+            s.Write(only, keys.Select(key => new MergeIn(new(key), tombstone, ConflictMode.Siblings)));
         s.Cluster.World.Arrived = (_, message) => requests += message is ClientBatch { Requests: [QueryRequest] } ? 1 : 0;
         Check(minRequests: Dead / PageMerge.MaxKeys, maxRequests: (Dead / PageMerge.MaxKeys) + 2);
         foreach (var keys in dead.Chunk(4000)) s.Write(only, keys.Select(key => new DropIf(new(key), tombstone)));
@@ -70,7 +72,8 @@ public sealed class QueryTests
             foreach (var descending in new[] { false, true })
             {
                 requests = 0;
-                Assert.Equal(descending ? [Sort(Dead + 1), Sort(0)] : [Sort(0), Sort(Dead + 1)], s.Query(descending, 20, settings: one));
+                Assert.Equal(descending ? [Sort(Dead + 1), Sort(0)]
+                    : [Sort(0), Sort(Dead + 1)], s.Query(descending, 20, settings: one));
                 Assert.InRange(requests, minRequests, maxRequests);
             }
         }
@@ -91,7 +94,8 @@ public sealed class QueryTests
         s.Cluster.World.RunFor(TimeSpan.FromMilliseconds(10));
         var ring = s.Cluster.State.Ring.To;
         for (var i = 0; !ring.Primaries(ring.PartitionOf(s.Item("0").Token), 3).Contains(spare.Id); i++) s.Key = $"c{i}";
-        for (var i = 0; i < 60; i++) s.Cluster.Finish(s.Client.PutAsync(s.ClientKey(Sort(i)), new byte[4000], DynamoContext.None, new(W: 3)));
+        for (var i = 0; i < 60; i++)
+            s.Cluster.Finish(s.Client.PutAsync(s.ClientKey(Sort(i)), new byte[4000], DynamoContext.None, new(W: 3)));
 
         Assert.Equal(Sorts(0, 60, descending), s.Query(descending, pageSize: 1, betweenPages: () =>
         {
@@ -119,8 +123,10 @@ public sealed class QueryTests
     [InlineData(true)]
     public void Sort_keys_compare_as_unsigned_bytes_within_their_own_collection(bool descending) => Run(s =>
     {
-        DynamoSortKey[] sorts = [.. new byte[][] { [0], [0, 0], [0x7f], [0x80], [0xff], [0xff, 0] }.Select(bytes => new DynamoSortKey(bytes))];
-        foreach (var key in new[] { "a", "ab", "a\0" }.SelectMany(key => sorts.Select(sort => new DynamoKey(key) { Sort = sort })))
+        DynamoSortKey[] sorts =
+            [.. new byte[][] { [0], [0, 0], [0x7f], [0x80], [0xff], [0xff, 0] }.Select(bytes => new DynamoSortKey(bytes))];
+        foreach (var key in new[] { "a", "ab", "a\0" }.SelectMany(key =>
+            sorts.Select(sort => new DynamoKey(key) { Sort = sort })))
             s.Cluster.Finish(s.Client.PutAsync(key, key.Bytes, DynamoContext.None));
         var all = new DynamoQuery("a") { Descending = descending };
 
@@ -144,9 +150,11 @@ public sealed class QueryTests
         // These items have a tree leaf in common, and three pages of keys.
         var (padding, leaf) = (new string('x', 900), s.Item("0").Token.Value >> 44);
         StorageKey[] items =
-            [.. Enumerable.Range(0, int.MaxValue).Select(i => s.Item($"{i}{padding}")).Where(item => item.Token.Value >> 44 == leaf).Take(700)];
+            [.. Enumerable.Range(0, int.MaxValue).Select(i => s.Item($"{i}{padding}")).Where(item =>
+                item.Token.Value >> 44 == leaf).Take(700)];
         foreach (var (index, node) in s.Nodes.Index())
-            s.Write(node, items.Where((_, i) => i % 50 != index).Select(item => new MergeIn(new(item), Value(1), ConflictMode.Siblings)));
+            s.Write(node, items.Where((_, i) => i % 50 != index).Select(item =>
+                new MergeIn(new(item), Value(1), ConflictMode.Siblings)));
         var largest = 0;
         s.Cluster.World.Arrived = (_, message) => largest = Math.Max(largest, (message as KeyDigests)?.Keys.Length ?? 0);
         s.Cluster.World.StallsRepair = false;
@@ -176,7 +184,8 @@ public sealed class QueryTests
         Assert.Equal(["copy/c[000000]", "copy/c[000001]", "copy/c[000002]"], listed.Select(key => $"{key}").Order());
 
         BackupReport BackUp() =>
-            s.Cluster.Run(new ClusterBackup(admin, s.Nodes[0].Address, target, Limit, isPartial: false, null, default).RunAsync(), Limit);
+            s.Cluster.Run(new ClusterBackup(admin, s.Nodes[0].Address, target, Limit, isPartial: false, null, default)
+                .RunAsync(), Limit);
     });
 
     [Fact]
@@ -191,10 +200,12 @@ public sealed class QueryTests
         Assert.Equal(StorageKey.Of("c"), Assert.Single(Assert.IsType<ListReply>(List(2, "")).Keys));
         Ask(NodePaths.Snapshots, new TakeSnapshot(1, 16));
         s.Cluster.World.RunFor(TimeSpan.FromSeconds(1));
-        Assert.Contains("0.7.0", Assert.IsType<AdminRefused>(Ask(NodePaths.Snapshots, new SnapshotQuery(1))).Reason, StringComparison.Ordinal);
+        Assert.Contains("0.7.0", Assert.IsType<AdminRefused>(Ask(NodePaths.Snapshots, new SnapshotQuery(1))).Reason,
+            StringComparison.Ordinal);
 
         ClientReply List(long id, string bucket) => ((ClientReplies)Ask(
-            NodePaths.Coordinator, new ClientBatch([new ListRequest(id, place, bucket, default, 10, QuorumOverrides.None, 1000)]))).Replies[0];
+            NodePaths.Coordinator,
+                new ClientBatch([new ListRequest(id, place, bucket, default, 10, QuorumOverrides.None, 1000)]))).Replies[0];
 
         object Ask(string actor, IWireMessage request) =>
             s.Cluster.Run(NodePaths.Of(system, node.Id, node.Address, actor).Ask<object>(request, Limit), Limit);
@@ -203,7 +214,8 @@ public sealed class QueryTests
     [Fact]
     public void Below_the_feature_level_items_are_refused_before_any_node_sees_them() => Run(s =>
     {
-        Assert.Equal("unsupported", s.Cluster.Run(s.Client.TryPutAsync(s.ClientKey("s"), new byte[1], DynamoContext.None), Limit).Error?.Code);
+        Assert.Equal("unsupported",
+            s.Cluster.Run(s.Client.TryPutAsync(s.ClientKey("s"), new byte[1], DynamoContext.None), Limit).Error?.Code);
         Assert.Equal("unsupported", Assert.Throws<DynamoBadRequestException>(() => s.Query(false, 1)).Code);
     }, "dynamo.cluster.hold-feature-level = on\n");
 
@@ -215,7 +227,8 @@ public sealed class QueryTests
     private static VersionSet Value(int bytes) =>
         VersionSet.Empty.Put(new Write(CausalContext.Empty, new byte[bytes], false, 0, 0), new(new(new StoreId(1), 1), 1));
 
-    private static VersionSet Deleted(VersionSet set) => set.Put(new Write(set.Clock, default, true, 0, 0), new(new(new StoreId(1), 1), 2));
+    private static VersionSet Deleted(VersionSet set) =>
+        set.Put(new Write(set.Clock, default, true, 0, 0), new(new(new StoreId(1), 1), 2));
 
     private static void Run(Action<Stage> test, string settings = "") => OwnThread.Run(() =>
     {
@@ -236,7 +249,8 @@ public sealed class QueryTests
 
         public DynamoKey ClientKey(string sort) => new(Key) { Sort = sort };
 
-        public void Write(SimNode node, IEnumerable<Mutation> mutations) => Cluster.Finish(node.Engine!.WriteAsync([.. mutations]));
+        public void Write(SimNode node, IEnumerable<Mutation> mutations) =>
+            Cluster.Finish(node.Engine!.WriteAsync([.. mutations]));
 
         public void Store(string sort, VersionSet set, IEnumerable<SimNode> nodes)
         {

@@ -32,7 +32,8 @@ public sealed class CollectionTests
         }
         folder.Engine = "sqlite";
         using var converted = folder.Open();
-        Assert.Equal((6, true, Value), (FormatMarker.Read(folder.At("store.db")), converted.HasItems, converted.Read(item).Versions));
+        Assert.Equal(
+            (6, true, Value), (FormatMarker.Read(folder.At("store.db")), converted.HasItems, converted.Read(item).Versions));
     }
 
     [Fact]
@@ -54,12 +55,15 @@ public sealed class CollectionTests
     {
         var backend = new MemoryBackend();
         using var store = Open(backend, Options);
-        StorageKey[] items = [.. Enumerable.Range(0, 52_000).Select(i => new StorageKey(Item("big", i).Encoded, new(1000 + (ulong)i)))];
-        StorageKey[] plain = [.. Enumerable.Range(0, 200).Select(i => new StorageKey(StorageKey.Of($"{i}").Encoded, new(60_000 * (ulong)i)))];
+        StorageKey[] items =
+            [.. Enumerable.Range(0, 52_000).Select(i => new StorageKey(Item("big", i).Encoded, new(1000 + (ulong)i)))];
+        StorageKey[] plain = [.. Enumerable.Range(0, 200).Select(i =>
+            new StorageKey(StorageKey.Of($"{i}").Encoded, new(60_000 * (ulong)i)))];
         await store.WriteAsync([.. items.Concat(plain).Select(Merge)]);
         Assert.Equal(plain[..20], store.ListKeys(KeyRange.All, [0], 20).Select(summary => summary.Key));
 
-        var (rewrite, open) = (new RangeRewrite(backend, new("f", Table.Names, [0, 0], [0, 0], 0), _ => { }), new Transaction(backend, null, Options));
+        var (rewrite, open) = (new RangeRewrite(backend, new("f", Table.Names, [0, 0], [0, 0], 0), _ => { }),
+            new Transaction(backend, null, Options));
         while (!rewrite.IsDone)
         {
             open.Begin(new StoreState(Options.Owner));
@@ -70,9 +74,11 @@ public sealed class CollectionTests
         }
     }
 
-    private static ReplicaStore Open(MemoryBackend backend, StoreOptions options) => new(backend, options, writer => new InlineDriver(writer));
+    private static ReplicaStore Open(MemoryBackend backend, StoreOptions options) =>
+        new(backend, options, writer => new InlineDriver(writer));
 
-    private static StorageKey Item(string key, int number) => StorageKey.Of("b", Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes($"{number}"));
+    private static StorageKey Item(string key, int number) =>
+        StorageKey.Of("b", Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes($"{number}"));
 
     private static Mutation Merge(StorageKey key) => new MergeIn(new(key), Value, ConflictMode.Siblings);
 }

@@ -88,9 +88,11 @@ public abstract partial class EngineContract
         {
             for (var to = from; to <= sorts.Length; to++)
             {
-                var (range, wanted) = (new SortRange(sorts[from], sorts.ElementAtOrDefault(to)), sorts[from..to].Select(s => Item("a", s)));
+                var (range, wanted) =
+                    (new SortRange(sorts[from], sorts.ElementAtOrDefault(to)), sorts[from..to].Select(s => Item("a", s)));
                 Assert.Equal(wanted, _engine.ListItems(Item("a", [1]), range, 100));
-                Assert.Equal(wanted.Reverse().Take(3), _engine.ListItems(Item("a", [1]), range with { IsDescending = true }, 3));
+                Assert.Equal(
+                    wanted.Reverse().Take(3), _engine.ListItems(Item("a", [1]), range with { IsDescending = true }, 3));
             }
         }
 

@@ -103,7 +103,8 @@ public sealed class FailedCommitTests
 
         public byte[]? Get(Table table, byte[] key) => _rows.Get(table, key);
 
-        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false) => _rows.Scan(table, from, to, visit, isReversed);
+        public void Scan(Table table, byte[] from, byte[] to, RowVisitor visit, bool isReversed = false) =>
+            _rows.Scan(table, from, to, visit, isReversed);
 
         public IRowReader Snapshot() => _rows.Snapshot();
 

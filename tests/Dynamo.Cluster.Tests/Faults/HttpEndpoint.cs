@@ -118,7 +118,8 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
         }
     }
 
-    private static string Parameter(string name, string? value) => value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
+    private static string Parameter(string name, string? value) =>
+        value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
 
     private HttpRequestMessage RequestOf(Operation o, HttpMethod method, string path, string query = "")
     {

@@ -38,7 +38,8 @@ public sealed class ItemKeyTests
             Assert.Equal(sort, item.SortKey.ToArray());
             Assert.Equal(item.Token.PartitionOf(1 << 14), item.WithSortKey(Bytes(1)).Token.PartitionOf(1 << 14));
             Assert.Equal(RecordChange.BucketOf(StorageKey.Of(bucket, key).Encoded), RecordChange.BucketOf(item.Encoded));
-            Assert.Equal(key.AsSpan().StartsWith(prefix), new KeyPrefix(StorageKey.EncodedStart(bucket, prefix)).Matches(item));
+            Assert.Equal(
+                key.AsSpan().StartsWith(prefix), new KeyPrefix(StorageKey.EncodedStart(bucket, prefix)).Matches(item));
 
             var range = SortRange.All.StartingWith(prefix);
             Assert.Equal(sort.AsSpan().StartsWith(prefix), !range.AtLeast(sort).AtMost(sort).IsEmpty);

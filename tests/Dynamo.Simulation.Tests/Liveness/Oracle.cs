@@ -38,7 +38,8 @@ internal sealed class Oracle(SimCluster cluster)
 
     public static KeyRange RangeOf(Key key) => new(key.Stored.Token, key.Stored.Token);
 
-    public static KeyRange RangeOfCollection(Key item) => new(item.Stored.CollectionTokens.First, item.Stored.CollectionTokens.Last);
+    public static KeyRange RangeOfCollection(Key item) =>
+        new(item.Stored.CollectionTokens.First, item.Stored.CollectionTokens.Last);
 
     /// <param name="n">Null: the owners under the largest N.</param>
     public SimNode[] Primaries(KeyRange range, int? n = null) =>

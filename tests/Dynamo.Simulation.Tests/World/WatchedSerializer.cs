@@ -87,7 +87,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
                     request is ListRequest { SpansBuckets: true } list ? list with { Quorum = new(R: 1) } : request)],
             },
             (WireMutation.QueriesReadOneReplica, ClientBatch batch) => new ClientBatch(
-                [.. batch.Requests.Select(request => request is QueryRequest ? request with { Quorum = new(R: 1, PR: 0) } : request)]),
+                [.. batch.Requests.Select(request =>
+                    request is QueryRequest ? request with { Quorum = new(R: 1, PR: 0) } : request)]),
             (WireMutation.QueriesIgnoreDirection, ClientBatch batch) => new ClientBatch([.. batch.Requests.Select(request =>
                 request is QueryRequest query ? query with { Range = query.Range with { IsDescending = false } } : request)]),
             (WireMutation.RepeatedPutsLoseSilently, WriteAnswers answers) =>

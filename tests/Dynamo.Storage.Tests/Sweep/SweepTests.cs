@@ -19,7 +19,8 @@ public sealed class SweepTests
     public async Task A_gap_leaves_out_the_records_that_were_written_after_a_damaged_file()
     {
         using var folder = new StoreFolder();
-        var cases = (await FileSweep.CasesAsync(folder)).FindAll(c => c.Name.Split(' ') is [_, "closed", var file, "flipped", ..]
+        var cases = (await FileSweep.CasesAsync(folder)).FindAll(c =>
+            c.Name.Split(' ') is [_, "closed", var file, "flipped", ..]
             && file.EndsWith(".sst", StringComparison.Ordinal)
             && new FileInfo(Path.Combine(folder.Data, file)).Length is > 20_000 and < 100_000);
         var outcomes = new List<string>();
