@@ -30,7 +30,7 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
         foreach (var former in others.Where(member => member != excused).ToArray())
         {
             var held = await node.AskAsync<ScanPage>(
-                node.ActorOf(former, NodePaths.Replica), new ScanRequest(first, last, null, 1));
+                node.ActorOf(former, NodePaths.Replica), new ScanRequest(first, last, null, 1 | ScanRequest.WithItems));
             if (!held.Keys.IsEmpty) throw new LinkException($"node {former} has not finished its handoff");
         }
         await node.ReconcileAsync(partition, needed);

@@ -96,7 +96,8 @@ internal sealed class Verifier(
         StorageKey? after = null;
         while (true)
         {
-            var page = await scan(member, new ScanRequest(first, last, after, PageKeys | flags)).ConfigureAwait(false);
+            var request = new ScanRequest(first, last, after, PageKeys | ScanRequest.WithItems | flags);
+            var page = await scan(member, request).ConfigureAwait(false);
             foreach (var (key, digest) in page.Keys) all[key] = digest;
             if (page.IsLast || page.Keys.IsEmpty) return all;
             after = page.Keys[^1].Key;

@@ -86,6 +86,9 @@ public sealed record ScanRequest(Token First, Token Last, StorageKey? After, int
     /// for a large page size, which they cap, and send plain digests.
     /// </summary>
     public const int WithLiveness = 1 << 30;
+
+    /// <summary>A flag like <see cref="WithLiveness"/>: the asker decodes items. Others are refused a page with any.</summary>
+    public const int WithItems = 1 << 29;
 }
 
 /// <param name="IsLast">There are no more keys in the range; true only for an empty page.</param>
