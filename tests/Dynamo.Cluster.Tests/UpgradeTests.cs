@@ -87,9 +87,11 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         Assert.Matches("""^{"code":"bad-request",.*"field":"r","limit":"from 1 to 3",""", refused.Errors);
         _dynamo.Program = before;
         await VerifyAsync(load);
-        await AssertOldClientMissesNoItemAsync(dynamo);
         // Without a new feature level, a node of the release is never refused.
         if (NewLevel != OldLevel) await AssertOldNodeIsRefusedAsync();
+        // Last, because the release refuses a store with items before it meets the cluster.
+        _dynamo.Program = before;
+        await AssertOldClientMissesNoItemAsync(dynamo);
 
         // What the versions do not understand of each other is in the nodes' logs.
         foreach (var log in Directory.GetFiles(Path.Combine(_dynamo.Folder, ".dynamo"), "*.log"))
