@@ -14,6 +14,7 @@ internal sealed class LiveNode
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
     private readonly ConcurrentQueue<string> _failures = new();
     private readonly ActorSystem _system;
+    private readonly IActorRef _listener;
     private readonly IActorRef[] _actors;
 
     public LiveNode()
@@ -23,7 +24,8 @@ internal sealed class LiveNode
             akka { loglevel = ERROR, stdout-loglevel = OFF, loggers = [], remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 } }
             """);
         _system = ActorSystem.Create(NodePaths.SystemName, config.Akka);
-        _system.EventStream.Subscribe(_system.ActorOf(Props.Create(() => new Listener(_failures))), typeof(Error));
+        _listener = _system.ActorOf(Props.Create(() => new Listener(_failures)));
+        _system.EventStream.Subscribe(_listener, typeof(Error));
         DynamoNode.Start(_system, config.Settings, StorageEngines.Open(config.Settings.Storage, config.Settings.Cluster.Name, config.Settings.Node.Id));
         var named = new[] { NodePaths.Coordinator, NodePaths.Replica, NodePaths.Reader, NodePaths.Hints, NodePaths.AntiEntropy, NodePaths.Transfers, NodePaths.HandOff, NodePaths.Reaper, NodePaths.Snapshots, NodePaths.Scanner, NodePaths.Expiry, NodePaths.Upkeep }
             .Select(name => $"/user/{NodePaths.Root}/{NodePaths.NameOf(name, config.Settings.Node.Id)}");
@@ -44,6 +46,8 @@ internal sealed class LiveNode
         try
         {
             taken.Wait();
+            // A supervisor logs a failure before the actor answers again, but the listener may not have read it yet.
+            _listener.Ask<ActorIdentity>(new Identify(null), Limit).Wait();
         }
         catch (AggregateException) when (HasEnded)
         {
