@@ -17,7 +17,8 @@ namespace Dynamo.Backup.Tests;
 /// <summary>An in-process cluster with a backup target. No repair runs unless a test reads a key.</summary>
 internal sealed class Site : IAsyncDisposable
 {
-    private static ulong _lastStore;
+    // Above the ids in the dots that tests plant.
+    private static ulong _lastStore = 1_000_000;
 
     private readonly TempFolder _folder = new();
 
