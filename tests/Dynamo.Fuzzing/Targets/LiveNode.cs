@@ -42,14 +42,13 @@ internal sealed class LiveNode
     public string? Take(object message)
     {
         foreach (var actor in _actors) actor.Tell(message, ActorRefs.NoSender);
-        var taken = Task.WhenAll(_actors.Select(actor => actor.Ask<ActorIdentity>(new Identify(null), Limit)));
         try
         {
-            taken.Wait();
+            Task.WhenAll(_actors.Select(actor => actor.Ask<ActorIdentity>(new Identify(null), Limit))).Wait();
             // A supervisor logs a failure before the actor answers again, but the listener may not have read it yet.
             _listener.Ask<ActorIdentity>(new Identify(null), Limit).Wait();
         }
-        catch (AggregateException) when (HasEnded)
+        catch (Exception e) when (e is AggregateException or ObjectDisposedException && HasEnded)
         {
             // Its end is judged by its reason.
         }
