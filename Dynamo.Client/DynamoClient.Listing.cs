@@ -40,7 +40,7 @@ public sealed partial class DynamoClient
     /// <summary>One page of a listing; see <see cref="ListAsync"/>.</summary>
     /// <param name="bucket">The bucket.</param>
     /// <param name="prefix">The first bytes of the keys wanted; empty: all keys.</param>
-    /// <param name="token">The token of the page before; empty: the first page is wanted. It is valid for ever, on any node.</param>
+    /// <param name="token">The previous page's token, or empty for the first page. It is valid for ever, on any node.</param>
     /// <param name="max">From 1 to 1000 keys. A page that would take more than a second to fill has fewer, or none, before the end.</param>
     /// <param name="settings">R, and the timeout of each partition.</param>
     /// <param name="cancellation">Cancels the wait.</param>

@@ -39,7 +39,7 @@ public sealed partial class DynamoClient
 
     /// <summary>One page of <see cref="QueryAsync"/>. It ends early after a second, or at about 1 MiB.</summary>
     /// <param name="query">Its limit is the page size, at most 1000.</param>
-    /// <param name="token">The token of the page before, from any node; empty: the first page is wanted.</param>
+    /// <param name="token">The previous page's token, from any node, or empty for the first page.</param>
     /// <param name="settings">R, and the timeout of each request.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="DynamoBadRequestException">A bound, the limit or the token is invalid.</exception>

@@ -48,7 +48,7 @@ public static class DynamoProxy
 
     /// <summary>Reads one page of a query; answered by <see cref="Queried"/>.</summary>
     /// <param name="Selection">The collection, and the items wanted. Its limit is the page size.</param>
-    /// <param name="Token">The token of the page before; empty: the first page is wanted.</param>
+    /// <param name="Token">The previous page's token, or empty for the first page.</param>
     /// <param name="Settings">Overrides of the bucket's options.</param>
     public sealed record Query(DynamoQuery Selection, string Token = "", RequestSettings? Settings = null);
 

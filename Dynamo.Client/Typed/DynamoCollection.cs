@@ -32,7 +32,7 @@ public sealed class DynamoCollection<T>
 
     /// <summary>One page of <see cref="QueryAsync"/>. It may be short or empty before the end.</summary>
     /// <param name="select">As for <see cref="QueryAsync"/>. The limit is the page size, at most 1000.</param>
-    /// <param name="token">The token of the page before; empty: the first page is wanted.</param>
+    /// <param name="token">The previous page's token, or empty for the first page.</param>
     /// <param name="settings">R, and the timeout of each request.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <inheritdoc cref="QueryAsync" path="/exception"/>
