@@ -93,6 +93,8 @@ public interface IStorageEngine : IDisposable
 
     IWriteJournal Journal { get; }
 
+    IFeedIndexes Feeds { get; }
+
     /// <summary>Cheap. A gap opens before a read can miss its records, so check this after the read.</summary>
     StoreGaps Gaps => StoreGaps.None;
 

@@ -39,10 +39,15 @@ public sealed class StoreGaps
     public static bool HaveCommonToken(IEnumerable<StoreGaps> stores, Token first, Token last)
     {
         StoreGaps[] all = [.. stores];
-        // An intersection of ranges begins where one of them begins.
-        return all.SelectMany(gaps => gaps.Ranges).Select(gap => gap.First).Append(first)
-            .Any(token => token.Value >= first.Value && token.Value <= last.Value && all.All(gaps => gaps.Covers(token)));
+        return MaxOverlap(all, first, last) == all.Length;
     }
+
+    /// <summary>The largest number of the stores that have one token between two tokens in a gap.</summary>
+    // An intersection of ranges begins where one of them begins.
+    internal static int MaxOverlap(StoreGaps[] stores, Token first, Token last) =>
+        stores.SelectMany(gaps => gaps.Ranges).Select(gap => gap.First).Append(first)
+            .Where(token => token.Value >= first.Value && token.Value <= last.Value)
+            .Max(token => stores.Count(gaps => gaps.Covers(token)));
 
     public StoreGaps Open(Token first, Token last) =>
         new([.. Without(first, last).Append((First: first, Last: last)).Order()], Generation + 1, isNewStore: false);

@@ -29,8 +29,8 @@ internal sealed class RowBatch
     /// <summary>The store's commit number once this batch is applied.</summary>
     public long Commit { get; set; }
 
-    /// <summary>The store holds items once this batch is applied.</summary>
-    public bool HasItems { get; set; }
+    /// <summary>The store holds items or a feed index once this batch is applied.</summary>
+    public bool NeedsExtendedFormat { get; set; }
 
     public ReadOnlySpan<byte> this[Range value] => Values.Written[value];
 

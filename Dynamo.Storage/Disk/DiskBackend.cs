@@ -26,7 +26,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     private IBackend? _backend = opened;
     private bool _hasCopyMark = options.IsCopy;
     private bool _isInspected = true;
-    private bool _allowsItems;
+    private bool _isExtended;
     private long _lastWritten;
     private volatile string[] _warnings = [];
 
@@ -100,8 +100,8 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         try
         {
             _commits.Begin(Environment.TickCount64);
-            if (batch.HasItems && !_allowsItems) FormatMarker.AllowItems(folder.At(FormatMarker.FileName));
-            _allowsItems |= batch.HasItems;
+            if (batch.NeedsExtendedFormat && !_isExtended) FormatMarker.Extend(folder.At(FormatMarker.FileName));
+            _isExtended |= batch.NeedsExtendedFormat;
             use.Backend.Write(batch, sync);
             _lastWritten = batch.Commit;
             _space.NoteWrite(use.Backend, batch.Values.Length);
@@ -240,7 +240,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     private void Reopen(Action<KeyRange> mayLackWrites)
     {
         // A rebuild may have replaced the marker.
-        _allowsItems = false;
+        _isExtended = false;
         // A writable open discards the rest of a damaged log, so the inspection comes first.
         if (!Interlocked.Exchange(ref _isInspected, false)) Inspected(mayLackWrites).Dispose();
         try

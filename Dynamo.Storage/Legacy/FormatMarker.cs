@@ -13,8 +13,8 @@ internal static class FormatMarker
     public const int Current = 5;
     public const int Oldest = 2;
 
-    /// <summary>The current format, from its first item on.</summary>
-    public const int WithItems = 6;
+    /// <summary>The current format, from its first item or feed on.</summary>
+    public const int Extended = 6;
 
     /// <returns>Null: the file is missing, or an older release crashed while creating it.</returns>
     public static int? Read(string file)
@@ -27,15 +27,15 @@ internal static class FormatMarker
         return row.Step() ? ByteReader.OfLent(row.Blob(0)).Int() : null;
     }
 
-    /// <summary>Durably makes older releases refuse the folder. Call before an item is written.</summary>
-    public static void AllowItems(string file)
+    /// <summary>Durably makes older releases refuse the folder. Call before an item or a feed index is written.</summary>
+    public static void Extend(string file)
     {
         if (Read(file) is not { } format) Write(file);
-        else if (format == WithItems) return;
+        else if (format == Extended) return;
         using var connection = Connection.Open(file, mayCreate: false);
         connection.Execute($"""
             PRAGMA synchronous = EXTRA; PRAGMA fullfsync = ON;
-            UPDATE meta SET value = x'{WithItems:x2}' WHERE name = 'store';
+            UPDATE meta SET value = x'{Extended:x2}' WHERE name = 'store';
             """);
     }
 

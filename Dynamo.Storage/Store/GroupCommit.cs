@@ -60,6 +60,9 @@ internal sealed class GroupCommit
     /// <summary>The reason why writes are refused, or null.</summary>
     public StoreException? Failure => _failure;
 
+    /// <inheritdoc cref="IFeedIndexes.Watch"/>
+    public Action<string>? FeedObserver { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public void Watch(Action<Committed> observer) => _observer = observer;
 
     /// <summary>Applies the next group of jobs in memory and announces its dots. <see cref="Commit"/> follows.</summary>
@@ -189,6 +192,7 @@ internal sealed class GroupCommit
         _state = _transaction.State;
         if (_state.IsUnsynced) _options.Witness?.Last = (_state.Id, _state.Commits);
         _observer?.Invoke(commit);
+        for (var i = 0; i < _transaction.FedBuckets.Count; i++) FeedObserver?.Invoke(_transaction.FedBuckets[i]);
         _metrics?.Committed(_began, _jobs.Sum(job => job.Mutations.Length));
     }
 
@@ -227,7 +231,11 @@ internal sealed class GroupCommit
             stored.Commits = known + 2;
             OpenGap(KeyRange.All);
         }
-        if (_state.Gaps.Generation > stored.Gaps.Generation) stored.Gaps = _state.Gaps;
+        if (_state.Gaps.Generation > stored.Gaps.Generation)
+        {
+            stored.Gaps = _state.Gaps;
+            stored.RenewFeedIds(_options.NewId);
+        }
         _state = stored;
         if (stored.Commits == known) return;
         var isRevived = stored.Commits == known + 1 && _inDoubt?.Number == stored.Commits;

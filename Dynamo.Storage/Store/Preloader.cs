@@ -15,7 +15,7 @@ internal sealed class Preloader(IBackend rows, RecordCache cache, IReadDriver dr
     public bool IsDiskSlow => rows.HasSlowReads;
 
     /// <summary>Loads the rows that a <see cref="Transaction"/> reads for these mutations.</summary>
-    public void Start(ImmutableArray<Mutation> mutations, Action done)
+    public void Start(ImmutableArray<Mutation> mutations, StoreState state, Action done)
     {
         driver.Start(mutations.Length, Guarded(Load), done);
 
@@ -27,7 +27,7 @@ internal sealed class Preloader(IBackend rows, RecordCache cache, IReadDriver dr
                 rows.Get(Table.Meta, RowKeys.Bucket(key.Key.Bucket));
             CacheFill? fill = null;
             if (cache.Find(key.Key) is not { } record) (record, fill) = CacheFill.ReadRecord(rows, cache, key.Key);
-            if (record.Versions.IsDeleted) rows.GetSummary(key.Key);
+            if (record.Versions.IsDeleted || state.FeedOf(key.Key) is not null) rows.GetSummary(key.Key);
             return fill;
         }
     }

@@ -42,7 +42,7 @@ internal sealed class RangeRewrite(IRowReader rows, DamagedRange range, Action<s
         if (from.AsSpan().SequenceCompareTo(to) < 0) open.Batch.DeleteRange(range.Table, from, to);
         if (range.Table == Table.Records) CopyRecords(open, page, from, to);
         else if (range.Table == Table.Names) page.ForEach(row => open.PutName(row.Key));
-        else page.ForEach(row => open.PutSummary(RowKeys.Of(new RecordKey(row.Key)), WithDeletion(row.Key, row.Summary)));
+        else page.ForEach(row => open.PutSummary(RowKeys.Of(new RecordKey(row.Key)), Requeued(open, row.Key, row.Summary)));
         (_next, IsDone) = (last.Value + 1, last == end);
     }
 
@@ -108,20 +108,30 @@ internal sealed class RangeRewrite(IRowReader rows, DamagedRange range, Action<s
         }
     }
 
-    // A record does not tell the commit under which its tombstone is queued.
-    private SummaryRow WithDeletion(StorageKey key, SummaryRow derived)
+    // A record does not tell the commit under which it is queued.
+    private SummaryRow Requeued(Transaction open, StorageKey key, SummaryRow derived)
     {
-        if (derived.DeletedAt == 0) return derived;
-        var row = RowKeys.Of(new RecordKey(key));
-        if (TryGet(Table.Summaries, row) is { } stored) return SummaryRow.Read(stored);
-        var from = RowKeys.Due(DueKind.Tombstone, 0);
-        rows.Scan(Table.Due, from, RowKeys.Due(DueKind.Tombstone, long.MaxValue), (due, _) =>
+        var feed = open.State.FeedOf(key);
+        if (derived.DeletedAt == 0 && feed is null) return derived;
+        if (TryGet(Table.Summaries, RowKeys.Of(new RecordKey(key))) is { } stored) return SummaryRow.Read(stored);
+        // The record's row could only be found by a scan of the whole index.
+        if (feed?.Since < open.State.Commits) open.StartFeed(key.Bucket);
+        return derived.DeletedAt == 0 ? derived
+            : PlaceIn(RowKeys.Queue(DueKind.Tombstone), key) is { } queued ? derived with { DeletedAt = queued }
+            : PlaceIn(RowKeys.RetainedQueue(key.Bucket), key) is { } retained
+                ? derived with { DeletedAt = retained, FeedAt = retained }
+            : derived;
+    }
+
+    private long? PlaceIn(byte[] queue, StorageKey key)
+    {
+        var (row, place) = (RowKeys.Of(new RecordKey(key)), (long?)null);
+        rows.Scan(Table.Due, queue, RowKeys.PrefixEnd(queue), (due, _) =>
         {
-            if (!due[from.Length..].SequenceEqual(row)) return true;
-            derived = derived with { DeletedAt = RowKeys.NumberIn(due) };
-            return false;
+            if (due[(queue.Length + sizeof(long))..].SequenceEqual(row)) place = RowKeys.DueIn(due[queue.Length..]).At;
+            return place is null;
         });
-        return derived;
+        return place;
     }
 
     private byte[]? TryGet(Table table, byte[] row)

@@ -82,6 +82,19 @@ internal static class RecordRows
         return damage is null || page.Count > 0 ? page : Skip<KeySummary>(damage, first, last, after);
     }
 
+    /// <inheritdoc cref="IStorageEngine.ScanDue"/>
+    public static List<DueKey> ScanQueue(this IRowReader rows, byte[] queue, long upTo, DueKey? after, int max)
+    {
+        var page = new List<DueKey>();
+        var from = after is { } last ? RowKeys.After(RowKeys.Due(queue, last)) : queue;
+        rows.Scan(Table.Due, from, RowKeys.PrefixEnd(RowKeys.Due(queue, Math.Max(0, upTo))), (key, _) =>
+        {
+            page.Add(RowKeys.DueIn(key[queue.Length..]));
+            return page.Count < max;
+        });
+        return page;
+    }
+
     /// <returns>The damage that ended the scan, or null.</returns>
     public static StoreException? ScanToDamage(
         IRowReader rows, Table table, (byte[] From, byte[] To) range, RowVisitor visit)

@@ -32,6 +32,7 @@ public class ReplicaStore : IStorageEngine
         _writer = new GroupCommit(backend, _cache, options);
         _compactor = new Compactor(backend, _writer, options.Log);
         Journal = new WriteJournal(backend, _writer, Exclusively);
+        Feeds = new FeedIndexes(_backend, _writer, this, Exclusively);
         if (driver is null && _cache is not null) readers ??= new ReadThreads(options.ReadThreads);
         if (_cache is not null && readers is not null) _preloader = new Preloader(backend, _cache, readers);
         _driver = driver?.Invoke(_writer) ?? new ThreadDriver(_writer, _compactor);
@@ -60,6 +61,8 @@ public class ReplicaStore : IStorageEngine
     public bool HasItems => _writer.State.Items > 0;
 
     public IWriteJournal Journal { get; }
+
+    public IFeedIndexes Feeds { get; }
 
     public StoreGaps Gaps => _writer.State.Gaps;
 
@@ -144,17 +147,8 @@ public class ReplicaStore : IStorageEngine
     public IReadOnlyList<KeySummary> ListBuckets(KeyRange range, long nowMs, int max) =>
         new NameIndex(_backend, range, _preloader).OnePerBucket(nowMs, max);
 
-    public IReadOnlyList<DueKey> ScanDue(DueKind kind, long upTo, DueKey? after, int max)
-    {
-        var page = new List<DueKey>();
-        var from = after is { } last ? RowKeys.After(RowKeys.Due(kind, last)) : RowKeys.Due(kind, 0);
-        _backend.Scan(Table.Due, from, RowKeys.PrefixEnd(RowKeys.Due(kind, Math.Max(0, upTo))), (key, _) =>
-        {
-            page.Add(RowKeys.DueIn(key));
-            return page.Count < max;
-        });
-        return page;
-    }
+    public IReadOnlyList<DueKey> ScanDue(DueKind kind, long upTo, DueKey? after, int max) =>
+        _backend.ScanQueue(RowKeys.Queue(kind), upTo, after, max);
 
     public IReadOnlyList<BucketSize> BucketSizes(string after, int max)
     {
@@ -189,7 +183,7 @@ public class ReplicaStore : IStorageEngine
         var job = new CommitJob(mutations) { DotsAssigned = named, IsPreloading = preloader is not null };
         // A refused job reads nothing, so the limits of the write queue bound the preloads too.
         if (Submit(job).IsCompleted) return job.Task;
-        preloader?.Start(mutations, done: () =>
+        preloader?.Start(mutations, _writer.State, done: () =>
         {
             job.IsPreloading = false;
             _driver.Wake();

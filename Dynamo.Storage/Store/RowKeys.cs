@@ -22,6 +22,7 @@ internal static class RowKeys
     public static readonly byte[] Unsynced = "u"u8.ToArray();
     public static readonly byte[] FormerIds = "i"u8.ToArray();
     public static readonly byte[] Items = "t"u8.ToArray();
+    public static readonly byte[] Feeds = "f"u8.ToArray();
     public static readonly byte[] TreeCheckpoint = "c"u8.ToArray();
 
     public static byte[] NamedValue(string name) => Encoding.UTF8.GetBytes($"n{name}");
@@ -39,9 +40,7 @@ internal static class RowKeys
 
     public static byte[] Writes(long position) => Join("w"u8, (ulong)position, []);
 
-    /// <summary>
-    /// The number in a key of <see cref="Journal"/>, <see cref="Writes"/> or <see cref="Due(DueKind, DueKey)"/>.
-    /// </summary>
+    /// <summary>The number in a key of <see cref="Journal"/> or <see cref="Writes"/>.</summary>
     public static long NumberIn(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadInt64BigEndian(row[1..]);
 
     public static Table TableOf(NodeId? hintFor) => hintFor is null ? Table.Records : Table.Hints;
@@ -70,11 +69,25 @@ internal static class RowKeys
 
     public static int SliceOf(Token token) => (int)(token.Value >> SliceShift);
 
-    public static byte[] Due(DueKind kind, long at) => Join([(byte)kind], (ulong)at, []);
+    /// <summary>The first bytes of a queue's rows in the table Due.</summary>
+    public static byte[] Queue(DueKind kind) => [(byte)kind];
 
-    public static byte[] Due(DueKind kind, DueKey due) => Join(Due(kind, due.At), due.Key.Token.Value, due.Key.Encoded);
+    /// <summary>A bucket's feed index is a queue by commit.</summary>
+    public static byte[] FeedQueue(string bucket) => [2, .. StorageKey.EncodedStart(bucket, [])];
 
-    public static DueKey DueIn(ReadOnlySpan<byte> row) => new(NumberIn(row), KeyIn(row[(1 + NumberBytes)..]));
+    /// <summary>The tombstones that a feed retains are queued apart, so that the reaper does not scan past them.</summary>
+    public static byte[] RetainedQueue(string bucket) => [3, .. StorageKey.EncodedStart(bucket, [])];
+
+    public static byte[] Due(ReadOnlySpan<byte> queue, long at) => Join(queue, (ulong)at, []);
+
+    public static byte[] Due(ReadOnlySpan<byte> queue, long at, Token token, ReadOnlySpan<byte> encoded = default) =>
+        Join(Due(queue, at), token.Value, encoded);
+
+    public static byte[] Due(ReadOnlySpan<byte> queue, DueKey due) => Due(queue, due.At, due.Key.Token, due.Key.Encoded);
+
+    /// <param name="row">Without the first bytes that name its queue.</param>
+    public static DueKey DueIn(ReadOnlySpan<byte> row) =>
+        new(BinaryPrimitives.ReadInt64BigEndian(row), KeyIn(row[NumberBytes..]));
 
     /// <summary>The smallest key greater than this one.</summary>
     public static byte[] After(byte[] key) => [.. key, 0];

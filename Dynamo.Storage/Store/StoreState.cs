@@ -15,6 +15,9 @@ internal sealed record StoreState(StoreOwner Owner)
 {
     private const int MaxFormerIds = 64;
 
+    private static readonly ImmutableSortedDictionary<string, FeedIndex> NoFeeds =
+        ImmutableSortedDictionary.Create<string, FeedIndex>(StringComparer.Ordinal);
+
     public StoreId Id { get; set; }
 
     /// <summary>See <see cref="MintingStore.FormerIds"/>. In a row of its own, which 0.6.0 neither writes nor reads.</summary>
@@ -57,6 +60,9 @@ internal sealed record StoreState(StoreOwner Owner)
     /// <summary>See <see cref="CollectionSizes"/>. In the same row.</summary>
     public ImmutableArray<string> LargeCollections { get; set; } = [];
 
+    /// <summary>By bucket. In a row that only stores with feeds have.</summary>
+    public ImmutableSortedDictionary<string, FeedIndex> Feeds { get; set; } = NoFeeds;
+
     /// <summary>For a state that was read at the start: the files alone cannot prove that the last commits are there.</summary>
     public bool MayLackTail => IsUnsynced && !IsClean;
 
@@ -82,11 +88,21 @@ internal sealed record StoreState(StoreOwner Owner)
         while (!from.AtEnd) state.Hints = state.Hints.Add(new NodeId(from.Text()), from.Count());
         for (var ids = new ByteReader(rows.Get(Table.Meta, RowKeys.FormerIds) ?? []); !ids.AtEnd;)
             state.FormerIds = state.FormerIds.Add(new StoreId(ids.Fixed64()));
+        for (var feeds = new ByteReader(rows.Get(Table.Meta, RowKeys.Feeds) ?? []); !feeds.AtEnd;)
+            state.Feeds = state.Feeds.Add(feeds.Text(), new(feeds.Fixed64(), feeds.Count(), feeds.Bool(), feeds.Count()));
         if (rows.Get(Table.Meta, RowKeys.Items) is not { } items) return state;
         from = new ByteReader(items);
         state.Items = from.Count();
         while (!from.AtEnd) state.LargeCollections = state.LargeCollections.Add(from.Text());
         return state;
+    }
+
+    public FeedIndex? FeedOf(StorageKey key) => Feeds.IsEmpty ? null : Feeds.GetValueOrDefault(key.Bucket);
+
+    /// <summary>The store may reuse commit numbers, so consumers must read its indexes from the beginning.</summary>
+    public void RenewFeedIds(Func<StoreId> newId)
+    {
+        foreach (var (bucket, index) in Feeds) Feeds = Feeds.SetItem(bucket, index with { Id = newId().Value });
     }
 
     /// <param name="isCopy">The original may still mint dots under the present id.</param>
@@ -126,6 +142,7 @@ internal sealed record StoreState(StoreOwner Owner)
             foreach (var name in LargeCollections) to.Text(name);
             batch.Put(Table.Meta, RowKeys.Items);
         }
+        if (stored is null ? !Feeds.IsEmpty : Feeds != stored.Feeds) WriteFeeds(batch);
         to.Text(Owner.Cluster);
         to.Text(Owner.Node);
         to.Fixed64(Id.Value);
@@ -140,6 +157,19 @@ internal sealed record StoreState(StoreOwner Owner)
             to.Count(count);
         }
         batch.Put(Table.Meta, RowKeys.State);
-        (batch.Commit, batch.HasItems) = (Commits, Items > 0);
+        (batch.Commit, batch.NeedsExtendedFormat) = (Commits, Items > 0 || !Feeds.IsEmpty);
+    }
+
+    private void WriteFeeds(RowBatch batch)
+    {
+        foreach (var (bucket, index) in Feeds)
+        {
+            batch.Values.Text(bucket);
+            batch.Values.Fixed64(index.Id);
+            batch.Values.Count(index.Since);
+            batch.Values.Bool(index.IsBuilt);
+            batch.Values.Count(index.Tombstones);
+        }
+        batch.Put(Table.Meta, RowKeys.Feeds);
     }
 }

@@ -12,7 +12,13 @@ namespace Dynamo.Storage.Store;
 /// <param name="DeletedAt">The commit that wrote the record, if it holds only tombstones; otherwise 0.</param>
 internal readonly record struct SummaryRow(ulong Digest, int Bytes, long LiveUntilMs, long ExpiresMs, long DeletedAt)
 {
+    /// <summary>The commit under which a feed has indexed the record; 0: none has.</summary>
+    public long FeedAt { get; init; }
+
     public bool Exists => Bytes > 0;
+
+    /// <summary>The record is a tombstone in its bucket's own queue.</summary>
+    public bool IsRetained => DeletedAt != 0 && FeedAt != 0;
 
     /// <param name="record">Has been encoded or decoded, so that its size is known.</param>
     public static SummaryRow Of(StorageKey key, Record record, long commit)
@@ -34,7 +40,10 @@ internal readonly record struct SummaryRow(ulong Digest, int Bytes, long LiveUnt
     {
         var from = ByteReader.OfLent(row);
         var (digest, bytes, liveUntilMs) = (from.Fixed64(), from.Int(), from.Signed());
-        return new SummaryRow(digest, bytes, liveUntilMs < 0 ? long.MaxValue : liveUntilMs, from.Count(), from.Count());
+        return new SummaryRow(digest, bytes, liveUntilMs < 0 ? long.MaxValue : liveUntilMs, from.Count(), from.Count())
+        {
+            FeedAt = from.AtEnd ? 0 : from.Count(),
+        };
     }
 
     public void Write(ByteWriter to)
@@ -44,6 +53,7 @@ internal readonly record struct SummaryRow(ulong Digest, int Bytes, long LiveUnt
         to.Signed(LiveUntilMs == long.MaxValue ? -1 : LiveUntilMs);
         to.Count(ExpiresMs);
         to.Count(DeletedAt);
+        if (FeedAt != 0) to.Count(FeedAt);
     }
 
     public KeySummary For(StorageKey key) => new(key, Digest, Bytes, LiveUntilMs);

@@ -19,6 +19,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
     private readonly List<RecordChange> _changes = [];
     private readonly List<JournalEntry> _minted = [];
     private readonly CollectionSizes _collections = new(rows, options.MaxCollectionItems);
+    private readonly List<string> _fed = [];
     private MintingStore? _minting;
     private bool _isJournaling;
 
@@ -28,6 +29,9 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
 
     /// <summary>The state of the store once this transaction is committed.</summary>
     public StoreState State { get; private set; } = new(options.Owner);
+
+    /// <summary>The buckets whose feed indexes get rows.</summary>
+    public IReadOnlyList<string> FedBuckets => _fed;
 
     public void Begin(StoreState committed, bool isJournaling = false)
     {
@@ -40,6 +44,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         _collections.Clear();
         _written.Clear();
         _changes.Clear();
+        _fed.Clear();
     }
 
     public Applied Apply(Mutation mutation)
@@ -63,7 +68,35 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
     }
 
     /// <inheritdoc cref="IStorageEngine.MarkAsOldCopyAsync"/>
-    public void MarkAsOldCopy() => (State.Id, State.Gaps) = (options.NewId(), State.Gaps.OpenAll());
+    public void MarkAsOldCopy()
+    {
+        (State.Id, State.Gaps) = (options.NewId(), State.Gaps.OpenAll());
+        State.RenewFeedIds(options.NewId);
+    }
+
+    /// <summary>Gives a bucket an empty feed index, in place of any that it has.</summary>
+    public void StartFeed(string bucket)
+    {
+        StopFeed(bucket);
+        var isEmpty = rows.Get(Table.Meta, RowKeys.Bucket(bucket)) is null;
+        State.Feeds = State.Feeds.Add(bucket, new FeedIndex(options.NewId().Value, State.Commits, IsBuilt: isEmpty, 0));
+    }
+
+    public void StopFeed(string bucket)
+    {
+        if (!State.Feeds.ContainsKey(bucket)) return;
+        Batch.DeleteRange(Table.Due, RowKeys.FeedQueue(bucket), RowKeys.PrefixEnd(RowKeys.FeedQueue(bucket)));
+        State.Feeds = State.Feeds.Remove(bucket);
+    }
+
+    /// <summary>Gives a record a row in its bucket's feed index, unless it has one.</summary>
+    public void Backfill(StorageKey key)
+    {
+        if (rows.GetSummary(key) is not { Exists: true } before || !(before.FeedAt < State.FeedOf(key)?.Since)) return;
+        var after = before with { FeedAt = State.Commits, DeletedAt = before.DeletedAt == 0 ? 0 : State.Commits };
+        RequeueByCommit(key, before, after);
+        PutSummary(RowKeys.Of(new RecordKey(key)), after);
+    }
 
     /// <summary>Adds a record of another store, whose key this store does not have.</summary>
     public void Import(RecordKey key, Record record)
@@ -164,8 +197,10 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
             return;
         }
 
-        // Only the stored summary knows the commit under which a tombstone is queued.
-        Index(key.Key, old.DeletedAt == 0 ? old : rows.GetSummary(key.Key), now, row);
+        var hasFeed = State.FeedOf(key.Key) is not null;
+        if (hasFeed && now.Exists) now = now with { FeedAt = State.Commits };
+        // Only the stored summary knows the commit under which a record is queued.
+        Index(key.Key, old.DeletedAt != 0 || (hasFeed && old.Exists) ? rows.GetSummary(key.Key) : old, now, row);
         if (now.Exists) PutSummary(rowKey, now);
         else Batch.Delete(Table.Summaries, rowKey);
     }
@@ -180,8 +215,8 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
             State.Items += keys;
             _collections.Note(key, keys);
         }
-        Requeue(DueKind.Expiry, key, before.ExpiresMs, after.ExpiresMs);
-        Requeue(DueKind.Tombstone, key, before.DeletedAt, after.DeletedAt);
+        RequeueExpiry(key, before.ExpiresMs, after.ExpiresMs);
+        RequeueByCommit(key, before, after);
         if (before.Digest != after.Digest) _changes.Add(RecordChange.Of(key, before.Digest ^ after.Digest));
         if (cache is not null) _written.Add((key, after.Digest, row));
 
@@ -194,11 +229,30 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         bucket = (bucket.Keys + keys - tombstones, bucket.Bytes + bytes);
     }
 
-    private void Requeue(DueKind kind, StorageKey key, long before, long after)
+    private void RequeueExpiry(StorageKey key, long before, long after)
     {
         if (before == after) return;
-        if (before != 0) Batch.Delete(Table.Due, RowKeys.Due(kind, new DueKey(before, key)));
-        if (after != 0) Batch.Put(Table.Due, RowKeys.Due(kind, new DueKey(after, key)));
+        if (before != 0) Batch.Delete(Table.Due, RowKeys.Due(RowKeys.Queue(DueKind.Expiry), new DueKey(before, key)));
+        if (after != 0) Batch.Put(Table.Due, RowKeys.Due(RowKeys.Queue(DueKind.Expiry), new DueKey(after, key)));
+    }
+
+    private void RequeueByCommit(StorageKey key, SummaryRow before, SummaryRow after)
+    {
+        if (before.DeletedAt != 0) Batch.Delete(Table.Due, TombstoneRow(before));
+        if (after.DeletedAt != 0) Batch.Put(Table.Due, TombstoneRow(after));
+        if ((before.FeedAt | after.FeedAt) == 0) return;
+        var bucket = key.Bucket;
+        if (State.Feeds.GetValueOrDefault(bucket) is not { } index) return;
+        var wasIndexed = before.FeedAt >= index.Since;
+        if (wasIndexed) Batch.Delete(Table.Due, RowKeys.Due(RowKeys.FeedQueue(bucket), new DueKey(before.FeedAt, key)));
+        if (after.Exists) FeedIndexes.PutRow(Batch, bucket, key, after);
+        if (after.Exists && !_fed.Contains(bucket)) _fed.Add(bucket);
+        var retained = (after.IsRetained ? 1 : 0) - (wasIndexed && before.IsRetained ? 1 : 0);
+        if (retained != 0) State.Feeds = State.Feeds.SetItem(bucket, index with { Tombstones = index.Tombstones + retained });
+
+        byte[] TombstoneRow(SummaryRow summary) => RowKeys.Due(
+            summary.IsRetained ? RowKeys.RetainedQueue(key.Bucket) : RowKeys.Queue(DueKind.Tombstone),
+            new DueKey(summary.DeletedAt, key));
     }
 
     private void CountHint(NodeId owner, SummaryRow before, SummaryRow after)

@@ -211,6 +211,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public bool HasItems => inner.HasItems;
 
+    public IFeedIndexes Feeds => inner.Feeds;
+
     public KeySummary Summary(StorageKey key) => inner.Summary(key);
 
     public IReadOnlyList<StorageKey> ListItems(StorageKey item, SortRange range, int max) => inner.ListItems(item, range, max);
