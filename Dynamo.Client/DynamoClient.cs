@@ -292,9 +292,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         cancellation.ThrowIfCancellationRequested();
-        var timeout = asked.Timeout ?? _options.Timeout;
-        if (timeout <= TimeSpan.Zero || timeout > LongestTimeout)
-            throw new DynamoBadRequestException($"the timeout is {timeout.TotalSeconds:0.###}s: must be over 0s and at most {LongestTimeout.TotalSeconds}s");
+        var timeout = TimeoutOf(asked);
         // The nodes know the bucket's narrower rules; but a negative number cannot even be sent.
         if (asked.Validate() is { } bad) throw DynamoBadRequestException.Of(bad);
         var wait = request is PutRequest ? asked.WaitFor : DatacenterWait.None;
@@ -302,6 +300,14 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
             return SubmitAsync(_completions, form, request, timeout, cancellation);
         return Enum.IsDefined(wait) ? AskAcrossSitesAsync(form, request, wait, timeout, cancellation)
             : throw DynamoBadRequestException.Of(new($"WaitFor is {wait}: must be None, One or All", "wait-for"));
+    }
+
+    private TimeSpan TimeoutOf(RequestSettings asked)
+    {
+        var timeout = asked.Timeout ?? _options.Timeout;
+        if (timeout <= TimeSpan.Zero || timeout > LongestTimeout)
+            throw new DynamoBadRequestException($"the timeout is {timeout.TotalSeconds:0.###}s: must be over 0s and at most {LongestTimeout.TotalSeconds}s");
+        return timeout;
     }
 
     private Task<T> SubmitAsync<T>(

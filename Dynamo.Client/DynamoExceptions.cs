@@ -27,6 +27,7 @@ public abstract class DynamoException : Exception
     {
         DynamoBadRequestException => Violation?.Code ?? FailureCodes.BadRequest,
         DynamoBadContextException => FailureCodes.BadContext,
+        DynamoCursorExpiredException => FailureCodes.CursorExpired,
         DynamoOverloadedException => FailureCodes.Overloaded,
         DynamoConditionException => FailureCodes.ConditionFailed,
         DynamoConflictException => FailureCodes.Conflict,
@@ -56,6 +57,12 @@ public sealed class DynamoBadRequestException(string message) : DynamoException(
 
 /// <summary>The context is forged, truncated, or belongs to another key or cluster. Nothing was done.</summary>
 public sealed class DynamoBadContextException(string message) : DynamoException(message);
+
+/// <summary>
+/// The feed can no longer deliver every change after the cursor. Discard what was built from it, and start again at the
+/// beginning.
+/// </summary>
+public sealed class DynamoCursorExpiredException(string message) : DynamoException(message);
 
 /// <summary>The nodes tried are at their limit of requests in flight. Nothing was done; try again later.</summary>
 public sealed class DynamoOverloadedException(string message) : DynamoException(message);

@@ -112,4 +112,10 @@ public interface IDynamoClient
         DynamoQuery query, string token = "", RequestSettings? settings = null,
         CancellationToken cancellation = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(QueryPageAsync)}");
+
+    /// <inheritdoc cref="DynamoClient.WatchAsync"/>
+    /// <remarks>The default implementation throws <see cref="NotSupportedException"/>.</remarks>
+    IAsyncEnumerable<FeedPage> WatchAsync(
+        DynamoWatch watch, RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(WatchAsync)}");
 }

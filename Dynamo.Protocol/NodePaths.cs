@@ -26,6 +26,8 @@ public static class NodePaths
     public const string Refill = "refill";
     public const string Snapshots = "snapshots";
     internal const string Links = "links";
+    internal const string Feeds = "feeds";
+    internal const string FeedKeeper = "feed-keeper";
     public const string Receptionist = "receptionist";
 
     /// <summary>A node's contact point, where a stock ClusterClient finds it.</summary>

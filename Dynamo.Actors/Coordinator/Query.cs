@@ -56,17 +56,7 @@ internal sealed class Query
             (!_quorum.IsJoint && replicas.Length >= UnsettledUpdates.Settling(_rules), _context.Clock.NowMs);
         foreach (var (key, set) in merged)
         {
-            GetReply? got = null;
-            if (set is not null)
-            {
-                var unsettled = isSettled || set.Updates.IsEmpty ? [] : UnsettledUpdates.Of(set, _ => false);
-                var found = new Outcome.Found(set, replicas.Length);
-                got = new(0, found.Values(nowMs), _context.Tokens.Seal(set.Clock, key, unsettled), found.Answered)
-                {
-                    Data = found.Data(nowMs),
-                    Metadata = ReadMetadata.Of(set, nowMs),
-                };
-            }
+            var got = set is null ? null : Replies.GotOf(key, new(set, replicas.Length), isSettled, _context.Tokens, nowMs);
             var item = new QueriedItem(key.Encoded.AsMemory(^key.SortKey.Length), got);
             if (!room.TryTake(Replies.SizeOf(item)))
             {

@@ -6,6 +6,7 @@ using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 using Dynamo.Protocol;
 
@@ -84,10 +85,23 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
         _ => throw new NotSupportedException($"{outcome} is not a failure"),
     };
 
+    /// <summary>The reply for a set that was read outside a get.</summary>
+    /// <param name="isSettled">Every later read meets a replica that has the set's updates.</param>
+    public static GetReply GotOf(StorageKey key, Outcome.Found found, bool isSettled, ContextToken tokens, long nowMs)
+    {
+        var set = found.Merged;
+        var unsettled = isSettled || set.Updates.IsEmpty ? [] : UnsettledUpdates.Of(set, _ => false);
+        return new(0, found.Values(nowMs), set.IsEmpty ? [] : tokens.Seal(set.Clock, key, unsettled), found.Answered)
+        {
+            Data = found.Data(nowMs),
+            Metadata = ReadMetadata.Of(set, nowMs),
+        };
+    }
+
     public static int SizeOf(QueriedItem item) => SizeOf(item.SortKey) + (item.Got is { } got ? SizeOf(got) : 0);
 
     // Data type values and metadata follow the plain values, in a message of their own.
-    private static IEnumerable<GetReply> PartsOf(GetReply whole)
+    public static IEnumerable<GetReply> PartsOf(GetReply whole)
     {
         for (int start = 0, end; start < whole.Values.Length; start = end)
         {
@@ -98,7 +112,7 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
         if (whole is not { Data.IsEmpty: true, Metadata: null }) yield return whole with { Values = [] };
     }
 
-    private static int SizeOf(ClientReply reply) => ReplyBytes + reply switch
+    public static int SizeOf(ClientReply reply) => ReplyBytes + reply switch
     {
         GetReply get => get.Context.Length + get.Values.Aggregate(0, (sum, value) => sum + SizeOf(value))
             + (int)get.Data.Aggregate(0L, (sum, data) => sum + data.Bytes) + (get.Metadata?.Bytes ?? 0),

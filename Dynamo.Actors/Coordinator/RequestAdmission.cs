@@ -154,8 +154,7 @@ internal sealed class RequestAdmission
     private Violation? WhyInvalid(ClientRequest request)
     {
         var limits = _context.Settings.Limits.Requests;
-        if (request is ListRequest { Prefix.Length: var bytes } && bytes > limits.MaxKeyBytes)
-            return new($"the prefix has {bytes} bytes: {limits.MaxKeyBytes} is the limit of a key (dynamo.limits.key-bytes)", "prefix", $"{limits.MaxKeyBytes} bytes");
+        if (request is ListRequest { Prefix.Length: var bytes } && limits.ValidatePrefix(bytes) is { } prefix) return prefix;
         if (request is ListRequest list)
             return list.Bucket.Length > 0 && StorageKey.WhyNotBucket(list.Bucket) is { } why ? new(why, "bucket") : null;
         if (request is QueryRequest query && limits.ValidateBounds(query.Range) is { } tooLong) return tooLong;
@@ -171,14 +170,9 @@ internal sealed class RequestAdmission
             : new($"the bucket {put.Key.Bucket} keeps only the last write, and data types need siblings: use another bucket", "bucket");
     }
 
-    private Violation? WhyElsewhere(ClientRequest request)
-    {
-        var (links, here) = (_context.View.State.Links, _context.Settings.Cluster.Name);
-        if (links.Scopes.IsEmpty) return null;
-        var bucket = BucketOf(request);
-        return links.Holds(here, bucket) ? null
-            : new($"bucket {bucket} stays in {string.Join(", ", links.Scopes[bucket].Items)}, and this is {here}", "bucket");
-    }
+    private Violation? WhyElsewhere(ClientRequest request) =>
+        !_context.View.State.Links.Scopes.IsEmpty && Site.WhyElsewhere(BucketOf(request)) is { } reason
+            ? new(reason, "bucket") : null;
 
     private Violation? WhyNoItems(ClientRequest request) =>
         request is PutRequest { Key.IsItem: true, IsDelete: false } && ItemSupport.WhyNotLinked(Site) is { } reason

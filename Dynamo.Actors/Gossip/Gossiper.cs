@@ -138,10 +138,16 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case RefusalQuery query: Sender.Tell(new RefusalReport(_refusals.Between(query.Node, query.At))); break;
             case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
-            case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or LinksChanged or DirectoryRequest
-                when !_life.IsServing:
+            case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or SetFeed or RenewFeeds
+                or LinksChanged or DirectoryRequest when !_life.IsServing:
                 break;
-            case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads: OnChange((IWireMessage)message); break;
+            case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or SetFeed:
+                OnChange((IWireMessage)message);
+                break;
+            case RenewFeeds renew:
+                Change(FeedRules.Renew(_view.State, renew.Sizes, _settings.Bucket));
+                Sender.Tell(renew);
+                break;
             case PartitionReceived received: Change(_view.State.Received(_self.Id, received.Partition, received.Epoch, received.PlanId)); break;
             case HandedAllOff: Change(_view.State.With(_self = _self with { Status = MemberStatus.Left })); break;
             case BucketMoved moved: Change(_view.State.With(moved.Bucket, moved.Move)); break;
@@ -321,7 +327,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void OnChange(IWireMessage change)
     {
-        var (state, answer) = OperatorChanges.Apply(_view, _self, _settings.Bucket, change);
+        var (state, answer) = change is SetFeed feed
+            ? OperatorChanges.Apply(_view.State, feed, _settings.Clock.MaxSkew, Context.System.Scheduler.Now)
+            : OperatorChanges.Apply(_view, _self, _settings.Bucket, change);
         Change(state);
         Sender.Tell(answer);
         ChangeLog.Add(Context.System, _log, Sender, change, answer);

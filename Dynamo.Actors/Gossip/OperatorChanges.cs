@@ -30,6 +30,13 @@ internal static class OperatorChanges
         }
     }
 
+    public static (ClusterState State, IWireMessage Answer) Apply(
+        ClusterState state, SetFeed set, TimeSpan maxSkew, DateTimeOffset now)
+    {
+        var (changed, refused) = FeedRules.Set(state, set.Bucket, set.RetentionMs, maxSkew, now.ToUnixTimeMilliseconds());
+        return (changed, refused is null ? new BucketSet(set.Bucket, 0) : new AdminRefused(refused));
+    }
+
     private static (ClusterState State, IWireMessage Answer) Apply(ClusterState state, SetStaleReads set)
     {
         var (changed, refused) = StaleReadRules.Set(state, set.Bucket, set.IsAllowed);

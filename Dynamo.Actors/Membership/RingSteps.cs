@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -16,3 +17,6 @@ public sealed record HandedAllOff
 
 /// <summary>This node has handed off its keys of a bucket whose N has changed. The move has its report.</summary>
 internal sealed record BucketMoved(string Bucket, BucketMove Move);
+
+/// <summary>A majority of some replicas has lost data under these N. The gossiper echoes it once the state has changed.</summary>
+internal sealed record RenewFeeds(ImmutableArray<int> Sizes);

@@ -6,6 +6,7 @@ using Dynamo.Actors.AntiEntropy;
 using Dynamo.Actors.Background;
 using Dynamo.Actors.Backup;
 using Dynamo.Actors.Coordinator;
+using Dynamo.Actors.Feeds;
 using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Hints;
 using Dynamo.Actors.Links;
@@ -41,6 +42,8 @@ namespace Dynamo.Actors.Node;
 ///             /hand-off     drops data that the node no longer owns, once all owners have it
 ///             /refill       reports the store's gaps, and finds out whether it is an old copy
 ///             /links        replicates to and from other data centres
+///             /feeds        serves the polls and reads of feed consumers
+///             /feed-keeper  builds the feed indexes, and measures the age of their tombstones
 ///             /upkeep       compacts the store and reports bucket sizes, for an operator
 ///             /snapshots    fixes what the store holds, for a backup that reads it
 /// /system/receptionist      the entry point for clients
@@ -147,6 +150,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             case LinksMeasured links: _gauges.Links = links; break;
             case PrepareStop: Context.Child(NodePaths.Links).Forward(message); break;
             case ServesHttp serves: _http = serves.Address; break;
+            case RenewFeeds: Context.Child(NodePaths.Gossiper).Forward(message); break;
             case PartitionReceived or HandedAllOff or BucketMoved: Context.Child(NodePaths.Gossiper).Tell(message); break;
             case PartitionLags or MoveRateRaised: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
             case DrainRequest drain: Drain(drain); break;
@@ -191,13 +195,16 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));
         var snapshots = Start(NodePaths.Snapshots, NearStore(
             SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _losses, _pace, _settings.Limits.BatchBytes)));
+        var feeds = Start(NodePaths.Feeds, NearStore(FeedActor.Props(_settings, _engine, replica)));
+        var feedKeeper = Start(
+            NodePaths.FeedKeeper, NearStore(FeedKeeper.Props(_settings, _engine, _pace, [scanner, reaper, feeds])));
         var links = Context.Watch(
             Context.ActorOf(NearStore(LinkActor.Props(_settings, _engine, hintsUnderWay, _pace, _losses)), NodePaths.Links));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
         ImmutableArray<IActorRef> listeners =
         [
             Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff,
-            snapshots, refill, links, _receptionist,
+            snapshots, refill, links, feeds, feedKeeper, _receptionist,
         ];
         Context.Watch(Context.ActorOf(
             Gossiper.Props(_settings, _self, _engine, random, _traffic, listeners)

@@ -43,6 +43,16 @@ internal sealed class NodeGauges : IDisposable
         _meter.CreateObservableCounter("dynamo.memory.refusals", () => memory.Refused, "{refusal}", "Times that a request got no memory.");
         _meter.CreateObservableCounter("dynamo.memory.evictions", () => memory.Evicted, "{transfer}",
             "Slow transfers that were ended to free memory.");
+        _meter.CreateObservableGauge(
+            "dynamo.feed.retained", () => engine.Feeds.All.Select(feed => OfBucket(feed.Key, feed.Value.Tombstones)), "{key}",
+            "Deleted keys that a feed retains, by bucket.");
+        _meter.CreateObservableGauge(
+            "dynamo.feed.indexing", () => engine.Feeds.All.Select(feed => OfBucket(feed.Key, feed.Value.IsBuilt ? 0 : 1)),
+            "{index}", "1 while the node adds a bucket's existing keys to its feed.");
+        _meter.CreateObservableGauge(
+            "dynamo.feed.retention",
+            () => _now?.View.State.Feeds().Select(entry => OfBucket(entry.Bucket, entry.Feed.RetentionMs / 1000)) ?? [],
+            "s", "The retention of a bucket's feed.");
         Show("dynamo.background.share", "1", "Background work throttle, from 0.125 to 1 (full speed).", now => now.Status.BackgroundShare);
         Show("dynamo.clock.lead", "s", "Wall clock offset from the cluster median; negative if behind.", now => now.Status.ClockLeadMs / 1000.0);
         Show("dynamo.members", "{node}", "Current cluster members.", now => now.View.State.Members.Keys.Count(n => !now.View.State.IsGone(n)));
@@ -74,6 +84,9 @@ internal sealed class NodeGauges : IDisposable
     public void Dispose() => _meter.Dispose();
 
     private static Measurement<long> Of(string tag, Core.Ring.NodeId node, long value) => new(value, new KeyValuePair<string, object?>(tag, node.Name));
+
+    private static Measurement<long> OfBucket(string bucket, long value) =>
+        new(value, new KeyValuePair<string, object?>("bucket", bucket));
 
     private void Show(string name, string unit, string description, Func<long> read) => _meter.CreateObservableGauge(name, read, unit, description);
 

@@ -22,9 +22,13 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
     : BackgroundJob("the removal of tombstones")
 {
     private readonly DamagedRecords _damaged = new(Context.Parent);
+    private readonly FeedRetention _retention = new(engine);
     private GracePeriod _grace = new(settings.Tombstones.Grace);
     private ClusterView _view = new(settings.Node.Id, ClusterState.Empty, []);
     private DueKey? _cursor;
+
+    // The bucket whose own queue the pass has reached; null: the common queue, which comes first.
+    private string? _bucket;
     private long _removed;
     private TimeSpan _nextLogAt;
 
@@ -37,7 +41,8 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
 
     protected override void OnReceive(object message)
     {
-        if (message is ViewChanged changed) _view = changed.View;
+        if (message is ViewChanged changed) _retention.Use((_view = changed.View).State);
+        else if (message is FeedsAged aged) _retention.Use(aged);
         else base.OnReceive(message);
     }
 
@@ -53,7 +58,30 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
         else NextPage();
     }
 
-    private void NextPage() => Continue(_cursor is null ? Interval : TimeSpan.Zero);
+    private void NextPage()
+    {
+        _bucket = _cursor is not null ? _bucket
+            : _view.State.AllFeeds().Select(entry => entry.Bucket).Order(StringComparer.Ordinal)
+                .FirstOrDefault(bucket => string.CompareOrdinal(bucket, _bucket) > 0);
+        Continue(_cursor is null && _bucket is null ? Interval : TimeSpan.Zero);
+    }
+
+    private IReadOnlyList<DueKey> ScanQueue(long aged, DueKey? after, int max) => _bucket is null
+        ? engine.ScanDue(DueKind.Tombstone, aged, after, max)
+        : engine.Feeds.ScanTombstones(_bucket, Math.Min(aged, _retention.ReleasedUpTo(_bucket) ?? aged), after, max);
+
+    // Tombstones that the replicas disagree on wait for a repair; asking faster would not help. The rest of a feed's
+    // queue is younger still, so a primary that retains this page retains that too.
+    private void OnNonePassed()
+    {
+        if (_bucket is null && _cursor is not null)
+        {
+            Rest();
+            return;
+        }
+        _cursor = null;
+        NextPage();
+    }
 
     /// <summary>This node's share of the next page of the queue. The cursor is null after the last page.</summary>
     private List<StoredRecord> NextDue()
@@ -61,7 +89,7 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
         var aged = _grace.Advance(Now, engine.LastCommit);
         // Each primary has the tombstone, and only the first removes it.
         var (start, max) = (_cursor, settings.Tombstones.Batch * settings.Bucket.Quorum.N);
-        var page = engine.ScanDue(DueKind.Tombstone, aged, start, max);
+        var page = ScanQueue(aged, start, max);
         var (due, room) = (new List<StoredRecord>(), new ByteBudget(settings.Limits.BatchBytes, settings.Tombstones.Batch));
         var rules = Round.Rules;
         bool IsMine(StorageKey key) => rules.IsFirstPrimary(key) && _view.State.Links.Reaps(settings.Cluster.Name, key.Bucket);
@@ -78,7 +106,7 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
         if (due.Count == 0) return due;
 
         // A record that was rewritten before it was read has left this part of the queue.
-        var unchanged = engine.ScanDue(DueKind.Tombstone, aged, start, max).Select(entry => entry.Key).ToHashSet();
+        var unchanged = ScanQueue(aged, start, max).Select(entry => entry.Key).ToHashSet();
         return due.FindAll(stored => unchanged.Contains(stored.Key) && stored.Record.Versions.IsDeleted);
     }
 
@@ -92,8 +120,8 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
     private void Filter(ImmutableArray<KeySet> tombstones, Task<ImmutableArray<bool>> step, Action<ImmutableArray<KeySet>> next) =>
         Await(step, passed =>
         {
-            // Tombstones that the replicas disagree on wait for a repair; asking faster would not help.
-            if (!Round.Rules.IsPossible || !passed.Contains(true)) Rest();
+            if (!Round.Rules.IsPossible) Rest();
+            else if (!passed.Contains(true)) OnNonePassed();
             else next([.. tombstones.Where((_, i) => passed[i])]);
         });
 

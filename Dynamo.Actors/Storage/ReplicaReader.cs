@@ -27,6 +27,7 @@ internal sealed class ReplicaReader : UntypedActor
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly BackgroundFailures _failures = new(Context.GetLogger());
     private readonly RecordReads _reads;
+    private readonly FeedRetention _retention;
     private readonly ExpiryClock _clock = new(Context.System.Scheduler);
 
     public ReplicaReader(NodeId self, IStorageEngine engine, HintsUnderWay hintsUnderWay, int answerBytes, bool isWitness)
@@ -34,6 +35,7 @@ internal sealed class ReplicaReader : UntypedActor
         _self = self;
         _engine = engine;
         _hintsUnderWay = hintsUnderWay;
+        _retention = new FeedRetention(engine);
         _reads = new RecordReads(self, engine, answerBytes, isWitness);
     }
 
@@ -58,7 +60,11 @@ internal sealed class ReplicaReader : UntypedActor
             case WhileRefusing(ItemsRequest asked): Query(asked, refusesWrites: true); break;
             case WhileRefusing(ReadBatch reads): Sender.Tell(_reads.Answer(reads, _damaged) with { RefusesWrites = true }); break;
             case ScanRequest scan: Sender.Tell(Scan(scan)); break;
-            case ViewChanged changed: _clock.Use(changed); break;
+            case FeedsAged aged: _retention.Use(aged); break;
+            case ViewChanged changed:
+                _clock.Use(changed);
+                _retention.Use(changed.View.State);
+                break;
             default: Unhandled(message); break;
         }
     }
@@ -108,7 +114,8 @@ internal sealed class ReplicaReader : UntypedActor
         foreach (var (i, key) in _engine.Preloading(asked.Keys, key => new(new RecordKey(key), IsDigestOnly: true)).Index())
         {
             states.Add(_damaged.TryDigest(_engine, new RecordKey(key)) is { } digest
-                ? new KeyState(digest, isInDoubt || areUnderWay[i] || owners.Any(owner => HasHint(key, owner)))
+                ? new KeyState(digest, isInDoubt || areUnderWay[i] || owners.Any(owner => HasHint(key, owner))
+                    || (digest != 0 && _retention.Retains(key)))
                 : new KeyState(KeyReport.Unreadable, HasHint: true));
         }
         return new KeyStates(states.MoveToImmutable());

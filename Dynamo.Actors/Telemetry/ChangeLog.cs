@@ -33,6 +33,7 @@ internal static class ChangeLog
         CommitPlan commit => $"commit {commit.PlanId:x16}",
         SetBucket set => InWords(set.Bucket, set.Options),
         SetStaleReads set => $"bucket {set.Bucket} (allow-stale={(set.IsAllowed ? "on" : "off")})",
+        SetFeed set => $"bucket {set.Bucket} (feed={(set.RetentionMs == 0 ? "off" : $"{set.RetentionMs}ms")})",
         UpkeepRequest upkeep => upkeep.Compact ? "compact" : $"rate {upkeep.MoveRate} bytes/s",
         DrainRequest drain => drain.IsOn ? "drain" : "drain --off",
         LinkOrder link => $"link {link.Address}",

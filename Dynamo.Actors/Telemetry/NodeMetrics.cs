@@ -40,6 +40,9 @@ public static class NodeMetrics
     public static readonly EventCounter<WriteCause> Writes =
         new(Meter, "dynamo.replica.writes", "{write}", "Writes that came to this node's store from coordinators and other replicas.", "cause");
 
+    internal static readonly EventCounter FeedReads =
+        new(Meter, "dynamo.feed.reads", "{key}", "States of keys that this node has read for feed consumers.");
+
     public static readonly EventCounter DamagedRecords = new(Meter, "dynamo.store.damaged", "{record}", "Distinct corrupt records found in the store.");
 
     public static readonly EventCounter Exchanges = new(Meter, "dynamo.anti_entropy.exchanges", "{exchange}", "Anti-entropy exchanges, including failed ones.");

@@ -186,7 +186,7 @@ internal sealed class TransferActor : UntypedActor, IWithTimers
                 Context.Parent.Tell(new PartitionReceived(received.Epoch, received.PlanId, received.Partition));
                 break;
             case ReceiveEffect.Commit commit:
-                CommitAsync(commit, View.Ring).PipeTo(
+                CommitAsync(commit, View.Ring, Context.Parent).PipeTo(
                     Self, success: isDone => new Recorded(commit.Of, isDone), failure: _ => new Recorded(commit.Of, IsDone: false));
                 break;
             // A timer would wait for the scheduler's next tick.
@@ -239,9 +239,14 @@ internal sealed class TransferActor : UntypedActor, IWithTimers
         failure: _ => new Compared(incoming, ComparedSource.Failed($"the comparison with node {owner} took too long")));
 
     // The loss comes first, so that no crash leaves the partition looking complete.
-    private async Task<bool> CommitAsync(ReceiveEffect.Commit commit, HashRing ring)
+    private async Task<bool> CommitAsync(ReceiveEffect.Commit commit, HashRing ring, IActorRef node)
     {
         var (fill, n) = commit;
+        if (!commit.MajorityLost.IsEmpty)
+        {
+            await node.Ask<RenewFeeds>(new RenewFeeds(commit.MajorityLost), _settings.Request.Timeout);
+            _log.Warning("partition {0}: a majority of its replicas had lost data, so feed cursors expire", fill.Partition);
+        }
         if (n > 0)
         {
             await _losses.AddAsync(fill.Partition, n);

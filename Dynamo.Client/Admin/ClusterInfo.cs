@@ -148,6 +148,10 @@ public sealed class ClusterInfo
     /// <summary>Whether the bucket allows stale reads: see <see cref="RequestSettings.AllowStale"/>.</summary>
     public bool AllowsStale(string bucket) => Directory.State.AllowsStale(bucket);
 
+    /// <summary>The retention of a bucket's change feed; null: the bucket has no feed.</summary>
+    public TimeSpan? FeedRetentionOf(string bucket) =>
+        Directory.State.FeedOf(bucket) is { IsOn: true } feed ? TimeSpan.FromMilliseconds(feed.RetentionMs) : null;
+
     /// <summary>The options of a bucket.</summary>
     public BucketInfo Bucket(string bucket) =>
         new(Directory.State.Buckets.GetValueOrDefault(bucket)?.Version ?? 0, Directory.State.OptionsOf(bucket, Directory.Defaults));

@@ -8,6 +8,9 @@ public static class FailureCodes
     public const string RecordTooLarge = "record-too-large";
     public const string Unsupported = "unsupported";
     public const string BadContext = "bad-context";
+    public const string BadCursor = "bad-cursor";
+    public const string CursorExpired = "cursor-expired";
+    public const string NoFeed = "no-feed";
     public const string ConditionFailed = "condition-failed";
     public const string BadFormat = "bad-format";
     public const string UpdateFailed = "update-failed";

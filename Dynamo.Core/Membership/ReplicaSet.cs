@@ -51,6 +51,10 @@ public readonly struct ReplicaSet
         ? [QuorumGroup.Of([.. Primaries], needed), QuorumGroup.Of(NextPrimaries, needed)]
         : [QuorumGroup.Of([.. Primaries], needed)];
 
+    /// <summary>A majority of the primaries, in each table and under each N.</summary>
+    internal QuorumGroup[] Majorities(ClusterView view) =>
+        [.. Groups(N).Select(all => QuorumGroup.MajorityOf(all.Nodes)), .. FormerGroups(view, isStrict: true)];
+
     /// <summary>The nodes are a write quorum without fallbacks.</summary>
     internal bool IsWritten(IReadOnlyCollection<NodeId> nodes, int w) => QuorumGroup.Shortfall(Groups(w), nodes.Contains) is null;
 

@@ -42,6 +42,10 @@ internal readonly record struct SiteCompleteness(string Name, LinkState Links, S
     public string? WhyLost => Lost.IsEmpty ? null : $"{Name} is incomplete: it lost its source while it was being seeded "
         + $"with {InWords(Lost)}. Restore the missing keys, then run 'dynamo admin accept-losses'";
 
+    /// <returns>Null: this site may hold the bucket.</returns>
+    public string? WhyElsewhere(string bucket) => Links.Holds(Name, bucket) ? null
+        : $"bucket {bucket} stays in {string.Join(", ", Links.Scopes[bucket].Items)}, and this is {Name}";
+
     /// <param name="bucket">Empty: the request reads all buckets.</param>
     public bool RefusesReadsOf(string bucket) => IsSeeding || (bucket == AllBuckets ? !Seeding.IsEmpty
         : Site.IsOpen(MarkKind.Fill, bucket)

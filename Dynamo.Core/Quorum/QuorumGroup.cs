@@ -12,6 +12,8 @@ internal sealed record QuorumGroup(ImmutableArray<NodeId> Nodes, int Needed)
     /// <summary>A group that needs all of its nodes, if it has fewer than <paramref name="needed"/>.</summary>
     public static QuorumGroup Of(ImmutableArray<NodeId> nodes, int needed) => new(nodes, Math.Min(needed, nodes.Length));
 
+    public static QuorumGroup MajorityOf(ImmutableArray<NodeId> nodes) => new(nodes, (nodes.Length / 2) + 1);
+
     /// <param name="min">A lower bound for each group's <see cref="Needed"/>.</param>
     /// <returns>The first group that lacks responses; null: the joint quorum is met.</returns>
     public static (int Needed, int Had)? Shortfall(IEnumerable<QuorumGroup> groups, Func<NodeId, bool> hasResponded, int min = 0)

@@ -6,7 +6,7 @@ namespace Dynamo.Core.Tombstones;
 
 /// <summary>A member's answer about one key.</summary>
 /// <param name="Digest">Of the set it holds; 0: it holds none.</param>
-/// <param name="HasHint">It holds a hint of the key, or cannot tell.</param>
+/// <param name="HasHint">It holds a hint of the key, retains the record for a feed, or cannot tell.</param>
 public readonly record struct HeldKey(ulong Digest, bool HasHint);
 
 /// <summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Transfers;
@@ -25,7 +26,13 @@ public abstract record ReceiveEffect
 
     /// <summary>Record any loss, and then close the gap of a refill: <see cref="Receiving.Committed"/>.</summary>
     /// <param name="LostUpToN">The largest N whose buckets had no complete replica left; 0: nothing is lost.</param>
-    public sealed record Commit(IncomingPartition Of, int LostUpToN) : ReceiveEffect;
+    public sealed record Commit(IncomingPartition Of, int LostUpToN) : ReceiveEffect
+    {
+        /// <summary>Each N whose feeds must first expire their cursors.</summary>
+        internal ImmutableArray<int> MajorityLost { get; init; } = [];
+
+        internal bool HasLoss => LostUpToN > 0 || !MajorityLost.IsEmpty;
+    }
 
     /// <summary>Take the next step after the usual pause.</summary>
     public sealed record GoOn : ReceiveEffect

@@ -170,7 +170,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
         {
             // No other node has keys for this one: they are lost, or this owner only moves forward in the list.
             var empty = new IncomingPartition(partition, _view.Ring, [], null, now);
-            if (copies.LostUpToN(partition, FillCause.Move, empty.SourceGaps) > 0) return empty;
+            if (CommitOf(empty, copies).HasLoss) return empty;
             TellReceived(empty, effects);
             return null;
         }
@@ -210,12 +210,18 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     private void Conclude(IncomingPartition incoming, List<ReceiveEffect> effects)
     {
         var (copies, partition, cause) = (CompletenessOf(incoming.OwnGaps), incoming.Partition, incoming.Cause);
-        var lostUpToN = copies.LostUpToN(partition, cause, incoming.SourceGaps);
+        var commit = CommitOf(incoming, copies);
         if (cause == FillCause.Move && copies.IncompleteSourceOfMove(partition, incoming.SourceGaps) is { } source)
             GiveUp(incoming, $"node {source} is refilling, and another owner is down", effects);
-        else if (cause == FillCause.Gap || lostUpToN > 0) effects.Add(new ReceiveEffect.Commit(incoming, lostUpToN));
+        else if (cause == FillCause.Gap || commit.HasLoss) effects.Add(commit);
         else Finish(incoming, effects);
     }
+
+    private ReceiveEffect.Commit CommitOf(IncomingPartition fill, Completeness copies) =>
+        new(fill, copies.LostUpToN(fill.Partition, fill.Cause, fill.SourceGaps))
+        {
+            MajorityLost = _view.State.Feeds().Any() ? copies.MajorityLost(fill.Partition, fill.Cause, fill.SourceGaps) : [],
+        };
 
     private void Finish(IncomingPartition incoming, List<ReceiveEffect> effects)
     {

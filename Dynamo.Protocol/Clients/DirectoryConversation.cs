@@ -31,6 +31,10 @@ public sealed record RequestLimits(int MaxKeyBytes, int MaxValueBytes)
         : valueBytes > MaxValueBytes ? TooLong("value", valueBytes, MaxValueBytes, FailureCodes.ValueTooLarge)
         : null;
 
+    internal Violation? ValidatePrefix(int bytes) => bytes <= MaxKeyBytes ? null : new(
+        $"the prefix has {bytes} bytes: {MaxKeyBytes} is the limit of a key (dynamo.limits.key-bytes)", "prefix",
+        $"{MaxKeyBytes} bytes");
+
     // An inclusive bound travels as an exclusive one, which is a byte longer.
     public Violation? ValidateBounds(SortRange range) =>
         Math.Max(range.Lower.Length, range.Upper?.Length ?? 0) <= MaxKeyBytes + 1 ? null : new(

@@ -40,7 +40,7 @@ internal static class ReplyCodec
         return new ClientReplies(replies, hash);
     }
 
-    private static void WriteReply(ByteWriter to, ClientReply reply)
+    public static void WriteReply(ByteWriter to, ClientReply reply)
     {
         if (reply.MayBeStale) to.Byte(MayBeStale);
         switch (reply)
@@ -112,7 +112,7 @@ internal static class ReplyCodec
                 while (keys.Count < keys.Capacity) keys.Add(from.Key());
                 return new ListReply(id, keys.MoveToImmutable(), from.Bool() ? RequestCodec.ReadPlace(ref from) : null);
             case Queried:
-                var items = from.List(2, static (ref item) => new QueriedItem(item.Bytes(), item.Nullable(ReadQueriedItem)));
+                var items = from.List(2, static (ref item) => new QueriedItem(item.Bytes(), item.Nullable(ReadGot)));
                 return new QueryReply(id, items, from.Bytes(), from.Int());
             case Failed or FailedCondition or FailedWithCode: return ReadFailure(ref from, kind, id);
             default:
@@ -131,10 +131,11 @@ internal static class ReplyCodec
         return kind == GotData ? got with { Data = ReadData(ref from) } : got;
     }
 
-    private static GetReply ReadQueriedItem(ref ByteReader from)
+    /// <summary>Reads the reply of a get within another message.</summary>
+    public static GetReply ReadGot(ref ByteReader from)
     {
         var metadata = from.TrySkip([WithMetadata]) ? ReadMetadataOf(ref from) : null;
-        return from.Byte() is (Got or GotData) and var kind
+        return from.Byte() is (Got or GotPart or GotData) and var kind
             ? ReadGot(ref from, kind, from.Count(), metadata) : throw new MalformedBytesException("an item has no values");
     }
 

@@ -114,7 +114,7 @@ public sealed record KeysPage(ReplicaPage Page) : IWireMessage
 /// <summary>Asks one node for the state of some keys.</summary>
 public sealed record KeyStatesRequest(ImmutableArray<StorageKey> Keys) : IWireMessage;
 
-/// <param name="HasHint">The node keeps a hint of the key for another node.</param>
+/// <param name="HasHint">The node keeps a hint of the key for another node, or retains the record for a feed.</param>
 public readonly record struct KeyState(ulong Digest, bool HasHint);
 
 public sealed record KeyStates(ImmutableArray<KeyState> States) : IWireMessage;

@@ -128,6 +128,15 @@ internal static class CodecRegistry
         Form.Of<SiteReport>("M20.1", LinkAdminCodec.Write, LinkAdminCodec.ReadSiteReport),
         Form.Of<RemoteWait>("C3.1", LinkAdminCodec.Write, LinkAdminCodec.ReadWait),
         Form.Of<RemoteWaited>("C4.1", LinkAdminCodec.Write, LinkAdminCodec.ReadWaited),
+
+        Form.Of<FeedPoll>("C5.1", FeedCodec.Write, FeedCodec.ReadPoll),
+        Form.Of<FeedPolled>("C6.1", FeedCodec.Write, FeedCodec.ReadPolled),
+        Form.Of<FeedRead>("C7.1", FeedCodec.Write, FeedCodec.ReadRead),
+        Form.Of<FeedStates>("C8.1", FeedCodec.Write, FeedCodec.ReadStates),
+        Form.Of<FeedRefused>("C9.1", FeedCodec.Write, (ref from) => new(from.Text(), from.Bool())),
+        Form.Of<SetFeed>("A23.1", FeedCodec.Write, (ref from) => new(from.Text(), from.Count())),
+        Form.Empty("A24.1", FeedsRequest.Instance),
+        Form.Of<FeedsReport>("A25.1", FeedCodec.Write, FeedCodec.ReadReport),
     ];
 
     /// <summary>The form in which a type is written: the last row of several.</summary>

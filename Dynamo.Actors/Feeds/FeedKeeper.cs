@@ -1,0 +1,127 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Dynamo.Actors.Background;
+using Dynamo.Actors.Membership;
+using Dynamo.Actors.Settings;
+using Dynamo.Actors.Storage;
+using Dynamo.Core.Feeds;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Actors.Feeds;
+
+/// <summary>Makes the store's feed indexes match the cluster's feeds, and measures the ages of their commits.</summary>
+/// <param name="listeners">Get <see cref="FeedsAged"/>.</param>
+internal sealed class FeedKeeper(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace, IActorRef[] listeners)
+    : BackgroundJob("the upkeep of feed indexes")
+{
+    private const string SavedAges = "feed-ages";
+    private const long MaxSaveIntervalMs = 60_000;
+    private static readonly TimeSpan BackfillPause = TimeSpan.FromMilliseconds(5);
+
+    private ClusterState _state = ClusterState.Empty;
+    private ImmutableDictionary<string, FeedAges>? _ages;
+    private (ulong Index, StorageKey? After) _backfill;
+    private long _savedAtMs;
+    private bool _isResting = true;
+
+    // Each new view wakes the job, so a node without feeds need not look often.
+    protected override TimeSpan Interval =>
+        TimeSpan.FromSeconds(engine.Feeds.All.Count > 0 || _state.Feeds().Any() ? 1 : 3600);
+
+    private static long NowMs => (long)Now.TotalMilliseconds;
+
+    public static Props Props(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace, IActorRef[] listeners) =>
+        Akka.Actor.Props.Create(() => new FeedKeeper(settings, engine, pace, listeners));
+
+    protected override void OnReceive(object message)
+    {
+        if (message is not ViewChanged { View.State: var state })
+        {
+            base.OnReceive(message);
+            return;
+        }
+        var isChanged = !state.Feeds().SequenceEqual(_state.Feeds());
+        _state = state;
+        // Ages of an earlier term must not release a tombstone, even while a step waits for the disk.
+        if (_ages?.Any(entry => entry.Value.Term != TermOf(entry.Key)) == true) Age();
+        if (isChanged && _isResting) Continue(TimeSpan.FromMilliseconds(1));
+    }
+
+    protected override void OnStep()
+    {
+        if (!_state.Ring.To.IsNone) Age();
+        var work = _state.Ring.To.IsNone ? null : NextWork();
+        _isResting = work is null;
+        if (work is null) Rest();
+        else Await(work, OnDone);
+
+        void OnDone(bool _)
+        {
+            Succeeded();
+            Continue(pace.Stretch(BackfillPause));
+        }
+    }
+
+    private ulong? TermOf(string bucket) => FeedLayout.TermOf(_state, bucket, settings.Bucket);
+
+    private void Age()
+    {
+        var before = _ages ?? Load();
+        _ages = _state.Feeds().ToImmutableDictionary(
+            entry => entry.Bucket,
+            entry => before.GetValueOrDefault(entry.Bucket, FeedAges.None)
+                .Advance(TermOf(entry.Bucket), entry.Feed.RetentionMs, NowMs, engine.LastCommit));
+        if (before.IsEmpty && _ages.IsEmpty) return;
+        foreach (var listener in listeners) listener.Tell(new FeedsAged(_ages));
+    }
+
+    private Task<bool>? NextWork()
+    {
+        var (feeds, indexes) = (_state.Feeds().ToArray(), engine.Feeds.All);
+        if (Array.Find(feeds, entry => !indexes.ContainsKey(entry.Bucket)).Bucket is { } missing)
+            return DoneAsync(engine.Feeds.StartAsync(missing));
+        if (indexes.Keys.FirstOrDefault(bucket => !_state.FeedOf(bucket).IsOn) is { } surplus)
+            return DoneAsync(engine.Feeds.StopAsync(surplus));
+        if (feeds.Length > 0 && NowMs - _savedAtMs >= Math.Min(MaxSaveIntervalMs, feeds.Min(e => e.Feed.RetentionMs) / 4))
+            return DoneAsync(SaveAsync());
+        return indexes.FirstOrDefault(index => !index.Value.IsBuilt) is ({ } unbuilt, var index)
+            ? BackfillAsync(unbuilt, index.Id) : null;
+
+        static async Task<bool> DoneAsync(Task work)
+        {
+            await work;
+            return true;
+        }
+    }
+
+    // No step runs until this one has ended, so nothing else uses the field meanwhile.
+    private async Task<bool> BackfillAsync(string bucket, ulong index)
+    {
+        _backfill = (index, await engine.Feeds.BackfillAsync(bucket, index, _backfill.Index == index ? _backfill.After : null));
+        return true;
+    }
+
+    private Task SaveAsync()
+    {
+        var to = new ByteWriter();
+        _savedAtMs = NowMs;
+        foreach (var (bucket, ages) in _ages!.OrderBy(entry => entry.Key, StringComparer.Ordinal))
+        {
+            to.Text(bucket);
+            ages.Write(to, _savedAtMs);
+        }
+        return engine.SetMetaAsync(SavedAges, to.ToArray());
+    }
+
+    // Ages that cannot be read start again, which only retains tombstones for longer.
+    private ImmutableDictionary<string, FeedAges> Load()
+    {
+        var ages = ImmutableDictionary<string, FeedAges>.Empty;
+        for (var from = new ByteReader(engine.TryGet(SavedAges, Log) ?? []); !from.AtEnd;)
+            ages = ages.SetItem(from.Text(), FeedAges.Read(ref from, NowMs));
+        return ages;
+    }
+}

@@ -1,0 +1,67 @@
+using Dynamo.Core.Errors;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Protocol;
+
+namespace Dynamo.Client.Admin;
+
+public sealed partial class DynamoAdmin
+{
+    /// <summary>
+    /// Turns a bucket's change feed on or off in this cluster, and waits until every reachable node knows. A longer
+    /// retention keeps the consumers' cursors; any other change expires them.
+    /// </summary>
+    /// <param name="contact">The node to send the change to.</param>
+    /// <param name="bucket">The bucket's name. It may have keys already.</param>
+    /// <param name="retention">The time for which a consumer may be away, from 10 seconds to 365 days; null: off.</param>
+    /// <param name="timeout">How long to wait for each node.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <returns>The members that did not confirm the change. They learn it by gossip.</returns>
+    /// <exception cref="DynamoBadRequestException">
+    /// The name or the retention is invalid, the cluster has 100 feeds, or its feature level is below 0.7.0.
+    /// </exception>
+    /// <exception cref="DynamoUnavailableException">The contact did not answer in time.</exception>
+    public async Task<IReadOnlyList<NodeId>> SetFeedAsync(
+        NodeAddress contact, string bucket, TimeSpan? retention, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var spread = new StateSpread(_nodes, contact, timeout, cancellation);
+        if (FeedRules.WhyTooOld((await AgreeAsync().ConfigureAwait(false)).State.Level) is { } reason)
+            throw DynamoBadRequestException.Of(new(reason, Code: FailureCodes.Unsupported));
+        // The node refuses a retention below its limit, which must not turn into "off".
+        var change = new SetFeed(bucket, retention is { } given ? Math.Max(1, (long)given.TotalMilliseconds) : 0);
+        await _nodes.AskGossiperAsync<BucketSet>(contact, change, timeout, cancellation).ConfigureAwait(false);
+        await AgreeAsync().ConfigureAwait(false);
+        return spread.Unreached;
+
+        Task<ClusterDirectory> AgreeAsync() => spread.UntilAsync((a, b) => a.FeedOf(bucket) == b.FeedOf(bucket), timeout);
+    }
+
+    /// <summary>The cluster's change feeds, by bucket.</summary>
+    /// <param name="contact">The node to ask for the members.</param>
+    /// <param name="timeout">How long to wait for each node.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <exception cref="DynamoUnavailableException">The contact did not answer in time.</exception>
+    public async Task<IReadOnlyList<FeedInfo>> FeedsAsync(
+        NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var directory = await _nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        if (!directory.State.Feeds().Any()) return [];
+        Member[] members = [.. directory.State.Present];
+        var reports = members.Zip(await Task.WhenAll(members.Select(ReportOfAsync)).ConfigureAwait(false)).ToArray();
+        return
+        [
+            .. from entry in directory.State.Feeds()
+               let indexes = reports.Where(report => report.Second is not null).Select(report =>
+                   (report.First.Id, Index: report.Second!.Indexes.FirstOrDefault(index => index.Bucket == entry.Bucket)))
+               select new FeedInfo(
+                   entry.Bucket, TimeSpan.FromMilliseconds(entry.Feed.RetentionMs),
+                   indexes.Sum(node => node.Index?.Tombstones ?? 0),
+                   [.. indexes.Where(node => node.Index is not { IsBuilt: true }).Select(node => node.Id)],
+                   [.. reports.Where(report => report.Second is null).Select(report => report.First.Id)]),
+        ];
+
+        async Task<FeedsReport?> ReportOfAsync(Member member) => directory.Unreachable.Contains(member.Id) ? null
+            : await NodeQuestions.MaybeAsync(() => _nodes.AskAsync<FeedsReport>(
+                member, NodePaths.Feeds, FeedsRequest.Instance, timeout, cancellation)).ConfigureAwait(false);
+    }
+}

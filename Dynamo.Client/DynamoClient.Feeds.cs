@@ -1,0 +1,56 @@
+using System.Runtime.CompilerServices;
+using Dynamo.Client.Proxy;
+
+namespace Dynamo.Client;
+
+public sealed partial class DynamoClient
+{
+    /// <summary>
+    /// Follows the changes of a bucket that has a feed. A consumer that starts at the beginning and applies the pages in
+    /// order becomes equal to the bucket, or gets <see cref="DynamoCursorExpiredException"/>. A change may arrive twice,
+    /// and a state that was soon replaced may be skipped.
+    /// </summary>
+    /// <param name="watch">The bucket, and where to start.</param>
+    /// <param name="settings">Only the timeout applies: the feed fails once a majority has been missing for so long.</param>
+    /// <param name="cancellation">Ends the enumeration.</param>
+    /// <remarks>Cursors belong to one cluster, so a client with failover sites follows its first site.</remarks>
+    /// <exception cref="DynamoBadRequestException">The bucket has no feed, or the cursor is damaged or foreign.</exception>
+    /// <exception cref="DynamoCursorExpiredException">Start again at the beginning.</exception>
+    /// <exception cref="DynamoQuorumException">A partition has no majority. Resume later, from the last cursor.</exception>
+    /// <exception cref="DynamoUnavailableException">No node responds. Resume later, from the last cursor.</exception>
+    public async IAsyncEnumerable<FeedPage> WatchAsync(
+        DynamoWatch watch, RequestSettings? settings = null, [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        var timeout = TimeoutOf(settings ?? RequestSettings.Default);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
+        var members = new FeedMembers(_system, _completions, _options, stop.Token);
+        var pages = new FeedConsumer(watch, members, timeout).RunAsync().GetAsyncEnumerator(CancellationToken.None);
+        try
+        {
+            while (await MoveNextAsync().ConfigureAwait(false)) yield return pages.Current;
+        }
+        finally
+        {
+            // Ends the polls that still wait, on this thread.
+#pragma warning disable CA1849, MA0042
+            stop.Cancel();
+#pragma warning restore CA1849, MA0042
+            await pages.DisposeAsync().ConfigureAwait(false);
+        }
+
+        async Task<bool> MoveNextAsync()
+        {
+            try
+            {
+                stop.Token.ThrowIfCancellationRequested();
+                return await pages.MoveNextAsync().ConfigureAwait(false);
+            }
+            catch (OperationCanceledException)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                throw new ObjectDisposedException(nameof(DynamoClient));
+            }
+        }
+    }
+}

@@ -1,0 +1,213 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Feeds;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Protocol;
+
+namespace Dynamo.Client.Proxy;
+
+/// <summary>
+/// One enumeration of a feed. It keeps a poll open at each member, and reads the listed keys page by page, so no key is
+/// read twice at once. <see cref="FeedProgress"/> makes its decisions.
+/// </summary>
+internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeSpan timeout)
+{
+    // A page of rows, with keys of a usual length.
+    private const int PollBytes = 64 << 10;
+
+    // The cursor moves this often while there are no changes to deliver.
+    private static readonly TimeSpan CursorInterval = TimeSpan.FromSeconds(1);
+
+    private readonly SortedDictionary<NodeId, Source> _sources = [];
+    private readonly RecentEvents _recent = new(watch.MaxRemembered);
+    private FeedProgress _progress = null!;
+    private (ClusterDirectory? Directory, bool HasNewLayout) _known;
+    private TimeSpan _availableAt;
+    private TimeSpan _extendedAt;
+    private TimeSpan _yieldedAt;
+
+    public async IAsyncEnumerable<FeedPage> RunAsync()
+    {
+        _progress = new FeedProgress(await new FeedStart(watch, members, timeout).CursorAsync().ConfigureAwait(false));
+        _availableAt = _extendedAt = _yieldedAt = members.Now;
+        while (true)
+        {
+            var source = await NextAsync().ConfigureAwait(false);
+            if (Accept(source, await source.Poll!.ConfigureAwait(false)) is not { } report) continue;
+            for (var left = report.Page.Rows.RemoveAll(_recent.Has); ;)
+            {
+                var (changes, count) = left.IsEmpty ? ([], 0) : await ReadAsync(source, left).ConfigureAwait(false);
+                if (!left.IsEmpty && count == 0) break;
+                left = left[count..];
+                if (left.IsEmpty) Pass(source, report);
+                if (PageOf(changes, isCaughtUp: left.IsEmpty && _progress.TryEndRound()) is { } page)
+                {
+                    yield return page;
+                    if (page.IsCaughtUp && watch.UntilCaughtUp) yield break;
+                    // The consumer's own time is no outage.
+                    _availableAt += members.Now - _yieldedAt;
+                }
+                if (left.IsEmpty) break;
+            }
+        }
+    }
+
+    /// <summary>Opens the polls that are due, and waits for the response of the member that was served longest ago.</summary>
+    private async Task<Source> NextAsync()
+    {
+        FollowMembers();
+        var isAvailable = _progress.IsAvailable;
+        if (isAvailable) _availableAt = members.Now;
+        else if (members.Now - _availableAt >= timeout && _sources.Values.All(s => s.WasHeard)) throw Outage();
+        foreach (var source in _sources.Values.Where(source => source.Poll is null))
+        {
+            var poll = new FeedPoll(source.Id, watch.Bucket, watch.Prefix, PositionOf(source))
+            {
+                StartMs = _progress.Cursor.StartMs,
+                KnownLayout = _progress.LayoutOf(source.Id)?.Id ?? 0,
+                WaitMs = !source.IsIdle ? 0 : isAvailable && source.IsBuilt ? FeedPoll.MaxWaitMs : (int)FeedStart.RetryPause.TotalMilliseconds,
+            };
+            (source.Round, source.Poll) = (_progress.Round, PollAsync(poll, isRetry: source.Failure is not null));
+        }
+        await Task.WhenAny(_sources.Values.Select(source => source.Poll!)).ConfigureAwait(false);
+        return _sources.Values.Where(source => source.Poll!.IsCompleted).MinBy(source => source.ServedAt)!;
+    }
+
+    private async Task<IWireMessage?> PollAsync(FeedPoll poll, bool isRetry)
+    {
+        if (isRetry) await members.PauseAsync(FeedStart.RetryPause).ConfigureAwait(false);
+        return await members.PollAsync(poll).ConfigureAwait(false);
+    }
+
+    private FeedPosition? PositionOf(Source source) =>
+        _progress.Cursor.Positions.TryGetValue(source.Id, out var position) ? position : null;
+
+    // The directory may be older than the members' layouts.
+    private void FollowMembers()
+    {
+        var directory = members.Directory;
+        if (ReferenceEquals(directory, _known.Directory) && !_known.HasNewLayout) return;
+        _known = (directory, false);
+        var state = directory.State;
+        foreach (var gone in _sources.Keys.Union(_progress.Cursor.Positions.Keys).Where(state.IsGone).ToArray())
+        {
+            _sources.Remove(gone);
+            _progress.Forget(gone);
+        }
+        var owners = state.Ring.Serving.Nodes.Concat(state.Ring.To.Nodes).Concat(_progress.Layouts.SelectMany(l => l.Nodes));
+        foreach (var node in owners.Where(node => !state.IsGone(node))) _sources.TryAdd(node, new Source(node));
+        if (_sources.Count == 0) throw new DynamoUnavailableException("the cluster has no ring yet");
+    }
+
+    /// <returns>Null: the member has failed.</returns>
+    private FeedReport? Accept(Source source, IWireMessage? response)
+    {
+        (source.Poll, source.ServedAt, source.WasHeard) = (null, members.Now, true);
+        source.HasOlderFeed = response is FeedPolled older && older.Report.Feed.Id < _progress.Cursor.FeedId;
+        if (response is not FeedPolled { Report: var report } polled || source.HasOlderFeed)
+        {
+            Fail(source, response);
+            return null;
+        }
+        if (_progress.WhyExpired(report) is { } reason) throw Expired(reason);
+        if (polled.Layout is { } layout) _progress.Use(source.Id, layout);
+        _known.HasNewLayout |= polled.Layout is not null;
+        return report;
+    }
+
+    private void Pass(Source source, FeedReport report)
+    {
+        // Without progress, an immediate poll would only spin.
+        (source.IsIdle, source.IsBuilt) = (report.Page.IsEnd || report.Page.To == PositionOf(source), report.IsBuilt);
+        source.Failure = null;
+        _progress.Passed(source.Id, report, source.Round);
+    }
+
+    private void Fail(Source source, IWireMessage? response)
+    {
+        source.Failure = source.HasOlderFeed ? $"node {source.Id} has not heard of the feed" : FeedStart.RefusalIn(response) ?? "";
+        source.IsIdle = false;
+        _progress.Failed(source.Id);
+    }
+
+    /// <returns>The new events among the first rows, and the number of these rows; 0: the member has failed.</returns>
+    private async Task<(List<DynamoChange> Changes, int Count)> ReadAsync(Source source, ImmutableArray<FeedRow> rows)
+    {
+        var request = new FeedRead(source.Id, watch.Bucket, ImmutableArray.CreateRange(rows, row => row.Key));
+        var response = await members.ReadAsync(request, timeout).ConfigureAwait(false);
+        for (var part = 1; response is FeedStates { States: [{ Got.HasMore: true } first] }; part++)
+        {
+            response = await members.ReadAsync(request with { Keys = [rows[0].Key], Part = part }, timeout).ConfigureAwait(false);
+            if (response is not FeedStates { States: [var next] }) break;
+            response = next.State != first.State ? new FeedRefused("a large key has changed while it was read")
+                : new FeedStates([next with { Got = next.Got with { Values = first.Got.Values.AddRange(next.Got.Values) } }]);
+        }
+        if (response is not FeedStates { States: { IsEmpty: false } states } || states.Length > rows.Length)
+        {
+            Fail(source, response);
+            return ([], 0);
+        }
+        var changes = new List<DynamoChange>(states.Length);
+        foreach (var (row, (state, got)) in rows.Zip(states))
+            if (_recent.TryAdd(row with { State = state })) changes.Add(new(DynamoKey.Of(row.Key), ResultForm.Get.Of(got)));
+        return (changes, states.Length);
+    }
+
+    /// <returns>Null: there is nothing to tell yet.</returns>
+    private FeedPage? PageOf(List<DynamoChange> changes, bool isCaughtUp)
+    {
+        var now = members.Now;
+        if (isCaughtUp || now - _extendedAt >= CursorInterval)
+        {
+            _progress.ExtendDeadline();
+            _extendedAt = now;
+        }
+        if (changes.Count == 0 && !isCaughtUp && (now - _yieldedAt < CursorInterval || !_progress.IsAvailable)) return null;
+        _yieldedAt = now;
+        return new FeedPage(changes, _progress.Cursor.ToText(), isCaughtUp)
+        {
+            HeldBytes = _recent.Bytes + changes.Sum(change => ResultSize.Of(change.Result))
+                + (_sources.Values.Count(source => !source.IsIdle) * PollBytes),
+        };
+    }
+
+    private DynamoException Outage()
+    {
+        var failed = _sources.Values.Where(source => source.Failure is not null).ToArray();
+        // A majority that knows only an earlier feed is another cluster of the same name, or an old copy.
+        if (2 * failed.Count(source => source.HasOlderFeed) > _sources.Count) return Expired("the cluster does not know its feed");
+        var refusal = failed.Select(source => source.Failure).FirstOrDefault(reason => reason != "");
+        if (_progress.Shortfall is not var (partition, needed, had) || (failed.Length == _sources.Count && refusal is null))
+            return refusal is null ? members.NoAnswer(timeout) : new DynamoUnavailableException(refusal);
+        var reason = $"{had} of the {needed} complete primaries that the feed needs for partition {partition} respond";
+        return new DynamoQuorumException(refusal is null ? reason : $"{reason}; {refusal}", needed, had);
+    }
+
+    private DynamoCursorExpiredException Expired(string reason) =>
+        new($"the cursor of bucket {watch.Bucket} has expired, because {reason}: start again at the beginning");
+
+    private sealed class Source(NodeId id)
+    {
+        public NodeId Id => id;
+
+        /// <summary>Null: the next poll is due.</summary>
+        public Task<IWireMessage?>? Poll { get; set; }
+
+        /// <summary>The <see cref="FeedProgress.Round"/> in which the poll was sent.</summary>
+        public int Round { get; set; }
+
+        public TimeSpan ServedAt { get; set; }
+
+        /// <summary>A poll has ended, with a response or without.</summary>
+        public bool WasHeard { get; set; }
+
+        public bool IsIdle { get; set; }
+
+        public bool IsBuilt { get; set; }
+
+        public bool HasOlderFeed { get; set; }
+
+        /// <summary>The reason of the last request's refusal; empty: no response came; null: it succeeded.</summary>
+        public string? Failure { get; set; }
+    }
+}

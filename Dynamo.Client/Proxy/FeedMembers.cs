@@ -1,0 +1,85 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Protocol;
+
+namespace Dynamo.Client.Proxy;
+
+/// <summary>
+/// Sends a feed consumer's requests to the members: directly, or through another node if a member does not respond.
+/// Requests to different members may run at once.
+/// </summary>
+internal sealed class FeedMembers(ActorSystem system, CompletionQueue site, DynamoClientOptions options, CancellationToken stop)
+{
+    private static readonly TimeSpan RelayFor = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ConnectionPoll = TimeSpan.FromMilliseconds(20);
+
+    // When each node last responded directly, and when a relay last had to stand in for it.
+    private readonly ConcurrentDictionary<NodeId, TimeSpan> _heardAt = [];
+    private readonly ConcurrentDictionary<NodeId, TimeSpan> _relayedAt = [];
+
+    public TimeSpan Now => system.Scheduler.MonotonicClock;
+
+    /// <summary>After <see cref="ConnectAsync"/>.</summary>
+    public ClusterDirectory Directory => site.Directory!;
+
+    public async Task ConnectAsync(TimeSpan timeout)
+    {
+        for (var deadline = Now + timeout; site.Directory is not { State.Ring.To.IsNone: false };)
+        {
+            if (Now < deadline) await PauseAsync(ConnectionPoll).ConfigureAwait(false);
+            else if (site.Directory is null) throw NoAnswer(timeout);
+            else throw new DynamoUnavailableException("the cluster has no ring yet");
+        }
+    }
+
+    public Task PauseAsync(TimeSpan time) => system.Pause(time, stop);
+
+    public DynamoUnavailableException NoAnswer(TimeSpan timeout) => DynamoUnavailableException.NoAnswer(options.Contacts, timeout);
+
+    /// <returns>Null: no node responded.</returns>
+    public Task<IWireMessage?> PollAsync(FeedPoll poll) => AskAsync(poll, poll with { WaitMs = 0 }, options.AttemptTimeout);
+
+    /// <inheritdoc cref="PollAsync"/>
+    public Task<IWireMessage?> ReadAsync(FeedRead read, TimeSpan timeout) => AskAsync(read, retry: null, timeout);
+
+    // The retry is sent on the other route if the request gets no response.
+    private async Task<IWireMessage?> AskAsync(FeedRequest request, FeedRequest? retry, TimeSpan timeout)
+    {
+        var member = request.Member;
+        var isRelayed = !Directory.State.Members.ContainsKey(member)
+            || (_relayedAt.TryGetValue(member, out var since) && Now - since < RelayFor);
+        var wait = TimeSpan.FromMilliseconds((request as FeedPoll)?.WaitMs ?? 0);
+        var response = await SendAsync(isRelayed ? RelayOf(member) : member, request, wait + timeout).ConfigureAwait(false);
+        // The relay may be the node that is cut off from the member.
+        if (isRelayed && response is null or FeedRefused) _relayedAt.TryRemove(member, out _);
+        if (response is not null || retry is null) return response;
+        response = await SendAsync(isRelayed ? member : RelayOf(member), retry, timeout).ConfigureAwait(false);
+        if (!isRelayed && response is FeedPolled) _relayedAt[member] = Now;
+        return response;
+    }
+
+    private NodeId? RelayOf(NodeId member) =>
+        Directory.State.Present.Select(other => other.Id).Where(other => other != member)
+            .OrderByDescending(other => (_heardAt.GetValueOrDefault(other, TimeSpan.MinValue), other == Directory.Node))
+            .Cast<NodeId?>().FirstOrDefault();
+
+    private async Task<IWireMessage?> SendAsync(NodeId? to, FeedRequest request, TimeSpan timeout)
+    {
+        stop.ThrowIfCancellationRequested();
+        if (to is not { } node || !Directory.State.Members.TryGetValue(node, out Member? known)) return null;
+        try
+        {
+            var target = NodePaths.Of(system, node, known.Address, NodePaths.Feeds);
+            var response = await system.AskFromOutside<IWireMessage>(target, request, timeout, stop).ConfigureAwait(false);
+            _heardAt[node] = Now;
+            return response;
+        }
+        catch (AskTimeoutException)
+        {
+            _heardAt.TryRemove(node, out _);
+            return null;
+        }
+    }
+}

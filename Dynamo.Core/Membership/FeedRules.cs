@@ -1,0 +1,79 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Core.Membership;
+
+/// <summary>A bucket's change feed. Of two settings the higher id wins, then the longer retention.</summary>
+/// <param name="Id">Cursors name it. It rises whenever they can no longer be honoured; 0: the bucket never had a feed.</param>
+/// <param name="RetentionMs">0: the feed is off.</param>
+internal readonly record struct FeedSetting(long Id, long RetentionMs)
+{
+    public bool IsOn => RetentionMs > 0;
+}
+
+/// <summary>
+/// The feeds in a cluster's state (docs/decisions/feed.md). Like the choice of stale reads, a setting is gossiped as a
+/// withdrawn change of an impossible node name, which old clients ignore.
+/// </summary>
+internal static class FeedRules
+{
+    public const int MaxFeeds = 100;
+    public const long MinRetentionMs = 10_000;
+    public const long MaxRetentionMs = 365 * 86_400_000L;
+
+    private const string Prefix = "#feed ";
+
+    public static FeedSetting FeedOf(this ClusterState state, string bucket) =>
+        state.Changes.TryGetValue(EntryOf(bucket), out var entry) ? new(entry.BaseEpoch, entry.Version) : default;
+
+    /// <summary>Every bucket that has or had a feed.</summary>
+    public static IEnumerable<(string Bucket, FeedSetting Feed)> AllFeeds(this ClusterState state) =>
+        from entry in state.Changes
+        where entry.Key.Name.StartsWith(Prefix, StringComparison.Ordinal)
+        select (entry.Key.Name[Prefix.Length..], new FeedSetting(entry.Value.BaseEpoch, entry.Value.Version));
+
+    public static IEnumerable<(string Bucket, FeedSetting Feed)> Feeds(this ClusterState state) =>
+        state.AllFeeds().Where(entry => entry.Feed.IsOn);
+
+    /// <returns>Null: the cluster's nodes know feeds.</returns>
+    public static string? WhyTooOld(FeatureLevel level) => level >= FeatureLevel.V070 ? null
+        : $"the cluster is at feature level {level.Release()}, and feeds need 0.7.0: upgrade all its nodes, and turn "
+            + "dynamo.cluster.hold-feature-level off";
+
+    /// <param name="retentionMs">0 turns the feed off.</param>
+    /// <param name="nowMs">Milliseconds since 1970, so that a rebuilt cluster does not repeat an id.</param>
+    /// <returns>The state after the change, and the reason why it is refused; null: it is accepted.</returns>
+    public static (ClusterState State, string? Refused) Set(
+        ClusterState state, string bucket, long retentionMs, TimeSpan maxSkew, long nowMs)
+    {
+        if ((StorageKey.WhyNotBucket(bucket) ?? WhyTooOld(state.Level)) is { } reason) return (state, reason);
+        var feed = state.FeedOf(bucket);
+        if (retentionMs == feed.RetentionMs) return (state, null);
+        if (retentionMs != 0 && WhyNot(state, feed, retentionMs, maxSkew) is { } bad)
+            return (state, $"bucket {bucket}: {bad}");
+        var keepsCursors = feed.IsOn && retentionMs > feed.RetentionMs;
+        return (With(state, bucket, new(keepsCursors ? feed.Id : Math.Max(feed.Id + 1, nowMs), retentionMs)), null);
+    }
+
+    /// <summary>Expires the cursors of the buckets that have, or are moving from, one of these N.</summary>
+    /// <remarks>The id rises by one, so that an operator's concurrent change wins.</remarks>
+    public static ClusterState Renew(ClusterState state, IReadOnlyCollection<int> sizes, BucketOptions defaults) =>
+        state.Feeds()
+            .Where(entry => sizes.Contains(state.OptionsOf(entry.Bucket, defaults).Quorum.N)
+                || state.OpenMoveOf(entry.Bucket)?.FormerNs.Overlaps(sizes) == true)
+            .Aggregate(state, (all, entry) => With(all, entry.Bucket, entry.Feed with { Id = entry.Feed.Id + 1 }));
+
+    private static string? WhyNot(ClusterState state, FeedSetting feed, long retentionMs, TimeSpan maxSkew) =>
+        retentionMs is < MinRetentionMs or > MaxRetentionMs ? "the retention of a feed must be from 10s to 365d"
+        : retentionMs < 4 * maxSkew.TotalMilliseconds
+            ? "the retention of a feed must be at least four times dynamo.clock.max-skew"
+        : !feed.IsOn && state.Feeds().Count() >= MaxFeeds ? $"the limit of {MaxFeeds} feeds is reached"
+        : feed.Id == 0 && state.AllFeeds().Count() >= 10 * MaxFeeds
+            ? $"the limit of {10 * MaxFeeds} buckets that have or had a feed is reached"
+        : null;
+
+    private static ClusterState With(ClusterState state, string bucket, FeedSetting feed) =>
+        state.With(EntryOf(bucket), new StagedChange(feed.Id, feed.RetentionMs, ChangeKind.None));
+
+    private static NodeId EntryOf(string bucket) => new(Prefix + bucket);
+}

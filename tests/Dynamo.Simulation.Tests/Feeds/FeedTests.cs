@@ -1,0 +1,177 @@
+using Dynamo.Client;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
+using static Dynamo.Simulation.Tests.Feeds.FeedStage;
+
+namespace Dynamo.Simulation.Tests.Feeds;
+
+/// <summary>The rules of feeds that need a scripted course of events.</summary>
+public sealed class FeedTests
+{
+    [Fact]
+    public void A_bucket_with_data_gets_a_feed_and_only_a_longer_retention_keeps_the_cursors() => Run(
+        s =>
+        {
+            s.Put(Keys(1100));
+            s.Remove("k00000");
+            Assert.Equal("no-feed", Assert.Throws<DynamoBadRequestException>(() => s.CatchUp()).Code);
+            s.SetFeed(60);
+            s.CatchUp();
+            Assert.Equal(Keys(1100)[1..], s.Copy.Keys);
+            s.Wait(1);
+            var feed = Assert.Single(s.Cluster.Run(s.Admin.FeedsAsync(s.Contact, FeedStage.Timeout), Limit));
+            Assert.Equal((Bucket, 60, 3, 0), (feed.Bucket, feed.Retention.TotalSeconds, feed.RetainedTombstones, feed.Indexing.Count));
+
+            s.SetFeed(120);
+            s.CatchUp();
+            s.SetFeed(60);
+            Assert.Throws<DynamoCursorExpiredException>(() => s.CatchUp());
+            s.SetFeed(null);
+            Assert.Contains("turned off", Assert.Throws<DynamoCursorExpiredException>(() => s.CatchUp()).Message, StringComparison.Ordinal);
+            s.Wait(8);
+            Assert.Equal(0, s.CopiesOf("k00000"));
+            Assert.All(s.Nodes, node => Assert.Empty(node.Engine!.Feeds.All));
+            Assert.Throws<DynamoBadRequestException>(() => s.SetFeed(9));
+        },
+        retention: 0);
+
+    [Fact]
+    public void A_prefix_selects_keys_and_items_and_binds_the_cursor() => Run(s =>
+    {
+        s.Put(["a1", "b1"]);
+        s.Cluster.Finish(s.Client.OverwriteAsync(new DynamoKey("a2") { Sort = "x" }, "v"u8.ToArray()));
+        s.Cluster.Finish(s.Client.OverwriteAsync(new DynamoKey("a3", "other"), "v"u8.ToArray()));
+        Assert.Equal(["a1", "a2[x]"], s.CatchUp("a").Order());
+        Assert.Equal("bad-cursor", Assert.Throws<DynamoBadRequestException>(() => s.CatchUp("b")).Code);
+        s.Cursor = s.Cursor[..^2];
+        Assert.Equal("bad-cursor", Assert.Throws<DynamoBadRequestException>(() => s.CatchUp("a")).Code);
+    });
+
+    [Fact]
+    public void A_consumer_that_starts_now_gets_no_history_even_from_a_node_that_was_down() => Run(
+        s =>
+        {
+            s.Put(Keys(10, "old"));
+            s.Wait(20);
+            s.Cluster.Kill(s.Nodes[2], losesTail: false);
+            s.Cursor = DynamoWatch.Now;
+            Assert.Empty(s.CatchUp());
+            s.Put(["new"]);
+            s.Cluster.Start(s.Nodes[2]);
+            s.Wait(5);
+            s.Cluster.Kill(s.Nodes[0], losesTail: false);
+            Assert.Equal(["new"], s.CatchUp());
+        },
+        retention: 30);
+
+    [Fact]
+    public void A_wiped_node_is_read_from_the_beginning_of_its_new_index() => Run(s =>
+    {
+        s.Put(Keys(3));
+        s.Wait(1);
+        s.CatchUp();
+        // The third node never gets this key, and the first is down when the consumer returns.
+        s.Cluster.Kill(s.Nodes[2], losesTail: false);
+        s.Put(["unread"]);
+        Wipe(s, s.Nodes[1]);
+        s.Cluster.Start(s.Nodes[2]);
+        s.Await(() => s.Nodes[1].Engine!.Gaps.IsEmpty);
+        s.Cluster.Kill(s.Nodes[0], losesTail: false);
+        Assert.Equal([.. Keys(3), "unread"], s.CatchUp().Order());
+    });
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(3, 2)]
+    public void The_loss_of_a_majority_of_replicas_expires_the_cursors(int n, int wiped) => Run(s =>
+    {
+        var options = BucketOptions.Default with { Quorum = new QuorumRules(n, 1, wiped) };
+        s.Cluster.Finish(s.Admin.SetBucketAsync(s.Contact, Bucket, options, FeedStage.Timeout));
+        s.Wait(20);
+        var primaries = s.PrimariesOf("k");
+        s.Cluster.World.StallsRepair = true;
+        foreach (var node in primaries[..wiped]) Store(s, node, "k", Value("v", store: 1));
+        s.CatchUp();
+        Assert.Equal(["k"], s.Copy.Keys);
+        foreach (var node in primaries[wiped..])
+            s.Cluster.Finish(node.Engine!.WriteAsync([new DropIf(new(StorageKey.Of("k")), Value("v", store: 1))]));
+        s.Cluster.World.StallsRepair = false;
+        Wipe(s, primaries[..wiped]);
+        s.Wait(20);
+        Assert.Throws<DynamoCursorExpiredException>(() => s.CatchUp());
+    });
+
+    [Fact]
+    public void Every_primary_retains_a_tombstone_by_its_own_running_time_across_restarts() => Run(
+        s =>
+        {
+            s.Put(["k"]);
+            s.Remove("k");
+            s.Wait(32);
+            var last = s.PrimariesOf("k")[^1];
+            s.Cluster.Kill(last, losesTail: false);
+            s.Wait(20);
+            s.Cluster.Start(last);
+            s.Wait(20);
+            Assert.Equal(3, s.CopiesOf("k"));
+            s.Wait(30);
+            Assert.Equal(0, s.CopiesOf("k"));
+        },
+        retention: 60);
+
+    [Fact]
+    public void A_consumer_that_keeps_reading_without_catching_up_keeps_its_cursor() => Run(
+        s =>
+        {
+            var pages = s.Consumer.WatchAsync(new(Bucket)).GetAsyncEnumerator();
+            var events = 0;
+            for (var step = 0; step < 30; step++)
+            {
+                // Each page of rows ends at its bytes, long before the end of the index.
+                for (var i = 0; i < (step == 0 ? 12 : 2); i++)
+                    foreach (var node in s.Nodes) Store(s, node, $"{step}-{i}", Value(new string('x', 600_000), store: 1));
+                do
+                {
+                    Assert.True(s.Cluster.Run(pages.MoveNextAsync().AsTask(), Limit));
+                    Assert.False(pages.Current.IsCaughtUp);
+                }
+                while ((events += pages.Current.Changes.Count) < 2 * (step + 1));
+                s.Wait(0.7);
+            }
+        },
+        retention: 12);
+
+    [Fact]
+    public void Siblings_beyond_one_message_arrive_whole_and_are_written_back_first() => Run(s =>
+    {
+        s.Cluster.World.StallsRepair = true;
+        for (var i = 0; i < 10; i++) Store(s, s.Nodes[i % 2], "k", Value($"{i}".PadRight(1_000_000), store: 1 + (ulong)i));
+        s.CatchUp();
+        Assert.Equal(Enumerable.Range(0, 10).Select(i => $"{i}"), s.Copy["k"].Split(',').Select(value => value.Trim()));
+        Assert.InRange(s.Nodes.Count(node => node.Engine!.Read(new(StorageKey.Of("k"))).Versions.Siblings.Length == 10), 2, 3);
+    });
+
+    [Fact]
+    public void Below_the_feature_level_feeds_are_refused() => Run(
+        s =>
+        {
+            Assert.Equal("unsupported", Assert.Throws<DynamoBadRequestException>(() => s.SetFeed(60)).Code);
+            Assert.Equal("unsupported", Assert.Throws<DynamoBadRequestException>(() => s.CatchUp()).Code);
+        },
+        retention: 0, settings: "dynamo.cluster.hold-feature-level = on\n");
+
+    private static VersionSet Value(string text, ulong store) => VersionSet.Of(
+        new Write(CausalContext.Empty, System.Text.Encoding.UTF8.GetBytes(text), false, 0, 0), new(new(new StoreId(store), 1), 1));
+
+    private static void Store(FeedStage s, World.SimNode node, string key, VersionSet set) =>
+        s.Cluster.Finish(node.Engine!.WriteAsync([new MergeIn(new(StorageKey.Of(key)), set, ConflictMode.Siblings)]));
+
+    private static void Wipe(FeedStage s, params World.SimNode[] nodes)
+    {
+        foreach (var node in nodes) s.Cluster.Kill(node, losesTail: false);
+        foreach (var node in nodes) node.Disk.Wipe();
+        foreach (var node in nodes) s.Cluster.Start(node);
+    }
+}
