@@ -46,6 +46,11 @@ internal sealed class BucketModel(History history, string bucket)
         later.IsOk && earlier.IsOk && earlier.End <= later.Start && later != earlier && later.Site == earlier.Site
         && IsMajority(earlier, Copies(earlier)) && Overlap(earlier, later, Copies(later));
 
+    /// <summary>A majority of the primaries in one data centre held the write at a time.</summary>
+    public bool IsOnMajority(Operation write, Site? site, double at) =>
+        write.IsOk && write.End <= at && write.Site == site && IsMajority(write, Copies(write)) && SurvivesMoves(write, at)
+        && (Ns(site, write.Start, at).Length == 1 || _changes.All(change => change.Start > at || Holds(change)));
+
     public bool MeetsRingChange(double from, double to) => _ringChanges.Any(change => change.Overlaps(from, to));
 
     private bool Overlap(Operation write, Operation later, int primaries) =>

@@ -101,7 +101,8 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
     }
 
     private static void Note(Operation o, PutResult receipt) =>
-        (o.Primaries, o.Reached) = (receipt.Took.Count(took => took.FallbackFor is null), receipt.Datacenters);
+        (o.Primaries, o.Reached, o.Context) =
+            (receipt.Took.Count(took => took.FallbackFor is null), receipt.Datacenters, $"{receipt.Context}");
 
     private Task<PutResult> WriteAsync(Operation o, DynamoKey key, RequestSettings asked)
     {

@@ -30,6 +30,9 @@ public enum Verb
     Retract,
     List,
     Query,
+
+    /// <summary>One enumeration of a feed. It succeeds with its first page.</summary>
+    Watch,
     Drop,
     SetTtl,
     SetQuorum,
@@ -145,7 +148,7 @@ public sealed class Operation(Verb verb, Key key)
 
     public string? Error { get; set; }
 
-    /// <summary>The context that a get returned.</summary>
+    /// <summary>The context that a get returned, or that the client library got for a write.</summary>
     public string Context { get; set; } = "";
 
     /// <summary>The writes that a get showed; -1 for a value that fits no write. A flag that is on shows 0.</summary>

@@ -109,6 +109,9 @@ public sealed class Chaos
     /// <summary>True if an acknowledged write may now lose its copy at this node for good: it is promised to survive W - 1 such losses, and no more.</summary>
     public bool TryLose(NodeId node) => _lost.Contains(node) || (_lost.Count < _maxLosses && _lost.Add(node));
 
+    /// <summary>No N is below two, so one loss is never that of a majority.</summary>
+    public bool MayHaveLostMajority() => _lost.Count + (_cluster.LateFounder is null ? 0 : 1) >= 2;
+
     public void Begin()
     {
         foreach (var node in _cluster.Nodes) node.Process.ClockSkew = Skew();

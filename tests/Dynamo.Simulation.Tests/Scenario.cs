@@ -31,6 +31,7 @@ public sealed record Scenario
         ["bursts"] = new() { Focus = Step.Batch, ChangesRing = true },
         ["exports"] = new() { Focus = Step.Export, ChangesN = true },
         ["queries"] = new() { Focus = Step.Query, ChangesRing = true, ChangesN = true },
+        ["feeds"] = new() { HasAbsentConsumer = true, Reaps = true, Focus = Step.Delete },
         ["lasting"] = new() { HasLastingFaults = true },
         ["restarts"] = new() { RestartsNodes = true, Faults = [Fault.SlowDisk, Fault.ClockJump] },
         ["linked"] = new() { IsLinked = true },
@@ -95,7 +96,10 @@ public sealed record Scenario
     /// <inheritdoc cref="Backups.BackupWorkload"/>
     public bool BacksUp { get; init; }
 
-    public int MaxSkewMs => Focus == Step.LastWrite ? 60_000 : 5000;
+    /// <summary>The feed's consumer is away for about its retention, so clocks must keep to dynamo.clock.max-skew.</summary>
+    public bool HasAbsentConsumer { get; init; }
+
+    public int MaxSkewMs => Focus == Step.LastWrite ? 60_000 : HasAbsentConsumer ? 200 : 5000;
 
     /// <summary>Three nodes have no fallbacks, so even sloppy quorums must overlap.</summary>
     public int Nodes { get; init; } = 5;
@@ -127,6 +131,7 @@ public sealed record Scenario
 
     public Scenario Drawn(Random random) =>
         IsEverything ? this with { Reaps = random.Next(3) == 0, ChangesRing = random.Next(2) == 0, ChangesN = random.Next(2) == 0 }
+        : HasAbsentConsumer ? this with { ChangesRing = random.Next(4) == 0, ChangesN = random.Next(4) == 0 }
         : HasLastingFaults ? this with
         {
             Nodes = random.Next(3, 6),

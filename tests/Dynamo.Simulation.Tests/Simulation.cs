@@ -125,6 +125,8 @@ public static class Simulation
         chaos.Begin();
         var backups = scenario.BacksUp ? new Backups.BackupWorkload(cluster, workload) : null;
         if (backups is not null) operating = Task.WhenAll(operating, backups.RunAsync());
+        var mirror = Feeds.Mirrors.Of(cluster, workload, scenario, chaos.MayHaveLostMajority);
+        operating = Task.WhenAll(operating, mirror.RunAsync());
         var working = Task.WhenAll(Enumerable.Range(0, Workers)
             .Select(i => new Worker(workload, i, new Random(world.Random.Next())).RunAsync()));
         world.RunFor(scenario.Length);
@@ -134,7 +136,7 @@ public static class Simulation
         var lasting = scenario.HasLastingFaults ? LastingFaults.Strike(cluster, chaos, random) : null;
         cluster.Finish(Task.WhenAll(working, operating));
         Violation[] refusals = lasting is null ? [.. restarts?.UnsafeStops ?? []]
-            : [.. new LivenessCheck(cluster, workload, chaos, random).Run()];
+            : [.. new LivenessCheck(cluster, workload, chaos, mirror, random).Run()];
         lasting?.Heal();
         // Hints are still draining now.
         if (scenario.Focus == Step.Scratch || random.Next(3) == 0)
@@ -143,7 +145,7 @@ public static class Simulation
             cluster.Finish(buckets.DropAsync());
         }
 
-        string[] faults = [.. refusals.Select(v => $"{v}"), .. Check(cluster, workload, scenario)];
+        string[] faults = [.. refusals.Select(v => $"{v}"), .. Check(cluster, workload, mirror, scenario)];
         return Summary(world, history, backups?.Check(faults) ?? faults) with
         {
             RingChanges = operators.Sum(o => o.Commits),
@@ -200,7 +202,7 @@ public static class Simulation
             [.. cluster.Members.Where(node => node.Process is { IsAlive: true, IsPaused: false }).Select(node => node.Address)];
     }
 
-    private static string[] Check(SimCluster cluster, Workload workload, Scenario scenario)
+    private static string[] Check(SimCluster cluster, Workload workload, Mirror mirror, Scenario scenario)
     {
         var (history, convergence) = (workload.History, new Convergence(cluster, workload.History, scenario.Reaps));
         var obstacles = Await(cluster, scenario, () => convergence.Obstacles().Concat(Suspicions(cluster)));
@@ -219,9 +221,10 @@ public static class Simulation
                 .. Await(cluster, scenario, convergence.Obstacles),
             ];
         }
+        var mirrored = obstacles.Length == 0 ? cluster.Run(mirror.CheckAsync(), SettleLimit) : mirror.Copy.Violations;
         convergence.ReadAll();
         var violations = HistoryChecker.Check(history).Concat(obstacles.Select(text => new Violation(Rule.Convergence, text)))
-            .Concat(convergence.ReportedLosses());
+            .Concat(convergence.ReportedLosses()).Concat(mirrored);
         return [.. violations.Select(violation => $"{violation}"), .. obstacles.Length > 0 ? Views(cluster) : []];
     }
 

@@ -65,6 +65,10 @@ internal sealed class LinkedRun
         foreach (var site in _sites) Disturb(site);
         _working.Add(Simulation.BucketOperatorOf(Host.Cluster, Host.Workload, _scenario).RunAsync());
         _working.Add(DisturbWanAsync());
+        var followed = _sites[_random.Next(_sites.Length)];
+        var mirror = Feeds.Mirrors.Of(followed.Cluster, followed.Workload, _scenario, followed.Chaos.MayHaveLostMajority,
+            _keepsScratch && followed != Host ? Workload.Plain : null);
+        _working.Add(mirror.RunAsync());
         _world.RunFor(_scenario.Length * 0.7);
         if (OneIn(3)) Lose(_sites[_random.Next(_sites.Length)]);
         _world.RunFor(_scenario.Length * 0.3);
@@ -73,7 +77,10 @@ internal sealed class LinkedRun
         foreach (var site in Survivors) site.Chaos.Heal();
         var early = _sites.Sum(site => site.Cluster.Reaps);
         Finish(Task.WhenAll(_working));
-        return Simulation.Summary(_world, _history, [.. Check().Select(violation => $"{violation}")]) with
+        var violations = Check();
+        if (violations.Count == 0 && !followed.Site.IsLost)
+            violations.AddRange(Host.Cluster.Run(mirror.CheckAsync(), TimeSpan.FromMinutes(5)));
+        return Simulation.Summary(_world, _history, [.. violations.Select(violation => $"{violation}")]) with
         {
             EarlyReaps = early,
             LateReaps = _sites.Sum(site => site.Cluster.Reaps) - early,

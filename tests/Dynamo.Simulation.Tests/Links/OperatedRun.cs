@@ -55,16 +55,21 @@ internal sealed class OperatedRun
         for (var i = 0; i < 40; i++) Finish(app.PutAsync(First.Client, i % 4 == 0 ? Ledger.Home : Ledger.Shop));
         foreach (var site in _sites[1..].Where(_ => _random.Next(3) == 0)) Finish(app.PutAsync(site.Client, "own"));
         foreach (var site in _sites.Where(_ => HasFaults && _random.Next(3) == 0)) site.Chaos.Begin();
+        var followed = _sites[_random.Next(_sites.Length)];
+        var workload = new Workload(_history, [], _world.Delay);
+        var mirror = Feeds.Mirrors.Of(followed.Cluster, workload, _scenario, () => followed.RolledBackAt is not null, Ledger.Shop);
         var working = Task.WhenAll([
             .. _sites.Select(app.RunAsync), app.RunWithFailoverAsync(), links.RunAsync(Length), commands.RunAsync(),
-                DisturbWanAsync()]);
+                DisturbWanAsync(), mirror.RunAsync()]);
         _world.RunFor(Length);
-        _ledger.IsOver = true;
+        _ledger.IsOver = workload.IsOver = true;
         foreach (var site in _sites.Where(site => !site.IsDestroyed)) site.Chaos.Heal();
         Finish(working);
         _world.RunFor(TimeSpan.FromSeconds(6));
         Finish(links.CheckAsync());
         CheckStores(links.Group, commands);
+        if (links.Group.Contains(followed))
+            foreach (var (rule, text) in First.Cluster.Run(mirror.CheckAsync(), TimeSpan.FromMinutes(5))) _ledger.Report(rule, text);
         CheckProgress(links.Group, commands);
         foreach (var node in _sites.SelectMany(site => site.Cluster.Nodes))
         {

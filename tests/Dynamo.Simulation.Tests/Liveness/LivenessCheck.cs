@@ -12,7 +12,7 @@ namespace Dynamo.Simulation.Tests.Liveness;
 /// While faults last, demands every request, refill, backup and ring change that the <see cref="Oracle"/> deems
 /// possible.
 /// </summary>
-internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos chaos, Random random)
+internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos chaos, Mirror mirror, Random random)
 {
     private const int Probes = 10;
     private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(15);
@@ -34,6 +34,7 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         _oracle = new Oracle(cluster);
         Demand(OpenRefills);
         cluster.Finish(ProbeAsync());
+        Follow();
         BackUp();
         if (_found.Count == 0 && cluster.State.Ring.IsSettled) ChangeRing();
         return _found;
@@ -103,6 +104,13 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         await workload.SendAsync(workload.Endpoints[random.Next(workload.Endpoints.Count)], isStrict: false, request);
         if (isOwed && request.Ending is not (Ending.Ok or Ending.Denied)) _found.Add(new(Rule.Available, $"{request}"));
         return request;
+    }
+
+    private void Follow()
+    {
+        var isOwed = _oracle.CanFollow(workload.Quorums[mirror.Copy.Bucket].N);
+        if (cluster.Run(mirror.CatchUpAsync(), MoveLimit) is { } failure && isOwed)
+            _found.Add(new(Rule.Available, $"the feed fails: {failure}"));
     }
 
     private void BackUp()

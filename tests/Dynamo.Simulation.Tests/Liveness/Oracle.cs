@@ -58,6 +58,13 @@ internal sealed class Oracle(SimCluster cluster)
             && former.Count(node => Holds(node, range)) >= needed;
     }
 
+    /// <summary>A feed needs a majority of each partition, which must also take the write-back of an event.</summary>
+    public bool CanFollow(int n) => (
+        from range in Partitions.Select(RangeOf)
+        from size in new[] { n, _isChangingN ? cluster.Shape.Default.Quorum.N : n }
+        let primaries = Primaries(range, size)
+        select 2 * primaries.Count(node => Holds(node, range) && TakesWrites(node)) > primaries.Length).All(isMet => isMet);
+
     /// <summary>The write needs a coordinator that is a primary, or else a fallback for a dead primary.</summary>
     public bool CanWrite(KeyRange range, QuorumRules quorum)
     {

@@ -98,6 +98,21 @@ public enum WireMutation
     /// <summary>Every query ascends.</summary>
     QueriesIgnoreDirection,
 
+    /// <summary>A cursor outlives the tombstones that its consumer has not read.</summary>
+    CursorsNeverExpire,
+
+    /// <summary>A cursor keeps its first deadline.</summary>
+    CursorsNotExtended,
+
+    /// <summary>A replica answers that it has stored the state of an event, and has not.</summary>
+    EventsNotWrittenBack,
+
+    /// <summary>A consumer is caught up once it has passed each partition's first primary.</summary>
+    OnePrimaryIsCaughtUp,
+
+    /// <summary>A feed needs the first two primaries of each partition, and no others will do.</summary>
+    FeedsNeedTwoCertainPrimaries,
+
     /// <summary>A change of bucket options returns before the other nodes have it.</summary>
     OptionsNotAwaited,
 
