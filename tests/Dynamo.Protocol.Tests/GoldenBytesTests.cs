@@ -208,6 +208,15 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         drop snapshot | B7.1 | 0700000000000000
         coverage query | B8.1 | 0700000000000000
         snapshot coverage | B9.1 | 010500000000000000010100000000000000020100
+        feed poll at the head | C5.1 | 026e3101620000ffffffffffffffff7f000000000000000000
+        feed poll | C5.1 | 026e3101620170010700000000000000ac02010900000000000000050800000000000000a01f
+        feed polled | C6.1 | 03e0d40364c80101deae6096b26fd65108806361727400017305000000000000000700000000000000ac020001080000000000000001010000000000000001020000000000000001018474c0ee5ec6700102026e31026e32000001020100010102000101010002030102
+        feed read | C7.1 | 026e310764656661756c740205006361727408806361727400017301
+        feed refused | C9.1 | 026e6f01
+        feed states | C8.1 | 0105000000000000000400020163010176
+        feeds report | A25.1 | 01016201ac02
+        feeds request | A24.1 |
+        set feed | A23.1 | 0162e0d403
         """;
 
     private static readonly IReadOnlyDictionary<string, (string Manifest, string Hex)> Lines = Golden.Split('\n', StringSplitOptions.RemoveEmptyEntries)

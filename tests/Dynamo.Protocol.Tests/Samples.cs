@@ -5,12 +5,14 @@ using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.DataTypes;
 using Dynamo.Core.FailureDetection;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Links;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Measurement;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 
 namespace Dynamo.Protocol.Tests;
@@ -302,6 +304,19 @@ internal static class Samples
         ["link report"] = new LinkReport(N1, new(8), true, Links, [Progress]),
         ["remote wait"] = new RemoteWait(Cart, Bytes("c"), true, 100),
         ["remote waited"] = new RemoteWaited(["west"], ["north"]),
+        ["feed poll"] = new FeedPoll(N1, "b", Bytes("p"), new FeedPosition(7, 300, 9)) { StartMs = 5, KnownLayout = 8, WaitMs = 4000 },
+        ["feed poll at the head"] = new FeedPoll(N1, "b", default, null) { StartMs = FeedPoll.AtHead },
+        ["feed polled"] = new FeedPolled(
+            new FeedReport(
+                new(3, 60_000), 100, 200, new([new(Item, 5)], new(7, 300), IsEnd: true),
+                new(8, PartitionSet.Empty.Add(0), PartitionSet.Empty.Add(1)), IsBuilt: true),
+            new FeedLayout(RingVersion.Founding(new HashRing(1, [[N1], [N2]])), [3, 1], 2)),
+        ["feed read"] = new FeedRead(N1, "default", [Cart, Item], Part: 1),
+        ["feed states"] = new FeedStates([new(5, new GetReply(0, [Bytes("v")], Bytes("c"), 2, HasMore: true))]),
+        ["feed refused"] = new FeedRefused("no", IsFinal: true),
+        ["set feed"] = new SetFeed("b", 60_000),
+        ["feeds request"] = FeedsRequest.Instance,
+        ["feeds report"] = new FeedsReport([new("b", IsBuilt: true, Tombstones: 300)]),
         ["admin refused"] = new AdminRefused("bucket logs: r = 4 is not from 1 to 3"),
     };
 

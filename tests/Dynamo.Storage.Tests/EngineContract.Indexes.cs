@@ -29,6 +29,11 @@ public abstract partial class EngineContract
                 await Task.Yield();
                 Assert.All(range, dropped => Assert.Equal(Record.None, _engine.Read(new RecordKey(dropped.Key))));
             }
+            // The feed of the last bucket starts with data, is built later, stops, and starts again.
+            if (step is 12 or 40) await _engine.Feeds.StartAsync(Buckets[2]);
+            if (step is 20 or 50) await _engine.BuildFeedAsync(Buckets[2]);
+            if (step == 33) await _engine.Feeds.StopAsync(Buckets[2]);
+            await Task.Yield();
             if (step % 15 == 0) AssertIndexes();
         }
 
@@ -119,7 +124,8 @@ public abstract partial class EngineContract
                 _engine.ListBuckets(new(some[0].Key.Token, some[^1].Key.Token), NowMs, 9).Select(s => s.Key.Bucket).Order());
         }
         Assert.Equal(all.Where(r => r.Record.Versions.HasExpired(NowMs)).Select(r => r.Key), Due(DueKind.Expiry, NowMs));
-        Assert.Equal(all.Where(r => r.Record.Versions.IsDeleted).Select(r => r.Key), Due(DueKind.Tombstone, long.MaxValue));
+        Assert.Equal(all.Where(r => r.Record.Versions.IsDeleted).Select(r => r.Key), _engine.QueuedTombstones(Buckets[2]));
+        _engine.CheckFeeds(all);
         Assert.Equal(all.Count(r => r.Record.Versions.IsDeleted), _engine.Tombstones);
         Assert.Equal(all.Any(r => r.Key.IsItem), _engine.HasItems);
         Assert.Equal(

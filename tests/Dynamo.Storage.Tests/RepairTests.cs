@@ -37,6 +37,23 @@ public sealed class RepairTests : IDisposable
         await RepairAsync(file, minLost, maxLost);
     }
 
+    [Theory]
+    [InlineData("records", 1, 20, true)]
+    [InlineData("summaries", 0, 0, false)]
+    public async Task A_feed_index_is_built_again_only_if_the_places_of_its_rows_are_lost(
+        string table, int minLost, int maxLost, bool isKept)
+    {
+        await _on.Store.BuildFeedAsync();
+        await FillAsync();
+        var (file, index) = (FilesOf(table).Single(), _on.Store.Feeds.All[StorageKey.DefaultBucket]);
+        Corrupt(file);
+        await Assert.ThrowsAsync<StoreException>(_on.Store.CompactAsync);
+        await RepairAsync(file, minLost, maxLost);
+        Assert.Equal(isKept, _on.Store.Feeds.All[StorageKey.DefaultBucket].Id == index.Id);
+        await _on.Store.BuildFeedAsync();
+        Workload.CheckIndexes(_on.Store);
+    }
+
     [Fact]
     public async Task Dropping_a_file_uncovers_no_older_version_beneath_it()
     {

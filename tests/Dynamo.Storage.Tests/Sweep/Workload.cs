@@ -8,7 +8,7 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Storage.Tests.Sweep;
 
-/// <summary>Fixed writes, deletes and reaps, with flushes, a compaction and a reopen. Each step can be repeated.</summary>
+/// <summary>Fixed writes, deletes and reaps, with flushes, a compaction, a feed and a reopen. Steps can be repeated.</summary>
 internal static class Workload
 {
     public static readonly Token First = KeyRange.All.First;
@@ -23,6 +23,8 @@ internal static class Workload
         on => on.Store.SetMetaAsync("cluster", [1, 2]),
         Put(0..20, 1000), Put(20..40, 1000), Put(0..3, 100, Given.N2), Delete(0..8), SaveTrees,
         on => on.Store.CompactAsync(),
+        // The feed finds values and tombstones.
+        on => on.Store.BuildFeedAsync(),
         Reap(0..4), Put(10..14, 1000), Delete(14..20), Reap(14..16),
         Reopen,
         // Only the records are flushed, so the other tables depend on two write-ahead logs.
@@ -60,7 +62,8 @@ internal static class Workload
             store.ListItems(StorageKey.Of("items").WithSortKey([0]), SortRange.All with { IsDescending = true }, 100));
         var deleted = records.Where(r => r.Record.Versions.IsDeleted).Select(r => r.Key).ToArray();
         var expiring = records.Where(r => r.Record.Versions.Siblings.Any(s => s.ExpiresMs != 0)).Select(r => r.Key);
-        Assert.Equal(deleted, Due(store, DueKind.Tombstone));
+        Assert.Equal(deleted, store.QueuedTombstones(StorageKey.DefaultBucket));
+        store.CheckFeeds(records);
         Assert.Equal(expiring, Due(store, DueKind.Expiry));
         Assert.Equal((records.Count, deleted.Length), (store.Figures.Keys, store.Tombstones));
         Assert.Equal(summaries.Sum(s => s.Bytes), store.Figures.Bytes);
