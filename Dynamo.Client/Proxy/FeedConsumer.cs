@@ -40,7 +40,7 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
                 if (!left.IsEmpty && count == 0) break;
                 left = left[count..];
                 if (left.IsEmpty) Pass(source, report);
-                if (PageOf(changes, isCaughtUp: left.IsEmpty && _progress.TryEndRound()) is { } page)
+                if (PageOf(changes, isCaughtUp: left.IsEmpty && !AwaitsMinority() && _progress.TryEndRound()) is { } page)
                 {
                     yield return page;
                     if (page.IsCaughtUp && watch.UntilCaughtUp) yield break;
@@ -65,13 +65,21 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
             {
                 StartMs = _progress.Cursor.StartMs,
                 KnownLayout = _progress.LayoutOf(source.Id)?.Id ?? 0,
-                WaitMs = !source.IsIdle ? 0 : isAvailable && source.IsBuilt ? FeedPoll.MaxWaitMs : (int)FeedStart.RetryPause.TotalMilliseconds,
+                WaitMs = !source.IsIdle ? 0
+                    : isAvailable && source.IsBuilt && _progress.Round > 0 ? FeedPoll.MaxWaitMs
+                    : (int)FeedStart.RetryPause.TotalMilliseconds,
             };
-            (source.Round, source.Poll) = (_progress.Round, PollAsync(poll, isRetry: source.Failure is not null));
+            (source.Round, source.PolledAt) = (_progress.Round, members.Now);
+            source.Poll = PollAsync(poll, isRetry: source.Failure is not null);
         }
         await Task.WhenAny(_sources.Values.Select(source => source.Poll!)).ConfigureAwait(false);
         return _sources.Values.Where(source => source.Poll!.IsCompleted).MinBy(source => source.ServedAt)!;
     }
+
+    // A consumer that stops at its first caught-up page would otherwise get the minority's rows again when it resumes.
+    private bool AwaitsMinority() => _progress.Round == 0 && _sources.Values.Any(source =>
+        source is { HasEnded: false, Failure: null }
+        && (source.Poll is not { IsCompleted: false } || members.Now - source.PolledAt < FeedStart.RetryPause));
 
     private async Task<IWireMessage?> PollAsync(FeedPoll poll, bool isRetry)
     {
@@ -119,7 +127,7 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
     {
         // Without progress, an immediate poll would only spin.
         (source.IsIdle, source.IsBuilt) = (report.Page.IsEnd || report.Page.To == PositionOf(source), report.IsBuilt);
-        source.Failure = null;
+        (source.Failure, source.HasEnded) = (null, source.HasEnded || source.IsIdle);
         _progress.Passed(source.Id, report, source.Round);
     }
 
@@ -167,7 +175,7 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         return new FeedPage(changes, _progress.Cursor.ToText(), isCaughtUp)
         {
             HeldBytes = _recent.Bytes + changes.Sum(change => ResultSize.Of(change.Result))
-                + (_sources.Values.Count(source => !source.IsIdle) * PollBytes),
+                + (_sources.Values.Count(source => source is { IsIdle: false, Failure: null }) * PollBytes),
         };
     }
 
@@ -196,12 +204,18 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         /// <summary>The <see cref="FeedProgress.Round"/> in which the poll was sent.</summary>
         public int Round { get; set; }
 
+        public TimeSpan PolledAt { get; set; }
+
         public TimeSpan ServedAt { get; set; }
 
         /// <summary>A poll has ended, with a response or without.</summary>
         public bool WasHeard { get; set; }
 
+        /// <summary>The last page has reached the end of the index, or has made no progress.</summary>
         public bool IsIdle { get; set; }
+
+        /// <summary>Some page has left the member idle.</summary>
+        public bool HasEnded { get; set; }
 
         public bool IsBuilt { get; set; }
 

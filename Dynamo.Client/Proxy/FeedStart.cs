@@ -71,9 +71,13 @@ internal sealed class FeedStart(DynamoWatch watch, FeedMembers members, TimeSpan
             heads.Where(_ => isNow).ToImmutableSortedDictionary(head => head.Key, FeedPosition (head) => head.Value.Page.To));
     }
 
-    private DynamoBadRequestException NoFeed() => DynamoBadRequestException.Of(new(
-        $"bucket {watch.Bucket} has no feed: turn it on with 'dynamo admin bucket {watch.Bucket} --feed 24h'", "bucket",
-        Code: FailureCodes.NoFeed));
+    private DynamoBadRequestException NoFeed()
+    {
+        var word = watch.Bucket.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.') ? watch.Bucket : "NAME";
+        return DynamoBadRequestException.Of(new(
+            $"bucket {watch.Bucket} has no feed: turn it on with 'dynamo admin bucket {word} --feed 24h'", "bucket",
+            Code: FailureCodes.NoFeed));
+    }
 
     private static DynamoBadRequestException BadCursor(string reason) =>
         DynamoBadRequestException.Of(new($"the cursor {reason}", "from", Code: FailureCodes.BadCursor));

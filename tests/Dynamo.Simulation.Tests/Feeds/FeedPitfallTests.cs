@@ -15,7 +15,7 @@ public sealed class FeedPitfallTests
     public void A_node_that_is_down_or_restarts_does_not_rewind_the_feed() => Run(s =>
     {
         s.Put(Keys(100));
-        Drain(s);
+        s.CatchUp();
         foreach (var node in s.Nodes)
         {
             s.Cluster.Kill(node, losesTail: false);
@@ -25,7 +25,7 @@ public sealed class FeedPitfallTests
             Assert.Equal(missed, s.CatchUp().Order());
             s.Cluster.Start(node);
             s.Await(() => node.Engine!.Figures.Keys == s.Copy.Count);
-            Assert.Equal(missed, Drain(s).Order());
+            Assert.Equal(missed, s.CatchUp().Order());
         }
     });
 
@@ -34,12 +34,12 @@ public sealed class FeedPitfallTests
         s =>
         {
             s.Put(Keys(100));
-            Drain(s);
+            s.CatchUp();
             var joiner = s.Cluster.Nodes[^1];
             s.ChangeRing((null, joiner));
             string[] moved = [.. Keys(100).Where(key => s.PrimariesOf(key).Contains(joiner))];
             Assert.InRange(moved.Length, 1, 80);
-            Assert.Equal(moved, Drain(s).Order());
+            Assert.Equal(moved, s.CatchUp().Order());
         },
         nodes: 4, spares: 1);
 
@@ -112,7 +112,7 @@ public sealed class FeedPitfallTests
         s =>
         {
             s.Put(Keys(20));
-            Drain(s);
+            s.CatchUp();
             var (owner, fallback) = (s.PrimariesOf("late")[0], s.Nodes.Except(s.PrimariesOf("late")).First());
             var write = new Write(CausalContext.Empty, "old"u8.ToArray(), false, 0, s.Cluster.World.TrueTimeMs - 3_600_000);
             var set = VersionSet.Of(write, new(new(new StoreId(1), 1), 1));
@@ -122,7 +122,7 @@ public sealed class FeedPitfallTests
             Assert.Empty(s.CatchUp());
             s.Cluster.Start(owner);
             s.Await(() => fallback.Engine.Figures.Hints == 0);
-            Assert.Equal(["late"], Drain(s));
+            Assert.Equal(["late"], s.CatchUp());
         },
         nodes: 5);
 
@@ -167,15 +167,4 @@ public sealed class FeedPitfallTests
             });
         },
         retention: 10);
-
-    // A majority suffices to be caught up, so the other members' rows need a little more time.
-    private static List<string> Drain(FeedStage s)
-    {
-        var events = new List<string>();
-        using var stop = new CancellationTokenSource();
-        _ = s.FollowAsync(new(Bucket) { From = s.Cursor }, page => events.AddRange(page.Changes.Select(c => $"{c.Key}")), stop.Token);
-        s.Wait(10);
-        stop.Cancel();
-        return events;
-    }
 }
