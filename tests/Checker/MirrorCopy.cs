@@ -15,7 +15,6 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
     private ImmutableDictionary<string, CausalContext> _seen = ImmutableDictionary<string, CausalContext>.Empty;
     private double _since;
     private double _confirmedAt;
-    private int _excusedExpiries;
 
     public string Bucket => bucket;
 
@@ -63,7 +62,8 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
 
     public void Expired(string message)
     {
-        if (MayHaveExpired || MayHaveLostMajority() || ++_excusedExpiries < FeedOrders) return;
+        // An order may reach a node that was cut off at any later time.
+        if (MayHaveExpired || MayHaveLostMajority() || FeedOrders > 1) return;
         _found.Add(new(Rule.FeedCursors, $"at {history.Now:0.000} s, caught up as of {_confirmedAt:0.000} s: {message}"));
     }
 

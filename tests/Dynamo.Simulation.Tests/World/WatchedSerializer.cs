@@ -42,6 +42,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
         (_, TreeDifferences) when _world.StallsRepair => new TreeDifferences([], [0]),
         (WireMutation.FullNodesVote, ReadAnswers answers) => answers with { RefusesWrites = false },
         (WireMutation.FullNodesBlockFills, TreeDifferences) when Own() is { Disk.TakesWrites: false } => new TreeDifferences([], [0]),
+        (WireMutation.BurialsNotListed, FeedPolled polled) => FeedMutations.WithoutBurials(polled, Own()!.Engine!),
         (WireMutation.GapsNotReported, GapsReport report) => report with { Gaps = StoreGaps.None },
         (WireMutation.GapsOverstated, GapsReport report) => report with { Gaps = StoreGaps.OfNewStore },
         (WireMutation.StaleNotMarked, ClientReplies replies) =>

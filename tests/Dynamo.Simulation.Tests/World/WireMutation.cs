@@ -101,6 +101,9 @@ public enum WireMutation
     /// <summary>A cursor outlives the tombstones that its consumer has not read.</summary>
     CursorsNeverExpire,
 
+    /// <summary>A feed index does not list a key whose value was buried.</summary>
+    BurialsNotListed,
+
     /// <summary>A cursor keeps its first deadline.</summary>
     CursorsNotExtended,
 
