@@ -92,7 +92,9 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
             switch (call.Request)
             {
                 case PutRequest: QuorumPut.Start(_context, call); break;
-                case ListRequest list: _context.Delegate(call, Listing.StartAsync(_context, list)); break;
+                case ListRequest list:
+                    _context.Delegate(call, Listing.StartAsync(_context, list), reply => reply!, mayDefer: true);
+                    break;
                 case QueryRequest: Query.Start(_context, call); break;
                 default: QuorumGet.Start(_context, call); break;
             }

@@ -13,7 +13,7 @@ namespace Dynamo.Actors.Coordinator;
 /// </summary>
 /// <typeparam name="TPage">The response of a replica.</typeparam>
 internal sealed class PageQuorum<TPage>
-    where TPage : class
+    where TPage : class, IReplicaPage
 {
     private readonly ClientRequest _request;
     private readonly int _partition;
@@ -21,6 +21,7 @@ internal sealed class PageQuorum<TPage>
     private readonly Replica[] _replicas;
     private readonly TimeSpan _timeout;
     private readonly bool _allowsStale;
+    private readonly bool _isChanging;
     private readonly List<(Replica Replica, TPage Page)> _listed = [];
     private string _refusal = "";
     private int _refusers;
@@ -33,7 +34,8 @@ internal sealed class PageQuorum<TPage>
     {
         var view = context.View;
         (_request, _partition, _timeout) = (request, partition, context.Settings.Request.ReplicaTimeout);
-        _groups = [.. quorums.SelectMany(quorum => GroupsOf(view, quorum.Bucket, partition, quorum.Rules))];
+        QuorumGroup[][] byBucket = [.. quorums.Select(quorum => GroupsOf(view, quorum.Bucket, partition, quorum.Rules).ToArray())];
+        (_groups, _isChanging) = ([.. byBucket.SelectMany(groups => groups)], byBucket.Any(groups => groups.Length > 1));
         _allowsStale = request.Stale.Allow(view.State, bucket);
         _replicas =
         [
@@ -73,7 +75,7 @@ internal sealed class PageQuorum<TPage>
         if (_allowsStale)
             await AskAsync([.. _replicas.Where(replica => !HasListed(replica.Node))], request, allowsStale: true);
         MayBeStale = _allowsStale && _listed.Count > 0;
-        var reason = (IsJoint && _request is not ListRequest { SpansBuckets: true } ? "the ring or N is changing, and " : "")
+        var reason = (_isChanging ? "the ring or N is changing, and " : "")
             + $"{had} of the {needed} replicas needed listed partition {_partition}{_refusal}"
             + (_request.Stale == StaleReads.AsBucket && !_allowsStale ? $"; {StaleReadRules.Hint}" : "");
         return MayBeStale ? null : new RequestFailed(_request.Id, FailureKind.QuorumNotMet, reason, needed, had);
@@ -99,7 +101,7 @@ internal sealed class PageQuorum<TPage>
             _isHealthyOneLate |= response is null && replica.IsHealthy;
             if (response is not TPage page) continue;
             _listed.Add((replica, page));
-            if (response is KeysPage { RefusesWrites: true } or ItemsPage { RefusesWrites: true }) _refusers++;
+            if (page.RefusesWrites) _refusers++;
         }
         return round.Length;
     }

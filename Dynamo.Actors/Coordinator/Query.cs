@@ -34,7 +34,7 @@ internal sealed class Query
     public static void Start(RequestContext context, ClientCall call)
     {
         var query = new Query(context, call);
-        context.Delegate(call, query._quorum.CollectAsync(query.RequestOf), query.ReplyOf);
+        context.Delegate(call, query._quorum.CollectAsync(query.RequestOf), query.ReplyOf, mayDefer: true);
     }
 
     private ItemsRequest RequestOf(bool isFirst, bool allowsStale) =>

@@ -149,7 +149,7 @@ internal sealed class QuorumPut : QuorumRequest
                 Context.Admission.RecentWrites.PassedOn(_put.WriteId, _put.Id);
                 var relayed = Relay.StartAsync(Context, Call, pass.Node, Coordination.Replicas);
                 Context.Stores.Time(pass.Node, relayed);
-                Context.Delegate(Call, relayed);
+                Context.Delegate(Call, relayed, reply => reply!, mayDefer: false);
                 break;
             case Effect.WarnOfSiblings warning: Warn(warning.Siblings, warning.Limit); break;
             default: throw new NotSupportedException($"{effect} is not an effect of a put");

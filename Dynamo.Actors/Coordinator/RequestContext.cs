@@ -88,16 +88,15 @@ internal sealed class RequestContext : IDisposable
     public BucketOptions OptionsOf(string bucket) => View.State.OptionsOf(bucket, Settings.Bucket);
 
     /// <summary>Replies with the result of a listing, query or relay. The call counts as in flight until then.</summary>
-    public void Delegate(ClientCall call, Task<ClientReply> work) => Delegate(call, work, reply => reply!);
-
     /// <param name="replyOf">Runs in the coordinator's turn.</param>
-    public void Delegate<T>(ClientCall call, Task<T> work, Func<T?, ClientReply> replyOf)
+    /// <param name="mayDefer">A failure may be retried: see <see cref="RequestAdmission.TryDefer"/>.</param>
+    public void Delegate<T>(ClientCall call, Task<T> work, Func<T?, ClientReply> replyOf, bool mayDefer)
     {
         Admission.Delegated.Add(call);
         Asks.Await(call, work, (result, failure) =>
         {
             Admission.Delegated.Remove(call);
-            if (call.Request is not PutRequest && result is RequestFailed && Admission.TryDefer(call)) return;
+            if (mayDefer && result is RequestFailed && Admission.TryDefer(call)) return;
             if (failure is null) Replies.Add(call, replyOf(result));
             else Replies.AddFailure(call, failure);
         });

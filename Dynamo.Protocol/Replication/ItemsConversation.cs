@@ -18,8 +18,14 @@ internal sealed record ItemsRequest(StorageKey Item, SortRange Range, int Max, b
     public bool AllowsStale { get; init; }
 }
 
-/// <inheritdoc cref="ReadAnswers.RefusesWrites"/>
-internal sealed record ItemsPage(ReplicaItems Items, bool RefusesWrites) : IWireMessage;
+/// <summary>One replica's page of a listing or query.</summary>
+internal interface IReplicaPage : IWireMessage
+{
+    /// <inheritdoc cref="ReadAnswers.RefusesWrites"/>
+    bool RefusesWrites { get; }
+}
+
+internal sealed record ItemsPage(ReplicaItems Items, bool RefusesWrites) : IReplicaPage;
 
 /// <summary>Asks a node whether its store has any item.</summary>
 internal sealed record ItemsHeldQuery : IWireMessage

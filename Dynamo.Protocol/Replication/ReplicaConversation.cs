@@ -105,7 +105,7 @@ public sealed record KeysRequest(Token First, Token Last, StorageKey? After, str
     public bool AllowsStale { get; init; }
 }
 
-public sealed record KeysPage(ReplicaPage Page) : IWireMessage
+public sealed record KeysPage(ReplicaPage Page) : IReplicaPage
 {
     /// <inheritdoc cref="ReadAnswers.RefusesWrites"/>
     public bool RefusesWrites { get; init; }
