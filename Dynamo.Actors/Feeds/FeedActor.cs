@@ -80,7 +80,8 @@ internal sealed class FeedActor : UntypedActor, IWithTimers
                 break;
             case FeedPoll poll: Sender.Tell(Answer(poll)); break;
             case FeedRead read: Read(read); break;
-            case Settled settled: settled.Consumer.Tell(StatesOf(settled)); break;
+            case Settled settled: Sender.Tell(StatesOf(settled)); break;
+            case ReadFailed failed: Sender.Tell(new FeedRefused(failed.Reason)); break;
             case Signal.Changed: LingerOnce(); break;
             case Signal.Lingered or Signal.WaitOver: AnswerWaiting(); break;
             case FeedsAged aged: _retention.Use(aged); break;
@@ -176,7 +177,7 @@ internal sealed class FeedActor : UntypedActor, IWithTimers
             // The own records, and the response.
             if (!lease.TryAdmit(2 * bytes)) consumer.Tell(NoMemory);
             else HoldingAsync(lease, _reads.SettleAsync(reads, view))
-                .PipeTo(Self, success: ended => new Settled(request, consumer, view, ended));
+                .PipeTo(Self, consumer, ended => new Settled(request, view, ended), e => new ReadFailed(e.Message));
         }
         catch (StoreException e)
         {
@@ -186,7 +187,7 @@ internal sealed class FeedActor : UntypedActor, IWithTimers
 
     private IWireMessage StatesOf(Settled settled)
     {
-        var (request, _, view, reads) = settled;
+        var (request, view, reads) = settled;
         // The new owners may have copied a partition before the write-back arrived.
         if (LayoutOf(view) != LayoutOf(_view)) return new FeedRefused("the ring or N has changed during a read");
         if (reads[0].Shortfall is var (step, needed, had))
@@ -220,6 +221,7 @@ internal sealed class FeedActor : UntypedActor, IWithTimers
         using (lease) return await work;
     }
 
-    private sealed record Settled(FeedRead Request, IActorRef Consumer, ClusterView View, List<MajorityRead> Reads)
-        : INoSerializationVerificationNeeded;
+    private sealed record Settled(FeedRead Request, ClusterView View, List<MajorityRead> Reads);
+
+    private sealed record ReadFailed(string Reason);
 }

@@ -152,7 +152,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case HandedAllOff: Change(_view.State.With(_self = _self with { Status = MemberStatus.Left })); break;
             case BucketMoved moved: Change(_view.State.With(moved.Bucket, moved.Move)); break;
             case LinksChanged changed:
-                Change(_view.State.With(changed.Links).With(changed.Site));
+                Change(FeedRules.Adopt(_view.State.With(changed.Links).With(changed.Site), changed.Feeds));
                 Sender.Tell(changed);
                 break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;

@@ -57,6 +57,7 @@ internal sealed class Link
         Refusal = _node.Engine.Failure ?? _node.Engine.Space.Refusal ?? "",
         Obstacle = Obstacle ?? "",
         TakesItems = _node.View.Level >= FeatureLevel.V070,
+        Feeds = FeedRules.SharedWith(_node.View.State, _node.Name, Channel.Peer),
     };
 
     private bool HasSkew => Math.Abs(Heartbeat.SkewMs) > _node.Settings.Clock.MaxSkew.TotalMilliseconds;

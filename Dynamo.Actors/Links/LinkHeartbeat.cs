@@ -92,5 +92,7 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
         channel.Note(new LinkEvent.Welcomed(theirs.Hash));
         var state = Linking.Heard(node.View.State, node.Name, channel.Peer, theirs);
         await node.AdoptAsync(channel.Life.Facts is { } facts ? ItemSupport.Note(state, channel.Peer, facts.TakesItems) : state);
+        if (FeedRules.NewsIn(channel.Life.Facts?.Feeds ?? [], node.View.State, node.Name, channel.Peer) is [_, ..] news)
+            await node.AdoptAsync(news);
     }
 }

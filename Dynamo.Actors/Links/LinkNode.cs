@@ -136,6 +136,9 @@ internal sealed class LinkNode(
     /// <summary>Merges links into the cluster's. The view has them when the task completes.</summary>
     public Task AdoptAsync(LinkState links) => AdoptAsync(View.State.With(links));
 
+    public Task AdoptAsync(ImmutableArray<(string Bucket, FeedSetting Feed)> feeds) =>
+        AskAsync<LinksChanged>(Gossiper, new LinksChanged(LinkState.Empty, SiteState.Empty) { Feeds = feeds });
+
     /// <summary>Merges the links and marks of a state into the cluster's.</summary>
     public async Task AdoptAsync(ClusterState state)
     {

@@ -8,8 +8,8 @@ namespace Dynamo.Client.Admin;
 public sealed partial class DynamoAdmin
 {
     /// <summary>
-    /// Turns a bucket's change feed on or off in this cluster, and waits until every reachable node knows. A longer
-    /// retention keeps the consumers' cursors; any other change expires them.
+    /// Turns a bucket's change feed on or off, and waits until every reachable node of this cluster knows. Linked sites
+    /// follow within seconds. A longer retention keeps the consumers' cursors; any other change expires them.
     /// </summary>
     /// <param name="contact">The node to send the change to.</param>
     /// <param name="bucket">The bucket's name. It may have keys already.</param>

@@ -30,12 +30,15 @@ internal sealed record SiteFacts(ImmutableArray<AgreedSetting> Settings)
     /// <summary>The site is at feature level 0.7.0 or later.</summary>
     public bool TakesItems { get; init; }
 
+    /// <inheritdoc cref="FeedRules.SharedWith"/>
+    public ImmutableArray<(string Bucket, FeedSetting Feed)> Feeds { get; init; } = [];
+
     /// <summary>Whether the site can complete another's bucket.</summary>
     public bool IsComplete(string bucket) => !MayBeCopy
         && !Seeding.Concat(Lost).Any(name => name == bucket || name == SiteCompleteness.AllBuckets);
 
     /// <summary>A site's settings change only at a restart.</summary>
     public bool IsLike(SiteFacts? other) => other is not null && Seeding.SequenceEqual(other.Seeding)
-        && Lost.SequenceEqual(other.Lost) && TakesItems == other.TakesItems
+        && Lost.SequenceEqual(other.Lost) && TakesItems == other.TakesItems && Feeds.SequenceEqual(other.Feeds)
         && (IsHeld, MayBeCopy, Refusal, Obstacle) == (other.IsHeld, other.MayBeCopy, other.Refusal, other.Obstacle);
 }

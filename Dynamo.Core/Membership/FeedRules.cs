@@ -1,14 +1,27 @@
+using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Membership;
 
 /// <summary>A bucket's change feed. Of two settings the higher id wins, then the longer retention.</summary>
-/// <param name="Id">Cursors name it. It rises whenever they can no longer be honoured; 0: the bucket never had a feed.</param>
+/// <param name="Id">
+/// Cursors name it, and it rises whenever they can no longer be honoured. Its high bits are the generation that an
+/// operator has set, and its low bits count this site's renewals. 0: the bucket never had a feed.
+/// </param>
 /// <param name="RetentionMs">0: the feed is off.</param>
 internal readonly record struct FeedSetting(long Id, long RetentionMs)
 {
+    private const int RenewalBits = 20;
+
     public bool IsOn => RetentionMs > 0;
+
+    public long Generation => Id >> RenewalBits;
+
+    /// <summary>The part that linked sites share. One site's loss of data expires no cursor of another.</summary>
+    public FeedSetting Shared => Of(Generation, RetentionMs);
+
+    public static FeedSetting Of(long generation, long retentionMs) => new(generation << RenewalBits, retentionMs);
 }
 
 /// <summary>
@@ -21,6 +34,8 @@ internal static class FeedRules
     public const long MinRetentionMs = 10_000;
     public const long MaxRetentionMs = 365 * 86_400_000L;
 
+    // A feed that is off stays listed.
+    private const int MaxEntries = 1000;
     private const string Prefix = "#feed ";
 
     public static FeedSetting FeedOf(this ClusterState state, string bucket) =>
@@ -52,24 +67,54 @@ internal static class FeedRules
         if (retentionMs != 0 && WhyNot(state, feed, retentionMs, maxSkew) is { } bad)
             return (state, $"bucket {bucket}: {bad}");
         var keepsCursors = feed.IsOn && retentionMs > feed.RetentionMs;
-        return (With(state, bucket, new(keepsCursors ? feed.Id : Math.Max(feed.Id + 1, nowMs), retentionMs)), null);
+        var next = keepsCursors ? feed with { RetentionMs = retentionMs }
+            : FeedSetting.Of(Math.Max(feed.Generation + 1, nowMs), retentionMs);
+        return (With(state, bucket, next), null);
     }
+
+    /// <summary>The feeds that a site tells a linked one.</summary>
+    public static ImmutableArray<(string Bucket, FeedSetting Feed)> SharedWith(ClusterState state, string self, string peer) =>
+    [
+        .. from entry in state.AllFeeds()
+           where state.Links.Shares(self, peer, entry.Bucket)
+           select (entry.Bucket, entry.Feed.Shared),
+    ];
+
+    /// <summary>The feeds of a linked site that are news here, for <see cref="Adopt"/>.</summary>
+    public static ImmutableArray<(string Bucket, FeedSetting Feed)> NewsIn(
+        IEnumerable<(string Bucket, FeedSetting Feed)> theirs, ClusterState state, string self, string peer) =>
+    [
+        .. from entry in theirs.Take(MaxEntries)
+           let own = state.FeedOf(entry.Bucket)
+           where state.Level >= FeatureLevel.V070 && IsValid(entry.Bucket, entry.Feed)
+               && state.Links.Shares(self, peer, entry.Bucket)
+               && (entry.Feed.Generation, entry.Feed.RetentionMs).CompareTo((own.Generation, own.RetentionMs)) > 0
+           select (entry.Bucket, entry.Feed with { Id = Math.Max(entry.Feed.Shared.Id, own.Id) }),
+    ];
+
+    public static ClusterState Adopt(ClusterState state, IEnumerable<(string Bucket, FeedSetting Feed)> feeds) =>
+        feeds.Aggregate(state, (all, entry) => With(all, entry.Bucket, entry.Feed));
 
     /// <summary>Expires the cursors of the buckets that have, or are moving from, one of these N.</summary>
     /// <remarks>The id rises by one, so that an operator's concurrent change wins.</remarks>
     public static ClusterState Renew(ClusterState state, IReadOnlyCollection<int> sizes, BucketOptions defaults) =>
-        state.Feeds()
-            .Where(entry => sizes.Contains(state.OptionsOf(entry.Bucket, defaults).Quorum.N)
-                || state.OpenMoveOf(entry.Bucket)?.FormerNs.Overlaps(sizes) == true)
-            .Aggregate(state, (all, entry) => With(all, entry.Bucket, entry.Feed with { Id = entry.Feed.Id + 1 }));
+        Adopt(
+            state,
+            from entry in state.Feeds()
+            where sizes.Contains(state.OptionsOf(entry.Bucket, defaults).Quorum.N)
+                || state.OpenMoveOf(entry.Bucket)?.FormerNs.Overlaps(sizes) == true
+            select (entry.Bucket, entry.Feed with { Id = entry.Feed.Id + 1 }));
+
+    private static bool IsValid(string bucket, FeedSetting feed) => StorageKey.WhyNotBucket(bucket) is null
+        && feed is { Id: < long.MaxValue / 2, RetentionMs: 0 or (>= MinRetentionMs and <= MaxRetentionMs) };
 
     private static string? WhyNot(ClusterState state, FeedSetting feed, long retentionMs, TimeSpan maxSkew) =>
         retentionMs is < MinRetentionMs or > MaxRetentionMs ? "the retention of a feed must be from 10s to 365d"
         : retentionMs < 4 * maxSkew.TotalMilliseconds
             ? "the retention of a feed must be at least four times dynamo.clock.max-skew"
         : !feed.IsOn && state.Feeds().Count() >= MaxFeeds ? $"the limit of {MaxFeeds} feeds is reached"
-        : feed.Id == 0 && state.AllFeeds().Count() >= 10 * MaxFeeds
-            ? $"the limit of {10 * MaxFeeds} buckets that have or had a feed is reached"
+        : feed.Id == 0 && state.AllFeeds().Count() >= MaxEntries
+            ? $"the limit of {MaxEntries} buckets that have or had a feed is reached"
         : null;
 
     private static ClusterState With(ClusterState state, string bucket, FeedSetting feed) =>

@@ -73,6 +73,12 @@ internal static class LinkCodec
         to.Text(facts.Refusal);
         to.Text(facts.Obstacle);
         to.Bool(facts.TakesItems);
+        to.List(facts.Feeds, entry =>
+        {
+            to.Text(entry.Bucket);
+            to.Count(entry.Feed.Id);
+            to.Count(entry.Feed.RetentionMs);
+        });
     }
 
     public static SiteFacts ReadFacts(ref ByteReader from) => new(ReadSettings(ref from))
@@ -84,6 +90,7 @@ internal static class LinkCodec
         Refusal = from.Text(),
         Obstacle = from.Text(),
         TakesItems = from.Bool(),
+        Feeds = from.List(3, static (ref entry) => (entry.Text(), new FeedSetting(entry.Count(), entry.Count()))),
     };
 
     public static void Write(ByteWriter to, LinkSets m)

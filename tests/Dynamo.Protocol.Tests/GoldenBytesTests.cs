@@ -155,8 +155,9 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         link order            | M10.1 | 0a5b3a3a315d3a37313030
         unlink order          | M11.1 | 0477657374
         scope order           | M12.1 | 046c6f6773010465617374
-        site query            | K10.1 | 01016b01760100010161010162016301640001
-        site answer           | K11.1 | 01016b017601000101610101620163016400
+        site query            | K10.1 | 01016b0176010001016101016201630164000001
+        site answer           | K11.1 | 01016b01760100010161010162016301640000
+        site answer with a feed | K11.1 | 01016b01760100010161010162016301640001016207e0d403
         give-up order         | M15.1 | 0477657374
         proof order           | M16.1 | 0477657374
         merge order           | M17.1 |

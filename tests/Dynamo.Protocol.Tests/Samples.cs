@@ -285,6 +285,7 @@ internal static class Samples
         ["unlink order"] = new UnlinkOrder("west"),
         ["scope order"] = new ScopeOrder("logs", ["east"]),
         ["site query"] = new SiteQuery(Facts, DemandsProof: true),
+        ["site answer with a feed"] = new SiteAnswer(Facts with { Feeds = [("b", new FeedSetting(7, 60_000))] }),
         ["site answer"] = new SiteAnswer(Facts),
         ["give-up order"] = new GiveUpOrder("west"),
         ["proof order"] = new ProofOrder("west"),

@@ -147,10 +147,15 @@ public sealed class FeedRulesTests
     {
         var on = Set(ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V070)), 60_000, nowMs: 1000);
         var renewed = FeedRules.Renew(on, [3], BucketOptions.Default);
-        Assert.Equal(new FeedSetting(1001, 60_000), renewed.FeedOf("b"));
-        Assert.Equal(new FeedSetting(2000, 0), renewed.Merge(Set(on, 0, nowMs: 2000)).FeedOf("b"));
-        Assert.Equal(new FeedSetting(1000, 90_000), on.Merge(Set(on, 90_000, nowMs: 2000)).FeedOf("b"));
+        Assert.Equal((on.FeedOf("b").Id + 1, on.FeedOf("b")), (renewed.FeedOf("b").Id, renewed.FeedOf("b").Shared));
+        Assert.Equal(FeedSetting.Of(2000, 0), renewed.Merge(Set(on, 0, nowMs: 2000)).FeedOf("b"));
+        Assert.Equal(FeedSetting.Of(1000, 90_000), on.Merge(Set(on, 90_000, nowMs: 2000)).FeedOf("b"));
         Assert.Equal(on, FeedRules.Renew(on, [1], BucketOptions.Default));
+
+        // A linked site shares the longer retention, but not the renewal.
+        Assert.Empty(FeedRules.NewsIn(FeedRules.SharedWith(renewed, "east", "west"), on, "west", "east"));
+        var longer = FeedRules.SharedWith(Set(on, 90_000, nowMs: 2000), "west", "east");
+        Assert.Equal([("b", renewed.FeedOf("b") with { RetentionMs = 90_000 })], FeedRules.NewsIn(longer, renewed, "east", "west").ToArray());
 
         static ClusterState Set(ClusterState state, long retentionMs, long nowMs) =>
             FeedRules.Set(state, "b", retentionMs, TimeSpan.Zero, nowMs).State;

@@ -63,10 +63,12 @@ internal sealed class FeedStage
 
     public void Await(Func<bool> condition) => Assert.True(Cluster.World.RunUntil(condition, Limit));
 
-    public void Put(IEnumerable<string> keys, string value = "v", RequestSettings? settings = null)
+    public void Put(IEnumerable<string> keys, string value = "v")
     {
         foreach (var some in keys.Chunk(25))
-            Cluster.Finish(Task.WhenAll([.. some.Select(key => Client.OverwriteAsync(key, Encoding.UTF8.GetBytes(value), settings))]));
+            Cluster.Finish(Task.WhenAll([.. some.Select(key => Client.OverwriteAsync(key, Encoding.UTF8.GetBytes(value)))]));
+        // The third replica commits after the acknowledgement.
+        Wait(0.1);
     }
 
     public void Remove(string key) => Assert.True(Cluster.Run(Client.RemoveAsync(key), Limit));

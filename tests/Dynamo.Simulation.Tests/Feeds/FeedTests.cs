@@ -154,6 +154,34 @@ public sealed class FeedTests
     });
 
     [Fact]
+    public void Linked_sites_share_a_feed_and_its_events_but_not_its_cursors() => Links.TwoSites.Run(s =>
+    {
+        s.East.Put("k");
+        s.Link();
+        s.Finish(s.West.Admin.SetFeedAsync(s.West.Contact, Bucket, TimeSpan.FromSeconds(40), Limit));
+        s.Wait(8);
+        var (east, west) = (CatchUp(s.East.Client, DynamoWatch.Beginning), CatchUp(s.West.Client, DynamoWatch.Beginning));
+        Assert.Equal(("k", "k"), (east.Events, west.Events));
+        Assert.Equal("bad-cursor", Assert.Throws<DynamoBadRequestException>(() => CatchUp(s.East.Client, west.Cursor)).Code);
+
+        s.Finish(s.East.Client.RemoveAsync("k"));
+        s.Wait(30);
+        Assert.Equal("k is gone", CatchUp(s.West.Client, west.Cursor).Events);
+        s.Finish(s.East.Admin.SetFeedAsync(s.East.Contact, Bucket, null, Limit));
+        s.Wait(15);
+        Assert.Throws<DynamoCursorExpiredException>(() => CatchUp(s.West.Client, west.Cursor));
+        Assert.Equal((0, 0), (s.East.Records, s.West.Records));
+
+        (string Events, string Cursor) CatchUp(DynamoClient client, string from)
+        {
+            var pages = s.East.Cluster.Run(
+                client.WatchAsync(new(Bucket) { From = from, UntilCaughtUp = true }).ToListAsync().AsTask(), Limit);
+            var events = pages.SelectMany(page => page.Changes).Select(c => c.IsGone ? $"{c.Key} is gone" : $"{c.Key}");
+            return (string.Join(", ", events), pages[^1].Cursor);
+        }
+    });
+
+    [Fact]
     public void Below_the_feature_level_feeds_are_refused() => Run(
         s =>
         {
