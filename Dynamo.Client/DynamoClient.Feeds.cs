@@ -1,10 +1,14 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Dynamo.Client.Proxy;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Client;
 
 public sealed partial class DynamoClient
 {
+    private readonly ConcurrentDictionary<NodeId, SemaphoreSlim> _feedReadSlots = [];
+
     /// <summary>
     /// Follows the changes of a bucket that has a feed. A consumer that starts at the beginning and applies the pages in
     /// order becomes equal to the bucket, or gets <see cref="DynamoCursorExpiredException"/>. A change may arrive twice,
@@ -24,7 +28,7 @@ public sealed partial class DynamoClient
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         var timeout = TimeoutOf(settings ?? RequestSettings.Default);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
-        var members = new FeedMembers(_system, _completions, _options, stop.Token);
+        var members = new FeedMembers(_system, _completions, _options, _feedReadSlots, stop.Token);
         var pages = new FeedConsumer(watch, members, timeout).RunAsync().GetAsyncEnumerator(CancellationToken.None);
         try
         {
@@ -46,10 +50,10 @@ public sealed partial class DynamoClient
                 stop.Token.ThrowIfCancellationRequested();
                 return await pages.MoveNextAsync().ConfigureAwait(false);
             }
-            catch (OperationCanceledException)
+            catch (OperationCanceledException e)
             {
                 cancellation.ThrowIfCancellationRequested();
-                throw new ObjectDisposedException(nameof(DynamoClient));
+                throw new ObjectDisposedException("the client was disposed while it followed a feed", e);
             }
         }
     }

@@ -54,8 +54,8 @@ public abstract class BackgroundJob(string work) : UntypedActor, IWithTimers
         Self, success: result => new Turn(this, () => done(result)), failure: e => new Turn(this, () => (failed ?? Fail)(e)));
 
     /// <inheritdoc cref="Await{T}"/>
-    protected void Await(Task task, Action done, Action<Exception> failed) =>
-        task.PipeTo(Self, success: () => new Turn(this, done), failure: e => new Turn(this, () => failed(e)));
+    protected void Await(Task task, Action done, Action<Exception>? failed = null) =>
+        task.PipeTo(Self, success: () => new Turn(this, done), failure: e => new Turn(this, () => (failed ?? Fail)(e)));
 
     /// <summary>The next failure is logged even if its cause was logged before.</summary>
     protected void Succeeded() => Failures.Note(work, cause: null);

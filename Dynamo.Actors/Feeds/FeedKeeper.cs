@@ -53,16 +53,8 @@ internal sealed class FeedKeeper(DynamoSettings settings, IStorageEngine engine,
     protected override void OnStep()
     {
         if (!_state.Ring.To.IsNone) Age();
-        var work = _state.Ring.To.IsNone ? null : NextWork();
-        _isResting = work is null;
-        if (work is null) Rest();
-        else Await(work, OnDone);
-
-        void OnDone(bool _)
-        {
-            Succeeded();
-            Continue(pace.Stretch(BackfillPause));
-        }
+        _isResting = _state.Ring.To.IsNone || !TryStartWork();
+        if (_isResting) Rest();
     }
 
     private ulong? TermOf(string bucket) => FeedLayout.TermOf(_state, bucket, settings.Bucket);
@@ -78,30 +70,33 @@ internal sealed class FeedKeeper(DynamoSettings settings, IStorageEngine engine,
         foreach (var listener in listeners) listener.Tell(new FeedsAged(_ages));
     }
 
-    private Task<bool>? NextWork()
+    private bool TryStartWork()
     {
         var (feeds, indexes) = (_state.Feeds().ToArray(), engine.Feeds.All);
         if (Array.Find(feeds, entry => !indexes.ContainsKey(entry.Bucket)).Bucket is { } missing)
-            return DoneAsync(engine.Feeds.StartAsync(missing));
-        if (indexes.Keys.FirstOrDefault(bucket => !_state.FeedOf(bucket).IsOn) is { } surplus)
-            return DoneAsync(engine.Feeds.StopAsync(surplus));
-        if (feeds.Length > 0 && NowMs - _savedAtMs >= Math.Min(MaxSaveIntervalMs, feeds.Min(e => e.Feed.RetentionMs) / 4))
-            return DoneAsync(SaveAsync());
-        return indexes.FirstOrDefault(index => !index.Value.IsBuilt) is ({ } unbuilt, var index)
-            ? BackfillAsync(unbuilt, index.Id) : null;
-
-        static async Task<bool> DoneAsync(Task work)
-        {
-            await work;
-            return true;
-        }
+            Await(engine.Feeds.StartAsync(missing), OnDone);
+        else if (indexes.Keys.FirstOrDefault(bucket => !_state.FeedOf(bucket).IsOn) is { } surplus)
+            Await(engine.Feeds.StopAsync(surplus), OnDone);
+        else if (feeds.Any(entry => NowMs - _savedAtMs >= Math.Min(MaxSaveIntervalMs, entry.Feed.RetentionMs / 4)))
+            Await(SaveAsync(), OnDone);
+        else if (indexes.FirstOrDefault(index => !index.Value.IsBuilt) is ({ } unbuilt, var index))
+            Backfill(unbuilt, index.Id);
+        else
+            return false;
+        return true;
     }
 
-    // No step runs until this one has ended, so nothing else uses the field meanwhile.
-    private async Task<bool> BackfillAsync(string bucket, ulong index)
+    private void Backfill(string bucket, ulong index) =>
+        Await(engine.Feeds.BackfillAsync(bucket, index, _backfill.Index == index ? _backfill.After : null), after =>
+        {
+            _backfill = (index, after);
+            OnDone();
+        });
+
+    private void OnDone()
     {
-        _backfill = (index, await engine.Feeds.BackfillAsync(bucket, index, _backfill.Index == index ? _backfill.After : null));
-        return true;
+        Succeeded();
+        Continue(pace.Stretch(BackfillPause));
     }
 
     private Task SaveAsync()

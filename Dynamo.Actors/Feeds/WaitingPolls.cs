@@ -59,6 +59,14 @@ internal sealed class WaitingPolls(InFlightBudget budget, Action notify) : IDisp
     private static long BytesOf(Waiting waiting) => PollBytes + waiting.Poll.Prefix.Length;
 
     /// <param name="DueMs">On the monotonic clock.</param>
-    /// <param name="IsNew">The index has not been read for this poll yet.</param>
-    internal sealed record Waiting(FeedPoll Poll, IActorRef Consumer, long DueMs, bool IsNew);
+    internal sealed record Waiting(FeedPoll Poll, IActorRef Consumer, long DueMs)
+    {
+        private readonly bool _wasConnected = ClientBacklog.Of(Consumer) is not null;
+
+        /// <summary>The index has not been read for this poll yet.</summary>
+        public bool IsNew { get; init; } = true;
+
+        /// <summary>The client has closed its connection, so a response would only be logged as undeliverable.</summary>
+        public bool HasLeft => _wasConnected && ClientBacklog.Of(Consumer) is null;
+    }
 }

@@ -13,6 +13,8 @@ internal sealed class FeedIndexes(
     // The writer reads each summary again, so a step delays puts by a few milliseconds.
     private const int BackfillKeys = 1000;
 
+    private const int MaxPageKeyBytes = 128 << 10;
+
     // Rows that do not match the prefix.
     private const int MaxSkipped = 10_000;
 
@@ -48,14 +50,15 @@ internal sealed class FeedIndexes(
         var (before, queue) = (writer.State, RowKeys.FeedQueue(bucket));
         if (before.Feeds.GetValueOrDefault(bucket) is not { } index) return null;
         var at = from.Index == index.Id && from.Commit <= before.Commits ? from : new FeedPosition(index.Id, 0);
-        var (page, bytes, skipped, isEnd) = (ImmutableArray.CreateBuilder<FeedRow>(), 0L, 0, true);
+        var (page, bytes, keyBytes, skipped, isEnd) = (ImmutableArray.CreateBuilder<FeedRow>(), 0L, 0, 0, true);
         // One scan without an upper bound: a row that a running commit moves forward must not be missed.
         var start = RowKeys.PrefixEnd(RowKeys.Due(queue, at.Commit, new Token(at.Token)));
         rows.Scan(Table.Due, start, RowKeys.PrefixEnd(queue), (row, value) =>
         {
             var (commit, key) = RowKeys.DueIn(row[queue.Length..]);
             var next = new FeedPosition(index.Id, commit, key.Token.Value);
-            var isFull = page.Count >= max || bytes >= PageRoom.MaxBytes || skipped >= MaxSkipped;
+            var isFull = page.Count >= max || bytes >= PageRoom.MaxBytes || keyBytes >= MaxPageKeyBytes
+                || skipped >= MaxSkipped;
             // Two keys with one token share a position, and so a page.
             if (commit > writer.State.Commits || (isFull && next != at)) return isEnd = false;
             at = next;
@@ -66,7 +69,7 @@ internal sealed class FeedIndexes(
             }
             var stored = ByteReader.OfLent(value);
             page.Add(new FeedRow(key, stored.Fixed64()));
-            bytes += stored.Count();
+            (bytes, keyBytes) = (bytes + stored.Count(), keyBytes + key.Encoded.Length);
             return true;
         });
         if (writer.State.Feeds.GetValueOrDefault(bucket)?.Id != index.Id) return null;

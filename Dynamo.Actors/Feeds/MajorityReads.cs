@@ -15,7 +15,8 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Feeds;
 
 /// <summary>Runs the <see cref="MajorityRead"/>s of one request together, with one ask per replica and step.</summary>
-internal sealed class FeedReads(DynamoSettings settings, IStorageEngine engine, ActorSystem system, IActorRef ownReplica)
+internal sealed class MajorityReads(
+    DynamoSettings settings, IStorageEngine engine, ActorSystem system, IActorRef ownReplica)
 {
     private static readonly TimeSpan AvoidLateFor = TimeSpan.FromSeconds(5);
 
