@@ -30,8 +30,14 @@ internal static class FormatMarker
     /// <summary>Durably makes older releases refuse the folder. Call before an item or a feed index is written.</summary>
     public static void Extend(string file)
     {
-        if (Read(file) is not { } format) Write(file);
-        else if (format == Extended) return;
+        var format = Read(file);
+        if (format == Extended) return;
+        if (format is null)
+        {
+            // A damaged marker may have its table without the row.
+            File.Delete(file);
+            Write(file);
+        }
         using var connection = Connection.Open(file, mayCreate: false);
         connection.Execute($"""
             PRAGMA synchronous = EXTRA; PRAGMA fullfsync = ON;
