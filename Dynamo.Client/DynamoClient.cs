@@ -306,7 +306,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     {
         var timeout = asked.Timeout ?? _options.Timeout;
         if (timeout <= TimeSpan.Zero || timeout > LongestTimeout)
-            throw new DynamoBadRequestException($"the timeout is {timeout.TotalSeconds:0.###}s: must be over 0s and at most {LongestTimeout.TotalSeconds}s");
+            throw new DynamoBadRequestException(
+                $"the timeout is {timeout.TotalSeconds:0.###}s: must be over 0s and at most {LongestTimeout.TotalSeconds}s");
         return timeout;
     }
 

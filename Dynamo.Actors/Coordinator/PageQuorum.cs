@@ -34,7 +34,8 @@ internal sealed class PageQuorum<TPage>
     {
         var view = context.View;
         (_request, _partition, _timeout) = (request, partition, context.Settings.Request.ReplicaTimeout);
-        QuorumGroup[][] byBucket = [.. quorums.Select(quorum => GroupsOf(view, quorum.Bucket, partition, quorum.Rules).ToArray())];
+        QuorumGroup[][] byBucket =
+            [.. quorums.Select(quorum => GroupsOf(view, quorum.Bucket, partition, quorum.Rules).ToArray())];
         (_groups, _isChanging) = ([.. byBucket.SelectMany(groups => groups)], byBucket.Any(groups => groups.Length > 1));
         _allowsStale = request.Stale.Allow(view.State, bucket);
         _replicas =

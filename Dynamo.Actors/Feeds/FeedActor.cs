@@ -81,8 +81,8 @@ internal sealed class FeedActor : UntypedActor, IWithTimers
                 _polls = new FeedPolls(_settings, _engine, _view, _retention, _clock);
                 break;
             case FeedsRequest:
-                Sender.Tell(new FeedsReport(
-                    [.. _engine.Feeds.All.Select(feed => new IndexReport(feed.Key, feed.Value.IsBuilt, feed.Value.Tombstones))]));
+                Sender.Tell(new FeedsReport([.. _engine.Feeds.All.Select(feed =>
+                    new IndexReport(feed.Key, feed.Value.IsBuilt, feed.Value.Tombstones))]));
                 break;
             default: Unhandled(message); break;
         }
@@ -131,7 +131,8 @@ internal sealed class FeedActor : UntypedActor, IWithTimers
                 waiting.Consumer.Tell(response);
         }
         if (_waiting.IsEmpty) return;
-        Timers.StartSingleTimer(Signal.WaitOver, Signal.WaitOver, TimeSpan.FromMilliseconds(_waiting.NextDueMs - nowMs) + Linger);
+        Timers.StartSingleTimer(
+            Signal.WaitOver, Signal.WaitOver, TimeSpan.FromMilliseconds(_waiting.NextDueMs - nowMs) + Linger);
     }
 
     private IWireMessage Answer(FeedPoll poll)

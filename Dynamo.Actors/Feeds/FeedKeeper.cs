@@ -27,9 +27,7 @@ internal sealed class FeedKeeper(DynamoSettings settings, IStorageEngine engine,
     private long _savedAtMs;
     private bool _isResting = true;
 
-    // Each new view wakes the job, so a node without feeds need not look often.
-    protected override TimeSpan Interval =>
-        TimeSpan.FromSeconds(engine.Feeds.All.Count > 0 || _state.Feeds().Any() ? 1 : 3600);
+    protected override TimeSpan Interval => TimeSpan.FromSeconds(1);
 
     private static long NowMs => (long)Now.TotalMilliseconds;
 

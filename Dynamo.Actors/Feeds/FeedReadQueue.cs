@@ -84,7 +84,8 @@ internal sealed class FeedReadQueue(DynamoSettings settings, MajorityReads major
             if (!call.Lease.TryAdmit(2 * bytes)) return FeedRefusals.NoMemory(view.Self);
             _running.Add(call);
             majorities.SettleAsync(reads, view).PipeTo(
-                actor.Self, success: ended => new Ended(call, view, ended), failure: e => new Ended(call, view, null, e.Message));
+                actor.Self, success: ended => new Ended(call, view, ended),
+                failure: e => new Ended(call, view, null, e.Message));
             return null;
         }
         catch (StoreException e)

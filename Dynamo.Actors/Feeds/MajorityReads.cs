@@ -38,7 +38,7 @@ internal sealed class MajorityReads(
             if (!room.TryTake(RecordSizes.Of(key, own.Versions))) break;
             bytes += RecordSizes.Of(key, own.Versions);
             if (!groups.TryGetValue(partition, out var majorities))
-                groups[partition] = majorities = Placement.For(view.State, request.Bucket, partition, options.Quorum.N).Majorities(view);
+                groups[partition] = majorities = Placement.For(view.State, key, options.Quorum.N).Majorities(view);
             reads.Add(new MajorityRead(key, majorities, options.Conflicts, own));
             if (Completeness.Counts(gaps, key.Token) && Completeness.Counts(engine.Gaps, key.Token))
                 reads[^1].AnsweredSet(view.Self, own);
@@ -63,7 +63,8 @@ internal sealed class MajorityReads(
             var batches = reads.SelectMany(read => read.Next(candidates), (read, step) => (read, step))
                 .GroupBy(asked => asked.step, asked => asked.read).ToArray();
             if (batches.Length == 0) return reads;
-            var responses = await Task.WhenAll(batches.Select(batch => AskAsync(batch.Key.Node, batch.Key.Step, [.. batch], view)));
+            var responses =
+                await Task.WhenAll(batches.Select(batch => AskAsync(batch.Key.Node, batch.Key.Step, [.. batch], view)));
             // One after the other, because a read may be in several batches.
             foreach (var apply in responses) apply();
         }
@@ -71,10 +72,12 @@ internal sealed class MajorityReads(
 
     private async Task<Action> AskAsync(NodeId node, ReplicaStep step, MajorityRead[] reads, ClusterView view)
     {
-        var replica = node == view.Self ? ownReplica : NodePaths.Of(system, node, view.AddressOf(node)!.Value, NodePaths.Replica);
+        var replica = node == view.Self ? ownReplica
+            : NodePaths.Of(system, node, view.AddressOf(node)!.Value, NodePaths.Replica);
         try
         {
-            return await (step == ReplicaStep.Write ? WriteAsync(replica, node, reads, view) : ReadAsync(replica, node, step, reads));
+            return await (step == ReplicaStep.Write
+                ? WriteAsync(replica, node, reads, view) : ReadAsync(replica, node, step, reads));
         }
         catch (AskTimeoutException)
         {

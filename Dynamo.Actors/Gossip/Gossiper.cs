@@ -25,6 +25,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly ImmutableArray<AgreedSetting> _agreed;
     private readonly ClusterSeal _seal;
     private readonly ImmutableArray<IActorRef> _listeners;
+    private readonly IStorageEngine _engine;
     private readonly StateSaver _saver;
     private readonly Detection _detection;
     private readonly GossipRounds _rounds;
@@ -52,6 +53,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         DynamoSettings settings, Member self, IStorageEngine engine, Random random, PeerTraffic traffic, ImmutableArray<IActorRef> listeners)
     {
         _settings = settings;
+        _engine = engine;
         _saver = new StateSaver(engine, Self, _log);
         _random = random;
         _listeners = listeners;
@@ -291,6 +293,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
                 (Copies.Mark(state, _self.Id, Context.System.Scheduler.Now.ToUnixTimeMilliseconds()), false);
         state = Linking.Conform(CleanStops.CloseEnded(state, _self.Id), _settings.Cluster.Name, _settings.Bucket);
         state = BucketMove.Track(_view.State, state, _self.Id, _settings.Bucket);
+        state = FeedRules.RenewAfterRemovals(_view, state, _engine.Gaps, _settings.Bucket);
         foreach (var (bucket, _) in _view.State.OpenMoves.Where(open => state.OpenMoveOf(open.Key) is null))
             _log.Info("bucket {0}: the change of N is complete", bucket);
         _view = _view with { State = state };

@@ -18,5 +18,7 @@ public sealed record HandedAllOff
 /// <summary>This node has handed off its keys of a bucket whose N has changed. The move has its report.</summary>
 internal sealed record BucketMoved(string Bucket, BucketMove Move);
 
-/// <summary>A majority of some replicas has lost data under these N. The gossiper echoes it once the state has changed.</summary>
+/// <summary>
+/// A majority of some replicas has lost data under these N. The gossiper returns the message once the feeds have new ids.
+/// </summary>
 internal sealed record RenewFeeds(ImmutableArray<int> Sizes);

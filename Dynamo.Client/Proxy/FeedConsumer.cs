@@ -133,7 +133,8 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
 
     private void Fail(Source source, IWireMessage? response)
     {
-        source.Failure = source.HasOlderFeed ? $"node {source.Id} has not heard of the feed" : FeedStart.RefusalIn(response) ?? "";
+        source.Failure = source.HasOlderFeed ? $"node {source.Id} has not heard of the feed"
+            : FeedStart.RefusalIn(response) ?? "";
         source.IsIdle = false;
         _progress.Failed(source.Id);
     }
@@ -145,7 +146,8 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         var response = await members.ReadAsync(request, timeout).ConfigureAwait(false);
         for (var part = 1; response is FeedStates { States: [{ Got.HasMore: true } first] }; part++)
         {
-            response = await members.ReadAsync(request with { Keys = [rows[0].Key], Part = part }, timeout).ConfigureAwait(false);
+            response = await members.ReadAsync(request with { Keys = [rows[0].Key], Part = part }, timeout)
+                .ConfigureAwait(false);
             if (response is not FeedStates { States: [var next] }) break;
             response = next.State != first.State ? new FeedRefused("a large key has changed while it was read")
                 : new FeedStates([next with { Got = next.Got with { Values = first.Got.Values.AddRange(next.Got.Values) } }]);
@@ -183,7 +185,8 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
     {
         var failed = _sources.Values.Where(source => source.Failure is not null).ToArray();
         // A majority that knows only an earlier feed is another cluster of the same name, or an old copy.
-        if (2 * failed.Count(source => source.HasOlderFeed) > _sources.Count) return Expired("the cluster does not know its feed");
+        if (2 * failed.Count(source => source.HasOlderFeed) > _sources.Count)
+            return Expired("the cluster does not know its feed");
         var refusal = failed.Select(source => source.Failure).FirstOrDefault(reason => reason != "");
         if (_progress.Shortfall is not var (partition, needed, had) || (failed.Length == _sources.Count && refusal is null))
             return refusal is null ? members.NoAnswer(timeout) : new DynamoUnavailableException(refusal);

@@ -39,7 +39,8 @@ internal sealed record FeedCursor(
             if (BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(^ChecksumBytes)) != ChecksumOf(body.Span)) return null;
             var from = new ByteReader(body[1..]);
             var cursor = new FeedCursor(
-                from.Fixed64(), from.Count(), from.Count(), from.Count(), ImmutableSortedDictionary<NodeId, FeedPosition>.Empty);
+                from.Fixed64(), from.Count(), from.Count(), from.Count(),
+                ImmutableSortedDictionary<NodeId, FeedPosition>.Empty);
             while (!from.AtEnd) cursor = cursor.At(new NodeId(from.Text()), ReadPosition(ref from));
             return cursor;
         }
@@ -60,7 +61,8 @@ internal sealed record FeedCursor(
     public static FeedPosition ReadPosition(ref ByteReader from) =>
         new(from.Fixed64(), from.Count(), from.Bool() ? from.Fixed64() : ulong.MaxValue);
 
-    public FeedCursor At(NodeId member, FeedPosition position) => this with { Positions = Positions.SetItem(member, position) };
+    public FeedCursor At(NodeId member, FeedPosition position) =>
+        this with { Positions = Positions.SetItem(member, position) };
 
     public string ToText()
     {

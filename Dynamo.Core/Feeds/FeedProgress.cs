@@ -80,7 +80,7 @@ internal sealed class FeedProgress(FeedCursor cursor)
         return true;
     }
 
-    /// <summary>Moves the deadline to the latest time until which a majority of each partition retains the unread rows.</summary>
+    /// <summary>Moves the deadline to the latest time that a majority of each partition has promised.</summary>
     public void ExtendDeadline()
     {
         var members = new Dictionary<NodeId, FeedShare>();

@@ -61,7 +61,8 @@ internal sealed class MajorityRead(StorageKey key, QuorumGroup[] groups, Conflic
         if (_isRead)
         {
             var digest = _merged.Digest(key);
-            var unwritten = candidates.Where(node => PlaceOf(node) is var at && (at < 0 || _replicas[at].Step != ReplicaStep.Write));
+            var unwritten = candidates.Where(node =>
+                PlaceOf(node) is var at && (at < 0 || _replicas[at].Step != ReplicaStep.Write));
             Choose(steps, ReplicaStep.Write, node => HeldBy(node) == digest, unwritten);
             IsSettled = steps.Count == 0 && Shortfall is null;
         }
@@ -94,7 +95,8 @@ internal sealed class MajorityRead(StorageKey key, QuorumGroup[] groups, Conflic
         {
             var had = group.Nodes.Count(CountsOrIsAsked);
             if (had >= group.Needed) continue;
-            NodeId[] more = [.. open.Where(node => group.Nodes.Contains(node) && !CountsOrIsAsked(node)).Take(group.Needed - had)];
+            NodeId[] more =
+                [.. open.Where(node => group.Nodes.Contains(node) && !CountsOrIsAsked(node)).Take(group.Needed - had)];
             if (had + more.Length < group.Needed)
             {
                 Shortfall = (step, group.Needed, had + more.Length);

@@ -57,33 +57,40 @@ internal sealed class Completeness(ClusterView view, BucketOptions defaults, Sto
 
     /// <summary>The largest N under which some token of a fill was on no complete primary; 0: nothing is lost.</summary>
     /// <param name="compared">The gaps of each source during its comparison.</param>
-    public int LostUpToN(int partition, FillCause cause, IReadOnlyDictionary<NodeId, StoreGaps> compared) =>
-        SizesThatLack(partition, cause, compared, (_, started) => started).LastOrDefault();
-
-    /// <summary>Each N under which a majority lacked some token of a fill, so a state that a feed showed may be lost.</summary>
-    /// <inheritdoc cref="LostUpToN" path="/param"/>
-    public ImmutableArray<int> MajorityLost(int partition, FillCause cause, IReadOnlyDictionary<NodeId, StoreGaps> compared) =>
-        [.. SizesThatLack(partition, cause, compared, (primaries, _) => (primaries / 2) + 1)];
-
-    /// <param name="countsAsLoss">The number of incomplete primaries, given all primaries and those that ever started.</param>
-    private IEnumerable<int> SizesThatLack(
-        int partition, FillCause cause, IReadOnlyDictionary<NodeId, StoreGaps> compared, Func<int, int, int> countsAsLoss)
+    public int LostUpToN(int partition, FillCause cause, IReadOnlyDictionary<NodeId, StoreGaps> compared)
     {
         var (first, last) = view.Ring.Tokens(partition);
-        return _owners.Sizes.Where(n =>
+        return _owners.Sizes.LastOrDefault(n =>
         {
             var replicas = Placement.For(view.State, partition, n);
             var isFilled = replicas.Primaries.Contains(view.Self) ? cause == FillCause.Gap
                 : cause == FillCause.Move && replicas.WillHold(view.Self);
             // A founder that never started has held nothing.
-            StoreGaps[] held = [.. replicas.Primaries.ToArray().Where(view.State.Members.ContainsKey).Select(GapsOf)];
-            return isFilled && held.Length > 0
-                && StoreGaps.MaxOverlap(held, first, last) >= countsAsLoss(replicas.Primaries.Length, held.Length);
+            NodeId[] held = [.. replicas.Primaries.ToArray().Where(view.State.Members.ContainsKey)];
+            return isFilled && held.Length > 0 && StoreGaps.HaveCommonToken(held.Select(GapsOf), first, last);
         });
 
         // A source that was skipped may be complete. Any other node gives nothing.
         StoreGaps GapsOf(NodeId node) => node == view.Self ? gaps : compared.GetValueOrDefault(node)
             ?? (_owners.SendersOf(partition).Contains(node) ? StoreGaps.None : StoreGaps.OfNewStore);
+    }
+
+    /// <summary>Each N under which a majority lacked some token of a fill. A state that a feed showed may be lost.</summary>
+    /// <inheritdoc cref="LostUpToN" path="/param"/>
+    public ImmutableArray<int> MajorityLost(int partition, IReadOnlyDictionary<NodeId, StoreGaps> compared)
+    {
+        var (first, last) = view.Ring.Tokens(partition);
+        return
+        [
+            .. from n in _owners.Sizes
+               let primaries = Placement.For(view.State, partition, n).Primaries.ToArray()
+               where 2 * StoreGaps.MaxOverlap(Array.ConvertAll(primaries, GapsOf), first, last) > primaries.Length
+               select n,
+        ];
+
+        // A founder that never started has lost nothing.
+        StoreGaps GapsOf(NodeId node) => node == view.Self ? gaps : compared.GetValueOrDefault(node)
+            ?? (view.State.Members.GetValueOrDefault(node) is { IsGone: true } ? StoreGaps.OfNewStore : StoreGaps.None);
     }
 
     private bool HasGap(int partition) =>

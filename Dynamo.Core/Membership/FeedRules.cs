@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 
 namespace Dynamo.Core.Membership;
 
@@ -104,6 +105,20 @@ internal static class FeedRules
             where sizes.Contains(state.OptionsOf(entry.Bucket, defaults).Quorum.N)
                 || state.OpenMoveOf(entry.Bucket)?.FormerNs.Overlaps(sizes) == true
             select (entry.Bucket, entry.Feed with { Id = entry.Feed.Id + 1 }));
+
+    /// <summary>
+    /// Renews the feeds for which a new plan removes a majority, or the rest of one beside this node's gaps. A ring that
+    /// only shrinks has no fill that would find the loss.
+    /// </summary>
+    public static ClusterState RenewAfterRemovals(
+        ClusterView before, ClusterState state, StoreGaps gaps, BucketOptions defaults)
+    {
+        if (state.Ring.IsSamePlan(before.State.Ring) || !state.Feeds().Any()) return state;
+        var copies = new Completeness(before with { State = before.State with { Members = state.Members } }, defaults, gaps);
+        var sizes = Enumerable.Range(0, before.Ring.PartitionCount)
+            .SelectMany(partition => copies.MajorityLost(partition, ImmutableDictionary<NodeId, StoreGaps>.Empty));
+        return Renew(state, [.. sizes.Distinct()], defaults);
+    }
 
     private static bool IsValid(string bucket, FeedSetting feed) => StorageKey.WhyNotBucket(bucket) is null
         && feed is { Id: < long.MaxValue / 2, RetentionMs: 0 or (>= MinRetentionMs and <= MaxRetentionMs) };

@@ -220,7 +220,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     private ReceiveEffect.Commit CommitOf(IncomingPartition fill, Completeness copies) =>
         new(fill, copies.LostUpToN(fill.Partition, fill.Cause, fill.SourceGaps))
         {
-            MajorityLost = _view.State.Feeds().Any() ? copies.MajorityLost(fill.Partition, fill.Cause, fill.SourceGaps) : [],
+            MajorityLost = _view.State.Feeds().Any() ? copies.MajorityLost(fill.Partition, fill.SourceGaps) : [],
         };
 
     private void Finish(IncomingPartition incoming, List<ReceiveEffect> effects)

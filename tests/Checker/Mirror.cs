@@ -49,7 +49,8 @@ public sealed class Mirror(
         {
             var failure = await FollowAsync(untilCaughtUp: true, CancellationToken.None);
             // An expired cursor may be followed by a feed that is off.
-            if (failure?.Code is not (FailureCodes.CursorExpired or FailureCodes.NoFeed) || attempt == 3) return failure?.Message;
+            if (failure?.Code is not (FailureCodes.CursorExpired or FailureCodes.NoFeed) || attempt == 3)
+                return failure?.Message;
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.IO.Hashing;
 using Dynamo.Client;
 using Dynamo.Core.Versioning;
 
@@ -47,7 +48,8 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
         var (name, clock) = (Key.NameOf(change.Key), ClockOf(change.Result));
         if (_states.GetValueOrDefault(change.Key) is { } before && GoesBack(before, change.Result)
             && !MayHaveExpired && !MayHaveLostMajority())
-            _found.Add(new(Rule.FeedOrder, $"at {history.Now:0.000} s, {change.Key} goes back from {ClockOf(before)} to {clock}"));
+            _found.Add(new(
+                Rule.FeedOrder, $"at {history.Now:0.000} s, {change.Key} goes back from {ClockOf(before)} to {clock}"));
         if (!change.IsGone && WhyNotHeld(change.Key, clock) is { } reason)
             _found.Add(new(Rule.FeedOrder, $"at {history.Now:0.000} s, {change.Key} shows {clock}, but {reason}"));
         _states[change.Key] = change.Result;
@@ -76,12 +78,13 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
     private static CausalContext ClockOf(GetResult result) => ContextToken.Peek(result.Context.Token);
 
     private static string TextOf(GetResult? result) => result is not { IsFound: true } ? "gone"
-        : $"{ClockOf(result)} [{string.Join(' ', result.Values.Select(value => $"{System.IO.Hashing.Crc32.HashToUInt32(value.Span):x}"))}]"
+        : $"{ClockOf(result)} [{string.Join(' ', result.Values.Select(value => $"{Crc32.HashToUInt32(value.Span):x}"))}]"
             + $" with {result.Data.Count} data types";
 
     // The clock of a key starts again once its tombstone is reaped.
     private static bool GoesBack(GetResult before, GetResult after) =>
-        !ClockOf(after).Covers(ClockOf(before)) && (before.IsFound || (after.IsFound && ClockOf(before).Covers(ClockOf(after))));
+        !ClockOf(after).Covers(ClockOf(before))
+        && (before.IsFound || (after.IsFound && ClockOf(before).Covers(ClockOf(after))));
 
     private IEnumerable<Violation> MissedWrites()
     {

@@ -305,7 +305,8 @@ internal static class Samples
         ["link report"] = new LinkReport(N1, new(8), true, Links, [Progress]),
         ["remote wait"] = new RemoteWait(Cart, Bytes("c"), true, 100),
         ["remote waited"] = new RemoteWaited(["west"], ["north"]),
-        ["feed poll"] = new FeedPoll(N1, "b", Bytes("p"), new FeedPosition(7, 300, 9)) { StartMs = 5, KnownLayout = 8, WaitMs = 4000 },
+        ["feed poll"] =
+            new FeedPoll(N1, "b", Bytes("p"), new FeedPosition(7, 300, 9)) { StartMs = 5, KnownLayout = 8, WaitMs = 4000 },
         ["feed poll at the head"] = new FeedPoll(N1, "b", default, null) { StartMs = FeedPoll.AtHead },
         ["feed polled"] = new FeedPolled(
             new FeedReport(

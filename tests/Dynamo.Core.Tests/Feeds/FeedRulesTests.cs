@@ -61,7 +61,8 @@ public sealed class FeedRulesTests
 
         bool Pass(string node, long until, bool isEnd = true, bool isBuilt = true)
         {
-            var report = new FeedReport(new(1, 1000), 0, until, new([], default, isEnd), new(layout.Id, Whole, default), isBuilt);
+            var report = new FeedReport(
+                new(1, 1000), 0, until, new([], default, isEnd), new(layout.Id, Whole, default), isBuilt);
             progress.Passed(new NodeId(node), report, round: 0);
             progress.ExtendDeadline();
             return progress.TryEndRound();
@@ -155,7 +156,8 @@ public sealed class FeedRulesTests
         // A linked site shares the longer retention, but not the renewal.
         Assert.Empty(FeedRules.NewsIn(FeedRules.SharedWith(renewed, "east", "west"), on, "west", "east"));
         var longer = FeedRules.SharedWith(Set(on, 90_000, nowMs: 2000), "west", "east");
-        Assert.Equal([("b", renewed.FeedOf("b") with { RetentionMs = 90_000 })], FeedRules.NewsIn(longer, renewed, "east", "west").ToArray());
+        Assert.Equal([("b", renewed.FeedOf("b") with { RetentionMs = 90_000 })],
+            FeedRules.NewsIn(longer, renewed, "east", "west").ToArray());
 
         static ClusterState Set(ClusterState state, long retentionMs, long nowMs) =>
             FeedRules.Set(state, "b", retentionMs, TimeSpan.Zero, nowMs).State;

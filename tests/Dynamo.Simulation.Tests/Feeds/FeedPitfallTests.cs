@@ -117,7 +117,8 @@ public sealed class FeedPitfallTests
             var write = new Write(CausalContext.Empty, "old"u8.ToArray(), false, 0, s.Cluster.World.TrueTimeMs - 3_600_000);
             var set = VersionSet.Of(write, new(new(new StoreId(1), 1), 1));
             s.Cluster.Kill(owner, losesTail: false);
-            s.Cluster.Finish(fallback.Engine!.WriteAsync([new MergeIn(new(StorageKey.Of("late"), owner.Id), set, ConflictMode.Siblings)]));
+            s.Cluster.Finish(fallback.Engine!.WriteAsync(
+                [new MergeIn(new(StorageKey.Of("late"), owner.Id), set, ConflictMode.Siblings)]));
             s.Wait(5);
             Assert.Empty(s.CatchUp());
             s.Cluster.Start(owner);
@@ -135,7 +136,8 @@ public sealed class FeedPitfallTests
         foreach (var keys in Keys(Changes).Chunk(700))
         {
             foreach (var node in s.Nodes)
-                s.Cluster.Finish(node.Engine!.WriteAsync([.. keys.Select(k => new MergeIn(new(StorageKey.Of(k)), set, ConflictMode.Siblings))]));
+                s.Cluster.Finish(node.Engine!.WriteAsync(
+                    [.. keys.Select(k => new MergeIn(new(StorageKey.Of(k)), set, ConflictMode.Siblings))]));
         }
         s.Wait(60);
         var requests = 0;
@@ -158,12 +160,14 @@ public sealed class FeedPitfallTests
             Assert.True(s.Cluster.Run(pages.MoveNextAsync().AsTask(), Limit));
             for (var round = 0; round < 10; round++) s.Put(Keys(50), $"{round}");
             foreach (var key in Keys(50)) s.Remove(key);
-            Assert.All(s.Nodes, node => Assert.InRange(node.Engine!.Feeds.Read(Bucket, default, new([]), 1000)!.Rows.Length, 1, 50));
+            Assert.All(s.Nodes, node =>
+                Assert.InRange(node.Engine!.Feeds.Read(Bucket, default, new([]), 1000)!.Rows.Length, 1, 50));
             s.Wait(20);
             Assert.All(s.Nodes, node => Assert.Equal(0, node.Engine!.Figures.Keys));
             Assert.Throws<DynamoCursorExpiredException>(() =>
             {
-                while (s.Cluster.Run(pages.MoveNextAsync().AsTask(), Limit)) Assert.DoesNotContain(pages.Current.Changes, c => !c.IsGone);
+                while (s.Cluster.Run(pages.MoveNextAsync().AsTask(), Limit))
+                    Assert.DoesNotContain(pages.Current.Changes, c => !c.IsGone);
             });
         },
         retention: 10);

@@ -44,20 +44,23 @@ internal sealed class FeedStage
         Action<FeedStage> test, int nodes = 3, int spares = 0, double retention = 3600, string settings = "") =>
         OwnThread.Run(() =>
         {
-            var options = new SimOptions(nodes, spares, Overrides: settings) { MoveRate = "16MiB", Grace = TimeSpan.FromSeconds(4) };
+            var options =
+                new SimOptions(nodes, spares, Overrides: settings) { MoveRate = "16MiB", Grace = TimeSpan.FromSeconds(4) };
             using var cluster = new SimCluster(new SimWorld(1), options);
             var stage = new FeedStage(cluster);
             if (retention > 0) stage.SetFeed(retention);
             test(stage);
         });
 
-    public static string[] Keys(int count, string stem = "k") => [.. Enumerable.Range(0, count).Select(i => $"{stem}{i:00000}")];
+    public static string[] Keys(int count, string stem = "k") =>
+        [.. Enumerable.Range(0, count).Select(i => $"{stem}{i:00000}")];
 
     public static string TextOf(GetResult result) =>
         string.Join(',', result.Values.Select(value => Encoding.UTF8.GetString(value.Span)).Order(StringComparer.Ordinal));
 
     public void SetFeed(double? seconds) =>
-        Cluster.Finish(Admin.SetFeedAsync(Contact, Bucket, seconds is { } given ? TimeSpan.FromSeconds(given) : null, Timeout));
+        Cluster.Finish(
+            Admin.SetFeedAsync(Contact, Bucket, seconds is { } given ? TimeSpan.FromSeconds(given) : null, Timeout));
 
     public void Wait(double seconds) => Cluster.World.RunFor(TimeSpan.FromSeconds(seconds));
 
@@ -76,10 +79,12 @@ internal sealed class FeedStage
     public SimNode[] PrimariesOf(string key)
     {
         var ring = Cluster.State.Ring.Serving;
-        return [.. ring.Primaries(ring.PartitionOf(StorageKey.Of(key).Token), 3).ToArray().Select(id => Nodes.Single(n => n.Id == id))];
+        return [.. ring.Primaries(ring.PartitionOf(StorageKey.Of(key).Token), 3).ToArray()
+            .Select(id => Nodes.Single(n => n.Id == id))];
     }
 
-    public int CopiesOf(string key) => Nodes.Count(node => !node.Engine!.Read(new RecordKey(StorageKey.Of(key))).Versions.IsEmpty);
+    public int CopiesOf(string key) =>
+        Nodes.Count(node => !node.Engine!.Read(new RecordKey(StorageKey.Of(key))).Versions.IsEmpty);
 
     /// <summary>Resumes from the cursor, with no memory of earlier events, until the consumer is caught up.</summary>
     /// <returns>The key of each event.</returns>
@@ -115,8 +120,15 @@ internal sealed class FeedStage
             Cluster.Finish(old is null ? Admin.StageAsync(Contact, added.Id, ChangeKind.Join, null, Timeout)
                 : Admin.ReplaceAsync(Contact, old.Id, added.Id, Timeout));
         }
+        Commit();
+        Await(() => changes.All(change => change.Old is not { IsGone: false }));
+    }
+
+    /// <summary>Commits the staged changes, and waits until the ring is settled.</summary>
+    public void Commit()
+    {
         Cluster.Finish(Admin.SubmitAsync(Contact, Cluster.Run(Admin.PlanAsync(Contact, Timeout), Limit), Timeout));
         Wait(2);
-        while (!Cluster.State.Ring.IsSettled || changes.Any(change => change.Old is { IsGone: false })) Wait(0.5);
+        for (var left = Limit.TotalSeconds; !Cluster.State.Ring.IsSettled; Wait(1)) Assert.True(left-- > 0);
     }
 }

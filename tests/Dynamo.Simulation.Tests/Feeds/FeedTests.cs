@@ -1,8 +1,11 @@
+using System.Text;
 using Dynamo.Client;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
+using Dynamo.Simulation.Tests.World;
 using static Dynamo.Simulation.Tests.Feeds.FeedStage;
 
 namespace Dynamo.Simulation.Tests.Feeds;
@@ -22,14 +25,16 @@ public sealed class FeedTests
             Assert.Equal(Keys(1100)[1..], s.Copy.Keys);
             s.Wait(1);
             var feed = Assert.Single(s.Cluster.Run(s.Admin.FeedsAsync(s.Contact, FeedStage.Timeout), Limit));
-            Assert.Equal((Bucket, 60, 3, 0), (feed.Bucket, feed.Retention.TotalSeconds, feed.RetainedTombstones, feed.Indexing.Count));
+            Assert.Equal((Bucket, 60, 3, 0),
+                (feed.Bucket, feed.Retention.TotalSeconds, feed.RetainedTombstones, feed.Indexing.Count));
 
             s.SetFeed(120);
             s.CatchUp();
             s.SetFeed(60);
             Assert.Throws<DynamoCursorExpiredException>(() => s.CatchUp());
             s.SetFeed(null);
-            Assert.Contains("turned off", Assert.Throws<DynamoCursorExpiredException>(() => s.CatchUp()).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "turned off", Assert.Throws<DynamoCursorExpiredException>(() => s.CatchUp()).Message, StringComparison.Ordinal);
             s.Wait(8);
             Assert.Equal(0, s.CopiesOf("k00000"));
             Assert.All(s.Nodes, node => Assert.Empty(node.Engine!.Feeds.All));
@@ -102,6 +107,29 @@ public sealed class FeedTests
         s.Wait(20);
         Assert.Throws<DynamoCursorExpiredException>(() => s.CatchUp());
     });
+
+    [Theory]
+    [InlineData(3, 1, 0, false)]
+    [InlineData(3, 1, 1, true)]
+    [InlineData(3, 2, 0, true)]
+    [InlineData(5, 2, 0, true)]
+    public void A_removal_without_handoff_expires_the_cursors_if_it_costs_a_majority(
+        int nodes, int removed, int wiped, bool isExpired) => Run(
+        s =>
+        {
+            s.Put(Keys(10));
+            s.CatchUp();
+            SimNode[] dead = [.. s.PrimariesOf("k").Take(removed)];
+            foreach (var node in dead) s.Cluster.Kill(node, losesTail: false);
+            foreach (var node in dead) node.IsGone = true;
+            Wipe(s, s.Nodes[..wiped]);
+            s.Wait(10);
+            foreach (var node in dead)
+                s.Cluster.Finish(s.Admin.StageAsync(s.Contact, node.Id, ChangeKind.ForceRemove, null, FeedStage.Timeout));
+            s.Commit();
+            Assert.Equal(isExpired, Xunit.Record.Exception(() => s.CatchUp()) is DynamoCursorExpiredException);
+        },
+        nodes);
 
     [Fact]
     public void Every_primary_retains_a_tombstone_by_its_own_running_time_across_restarts() => Run(
@@ -191,12 +219,12 @@ public sealed class FeedTests
         retention: 0, settings: "dynamo.cluster.hold-feature-level = on\n");
 
     private static VersionSet Value(string text, ulong store) => VersionSet.Of(
-        new Write(CausalContext.Empty, System.Text.Encoding.UTF8.GetBytes(text), false, 0, 0), new(new(new StoreId(store), 1), 1));
+        new Write(CausalContext.Empty, Encoding.UTF8.GetBytes(text), false, 0, 0), new(new(new StoreId(store), 1), 1));
 
-    private static void Store(FeedStage s, World.SimNode node, string key, VersionSet set) =>
+    private static void Store(FeedStage s, SimNode node, string key, VersionSet set) =>
         s.Cluster.Finish(node.Engine!.WriteAsync([new MergeIn(new(StorageKey.Of(key)), set, ConflictMode.Siblings)]));
 
-    private static void Wipe(FeedStage s, params World.SimNode[] nodes)
+    private static void Wipe(FeedStage s, params SimNode[] nodes)
     {
         foreach (var node in nodes) s.Cluster.Kill(node, losesTail: false);
         foreach (var node in nodes) node.Disk.Wipe();

@@ -31,7 +31,10 @@ internal static class Mirrors
             MayHaveLostMajority = mayHaveLostMajority,
             WhyNotHeld = WhyNotHeld,
         };
-        return new Mirror(workload, client, admin, Contacts, random, copy) { MaxAbsence = scenario.HasAbsentConsumer ? 25 : 2 };
+        return new Mirror(workload, client, admin, Contacts, random, copy)
+        {
+            MaxAbsence = scenario.HasAbsentConsumer ? 25 : 2,
+        };
 
         Core.Membership.NodeAddress[] Contacts() =>
             [.. cluster.Members.Where(node => node.Process is { IsAlive: true, IsPaused: false }).Select(node => node.Address)];

@@ -57,7 +57,8 @@ internal sealed class OperatedRun
         foreach (var site in _sites.Where(_ => HasFaults && _random.Next(3) == 0)) site.Chaos.Begin();
         var followed = _sites[_random.Next(_sites.Length)];
         var workload = new Workload(_history, [], _world.Delay);
-        var mirror = Feeds.Mirrors.Of(followed.Cluster, workload, _scenario, () => followed.RolledBackAt is not null, Ledger.Shop);
+        var mirror = Feeds.Mirrors.Of(
+            followed.Cluster, workload, _scenario, () => followed.RolledBackAt is not null, Ledger.Shop);
         var working = Task.WhenAll([
             .. _sites.Select(app.RunAsync), app.RunWithFailoverAsync(), links.RunAsync(Length), commands.RunAsync(),
                 DisturbWanAsync(), mirror.RunAsync()]);
@@ -69,7 +70,8 @@ internal sealed class OperatedRun
         Finish(links.CheckAsync());
         CheckStores(links.Group, commands);
         if (links.Group.Contains(followed))
-            foreach (var (rule, text) in First.Cluster.Run(mirror.CheckAsync(), TimeSpan.FromMinutes(5))) _ledger.Report(rule, text);
+            foreach (var (rule, text) in First.Cluster.Run(mirror.CheckAsync(), TimeSpan.FromMinutes(5)))
+                _ledger.Report(rule, text);
         CheckProgress(links.Group, commands);
         foreach (var node in _sites.SelectMany(site => site.Cluster.Nodes))
         {

@@ -13,7 +13,8 @@ internal static class FeedMutations
         : mutation switch
         {
             WireMutation.CursorsNeverExpire => polled with { Report = report with { RetainedUntilMs = long.MaxValue } },
-            WireMutation.CursorsNotExtended when report.Page.IsEnd => polled with { Report = report with { RetainedUntilMs = 0 } },
+            WireMutation.CursorsNotExtended when report.Page.IsEnd =>
+                polled with { Report = report with { RetainedUntilMs = 0 } },
             WireMutation.OnePrimaryIsCaughtUp => polled with { Layout = Sized(polled.Layout, 1) },
             WireMutation.FeedsNeedTwoCertainPrimaries => polled with { Layout = Sized(polled.Layout, 2) },
             _ => message,
