@@ -24,7 +24,6 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
 
     // A page is compared in one turn, and held in memory several times meanwhile.
     private const int LeafPageBytes = 256 << 10;
-    private const int DigestBytes = 16;
 
     // Bounds the journal, and its replay after a restart, to about 20 MB. A checkpoint takes up to 10 MB.
     private const int ChangesPerCheckpoint = 1_000_000;
@@ -184,28 +183,11 @@ internal sealed class TreeKeeper(DynamoSettings settings, IStorageEngine engine,
             if (!_forests.TryApply(change) && _isScanning) _ahead.Add((commit.Number, change));
     }
 
-    // Only the first leaf is cut, and only for peers that know cuts.
     private LeafPage PageOf(LeafKeys asked, StorageKey? upTo)
     {
-        var (digests, room, read) = (new Dictionary<StorageKey, ulong>(), new ByteBudget(LeafPageBytes), 0);
-        foreach (var (first, last) in engine.PreloadingSummaries(TreeAnswers.Tokens(asked.Partition, asked.Leaves, Forest)))
-        {
-            var (leaf, cut) = (new List<KeySummary>(), upTo);
-            foreach (var summary in Summaries(new KeyRange(first, last, asked.After)))
-            {
-                if (upTo is { } end && StorageKey.Compare(summary.Key, end) > 0) break;
-                if (!room.TryTake(summary.Key.Encoded.Length + DigestBytes))
-                {
-                    if (read > 0) return new(digests, read);
-                    if (_state.Level >= FeatureLevel.V070 && (cut = leaf[^1].Key) is not null) break;
-                }
-                leaf.Add(summary);
-            }
-            foreach (var summary in leaf) digests[summary.Key] = summary.Digest;
-            if (cut is not null) return new(digests, 0, cut);
-            read++;
-        }
-        return new(digests, read);
+        var leaves = engine.PreloadingSummaries(TreeAnswers.Tokens(asked.Partition, asked.Leaves, Forest))
+            .Select(leaf => Summaries(new KeyRange(leaf.First, leaf.Last, asked.After)));
+        return LeafPage.Of(leaves, LeafPageBytes, canCut: _state.Level >= FeatureLevel.V070, upTo);
     }
 
     private IEnumerable<KeySummary> Summaries(KeyRange range)
