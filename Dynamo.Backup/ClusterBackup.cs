@@ -60,8 +60,10 @@ public sealed class ClusterBackup(
 
         var form = hintParts.HasItems || copies.Any(copy => copy.State.HasItems) ? Manifest.ItemsForm : Manifest.CurrentForm;
         var backup = new Manifest(
-            form, cluster.ClusterName, began, stores.Ring.PartitionCount, cluster.Defaults, cluster.State.Buckets.ToDictionary(b => b.Key, b => b.Value.Options),
-            [.. copies.Where(c => !stores.IsLost(c.Node)).Select(c => new ManifestNode(c.Node.Name, $"{c.State.Store}"))], [.. stores.Lost.Keys.Order().Select(n => n.Name)],
+            form, cluster.ClusterName, began, stores.Ring.PartitionCount, cluster.Defaults,
+            cluster.State.Buckets.ToDictionary(b => b.Key, b => b.Value.Options),
+            [.. copies.Where(c => !stores.IsLost(c.Node)).Select(c => new ManifestNode(c.Node.Name, $"{c.State.Store}"))],
+            [.. stores.Lost.Keys.Order().Select(n => n.Name)],
             MayLackWrites: isSiteIncomplete || stores.Coverage.Uncovered.Any(),
             [.. hints.Concat(saved).OrderBy(p => p.Partition).ThenBy(p => p.Hash, StringComparer.Ordinal)])
         {

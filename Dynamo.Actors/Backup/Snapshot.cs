@@ -37,7 +37,8 @@ internal sealed class Snapshot(
 
     public bool IsComplete => _partition == partitions.PartitionCount;
 
-    public SnapshotState State => new(store, (double)_partition / partitions.PartitionCount, IsComplete ? _parts.ToImmutable() : [], damaged.Count)
+    public SnapshotState State => new(
+        store, (double)_partition / partitions.PartitionCount, IsComplete ? _parts.ToImmutable() : [], damaged.Count)
     {
         HasItems = _hasItems,
     };
