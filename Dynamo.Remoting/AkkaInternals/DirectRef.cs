@@ -16,7 +16,7 @@ internal sealed class DirectRef(DirectRefProvider provider, Address local, Actor
     private readonly byte[] _path = encodedPath ?? Encoding.UTF8.GetBytes(path.ToSerializationFormat());
     private SocketAssociationHandle? _connection;
 
-    // Consecutive messages usually have the same sender.
+    // Consecutive messages usually have the same sender. Only its path is kept: the sender of an ask holds the response.
     private CachedSender? _lastSender;
 
     /// <summary>Null: there is no association with the actor's system.</summary>
@@ -48,7 +48,7 @@ internal sealed class DirectRef(DirectRefProvider provider, Address local, Actor
             // Akka.Remote will fail to write it as well, and log that.
             return false;
         }
-        var from = sender is null or Nobody ? [] : PathOf(sender);
+        var from = sender is null or Nobody ? [] : Encode(sender.Path);
         Span<byte> name = stackalloc byte[Encoding.UTF8.GetMaxByteCount(manifest.Length)];
         name = name[..Encoding.UTF8.GetBytes(manifest, name)];
         var most = MessageFrame.MostAround(_path, from, name);
@@ -57,14 +57,14 @@ internal sealed class DirectRef(DirectRefProvider provider, Address local, Actor
         return connection.TryWrite(new OutgoingFrame(around[..before], content, around.Slice(before, after)));
     }
 
-    private byte[] PathOf(IActorRef sender)
+    private byte[] Encode(ActorPath sender)
     {
-        if (_lastSender is { } last && ReferenceEquals(last.Sender, sender)) return last.Path;
-        var isRemote = !string.IsNullOrEmpty(sender.Path.Address.Host);
-        var text = isRemote ? sender.Path.ToSerializationFormat() : sender.Path.ToSerializationFormatWithAddress(LocalAddressToUse);
+        if (_lastSender is { } last && ReferenceEquals(last.Path, sender)) return last.Encoded;
+        var isRemote = !string.IsNullOrEmpty(sender.Address.Host);
+        var text = isRemote ? sender.ToSerializationFormat() : sender.ToSerializationFormatWithAddress(LocalAddressToUse);
         var known = _lastSender = new CachedSender(sender, Encoding.UTF8.GetBytes(text));
-        return known.Path;
+        return known.Encoded;
     }
 
-    private sealed record CachedSender(IActorRef Sender, byte[] Path);
+    private sealed record CachedSender(ActorPath Path, byte[] Encoded);
 }
