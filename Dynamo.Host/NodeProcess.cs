@@ -94,6 +94,7 @@ internal static class NodeProcess
         builder.Services
             .Configure<HostOptions>(options => options.ShutdownTimeout = config.Settings.Request.Timeout + TimeToEnd)
             .AddSingleton<IHostLifetime>(services => new SignalLifetime(services.GetRequiredService<IHostApplicationLifetime>(), services.GetRequiredService<ILogger<SignalLifetime>>(), log))
+            .AddHostedService(_ => new MallocTrimmer(config.Settings.Storage.MemoryBytes))
             .AddDynamoNode(config)
             .AddDynamoHttp(config.Settings);
         return builder.Build();
