@@ -5,8 +5,8 @@ using Microsoft.Extensions.Hosting;
 namespace Dynamo.Host;
 
 /// <summary>
-/// Returns the free pages of glibc's malloc to the system. Each arena keeps its peak size, and RocksDB's block cache
-/// moves between the arenas of the threads that read, so free memory would grow as large as the memory in use.
+/// Returns the free pages of glibc's malloc to the system. Each arena keeps its peak size, so while many threads read
+/// through RocksDB, free memory grows as large as the memory in use.
 /// </summary>
 /// <param name="budget">dynamo.memory, in bytes.</param>
 internal sealed partial class MallocTrimmer(long budget) : BackgroundService
