@@ -7,7 +7,7 @@ namespace Dynamo.Client;
 
 public sealed partial class DynamoClient
 {
-    private readonly ConcurrentDictionary<NodeId, SemaphoreSlim> _feedReadSlots = [];
+    private readonly ConcurrentDictionary<NodeId, FeedReadGate> _feedGates = [];
 
     /// <summary>
     /// Follows the changes of a bucket that has a feed. A consumer that starts at the beginning and applies the pages in
@@ -28,7 +28,7 @@ public sealed partial class DynamoClient
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         var timeout = TimeoutOf(settings ?? RequestSettings.Default);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
-        var members = new FeedMembers(_system, _completions, _options, _feedReadSlots, stop.Token);
+        var members = new FeedMembers(_system, _completions, _options, _feedGates, stop.Token);
         var pages = new FeedConsumer(watch, members, timeout).RunAsync().GetAsyncEnumerator(CancellationToken.None);
         try
         {

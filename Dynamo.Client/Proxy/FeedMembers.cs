@@ -12,9 +12,8 @@ namespace Dynamo.Client.Proxy;
 /// </summary>
 internal sealed class FeedMembers(
     ActorSystem system, CompletionQueue site, DynamoClientOptions options,
-    ConcurrentDictionary<NodeId, SemaphoreSlim> readSlots, CancellationToken stop)
+    ConcurrentDictionary<NodeId, FeedReadGate> gates, CancellationToken stop)
 {
-    private const int ReadsPerMember = 2;
     private static readonly TimeSpan RelayFor = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ConnectionPoll = TimeSpan.FromMilliseconds(20);
 
@@ -45,25 +44,9 @@ internal sealed class FeedMembers(
     /// <returns>Null: no node responded.</returns>
     public Task<IWireMessage?> PollAsync(FeedPoll poll) => AskAsync(poll, poll with { WaitMs = 0 }, options.AttemptTimeout);
 
-    /// <summary>
-    /// All consumers of one client share a few reads per member. They ask for a change at the same moment, and their
-    /// responses together would fill the connection that the client's writes need too.
-    /// </summary>
-    /// <returns>Null: no node responded.</returns>
-    public async Task<IWireMessage?> ReadAsync(FeedRead read, TimeSpan timeout)
-    {
-        var slots = readSlots.GetOrAdd(read.Member, _ => new SemaphoreSlim(ReadsPerMember));
-        if (!await slots.WaitAsync(timeout, stop).ConfigureAwait(false))
-            return new FeedRefused($"this client's other consumers keep node {read.Member} busy");
-        try
-        {
-            return await AskAsync(read, retry: null, timeout).ConfigureAwait(false);
-        }
-        finally
-        {
-            slots.Release();
-        }
-    }
+    /// <inheritdoc cref="PollAsync"/>
+    public Task<IWireMessage?> ReadAsync(FeedRead read, TimeSpan timeout) =>
+        gates.GetOrAdd(read.Member, _ => new()).RunAsync(() => AskAsync(read, retry: null, timeout), stop);
 
     // The retry is sent on the other route if the request gets no response.
     private async Task<IWireMessage?> AskAsync(FeedRequest request, FeedRequest? retry, TimeSpan timeout)
