@@ -112,12 +112,12 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
     {
         (source.Poll, source.ServedAt, source.WasHeard) = (null, members.Now, true);
         source.HasOlderFeed = response is FeedPolled older && older.Report.Feed.Id < _progress.Cursor.FeedId;
+        if (response is FeedPolled any && _progress.WhyExpired(any.Report) is { } reason) throw Expired(reason);
         if (response is not FeedPolled { Report: var report } polled || source.HasOlderFeed)
         {
             Fail(source, response);
             return null;
         }
-        if (_progress.WhyExpired(report) is { } reason) throw Expired(reason);
         if (polled.Layout is { } layout) _progress.Use(source.Id, layout);
         _known.HasNewLayout |= polled.Layout is not null;
         return report;
@@ -184,9 +184,8 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
     private DynamoException Outage()
     {
         var failed = _sources.Values.Where(source => source.Failure is not null).ToArray();
-        // A majority that knows only an earlier feed is another cluster of the same name, or an old copy.
-        if (2 * failed.Count(source => source.HasOlderFeed) > _sources.Count)
-            return Expired("the cluster does not know its feed");
+        // A feed that no member knows was that of a predecessor, or its order was lost with a disk.
+        if (_sources.Values.All(source => source.HasOlderFeed)) return Expired("the cluster does not know its feed");
         var refusal = failed.Select(source => source.Failure).FirstOrDefault(reason => reason != "");
         if (_progress.Shortfall is not var (partition, needed, had) || (failed.Length == _sources.Count && refusal is null))
             return refusal is null ? members.NoAnswer(timeout) : new DynamoUnavailableException(refusal);

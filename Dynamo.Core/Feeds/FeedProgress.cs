@@ -40,10 +40,9 @@ internal sealed class FeedProgress(FeedCursor cursor)
     public void Use(NodeId member, FeedLayout layout) => _layouts[member] = layout;
 
     /// <summary>Check each report before its rows are read.</summary>
-    /// <returns>Null: the cursor is valid, or the member has not heard of this feed yet.</returns>
+    /// <returns>Null: the cursor is valid, as far as this member knows.</returns>
     public string? WhyExpired(FeedReport report) =>
-        report.Feed.Id < Cursor.FeedId ? null
-        : !report.Feed.IsOn ? "the feed was turned off"
+        report.Feed.Id >= Cursor.FeedId && !report.Feed.IsOn ? "the feed was turned off"
         : report.Feed.Id > Cursor.FeedId
             ? "the feed was turned on again, its retention was shortened, or a majority of some replicas lost their data"
         : report.NowMs > Cursor.DeadlineMs ? "the consumer fell behind by more than the feed's retention"

@@ -10,6 +10,7 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
 {
     private readonly Dictionary<DynamoKey, GetResult> _states = [];
     private readonly List<Violation> _found = [];
+    private readonly List<Violation> _expiries = [];
     private readonly List<Mark> _marks = [];
 
     // All that the events of each key have shown since the copy began.
@@ -33,7 +34,8 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
     public int FeedOrders { get; set; }
 
     /// <summary>Read them once the workers have stopped.</summary>
-    public IEnumerable<Violation> Violations => _found.Concat(MissedWrites()).Take(5);
+    // An operator's order may be lost and repeated, or reach a node that was cut off at any later time.
+    public IEnumerable<Violation> Violations => _found.Concat(FeedOrders > 1 ? [] : _expiries).Concat(MissedWrites()).Take(5);
 
     private bool MayHaveExpired => history.Now - _confirmedAt > retention.TotalSeconds - history.ClockError - 1;
 
@@ -64,9 +66,8 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
 
     public void Expired(string message)
     {
-        // An order may reach a node that was cut off at any later time.
-        if (MayHaveExpired || MayHaveLostMajority() || FeedOrders > 1) return;
-        _found.Add(new(Rule.FeedCursors, $"at {history.Now:0.000} s, caught up as of {_confirmedAt:0.000} s: {message}"));
+        if (MayHaveExpired || MayHaveLostMajority()) return;
+        _expiries.Add(new(Rule.FeedCursors, $"at {history.Now:0.000} s, caught up as of {_confirmedAt:0.000} s: {message}"));
     }
 
     public IEnumerable<string> Differences(Dictionary<DynamoKey, GetResult> held) =>

@@ -43,6 +43,21 @@ public sealed class FeedTests
         retention: 0);
 
     [Fact]
+    public void A_feed_that_only_one_node_has_heard_of_is_unavailable_and_its_cursor_stays_valid() => Run(
+        s =>
+        {
+            s.Put(["k"]);
+            foreach (var other in s.Nodes[1..]) s.Cluster.World.Network.Cut(s.Nodes[0].Id.Name, other.Id.Name);
+            s.SetFeed(600);
+            var error = Assert.Throws<DynamoQuorumException>(() => s.CatchUp());
+            Assert.Contains("partition", error.Message, StringComparison.Ordinal);
+            s.Cluster.World.Network.Heal();
+            s.Wait(10);
+            Assert.Equal(["k"], s.CatchUp());
+        },
+        retention: 0);
+
+    [Fact]
     public void A_prefix_selects_keys_and_items_and_binds_the_cursor() => Run(s =>
     {
         s.Put(["a1", "b1"]);

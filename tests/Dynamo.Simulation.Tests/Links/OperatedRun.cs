@@ -69,7 +69,9 @@ internal sealed class OperatedRun
         _world.RunFor(TimeSpan.FromSeconds(6));
         Finish(links.CheckAsync());
         CheckStores(links.Group, commands);
-        if (links.Group.Contains(followed))
+        // A site refuses reads while it is being seeded, and says so.
+        var warnings = followed.IsDestroyed ? null : First.Cluster.Run(followed.WarningsAsync(), OperatedSite.Patience);
+        if (links.Group.Contains(followed) && warnings?.Contains("being seeded", StringComparison.Ordinal) != true)
             foreach (var (rule, text) in First.Cluster.Run(mirror.CheckAsync(), TimeSpan.FromMinutes(5)))
                 _ledger.Report(rule, text);
         CheckProgress(links.Group, commands);
