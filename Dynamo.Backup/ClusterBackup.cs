@@ -69,6 +69,7 @@ public sealed class ClusterBackup(
         {
             BucketDatacenters = BucketScopes.Of(site.Links),
             AllowStale = [.. cluster.State.StaleBuckets()],
+            FeedRetentionsMs = cluster.State.Feeds().ToDictionary(entry => entry.Bucket, entry => entry.Feed.RetentionMs),
         };
         var catalog = new BackupCatalog(target);
         var name = await catalog.WriteAsync(backup, cancellation);

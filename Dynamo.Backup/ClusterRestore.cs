@@ -3,6 +3,7 @@ using Dynamo.Backup.Format;
 using Dynamo.Backup.Nodes;
 using Dynamo.Backup.Restore;
 using Dynamo.Backup.Targets;
+using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Membership;
@@ -72,6 +73,7 @@ public sealed class ClusterRestore(
             await BucketScopes.SetAsync(admin, cluster, contact, scopes, contents.Down, timeout, cancellation);
             foreach (var (bucket, own) in plan.Adopted) await admin.SetBucketAsync(contact, bucket, own, timeout, cancellation);
             foreach (var bucket in plan.AllowStale) await admin.SetStaleReadsAsync(contact, bucket, true, timeout, cancellation);
+            plan = await TurnFeedsOnAsync(plan);
         }
 
         var reader = options.Bucket is null && contents.Buckets is { Count: 0 } ? null
@@ -86,9 +88,26 @@ public sealed class ClusterRestore(
         {
             Outcomes = restorer.Outcomes,
             DatacentersSet = scopes,
-            OptionsSet = [.. plan.Adopted.Keys.Union(plan.AllowStale).Order(StringComparer.Ordinal)],
+            OptionsSet = [.. plan.Changed.Order(StringComparer.Ordinal)],
             OptionsKept = plan.Kept,
         };
+    }
+
+    private async Task<BucketPlan> TurnFeedsOnAsync(BucketPlan plan)
+    {
+        foreach (var (bucket, retention) in plan.Feeds)
+        {
+            try
+            {
+                await admin.SetFeedAsync(contact, bucket, retention, timeout, cancellation);
+            }
+            catch (DynamoBadRequestException)
+            {
+                // Too many feeds, or a retention too short for this cluster's max-skew. The data is restored anyway.
+                plan = plan.WithoutFeed(bucket);
+            }
+        }
+        return plan;
     }
 
     // A target that can only be read can be restored from.

@@ -48,6 +48,9 @@ public sealed record Manifest(
     /// <summary>The buckets that allow stale reads.</summary>
     public IReadOnlyList<string> AllowStale { get; init; } = [];
 
+    /// <summary>The buckets that have a change feed, with its retention in milliseconds.</summary>
+    public IReadOnlyDictionary<string, long> FeedRetentionsMs { get; init; } = ImmutableDictionary<string, long>.Empty;
+
     [JsonIgnore]
     public long Records => Parts.Sum(p => p.Records);
 

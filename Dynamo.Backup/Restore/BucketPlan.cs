@@ -13,6 +13,19 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
     /// <summary>The buckets that are to allow stale reads.</summary>
     public IReadOnlyList<string> AllowStale { get; private init; } = [];
 
+    /// <summary>The feeds to turn on, with their retentions.</summary>
+    public IReadOnlyList<(string Bucket, TimeSpan Retention)> Feeds { get; private init; } = [];
+
+    /// <summary>The buckets that take any option from the backup.</summary>
+    public IEnumerable<string> Changed => Adopted.Keys.Union(AllowStale).Union(Feeds.Select(feed => feed.Bucket));
+
+    /// <summary>The plan after the cluster has refused a bucket's feed.</summary>
+    public BucketPlan WithoutFeed(string bucket) => this with
+    {
+        Feeds = [.. Feeds.Where(feed => feed.Bucket != bucket)],
+        Kept = [.. Kept.Union([bucket]).Order(StringComparer.Ordinal)],
+    };
+
     /// <param name="saved">The buckets with records in the backup.</param>
     /// <param name="used">The buckets with records in the cluster; null: too few nodes responded to tell.</param>
     /// <exception cref="BackupException">Conflict modes differ, or options might be set on a bucket in use.</exception>
@@ -40,7 +53,21 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
         }
         var stale = backup.AllowStale.Where(source => isWhole || source == options.Bucket).Select(source => options.Into ?? source)
             .Where(bucket => !cluster.State.AllowsStale(bucket)).ToLookup(MayAllowStale);
-        return new BucketPlan(adopted, [.. kept.Union(stale[false]).Order(StringComparer.Ordinal)]) { AllowStale = [.. stale[true]] };
+        var feeds = backup.FeedRetentionsMs.Where(source => isWhole || source.Key == options.Bucket)
+            .Select(source => (Bucket: options.Into ?? source.Key, RetentionMs: source.Value))
+            .Where(feed => feed.RetentionMs != cluster.State.FeedOf(feed.Bucket).RetentionMs)
+            .ToLookup(feed => MayTurnOn(feed.Bucket, feed.RetentionMs));
+        kept.AddRange(feeds[false].Select(feed => feed.Bucket));
+        return new BucketPlan(adopted, [.. kept.Union(stale[false]).Order(StringComparer.Ordinal)])
+        {
+            AllowStale = [.. stale[true]],
+            Feeds = [.. feeds[true].Select(feed => (feed.Bucket, TimeSpan.FromMilliseconds(feed.RetentionMs)))],
+        };
+
+        // A feed that was turned off keeps its id, and stays off.
+        bool MayTurnOn(string bucket, long retentionMs) =>
+            cluster.State.Level >= FeatureLevel.V070 && cluster.State.FeedOf(bucket).Id == 0 && used?.Contains(bucket) == false
+            && retentionMs is >= FeedRules.MinRetentionMs and <= FeedRules.MaxRetentionMs;
 
         bool MayAllowStale(string bucket) =>
             cluster.State.Level >= FeatureLevel.V070 && !cluster.State.HasStaleChoice(bucket) && used?.Contains(bucket) == false;

@@ -84,9 +84,10 @@ public sealed class DatacenterTests
     {
         var json = JsonNode.Parse(Empty.Write().Content)!.AsObject();
         Assert.True(json.Remove("bucketDatacenters") && json.Remove("allowStale") && (int)json["form"]! == 1);
+        Assert.True(json.Remove("feedRetentionsMs"));
         var content = Encoding.UTF8.GetBytes(json.ToJsonString());
         var read = Manifest.Read(Convert.ToHexStringLower(SHA256.HashData(content))[..Manifest.HashDigits], content);
-        Assert.Equal((0, 0), (read.BucketDatacenters.Count, read.AllowStale.Count));
+        Assert.Equal((0, 0, 0), (read.BucketDatacenters.Count, read.AllowStale.Count, read.FeedRetentionsMs.Count));
     }
 
     private static Manifest Empty => new(
