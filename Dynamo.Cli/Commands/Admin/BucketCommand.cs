@@ -24,9 +24,9 @@ internal static class BucketCommand
         {
             Description = "on: gets and listings that miss their quorum are served from the replicas that respond.",
         }.AcceptOnlyFromAmong("on", "off");
-        var confirm = new Confirmation();
+        var (feed, confirm) = (new FeedOption(), new Confirmation());
         var command = new Command("bucket", "Sets the given options of a bucket, or shows them if none are given.") { name };
-        foreach (var option in (Option[])[.. quorum.All, conflicts, warn, ttl, sites, stale, confirm.Yes])
+        foreach (var option in (Option[])[.. quorum.All, conflicts, warn, ttl, sites, stale, feed, confirm.Yes])
             command.Options.Add(option);
         return AdminCall.Make(command, async call =>
         {
@@ -51,11 +51,15 @@ internal static class BucketCommand
             });
             var scope = await call.AnyAsync(contact => ScopeAsync(call, contact, bucket, call.Get(sites)));
             var (allowsStale, unaware) = await call.AnyAsync(contact => StaleAsync(call, contact, bucket, call.Get(stale)));
-            unreached = [.. unreached.Union(unaware)];
+            var (retention, unfed) = await call.AnyAsync(contact => FeedAsync(call, contact, bucket, call.Get(feed)));
+            var retentionMs = (long?)retention?.TotalMilliseconds;
+            unreached = [.. unreached.Union(unaware).Union(unfed)];
             UnreachedNodes.Warn(unreached);
-            if (call.IsJson) PrintJson(bucket, version, options, unreached, scope, allowsStale);
+            if (call.IsJson) PrintJson(bucket, version, options, unreached, scope, allowsStale, retentionMs);
             else Print(bucket, version, options);
             if (allowsStale && !call.IsJson) Console.Out.WriteLine("it allows stale reads");
+            if (retentionMs is { } ms && !call.IsJson)
+                Console.Out.WriteLine($"it has a feed with a retention of {Human.Life(ms)}");
             if (scope.Count > 0 && !call.IsJson)
                 Console.Out.WriteLine(TerminalText.Line($"it stays in {string.Join(", ", scope)}"));
             if (options.Quorum.N != former.Quorum.N && !call.IsJson)
@@ -83,6 +87,16 @@ internal static class BucketCommand
         ? ((await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation)).AllowsStale(bucket), [])
         : (given == "on", await call.Admin.SetStaleReadsAsync(contact, bucket, given == "on", call.Timeout, call.Cancellation));
 
+    /// <param name="given">Zero turns the feed off; null leaves it unchanged.</param>
+    private static async Task<(TimeSpan? Retention, IReadOnlyList<NodeId> Unreached)> FeedAsync(
+        AdminCall call, NodeAddress contact, string bucket, TimeSpan? given)
+    {
+        if (given is null)
+            return ((await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation)).FeedRetentionOf(bucket), []);
+        var retention = given == TimeSpan.Zero ? null : given;
+        return (retention, await call.Admin.SetFeedAsync(contact, bucket, retention, call.Timeout, call.Cancellation));
+    }
+
     private static void Print(string bucket, long version, BucketOptions options) => Console.Out.WriteLine(
         $"bucket {TerminalText.Line(bucket)}: N {options.Quorum.N}, R {options.Quorum.R}, W {options.Quorum.W}, {Strict("PR", options.Quorum.PR)}{Strict("PW", options.Quorum.PW)}{Strict("DW", options.Quorum.DW)}{ConflictWords.Of(options.Conflicts)}, warns above {options.WarnSiblings} siblings{Life(options.TtlMs)} "
         + (version == 0 ? "(the defaults)" : $"(version {version})"));
@@ -93,7 +107,7 @@ internal static class BucketCommand
 
     private static void PrintJson(
         string bucket, long version, BucketOptions options, IReadOnlyList<NodeId> unreached,
-        IReadOnlyList<string> scope, bool allowsStale) => JsonLine.Print(json =>
+        IReadOnlyList<string> scope, bool allowsStale, long? feedRetentionMs) => JsonLine.Print(json =>
     {
         json.WriteString("bucket", bucket);
         json.WriteNumber("version", version);
@@ -109,5 +123,6 @@ internal static class BucketCommand
         json.WriteUnreached(unreached);
         if (scope.Count > 0) json.WriteStrings("datacenters", scope);
         if (allowsStale) json.WriteBoolean("allowStale", true);
+        if (feedRetentionMs is { } ms) json.WriteNumber("feedRetentionMs", ms);
     });
 }

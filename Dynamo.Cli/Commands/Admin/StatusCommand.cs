@@ -27,9 +27,10 @@ internal static class StatusCommand
     {
         var (contact, cluster) = await call.FindAsync();
         var links = LinksAsync(call, contact);
+        var feeds = NodeQuestions.MaybeAsync(() => call.Admin.FeedsAsync(contact, call.Timeout, call.Cancellation));
         var members = AdminCall.Members(cluster, []);
-        return new Picture(
-            cluster, members.Select(m => m.Id).Zip(await call.StatusesAsync(members)).ToDictionary(), await links);
+        var statuses = members.Select(m => m.Id).Zip(await call.StatusesAsync(members)).ToDictionary();
+        return new Picture(cluster, statuses, await links, await feeds);
     }
 
     // The link actor shares threads with the store, and a stalled disk must not fail the whole status.
@@ -49,6 +50,7 @@ internal static class StatusCommand
         foreach (var member in shown) table.Add(Row(picture, member));
         Tables.Print(table);
         if (picture.Links is { } links) LinkText.Print(links);
+        foreach (var feed in picture.Feeds ?? []) Console.Out.WriteLine(FeedStatus.Of(feed));
         if (ring.PartitionCount == 0) Console.Out.WriteLine("no ring yet: waiting for the founders or a seed");
         if (Changes.All(picture.Cluster) is { Length: > 0 } staged) Console.Out.WriteLine($"staged: {staged}; {Changes.Next}");
         foreach (var member in shown)
@@ -107,6 +109,7 @@ internal static class StatusCommand
         json.WriteNodes("gone", picture.Gone.Select(m => m.Id));
         json.WriteString("featureLevel", picture.Cluster.FeatureLevel);
         if (picture.Links is { } links) json.WriteLinks(links);
+        if (picture.Feeds is { } feeds) json.WriteFeeds(feeds);
     });
 
     private static void WriteNode(Utf8JsonWriter json, Picture picture, MemberInfo member)
@@ -162,7 +165,8 @@ internal static class StatusCommand
 
     /// <summary>One node's view of the cluster, and every node's own status.</summary>
     private sealed record Picture(
-        ClusterInfo Cluster, IReadOnlyDictionary<NodeId, NodeStatus?> Statuses, DatacenterInfo? Links)
+        ClusterInfo Cluster, IReadOnlyDictionary<NodeId, NodeStatus?> Statuses, DatacenterInfo? Links,
+        IReadOnlyList<FeedInfo>? Feeds)
     {
         private const int MaxNamed = 3;
 
