@@ -11,10 +11,13 @@ internal static class ExitCodes
 
     /// <summary>The condition of a conditional put or delete does not hold.</summary>
     public const int ConditionFailed = 4;
+
+    /// <summary>A feed's cursor has expired: the consumer must start over.</summary>
+    public const int CursorExpired = 5;
 }
 
 /// <summary>The user's request is invalid; the message is one line.</summary>
-internal sealed class UsageException(string message) : Exception(message);
+internal sealed class UsageException(string message, Exception? cause = null) : Exception(message, cause);
 
 /// <summary>The user's request failed; the message is one line.</summary>
 internal sealed class FailedException(string message, Exception? cause = null) : Exception(message, cause);

@@ -65,6 +65,7 @@ internal static class Invocation
     {
         UsageException or DynamoBadRequestException or DynamoBadContextException => ExitCodes.BadUsage,
         DynamoConditionException => ExitCodes.ConditionFailed,
+        { InnerException: DynamoCursorExpiredException } => ExitCodes.CursorExpired,
         _ => ExitCodes.Failed,
     };
 }

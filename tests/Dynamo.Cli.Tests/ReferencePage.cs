@@ -24,6 +24,7 @@ internal static class ReferencePage
         | 2 | Usage error, or bad lines in an import |
         | 3 | The cluster could not complete the request |
         | 4 | The condition of a conditional write failed |
+        | 5 | The cursor of `watch` has expired |
 
         At a terminal, control characters in values are printed as `\x1b`; pipes and files get them unchanged. `list`
         prints binary keys as `0x…`, for `get --hex`. For keys of any kind, use `list --hex` or `--json`.
@@ -35,6 +36,18 @@ internal static class ReferencePage
         dynamo put ann --sort 17 --sort-type number '3 apples'
         dynamo query ann --sort-type number --descending --limit 20
         dynamo list --items
+        ```
+
+        `watch` follows a bucket's [change feed](feed.md), and `--json` prints the [lines of the HTTP
+        stream](http.md#change-feed). With a cursor file, each run continues where the last one ended, and repeats the
+        page that a crash interrupted. The cursor is saved once a page is written, so lines that a pipe's reader has not
+        handled yet are lost if that reader crashes. Such a reader should save the cursors of `--json` itself, and pass
+        the last one to `--from`. Once connected, `watch` retries through an outage of any length, also with
+        `--until-caught-up`.
+
+        ```sh
+        dynamo admin bucket shop --feed 24h
+        dynamo watch --bucket shop --cursor-file shop.cursor --until-caught-up >> changes.tsv
         ```
         """;
 

@@ -77,6 +77,7 @@ internal static class CliTargets
     {
         UpCommand.Create(), DownCommand.Create(), PutCommand.Create(), GetCommand.Create(), DeleteCommand.Create(), ResolveCommand.Create(), ListCommand.Create(),
         CounterCommand.Create(), SetCommand.Create(), RegisterCommand.Create(), FlagCommand.Create(), MapCommand.Create(), ExplainCommand.Create(), AdminCommand.Create(), BenchCommand.Create(),
+        WatchCommand.Create(),
     };
 
     /// <summary>A line of `dynamo shell`: its words, options and numbers. What a command then does is not part of it.</summary>
@@ -103,10 +104,11 @@ internal static class CliTargets
     {
         "put cart 'two words' --ttl 30m --timeout 500ms -w 2", "get --hex ff00 --json --contact 127.0.0.1:7100", "up --nodes 5 --set dynamo.limits.value-bytes=8MiB", "map cart visits=+1",
         "admin bucket logs --n 3", "bench --clients 10 --seconds 1", "dynamo.limits.value-bytes=8MiB akka.loglevel=INFO",
+        "admin bucket shop --feed 24h", "watch --bucket shop --from now --cursor-file c --until-caught-up",
     }.Select(ByteNotes.Text))
     {
         FreeBytes = 1 << 20,
         BytesPerByte = 2000,
-        Words = [.. new[] { "--ttl ", "--timeout ", "--nodes ", "--set ", "--contact ", "--hostname ", "--", "\"", "'", "\\", "=", "@", "NaN", "1e999ms", "-1", "99999999999999999999", "0d" }.Select(ByteNotes.Text)],
+        Words = [.. new[] { "--ttl ", "--feed ", "--timeout ", "--nodes ", "--set ", "--contact ", "--hostname ", "--", "\"", "'", "\\", "=", "@", "NaN", "1e999ms", "-1", "99999999999999999999", "0d" }.Select(ByteNotes.Text)],
     };
 }

@@ -1,0 +1,110 @@
+using System.CommandLine;
+using System.Text;
+using Dynamo.Cli.Feed;
+using Dynamo.Cli.Options;
+using Dynamo.Cli.Output;
+using Dynamo.Cli.Shared;
+using Dynamo.Cli.Shell;
+using Dynamo.Client;
+
+namespace Dynamo.Cli.Commands;
+
+/// <summary>`dynamo watch`.</summary>
+internal sealed class WatchCommand
+{
+    private const int BrokenPipe = 32;
+    private static readonly TimeSpan PipeCheckInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly Option<string?> _bucket = CommandLine.Bucket();
+    private readonly Option<string?> _prefix = new("--prefix") { Description = "Only keys that begin with this text." };
+
+    private readonly Option<string?> _from = new("--from")
+    {
+        Description = "beginning (default: every key, then the changes), now, or a cursor.",
+    };
+
+    private readonly Option<string?> _cursorFile = new("--cursor-file")
+    {
+        Description = "Save the cursor in this file after each page is printed. If the file exists, it overrides --from.",
+    };
+
+    private readonly Option<bool> _untilCaughtUp =
+        CommandLine.Flag("--until-caught-up", "End once the changes made so far are printed. Default: run until Ctrl-C.");
+
+    private readonly ClusterOptions _cluster = new();
+
+    public static Command Create() => new WatchCommand().Build();
+
+    private Command Build()
+    {
+        const string description = "Follows a bucket's change feed, and retries through outages. A line has tab-separated "
+            + "fields: live or gone, the key, the sort key or nothing, and each sibling with control characters escaped. "
+            + "--json prints exact values, contexts and cursors. See docs/feed.md.";
+        _from.CompletionSources.Add(DynamoWatch.Beginning, DynamoWatch.Now);
+        var command = new Command("watch", description) { _bucket, _prefix, _from, _cursorFile, _untilCaughtUp };
+        _cluster.AddTo(command).SetAction(RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        var watch = WatchOf(parsed);
+        var file = parsed.GetValue(_cursorFile) is { } path ? CursorFile.Open(path) : null;
+        var isJson = _cluster.IsJson(parsed);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        // An idle feed prints nothing, so no write would notice that a reader such as `head` has ended.
+        await using var pipeCheck = new Timer(_ => EndIfUnread(ended), null, PipeCheckInterval, PipeCheckInterval);
+        var output = new StreamWriter(StandardOutput.Open(), new UTF8Encoding(false), 64 << 10);
+        FeedFollower? follower = null;
+        try
+        {
+            var dynamo = await ConnectAsync(parsed, ended.Token);
+            follower = new FeedFollower(next => dynamo.WatchAsync(next), PrintAsync, Warn, file);
+            await follower.RunAsync(watch, ended.Token);
+        }
+        catch (OperationCanceledException) when (ended.IsCancellationRequested)
+        {
+            if (!cancellation.IsCancellationRequested) return ExitCodes.Done;
+        }
+        catch (IOException e) when (e.HResult == BrokenPipe)
+        {
+            return ExitCodes.Done;
+        }
+        if (file is null && !isJson && follower?.Cursor is { } cursor) Warn($"resume with --from {cursor}");
+        return ExitCodes.Done;
+
+        // A write to a full pipe cannot be cancelled, and must not hold up Ctrl-C.
+        Task PrintAsync(FeedPage page) => Task.Run(() => Print(page), ended.Token).WaitAsync(ended.Token);
+
+        void Print(FeedPage page)
+        {
+            foreach (var line in isJson ? FeedText.Json(page) : FeedText.Lines(page)) output.WriteLine(line);
+            output.Flush();
+            // After a power failure, the saved cursor must not be ahead of the output.
+            if (file is not null && page.Changes.Count > 0) StandardOutput.FlushToDisk();
+        }
+    }
+
+    private DynamoWatch WatchOf(ParseResult parsed) => new(parsed.GetValue(_bucket) ?? "default")
+    {
+        Prefix = Encoding.UTF8.GetBytes(parsed.GetValue(_prefix) ?? ""),
+        // An unset shell variable must not restart the feed.
+        From = parsed.GetValue(_from) is "" ? throw new UsageException("--from is empty: give beginning, now or a cursor")
+            : parsed.GetValue(_from) ?? DynamoWatch.Beginning,
+        UntilCaughtUp = parsed.GetValue(_untilCaughtUp),
+    };
+
+    private async Task<DynamoClient> ConnectAsync(ParseResult parsed, CancellationToken cancellation)
+    {
+        var contacts = await _cluster.ContactsAsync(parsed, cancellation);
+        return await Connections.ClientAsync(
+            _cluster.Client(parsed) with { Contacts = [.. contacts], Timeout = _cluster.Timeout(parsed) }, cancellation);
+    }
+
+    private static void EndIfUnread(CancellationTokenSource ended)
+    {
+        if (StandardOutput.IsClosed) _ = ended.CancelAsync();
+    }
+
+    private static void Warn(string line) => Console.Error.WriteLine($"dynamo: {TerminalText.Line(line)}");
+}
