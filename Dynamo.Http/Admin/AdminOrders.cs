@@ -1,6 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;
@@ -10,13 +11,15 @@ using Microsoft.AspNetCore.Http;
 
 namespace Dynamo.Http.Admin;
 
-/// <summary>Changes the cluster: stages changes, plans and commits them, drains nodes.</summary>
+/// <summary>Changes the cluster: stages changes, plans and commits them, drains nodes, sets feeds.</summary>
 internal sealed class AdminOrders(NodeAccess node)
 {
     private const string Address = """{"address":"127.0.0.1:7105"}""";
     private const string Node = """{"node":"n3"}""";
     private const string PlanId = """{"plan":"0123456789abcdef"}""";
     private const string On = """{"on":true}""";
+    private const string Feed = """{"bucket":"shop","retention":"24h"}""";
+    private const string Retentions = "a duration from 10s to 365d, or off";
     private static readonly string[] Parameters = ["timeout"];
 
     public IEnumerable<Route> All =>
@@ -34,6 +37,11 @@ internal sealed class AdminOrders(NodeAccess node)
         {
             Description = "A draining node rejects new requests and hands off its hints. Poll until it is done.",
             Body = new(typeof(DrainOrder), On, "The node (default: this one), and whether to start or cancel the drain.", IsRequired: false),
+        },
+        Of("feed", "Turns a bucket's change feed on or off", typeof(FeedSettingDocument), FeedAsync) with
+        {
+            Description = "A shorter retention, or off, expires the consumers' cursors.",
+            Body = new(typeof(FeedOrder), Feed, $"The bucket, and the retention: {Retentions}."),
         },
     ];
 
@@ -108,6 +116,25 @@ internal sealed class AdminOrders(NodeAccess node)
         var member = await MemberAsync(http, asked.Node ?? cluster.Node.Name, timeout);
         var state = await node.Admin.DrainAsync(member.Address, asked.On, timeout, http.RequestAborted);
         await Answer.JsonAsync(http, new DrainDocument(member.Id.Name, state.IsOn, state.InFlight, state.HintsHeld, state.IsDone), HttpJson.Plain.DrainDocument);
+    }
+
+    private async Task FeedAsync(HttpContext http)
+    {
+        var timeout = TimeoutOf(http);
+        var (bucket, text) = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.FeedOrder, Feed);
+        if (bucket is null || text is null)
+        {
+            var field = bucket is null ? "bucket" : "retention";
+            throw new ProblemException(400, $"{field}: is missing: expected {Feed}", field, Feed);
+        }
+        if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new ProblemException(400, $"bucket: {reason}", "bucket");
+        TimeSpan? retention = text == "off" ? null
+            : DurationText.Milliseconds(text) is { } ms and >= 10_000 and <= 365 * 86_400_000d ? TimeSpan.FromMilliseconds(ms)
+            : throw ProblemException.Wrong("retention", text, Retentions);
+        var unreached = await DoAsync(node.Admin.SetFeedAsync(node.Self, bucket, retention, timeout, http.RequestAborted));
+        var done = new FeedSettingDocument(
+            bucket, (long?)retention?.TotalMilliseconds, unreached.Count == 0 ? null : [.. unreached.Select(id => id.Name)]);
+        await Answer.JsonAsync(http, done, HttpJson.Plain.FeedSettingDocument);
     }
 
     private async Task StagedAsync(HttpContext http, TimeSpan timeout)

@@ -13,7 +13,7 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
 
     public IEnumerable<Route> All =>
     [
-        Of("/admin/status", "getStatus", "Every member: state, share, keys, hints, background work, warnings; links and recovery points", typeof(StatusDocument), StatusAsync),
+        Of("/admin/status", "getStatus", "Every member: state, share, keys, hints, background work, warnings; links, recovery points and feeds", typeof(StatusDocument), StatusAsync),
         Of("/admin/ring", "getRing", "The current and future owners of each partition", typeof(RingDocument), RingAsync),
         Of("/admin/transfers", "getTransfers", "Partitions in transfer, and what each waits for", typeof(TransfersDocument), TransfersAsync),
         Of("/admin/hints", "getHints", "Pending hints by holder and owner", typeof(HintsDocument), HintsAsync),
@@ -30,8 +30,10 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
     private async Task StatusAsync(HttpContext http)
     {
         var here = readings.DatacenterAsync(TimeoutOf(http), http.RequestAborted);
+        var feeds = readings.FeedsAsync(TimeoutOf(http), http.RequestAborted);
         var (cluster, statuses) = await readings.StatusesAsync(TimeoutOf(http), http.RequestAborted);
-        await Answer.JsonAsync(http, StatusDocument.Of(cluster, statuses, await here), HttpJson.Plain.StatusDocument);
+        var status = StatusDocument.Of(cluster, statuses, await here, await feeds);
+        await Answer.JsonAsync(http, status, HttpJson.Plain.StatusDocument);
     }
 
     private async Task RingAsync(HttpContext http)

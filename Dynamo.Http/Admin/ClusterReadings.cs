@@ -48,6 +48,9 @@ internal sealed class ClusterReadings(NodeAccess node)
     public Task<DatacenterInfo?> DatacenterAsync(TimeSpan timeout, CancellationToken cancellation) =>
         MaybeAsync(node.Admin.DatacenterAsync(node.Self, timeout, cancellation));
 
+    public Task<IReadOnlyList<FeedInfo>?> FeedsAsync(TimeSpan timeout, CancellationToken cancellation) =>
+        MaybeAsync(node.Admin.FeedsAsync(node.Self, timeout, cancellation));
+
     public Task<ClusterInfo> ClusterAsync(TimeSpan timeout, CancellationToken cancellation) => node.Admin.ClusterAsync(node.Self, timeout, cancellation);
 
     private static async Task<T?> MaybeAsync<T>(Task<T> answer)

@@ -20,6 +20,7 @@ namespace Dynamo.Http.Answers;
 [JsonSerializable(typeof(KeysDocument))]
 [JsonSerializable(typeof(KeyName))]
 [JsonSerializable(typeof(QueryDocument))]
+[JsonSerializable(typeof(FeedLine))]
 [JsonSerializable(typeof(BucketLine))]
 [JsonSerializable(typeof(BucketsDocument))]
 [JsonSerializable(typeof(CounterUpdate))]
@@ -45,6 +46,8 @@ namespace Dynamo.Http.Answers;
 [JsonSerializable(typeof(LeaveOrder))]
 [JsonSerializable(typeof(CommitOrder))]
 [JsonSerializable(typeof(DrainOrder))]
+[JsonSerializable(typeof(FeedOrder))]
+[JsonSerializable(typeof(FeedSettingDocument))]
 internal sealed partial class HttpJson : JsonSerializerContext
 {
     /// <summary>Text as it is: the answers are JSON, and never a part of a page.</summary>

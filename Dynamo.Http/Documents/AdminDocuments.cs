@@ -9,11 +9,13 @@ namespace Dynamo.Http.Documents;
 internal sealed record StatusDocument(
     string Cluster, long Epoch, int Partitions, int Replicas, int Moving, IReadOnlyList<NodeDocument> Nodes, IReadOnlyList<ChangeDocument> Staged, IReadOnlyList<string> Gone,
     string FeatureLevel, bool? Seeding, IReadOnlyList<LinkDocument>? Links, IReadOnlyList<string>? SeedingBuckets,
-    IReadOnlyList<string>? LostBuckets, bool? GivenUp, bool? Held)
+    IReadOnlyList<string>? LostBuckets, bool? GivenUp, bool? Held, IReadOnlyList<FeedDocument>? Feeds)
 {
     /// <param name="statuses">Of each present member; null: it does not answer.</param>
     /// <param name="here">Null: the node did not report its links in time.</param>
-    public static StatusDocument Of(ClusterInfo cluster, NodeStatus?[] statuses, DatacenterInfo? here)
+    /// <param name="feeds">Null: the node did not report them in time.</param>
+    public static StatusDocument Of(
+        ClusterInfo cluster, NodeStatus?[] statuses, DatacenterInfo? here, IReadOnlyList<FeedInfo>? feeds)
     {
         var ring = cluster.Ring;
         return new StatusDocument(
@@ -21,7 +23,7 @@ internal sealed record StatusDocument(
             [.. cluster.Staged.Select(ChangeDocument.Of)],
             [.. cluster.Members.Where(m => m.IsGone).Select(m => m.Id.Name)], cluster.FeatureLevel,
             here?.IsSeeding, here?.Links.Select(LinkDocument.Of).ToArray(), here?.SeedingBuckets, here?.LostBuckets,
-            here?.IsGivenUp, here?.IsHeld);
+            here?.IsGivenUp, here?.IsHeld, feeds?.Select(FeedDocument.Of).ToArray());
     }
 }
 

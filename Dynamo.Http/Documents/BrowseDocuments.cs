@@ -7,14 +7,17 @@ namespace Dynamo.Http.Documents;
 internal sealed record BucketSizesDocument(IReadOnlyList<BucketSizeDocument> Buckets, IReadOnlyList<string> Silent);
 
 /// <param name="TtlMs">The default TTL; 0: none.</param>
+/// <param name="FeedRetentionMs">Absent: the bucket has no feed.</param>
 internal sealed record BucketSizeDocument(
-    string Bucket, long Keys, long Bytes, int N, int R, int W, int PR, int PW, int DW, string Conflicts, long TtlMs)
+    string Bucket, long Keys, long Bytes, int N, int R, int W, int PR, int PW, int DW, string Conflicts, long TtlMs,
+    long? FeedRetentionMs)
 {
-    public static BucketSizeDocument Of(BucketUsage usage, BucketOptions options)
+    public static BucketSizeDocument Of(BucketUsage usage, BucketOptions options, TimeSpan? feedRetention)
     {
         var (n, r, w, pr, pw, dw) = options.Quorum;
         var conflicts = ConflictWords.Of(options.Conflicts);
-        return new(usage.Bucket, usage.Keys, usage.Bytes, n, r, w, pr, pw, dw, conflicts, options.TtlMs);
+        var feedMs = (long?)feedRetention?.TotalMilliseconds;
+        return new(usage.Bucket, usage.Keys, usage.Bytes, n, r, w, pr, pw, dw, conflicts, options.TtlMs, feedMs);
     }
 }
 

@@ -32,6 +32,7 @@ internal static class Problems
     private static int? StatusOf(DynamoException e) => e.Code switch
     {
         FailureCodes.UpdateFailed or FailureCodes.RecordTooLarge => 409,
+        FailureCodes.CursorExpired => 410,
         FailureCodes.ConditionFailed => 412,
         FailureCodes.ValueTooLarge => 413,
         // Not 5xx, which proxies and retry policies would send again.

@@ -17,10 +17,11 @@ internal sealed class Looks(ClusterReadings readings, TimeSpan limit)
             readings.StatusesAsync(limit, CancellationToken.None), readings.TransfersAsync(limit, CancellationToken.None),
             readings.HintsAsync(limit, CancellationToken.None), readings.ExchangesAsync(limit, CancellationToken.None));
         var here = readings.DatacenterAsync(limit, CancellationToken.None);
-        await Task.WhenAll(here, members, transfers, hints, exchanges);
+        var feeds = readings.FeedsAsync(limit, CancellationToken.None);
+        await Task.WhenAll(here, feeds, members, transfers, hints, exchanges);
         var (cluster, statuses) = await members;
         return new LiveDocument(
-            cluster.Node.Name, StatusDocument.Of(cluster, statuses, await here), _traffic.Next(statuses.OfType<NodeStatus>()),
-            await transfers, await hints, await exchanges);
+            cluster.Node.Name, StatusDocument.Of(cluster, statuses, await here, await feeds),
+            _traffic.Next(statuses.OfType<NodeStatus>()), await transfers, await hints, await exchanges);
     }
 }

@@ -5,6 +5,7 @@ using Dynamo.Http.Admin;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Batches;
 using Dynamo.Http.DataTypes;
+using Dynamo.Http.Feed;
 using Dynamo.Http.Health;
 using Dynamo.Http.Keys;
 using Dynamo.Http.Listing;
@@ -94,20 +95,22 @@ internal static class HttpApp
         app.Use(memory.Guarding);
         app.UsePage();
         app.UseRouting();
-        var routes = RoutesOf(node, settings, app.Lifetime.ApplicationStopping).Concat(MetricsRoutes.All(app));
+        var routes = RoutesOf(node, settings, budget, app.Lifetime.ApplicationStopping).Concat(MetricsRoutes.All(app));
         foreach (var route in routes) Map(app, route);
         app.MapOpenApi();
         app.MapApiReference();
         return app;
     }
 
-    private static IEnumerable<Route> RoutesOf(NodeAccess node, DynamoSettings settings, CancellationToken stopping)
+    private static IEnumerable<Route> RoutesOf(
+        NodeAccess node, DynamoSettings settings, InFlightBudget budget, CancellationToken stopping)
     {
         var readings = new ClusterReadings(node);
         return
         [
             .. new KeyRoutes(node).All, .. new BatchRoutes(node).All, .. new QueryRoutes(node).All,
             .. new DataRoutes(node).All, .. new ListingRoutes(node).All, .. new AdminReads(node, readings).All, .. new AdminOrders(node).All,
+            .. new FeedRoutes(node, new FeedShare(budget), stopping).All,
             .. new LiveRoutes(new ClusterWatch(readings), stopping).All,
             .. new HealthRoutes(node, settings.Node.Id.Name, expectsPeers: settings.Cluster.Founders.Length > 1).All,
             .. new BrowseRoutes(node).All,

@@ -36,6 +36,9 @@ public sealed class AccessTests : IAsyncLifetime
     [InlineData("Bearer old", "/buckets", 401)]
     [InlineData("", "/buckets/b/collections/k", 401)]
     [InlineData("Bearer app", "/buckets/b/collections/k", 200)]
+    [InlineData("", "/buckets/b/changes", 401)]
+    [InlineData("Bearer old", "/buckets/b/changes", 401)]
+    [InlineData("Bearer app", "/admin/feed", 403)]
     [InlineData("Basic !", "/buckets", 401)]
     [InlineData("Bearer app", "/admin/status", 403)]
     [InlineData("Bearer app", "/ADMIN/status", 403)]
@@ -57,6 +60,19 @@ public sealed class AccessTests : IAsyncLifetime
         var reading = events.CopyToAsync(Stream.Null).WaitAsync(TimeSpan.FromSeconds(60));
         await Assert.ThrowsAnyAsync<IOException>(() => reading);
         Assert.Equal(401, (await _node.GetAsync("/admin/status", ("Authorization", "Bearer ops"))).Status);
+    }
+
+    [Fact]
+    public async Task A_withdrawn_token_ends_its_feed_stream_and_no_other()
+    {
+        await FeedReader.SetAsync(_node, "b", "1h");
+        using var withdrawn = await FeedReader.OpenAsync(_node, "b", token: "app");
+        using var kept = await FeedReader.OpenAsync(_node, "b", token: "ops");
+        await File.WriteAllTextAsync($"{_file}.new", Line("admin", "never", "ops"));
+        File.Move($"{_file}.new", _file, overwrite: true);
+        await Assert.ThrowsAnyAsync<IOException>(withdrawn.RestAsync);
+        await _node.PutAsync("/buckets/b/keys/k", "v", ("Authorization", "Bearer ops"));
+        Assert.Equal("k", (await kept.NextAsync("key")).GetString());
     }
 
     [Fact]
