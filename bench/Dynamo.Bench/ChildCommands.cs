@@ -21,11 +21,12 @@ internal static class ChildCommands
         var build = new Option<string>("--build") { DefaultValueFactory = _ => "" };
         var engine = new Option<string>("--engine") { DefaultValueFactory = _ => "memory" };
         var memory = new Option<int>("--memory");
+        var port = new Option<int>("--port");
 
-        var node = new Command("node") { system, valueBytes, build, engine, memory };
+        var node = new Command("node") { system, valueBytes, build, engine, memory, port };
         node.Hidden = true;
         node.SetAction((parsed, _) => NodeAsync(parsed.GetValue(system)!, parsed.GetValue(valueBytes),
-            parsed.GetValue(build)!, parsed.GetValue(engine)!, parsed.GetValue(memory)));
+            parsed.GetValue(build)!, parsed.GetValue(engine)!, parsed.GetValue(memory), parsed.GetValue(port)));
         yield return node;
 
         var clients = CompareCommand.Number("--clients", "", 1, 1, 1000);
@@ -35,12 +36,12 @@ internal static class ChildCommands
         yield return client;
     }
 
-    private static Task NodeAsync(string system, int valueBytes, string build, string engine, int memoryMiB)
+    private static Task NodeAsync(string system, int valueBytes, string build, string engine, int memoryMiB, int port)
     {
         switch (system)
         {
             case "ddata": return DDataNode.RunAsync(Console.In, Console.Out);
-            case "dynamo": return ProductNodes.RunAsync(build, engine, memoryMiB, Console.In, Console.Out);
+            case "dynamo": return ProductNodes.RunAsync(build, engine, memoryMiB, Console.In, Console.Out, port);
             case var name when Rival.Named(name) is { } rival: return RivalNodes.RunAsync(rival, Console.In, Console.Out);
             case BareRocksDb.SystemName:
                 using (var rocksDb = new BareRocksDb(valueBytes, (long)memoryMiB << 20))

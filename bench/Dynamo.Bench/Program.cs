@@ -2,6 +2,7 @@ using System.CommandLine;
 using Dynamo.Bench;
 using Dynamo.Bench.Compare;
 using Dynamo.Bench.Disk;
+using Dynamo.Bench.Feed;
 using Dynamo.Bench.Large;
 using Dynamo.Bench.Links;
 using Dynamo.Bench.Overload;
@@ -18,7 +19,7 @@ var root = new RootCommand("Compares the product with bare sockets, Akka Distrib
 {
     LargeCommand.Create(), CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), ScaleCommand.Create(),
     LinksCommand.Create(), Site.CreateChildCommand(), TailCommand.Create(), TailCommand.CreateChildCommand(),
-    DiskCommand.Create(), RangesCommand.Create(),
+    DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

@@ -26,6 +26,14 @@ internal sealed class ClusterControl(LoadedSystem system, CancellationToken canc
         return !(await Task.WhenAll(members.Select(node => _admin.ExchangeAsync(node, Timeout)))).Any(e => e.IsBuilding);
     }
 
+    /// <summary>Turns a bucket's feed on, and waits until every node has indexed the bucket.</summary>
+    public async Task AddFeedAsync(string bucket)
+    {
+        await _admin.SetFeedAsync(Contact, bucket, TimeSpan.FromHours(24), Timeout, cancellation);
+        await UntilAsync(async () => (await _admin.FeedsAsync(Contact, Timeout, cancellation))
+            .Any(feed => feed.Bucket == bucket && feed is { Indexing: [], Unreached: [] }));
+    }
+
     /// <returns>The test for the end of the refill.</returns>
     public async Task<Func<Task<bool>>> WipeAsync(long keys)
     {

@@ -41,7 +41,8 @@ internal sealed record Site(int[] ProcessIds, NodeAddress[] Nodes)
             var port = isWest ? WestPort(east) : east;
             // The driver's end of the proxy delays both directions.
             using var proxy = isWest ? new WanProxy(parsed.GetValue(sockets)!, port, east, TimeSpan.Zero) : null;
-            await ProductNodes.RunAsync(parsed.GetValue(build)!, "durable", MemoryMiB, Console.In, Console.Out, port);
+            await ProductNodes.RunAsync(
+                parsed.GetValue(build)!, "durable", MemoryMiB, Console.In, Console.Out, port, isSite: true);
         });
         return command;
     }

@@ -20,12 +20,13 @@ internal static class ProductNodes
     public const int Nodes = 3;
     private const int Tries = 3;
 
-    // With a sitePort, the cluster starts at that port and can be linked to another such cluster.
+    // With port 0, the cluster starts at any free port. A site can be linked to another site.
     public static Task RunAsync(
-        string build, string engine, int memoryMiB, TextReader input, TextWriter output, int? sitePort = null) => Servers.HoldAsync(
+        string build, string engine, int memoryMiB, TextReader input, TextWriter output, int port,
+        bool isSite = false) => Servers.HoldAsync(
         async (folder, nodes) =>
         {
-            await StartAsync(build, engine, memoryMiB, sitePort, folder);
+            await StartAsync(build, engine, memoryMiB, port, isSite, folder);
             var cluster = await ReadAsync(folder);
             nodes.AddRange(cluster.Select(node => Process.GetProcessById(node.ProcessId)));
             return cluster.Select(node => node.Address);
@@ -64,17 +65,17 @@ internal static class ProductNodes
     }
 
     // Retries, since a free port may be taken before a node binds it.
-    private static async Task StartAsync(string build, string engine, int memoryMiB, int? sitePort, string folder)
+    private static async Task StartAsync(string build, string engine, int memoryMiB, int port, bool isSite, string folder)
     {
         // The default engine differs between builds.
         string[] choice = engine == "durable" ? [] : ["--engine", engine];
         if (memoryMiB > 0) choice = [.. choice, "--set", $"dynamo.memory={memoryMiB}MiB"];
-        if (sitePort is not null) choice = [.. choice, "--set", "dynamo.cluster.secret=shared-by-the-sites-of-a-benchmark"];
+        if (isSite) choice = [.. choice, "--set", "dynamo.cluster.secret=shared-by-the-sites-of-a-benchmark"];
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                await UpAsync(build, ["--nodes", $"{Nodes}", "--port", $"{sitePort ?? LocalPorts.FirstOf(Nodes)}",
+                await UpAsync(build, ["--nodes", $"{Nodes}", "--port", $"{(port > 0 ? port : LocalPorts.FirstOf(Nodes))}",
                     .. choice, "--dir", folder]);
                 return;
             }

@@ -1,0 +1,67 @@
+using Dynamo.Client;
+
+namespace Dynamo.Bench.Feed;
+
+/// <summary>Follows a bucket in the background, from its start until it is disposed.</summary>
+internal sealed class Consumer : IAsyncDisposable
+{
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
+    private readonly CancellationTokenSource _stop;
+    private readonly Task _running;
+    private long _events;
+    private long _caughtUpPages;
+
+    private Consumer(FeedBench bench, string bucket, Action<DynamoChange>? observe)
+    {
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(bench.Cancellation);
+        var pages = bench.Reader.WatchAsync(new DynamoWatch(bucket) { From = DynamoWatch.Now }, null, _stop.Token);
+        _running = RunAsync(pages, observe);
+    }
+
+    public long Events => Interlocked.Read(ref _events);
+
+    /// <summary>Returns once the consumer will see every later write.</summary>
+    public static async Task<Consumer> StartAsync(FeedBench bench, string bucket, Action<DynamoChange>? observe = null)
+    {
+        var consumer = new Consumer(bench, bucket, observe);
+        await consumer.UntilAsync(() => Interlocked.Read(ref consumer._caughtUpPages) > 0, "catch up");
+        return consumer;
+    }
+
+    /// <exception cref="BenchException">The condition did not hold in time.</exception>
+    public async Task UntilAsync(Func<bool> condition, string goal)
+    {
+        for (var limit = Task.Delay(MaxWait, _stop.Token); !condition(); await Task.Delay(5, _stop.Token))
+        {
+            if (_running.IsCompleted) await _running;
+            if (limit.IsCompletedSuccessfully)
+                throw new BenchException($"a consumer did not {goal} within {MaxWait.TotalMinutes} minutes");
+        }
+    }
+
+    /// <summary>Waits until every key has had an event, and then for the repeats that slower replicas may cause.</summary>
+    public async Task DrainAsync(Func<bool> hasAllKeys)
+    {
+        await UntilAsync(hasAllKeys, "see every write");
+        for (var before = -1L; before != Events; await Task.Delay(250, _stop.Token)) before = Events;
+    }
+
+    /// <exception cref="DynamoException">The feed has failed.</exception>
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+        if (_running.IsFaulted) await _running;
+    }
+
+    private async Task RunAsync(IAsyncEnumerable<FeedPage> pages, Action<DynamoChange>? observe)
+    {
+        await foreach (var page in pages)
+        {
+            foreach (var change in page.Changes) observe?.Invoke(change);
+            Interlocked.Add(ref _events, page.Changes.Count);
+            if (page.IsCaughtUp) Interlocked.Increment(ref _caughtUpPages);
+        }
+    }
+}
