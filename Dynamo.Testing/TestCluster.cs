@@ -121,6 +121,13 @@ public sealed partial class TestCluster : IAsyncDisposable
         await AwaitMembershipAsync();
     }
 
+    /// <summary>Turns a bucket's change feed on or off, and waits until the reachable nodes know.</summary>
+    /// <param name="bucket">The bucket's name. It may have keys already.</param>
+    /// <param name="retention">From 10 seconds to 365 days; null: off, which expires the consumers' cursors.</param>
+    /// <exception cref="DynamoBadRequestException">The name or the retention is invalid.</exception>
+    public Task SetFeedAsync(string bucket, TimeSpan? retention) =>
+        AdminAt(Contact).SetFeedAsync(AddressOf(Contact), bucket, retention, _options.Timeout);
+
     /// <summary>Waits until the ring is settled and each running node knows which nodes it can reach.</summary>
     public Task AwaitMembershipAsync() => AwaitAsync(WrongViewAsync);
 
