@@ -165,6 +165,32 @@ public sealed class DynamoBucket<T>
         }
     }
 
+    /// <summary>
+    /// Follows the changes of the bucket's keys and items, as <see cref="DynamoClient.WatchAsync"/> does. Keys that are
+    /// not UTF-8 are left out. A value that cannot be read does not end the feed: see <see cref="VersionedChange{T}"/>.
+    /// </summary>
+    /// <param name="from"><see cref="DynamoWatch.Beginning"/>, <see cref="DynamoWatch.Now"/>, or a page's cursor.</param>
+    /// <param name="prefix">The start of the keys. A cursor is valid for one prefix only.</param>
+    /// <param name="untilCaughtUp">Ends with the first page that is caught up. Otherwise the feed never ends.</param>
+    /// <param name="settings">Only the timeout applies: the feed fails once a majority has been missing for so long.</param>
+    /// <param name="cancellation">Ends the enumeration.</param>
+    /// <inheritdoc cref="DynamoClient.WatchAsync" path="/exception"/>
+    public IAsyncEnumerable<VersionedFeedPage<T>> WatchAsync(
+        string from = DynamoWatch.Beginning, string prefix = "", bool untilCaughtUp = false,
+        RequestSettings? settings = null, CancellationToken cancellation = default)
+    {
+        var watch = new DynamoWatch(Name)
+        {
+            From = from,
+            Prefix = DynamoKey.Utf8Of(prefix, "prefix"),
+            UntilCaughtUp = untilCaughtUp,
+        };
+        return _client.WatchAsync(watch, settings, cancellation).Select(page => new VersionedFeedPage<T>(
+            [.. page.Changes.Where(change => System.Text.Unicode.Utf8.IsValid(change.Key.Bytes.Span))
+                .Select(change => new VersionedChange<T>(this, change))],
+            page.Cursor, page.IsCaughtUp));
+    }
+
     /// <summary>A view in which each key stands for its item with this sort key.</summary>
     internal DynamoBucket<T> At(DynamoSortKey sort) => new(_client, Name, _codec, _resolver, sort);
 
@@ -270,5 +296,5 @@ public sealed class DynamoBucket<T>
 
     private DynamoKey Key(string key) => new(key, Name) { Sort = _sort };
 
-    private string Subject(string key) => _sort is null ? $"the key {key}" : $"the item {Key(key)}";
+    internal string Subject(string key) => _sort is null ? $"the key {key}" : $"the item {Key(key)}";
 }

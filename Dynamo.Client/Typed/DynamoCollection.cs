@@ -44,6 +44,19 @@ public sealed class DynamoCollection<T>
         return new([.. page.Items.Select(Resolved)], page.Next) { MayBeStale = page.MayBeStale };
     }
 
+    /// <summary>Follows the changes of the items, in the order of the feed and not of their sort keys.</summary>
+    /// <remarks>The client also receives, and drops, the changes of longer keys that start with <see cref="Key"/>.</remarks>
+    /// <inheritdoc cref="DynamoBucket{T}.WatchAsync" path="/*[self::exception or self::param[@name!='prefix']]"/>
+    public IAsyncEnumerable<VersionedFeedPage<T>> WatchAsync(
+        string from = DynamoWatch.Beginning, bool untilCaughtUp = false, RequestSettings? settings = null,
+        CancellationToken cancellation = default)
+    {
+        // Rejects an empty key, which as a prefix would read the whole bucket and deliver nothing.
+        _ = new DynamoKey(Key, _bucket.Name).ToStorageKey();
+        return _bucket.WatchAsync(from, Key, untilCaughtUp, settings, cancellation).Select(page =>
+            page with { Changes = [.. page.Changes.Where(change => change.Key == Key && change.Sort is not null)] });
+    }
+
     /// <inheritdoc cref="DynamoBucket{T}.GetAsync"/>
     public Task<Versioned<T>> GetAsync(
         DynamoSortKey sort, RequestSettings? settings = null, CancellationToken cancellation = default) =>

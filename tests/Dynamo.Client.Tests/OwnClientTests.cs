@@ -1,4 +1,5 @@
 using Dynamo.Client.DataTypes;
+using Dynamo.Client.Typed;
 
 namespace Dynamo.Client.Tests;
 
@@ -11,6 +12,15 @@ public sealed class OwnClientTests
         var page = await Assert.ThrowsAsync<NotSupportedException>(() => client.QueryPageAsync(new("c17")));
         Assert.Equal("Client060 does not implement QueryPageAsync", page.Message);
         Assert.Throws<NotSupportedException>(() => client.QueryAsync(new("c17")));
+    }
+
+    [Fact]
+    public void A_client_written_for_0_6_0_fails_a_watch_with_a_reason()
+    {
+        IDynamoClient client = new Client060();
+        var failure = Assert.Throws<NotSupportedException>(() => client.WatchAsync(new("shop")));
+        Assert.Equal("Client060 does not implement WatchAsync", failure.Message);
+        Assert.Throws<NotSupportedException>(() => client.Bucket("shop", DynamoCodec.Text).WatchAsync());
     }
 
     /// <summary>The members of the interface in 0.6.0. Never add one.</summary>
