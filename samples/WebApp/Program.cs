@@ -9,6 +9,12 @@ builder.Services.AddDynamoClient(builder.Configuration.GetSection("ConnectionStr
 builder.Services.AddDynamoCache();
 builder.Services.AddSession();
 builder.Services.AddHybridCache();
+builder.Services.AddHostedService<PriceInvalidation>();
+builder.Services.AddSingleton(services => services.GetRequiredService<IDynamoClient>().Bucket(
+    "customers", DynamoCodec.WebJson<Customer>(), ConflictResolver.LastWriter((Customer customer) => customer.Updated)));
+builder.Services.AddSingleton<EmailLookup>();
+if (builder.Configuration.GetValue<bool>("KeepsLookup"))
+    builder.Services.AddHostedService(services => services.GetRequiredService<EmailLookup>());
 
 var app = builder.Build();
 app.UseSession();
@@ -26,6 +32,20 @@ app.MapGet("/visits", async (HttpContext http) =>
 // An instance computes the price only if neither its own memory nor the cluster has it.
 app.MapGet("/prices/{item}", (string item, HybridCache cache) =>
     cache.GetOrCreateAsync($"price:{item}", _ => ValueTask.FromResult(Random.Shared.Next())));
+
+// PriceInvalidation tells the other instances.
+app.MapPut("/prices/{item}", (string item, int price, HybridCache cache) => cache.SetAsync($"price:{item}", price));
+
+// Each request writes one key, and EmailLookup does the rest.
+app.MapPut("/customers/{id:maxlength(64)}", async (string id, string email, DynamoBucket<Customer> customers) =>
+{
+    if (!Customer.IsEmail(email)) return Results.BadRequest("email is not an e-mail address");
+    await customers.OverwriteAsync(id, new Customer(email, DateTimeOffset.UtcNow));
+    return Results.NoContent();
+});
+app.MapDelete("/customers/{id:maxlength(64)}", (string id, DynamoBucket<Customer> customers) => customers.RemoveAsync(id));
+app.MapGet("/customers", (string email, EmailLookup lookup) =>
+    Customer.IsEmail(email) ? Results.Ok(lookup.FindAsync(email)) : Results.BadRequest("email is not an e-mail address"));
 
 // A customer's orders are one collection, sorted by time. The id keeps orders of the same instant apart.
 var orders = app.Services.GetRequiredService<IDynamoClient>().Bucket("orders", DynamoCodec.WebJson<Order>());

@@ -3,6 +3,8 @@ using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Dynamo.Client;
+using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
 
 namespace Dynamo.Cluster.Tests;
 
@@ -53,6 +55,56 @@ public sealed class WebAppTests : IDisposable
         Assert.Equal(price, await http.GetStringAsync($"{await StartAppAsync(contacts)}/prices/apple"));
     }
 
+    [Fact]
+    public async Task Feeds_update_another_instance_and_the_lookup_through_crashes_and_an_expired_cursor()
+    {
+        var up = await _dynamo.RunAsync(
+            "up", "--nodes", "3", "-d", "--engine", "memory", "--port", $"{Cli.FreePorts(3)}");
+        Assert.True(up.Status == 0, up.Errors);
+        var contacts = await _dynamo.AddressesAsync();
+        await using var client = await Cli.ConnectAsync(contacts);
+        await using var admin = DynamoAdmin.Open();
+        foreach (var bucket in (string[])["cache", "customers"]) await SetFeedAsync(bucket, TimeSpan.FromHours(1));
+        using var http = new HttpClient();
+        var (keeper, other) = (await StartAppAsync(contacts, "--KeepsLookup", "true"), await StartAppAsync(contacts));
+
+        // The first price may arrive because a consumer that starts clears the cache.
+        foreach (var price in (string[])["1", "2", "3"])
+        {
+            await PutAsync($"{keeper}/prices/apple?price={price}");
+            await UntilAsync("prices/apple", price);
+        }
+
+        // An unreadable customer must not stop the feed.
+        await client.PutAsync(new DynamoKey("broken", "customers"), "no JSON"u8.ToArray(), default);
+        foreach (var name in (string[])["ann", "bob", "cy"]) await PutAsync($"{other}/customers/{name}?email={name}@x");
+        foreach (var name in (string[])["ann", "bob", "cy"]) await UntilAsync($"customers?email={name}@x", $"[\"{name}\"]");
+
+        // Two customers swap addresses while the lookup's instance is down.
+        _apps[0].Kill();
+        await PutAsync($"{other}/customers/ann?email=bob@x");
+        await PutAsync($"{other}/customers/bob?email=ann@x");
+        await StartAppAsync(contacts, "--KeepsLookup", "true");
+        await UntilAsync("customers?email=ann@x", "[\"bob\"]");
+        await UntilAsync("customers?email=bob@x", "[\"ann\"]");
+
+        // Only a rebuild removes the entry of a customer of whom the feed knows nothing.
+        await client.PutAsync(new DynamoKey("ghost", "email-of-customer"), "cy@x"u8.ToArray(), default);
+        await client.PutAsync(new DynamoKey("cy@x", "customers-by-email") { Sort = "ghost" }, "ghost"u8.ToArray(), default);
+        await SetFeedAsync("customers", TimeSpan.FromMinutes(30));
+        await UntilAsync("customers?email=cy@x", "[\"cy\"]");
+        (await http.DeleteAsync($"{other}/customers/cy")).EnsureSuccessStatusCode();
+        await UntilAsync("customers?email=cy@x", "[]");
+
+        Task SetFeedAsync(string bucket, TimeSpan retention) =>
+            admin.SetFeedAsync(NodeAddress.Parse(contacts[0]), bucket, retention, Limit);
+
+        async Task PutAsync(string url) => (await http.PutAsync(url, null)).EnsureSuccessStatusCode();
+
+        Task UntilAsync(string path, string body) =>
+            Waiting.UntilAsync(async () => await http.GetStringAsync($"{other}/{path}") == body, Limit, $"{body} at {path}");
+    }
+
     public void Dispose()
     {
         foreach (var app in _apps)
@@ -64,10 +116,12 @@ public sealed class WebAppTests : IDisposable
         _dynamo.Dispose();
     }
 
-    private async Task<string> StartAppAsync(IEnumerable<string> contacts, [CallerFilePath] string here = "")
+    private static string Here([CallerFilePath] string path = "") => path;
+
+    private async Task<string> StartAppAsync(IEnumerable<string> contacts, params string[] options)
     {
-        var dll = Path.GetFullPath($"{here}/../../../samples/WebApp/bin/{Programs.Configuration}/net10.0/WebApp.dll");
-        var app = Process.Start(new ProcessStartInfo("dotnet", [dll, "--urls", "http://127.0.0.1:0"])
+        var dll = Path.GetFullPath($"{Here()}/../../../samples/WebApp/bin/{Programs.Configuration}/net10.0/WebApp.dll");
+        var app = Process.Start(new ProcessStartInfo("dotnet", [dll, "--urls", "http://127.0.0.1:0", .. options])
         {
             UseShellExecute = false,
             RedirectStandardOutput = true,

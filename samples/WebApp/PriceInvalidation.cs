@@ -1,0 +1,32 @@
+using Dynamo.Client;
+using Dynamo.Client.Typed;
+using Microsoft.Extensions.Caching.Memory;
+
+namespace WebApp;
+
+/// <summary>Evicts this instance's copy of a price when any instance changes it.</summary>
+internal sealed class PriceInvalidation(IDynamoClient dynamo, IMemoryCache local, ILogger<PriceInvalidation> log)
+    : FeedFollower(log)
+{
+    // The cursor need not outlive the local cache.
+    private string _cursor = DynamoWatch.Now;
+
+    protected override async Task FollowAsync(CancellationToken stop)
+    {
+        var entries = dynamo.Bucket("cache", DynamoCodec.Bytes);
+        await foreach (var page in entries.WatchAsync(_cursor, prefix: "price:", cancellation: stop))
+        {
+            // Whatever was cached before the first page may have changed unnoticed.
+            if (_cursor == DynamoWatch.Now) ((MemoryCache)local).Clear();
+            // HybridCache keeps its local copies here. Its own RemoveAsync would delete the cluster's entry too.
+            foreach (var change in page.Changes) local.Remove(change.Key);
+            _cursor = page.Cursor;
+        }
+    }
+
+    protected override Task ForgetCursorAsync(CancellationToken stop)
+    {
+        _cursor = DynamoWatch.Now;
+        return Task.CompletedTask;
+    }
+}
