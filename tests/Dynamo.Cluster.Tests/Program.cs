@@ -59,7 +59,8 @@ public static class Program
             (all, wrong) = (all + seen, wrong + round.Wrong.Count);
             Console.WriteLine($"round {round.Round}: {seen}, healed in {round.Healing.TotalSeconds:0.0} s; {string.Join(", ", round.Struck)}");
             Console.WriteLine($"  a node holds {round.Nodes.Average(n => n.MemoryMegabytes):0} MB, {round.Nodes.Average(n => n.Threads):0} threads, {round.Nodes.Average(n => n.Files):0} files, {round.Nodes.Average(n => n.Sockets):0} sockets");
-            foreach (var failure in round.History.Operations.Where(o => o.Ending is Ending.Unknown or Ending.NoEffect)
+            foreach (var failure in round.History.Operations
+                .Where(o => o.Ending is Ending.Unknown or Ending.NoEffect && o is not { Verb: Verb.Watch, Error: null })
                 .GroupBy(o => $"{o.Verb}: {o.Error}").OrderByDescending(g => g.Count()).Take(5))
                 Console.WriteLine($"  {failure.Count()} × {failure.Key}");
             foreach (var fault in round.Wrong) Console.WriteLine($"  WRONG: {fault}");

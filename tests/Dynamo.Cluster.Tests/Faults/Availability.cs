@@ -12,9 +12,14 @@ internal sealed record Availability(int Requests, int Failed, double LongestGap)
 
     public override string ToString() => $"{Requests} requests, {Share:0.0000%} answered, no key without an answer for longer than {LongestGap:0.0} s";
 
-    public static Availability Of(IReadOnlyCollection<Operation> history) => new(
-        history.Count, history.Count(o => o.Ending is Ending.Unknown or Ending.NoEffect),
-        history.Where(o => !o.IsFinal).GroupBy(o => o.Key).Select(MaxGap).DefaultIfEmpty().Max());
+    public static Availability Of(IReadOnlyCollection<Operation> history)
+    {
+        // A watch is no single request: it lasts until its consumer crashes.
+        Operation[] requests = [.. history.Where(o => o.Verb != Verb.Watch)];
+        return new(
+            requests.Length, requests.Count(o => o.Ending is Ending.Unknown or Ending.NoEffect),
+            requests.Where(o => !o.IsFinal).GroupBy(o => o.Key).Select(MaxGap).DefaultIfEmpty().Max());
+    }
 
     public static Availability operator +(Availability a, Availability b) => new(a.Requests + b.Requests, a.Failed + b.Failed, Math.Max(a.LongestGap, b.LongestGap));
 

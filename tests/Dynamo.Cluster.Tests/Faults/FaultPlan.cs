@@ -13,6 +13,9 @@ internal sealed record FaultPlan
     /// <summary>Nodes that are struck at the same time. With N = 3 and W = 2, five nodes serve all keys without any two.</summary>
     public int StruckAtOnce { get; init; } = 2;
 
+    /// <summary>A fault wipes several nodes, so a feed's cursor may expire.</summary>
+    public bool MayLoseMajority { get; init; }
+
     public int Workers { get; init; } = 16;
 
     public int Keys { get; init; } = 10;

@@ -17,9 +17,16 @@ internal sealed record RoundResult(
 internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposable
 {
     private const int Clients = 2;
+    private const int MirrorAttempts = 3;
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly RequestSettings Patient = new(Timeout: TimeSpan.FromSeconds(30));
+
+    // Longer than any step of a clock, so that only a lost majority or the operator may expire a cursor.
+    private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
+    private static readonly string[] Mirrored =
+        [Workload.Plain, Workload.Brief, Workload.Scratch, Workload.Data, Workload.LastWrite];
+
     private readonly WiredCluster _cluster = new(nodes, settings);
     private readonly List<DynamoClient> _clients = [];
     private readonly DynamoAdmin _admin = DynamoAdmin.Open();
@@ -49,7 +56,8 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
         var history = new History(_buckets, () => clock.Elapsed.TotalSeconds) { Nodes = nodes, ClockError = 2 };
         using var http = new HttpEndpoint([.. _cluster.Nodes.Select(node => node.HttpPort)]);
         IEndpoint[] endpoints = [.. _clients.Select(client => new ClientEndpoint(client, Timeout, plan.ResendsPuts)), http, http];
-        var workload = new Workload(history, endpoints, Task.Delay)
+        var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var workload = new Workload(history, endpoints, PauseAsync)
         {
             Prefix = $"{round}-",
             Keys = plan.Keys,
@@ -57,17 +65,62 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
             HasSessions = true,
         };
         var chaos = new Chaos(_cluster, plan, plan.Chance(round), history);
-        var working = WorkAsync(workload, plan);
+        var mirror = await MirrorAsync(workload, plan);
+        var (working, mirroring) = (WorkAsync(workload, plan), mirror.RunAsync());
         await chaos.RunAsync();
         var healing = Stopwatch.StartNew();
         workload.IsOver = true;
-        await working;
+        over.SetResult();
+        await Task.WhenAll(working, mirroring);
         await Waiting.UntilAsync(IsHealedAsync, Limit, "equal replicas without hints");
         healing.Stop();
         var cluster = await _admin.ClusterAsync(_cluster.Nodes[0].Address, Limit);
         _buckets = _buckets.Keys.ToDictionary(name => name, name => cluster.Bucket(name).Options);
-        Violation[] wrong = [.. chaos.Ended.Select(text => new Violation(Rule.Convergence, text)), .. await CheckAsync(workload)];
+        Violation[] wrong =
+        [
+            .. chaos.Ended.Select(text => new Violation(Rule.Convergence, text)), .. await CheckAsync(mirror),
+            .. await CheckAsync(workload),
+        ];
         return new(round, chaos.Struck, history, wrong, healing.Elapsed, [.. _cluster.Nodes.Select(n => NodeFigures.Of(n.ProcessId))]);
+
+        // The end of the faults cuts short the pauses that have begun.
+        Task PauseAsync(TimeSpan time) => over.Task.IsCompleted ? Task.Delay(time) : Task.WhenAny(Task.Delay(time), over.Task);
+    }
+
+    // Each round mirrors its own keys of the next bucket.
+    private async Task<Mirror> MirrorAsync(Workload workload, FaultPlan plan)
+    {
+        var copy = new MirrorCopy(workload.History, site: null, Mirrored[(_round - 1) % Mirrored.Length], Retention)
+        {
+            Prefix = workload.Prefix,
+            MayHaveLostMajority = () => plan.MayLoseMajority,
+            FeedOrders = 1,
+        };
+        await _admin.SetFeedAsync(_cluster.Nodes[0].Address, copy.Bucket, Retention, Limit);
+        return new Mirror(
+            workload, _clients[^1], _admin, () => [.. _cluster.Nodes.Select(n => n.Address)],
+            plan.Chance(_round, plan.Workers + 1), copy);
+    }
+
+    private async Task<IReadOnlyList<Violation>> CheckAsync(Mirror mirror)
+    {
+        // A busy machine may fail single requests even now.
+        IReadOnlyList<Violation> wrong = [];
+        for (var attempt = 1; attempt <= MirrorAttempts; attempt++)
+        {
+            try
+            {
+                wrong = await mirror.CheckAsync();
+            }
+            catch (DynamoException e)
+            {
+                wrong = [new(Rule.Available, $"the mirrored bucket cannot be read after all faults: {e.Message}")];
+            }
+            if (!wrong.Any(violation => violation.Rule == Rule.Available)) break;
+        }
+        // A feed would keep this bucket's tombstones from being reaped in later rounds.
+        await _admin.SetFeedAsync(_cluster.Nodes[0].Address, mirror.Copy.Bucket, null, Limit);
+        return wrong;
     }
 
     private Task WorkAsync(Workload workload, FaultPlan plan)

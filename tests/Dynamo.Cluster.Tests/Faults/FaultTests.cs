@@ -23,10 +23,14 @@ public sealed class FaultTests(ITestOutputHelper output)
         }
         Assert.Empty(round.Wrong);
         Assert.NotEmpty(round.Struck);
+        Assert.Contains(round.History.Operations, operation => operation is { Verb: Verb.Watch, IsOk: true });
 
         // W = 2: an acknowledged write survives the loss of one disk, not of all three.
-        var beyond = await run.RoundAsync(plan with { Kinds = [AllDisksLost], Length = TimeSpan.FromSeconds(3) });
+        var beyond = await run.RoundAsync(
+            plan with { Kinds = [AllDisksLost], MayLoseMajority = true, Length = TimeSpan.FromSeconds(3) });
         Assert.Contains(beyond.Wrong, fault => fault.Rule == Rule.Durable);
+        // Even then, a consumer that starts over when its cursor expires ends up equal to the bucket.
+        Assert.DoesNotContain(beyond.Wrong, fault => fault.Rule == Rule.FeedMirrors);
     }
 
     private static FaultKind AllDisksLost => new("all-disks-lost", async (cluster, _, _) =>
