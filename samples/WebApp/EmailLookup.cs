@@ -22,7 +22,8 @@ internal sealed class EmailLookup(IDynamoClient dynamo, DynamoBucket<Customer> c
     private readonly DynamoBucket<string> _emailOf = dynamo.Bucket("email-of-customer", DynamoCodec.Text, Any);
     private readonly DynamoBucket<string> _cursors = dynamo.Bucket("cursors", DynamoCodec.Text, Any);
 
-    public IAsyncEnumerable<string> FindAsync(string email) => _byEmail.Collection(email).QueryAsync().Select(item => item.Value);
+    public IAsyncEnumerable<string> FindAsync(string email) =>
+        _byEmail.Collection(email).QueryAsync().Select(item => item.Value);
 
     protected override async Task FollowAsync(CancellationToken stop)
     {
@@ -35,7 +36,8 @@ internal sealed class EmailLookup(IDynamoClient dynamo, DynamoBucket<Customer> c
         await foreach (var page in customers.WatchAsync(cursor ?? DynamoWatch.Beginning, cancellation: stop))
         {
             // A key is in a page at most once, so its changes can be applied in parallel.
-            await Parallel.ForEachAsync(page.Changes.Where(change => change is { Sort: null, Key.Length: <= 64 }), stop, ApplyAsync);
+            var changes = page.Changes.Where(change => change is { Sort: null, Key.Length: <= 64 });
+            await Parallel.ForEachAsync(changes, stop, ApplyAsync);
             // Only now: after a crash, the page is applied again.
             await _cursors.OverwriteAsync(CursorKey, page.Cursor, cancellation: stop);
         }

@@ -3,7 +3,7 @@ using Dynamo.Core.Errors;
 
 namespace WebApp;
 
-/// <summary>Follows a change feed while the app runs: resumes after an outage, and starts over if the cursor has expired.</summary>
+/// <summary>Follows a change feed. Resumes after an outage, and starts over if the cursor has expired.</summary>
 internal abstract class FeedFollower(ILogger log) : BackgroundService
 {
     /// <summary>Applies pages, from the last cursor if there is one.</summary>

@@ -45,7 +45,10 @@ public sealed class TypedFeedTests(TypedFeedTests.ThreeNodes nodes) : IClassFixt
 
         var (changes, cursor) = await ReadAsync(bucket.WatchAsync(untilCaughtUp: true));
         Assert.Equal(
-            [("conflict", FailureCodes.Conflict), ("counter", FailureCodes.BadFormat), ("good", null), ("text", FailureCodes.BadFormat)],
+            [
+                ("conflict", FailureCodes.Conflict), ("counter", FailureCodes.BadFormat), ("good", null),
+                ("text", FailureCodes.BadFormat),
+            ],
             changes.Select(change => (change.Key, change.Error?.Code)));
         foreach (var change in changes.Where(change => change.Error is not null))
         {

@@ -17,8 +17,8 @@ internal sealed class FeedWrites(FeedBench bench)
     public async Task RunAsync()
     {
         foreach (var bucket in _buckets.Skip(1)) await bench.Cluster.AddFeedAsync(bucket.Name);
-        Console.WriteLine("| Writes | Per second (µs of CPU each: nodes + client) | Rate ratio | Median of rounds (min to max) "
-            + "| Events per change | Consumer's lag at the end |");
+        Console.WriteLine("| Writes | Per second (µs of CPU each: nodes + client) | Rate ratio "
+            + "| Median of rounds (min to max) | Events per change | Consumer's lag at the end |");
         Console.WriteLine("|---|---|---|---|---|---|");
         await MeasureAsync("Insert");
         // The same keys again, with the contexts of their inserts.
@@ -70,7 +70,8 @@ internal sealed class FeedWrites(FeedBench bench)
             + $"| {Markdown.Median(ratios, ratio => ratio):0.00} ({ratios.Min():0.00} to {ratios.Max():0.00}) | {consumer} |");
     }
 
-    private static Throughput Sum(List<Turn> turns) => turns.Aggregate(default(Throughput), (sum, turn) => sum + turn.Writes);
+    private static Throughput Sum(List<Turn> turns) =>
+        turns.Aggregate(default(Throughput), (sum, turn) => sum + turn.Writes);
 
     private sealed record Turn(Throughput Writes, long Events, TimeSpan Lag);
 

@@ -84,7 +84,8 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
         return new(round, chaos.Struck, history, wrong, healing.Elapsed, [.. _cluster.Nodes.Select(n => NodeFigures.Of(n.ProcessId))]);
 
         // The end of the faults cuts short the pauses that have begun.
-        Task PauseAsync(TimeSpan time) => over.Task.IsCompleted ? Task.Delay(time) : Task.WhenAny(Task.Delay(time), over.Task);
+        Task PauseAsync(TimeSpan time) =>
+            over.Task.IsCompleted ? Task.Delay(time) : Task.WhenAny(Task.Delay(time), over.Task);
     }
 
     // Each round mirrors its own keys of the next bucket.
