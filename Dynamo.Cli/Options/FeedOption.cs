@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Dynamo.Client;
+using Dynamo.Client.Admin;
 
 namespace Dynamo.Cli.Options;
 
@@ -19,8 +19,7 @@ internal sealed class FeedOption : Option<TimeSpan?>
     {
         var text = argument.Tokens is [var only] ? only.Value : "";
         if (text == "off") return TimeSpan.Zero;
-        if (DurationText.Milliseconds(text) is { } ms and >= 10_000 and <= 365 * 86_400_000d)
-            return TimeSpan.FromMilliseconds(ms);
+        if (RetentionText.Parse(text) is { } retention) return retention;
         argument.AddError($"--feed {text} is not a duration from 10s to 365d (units: s, m, h, d) or off.");
         return null;
     }

@@ -129,8 +129,7 @@ internal sealed class AdminOrders(NodeAccess node)
         }
         if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new ProblemException(400, $"bucket: {reason}", "bucket");
         TimeSpan? retention = text == "off" ? null
-            : DurationText.Milliseconds(text) is { } ms and >= 10_000 and <= 365 * 86_400_000d ? TimeSpan.FromMilliseconds(ms)
-            : throw ProblemException.Wrong("retention", text, Retentions);
+            : RetentionText.Parse(text) ?? throw ProblemException.Wrong("retention", text, Retentions);
         var unreached = await DoAsync(node.Admin.SetFeedAsync(node.Self, bucket, retention, timeout, http.RequestAborted));
         var done = new FeedSettingDocument(
             bucket, (long?)retention?.TotalMilliseconds, unreached.Count == 0 ? null : [.. unreached.Select(id => id.Name)]);
