@@ -36,8 +36,8 @@ internal sealed class FeedActor : UntypedActor, IWithTimers
         (_settings, _engine, _retention) = (settings, engine, new FeedRetention(engine));
         _view = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
         _polls = new FeedPolls(settings, engine, _view, _retention, _clock);
-        _reads = new FeedReadQueue(
-            settings, new MajorityReads(settings, engine, Context.System, replica), _clock, Context) { View = _view };
+        var majorities = new MajorityReads(settings, engine, Context.System, replica);
+        _reads = new FeedReadQueue(settings, majorities, _clock, Context) { View = _view };
         _waiting = new WaitingPolls(_memory, () => self.Tell(Signal.Changed, ActorRefs.NoSender));
         engine.Feeds.Watch(_waiting.Changed);
     }

@@ -21,6 +21,9 @@ public sealed record Record(long TenureStart, VersionSet Versions)
     /// <summary>The bytes of its binary form; 0: nobody has read or written that yet.</summary>
     public int EncodedBytes { get; set; }
 
+    /// <summary>The commit that stored this record, if its bucket had a feed then; otherwise 0.</summary>
+    public long FeedAt { get; set; }
+
     public static readonly Record None = new(0, VersionSet.Empty);
 
     /// <summary><see cref="VersionCodec.Digest(StorageKey, VersionSet)"/> of the set, computed once.</summary>

@@ -27,7 +27,7 @@ internal sealed class Preloader(IBackend rows, RecordCache cache, IReadDriver dr
                 rows.Get(Table.Meta, RowKeys.Bucket(key.Key.Bucket));
             CacheFill? fill = null;
             if (cache.Find(key.Key) is not { } record) (record, fill) = CacheFill.ReadRecord(rows, cache, key.Key);
-            if (record.Versions.IsDeleted || state.FeedOf(key.Key) is not null) rows.GetSummary(key.Key);
+            if (Transaction.NeedsSummary(record, state.FeedOf(key.Key))) rows.GetSummary(key.Key);
             return fill;
         }
     }

@@ -29,7 +29,10 @@ internal static class RecordRows
         try
         {
             row = row with { SharesLargeValues = true };
-            return row.AtEnd ? Record.None : VersionCodec.ReadRecord(ref row, digest);
+            if (row.AtEnd) return Record.None;
+            var record = VersionCodec.ReadRecord(ref row, digest);
+            if (!row.AtEnd) record.FeedAt = row.Count();
+            return record;
         }
         catch (MalformedBytesException e)
         {

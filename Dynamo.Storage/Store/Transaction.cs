@@ -33,6 +33,10 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
     /// <summary>The buckets whose feed indexes get rows.</summary>
     public IReadOnlyList<string> FedBuckets => _fed;
 
+    /// <summary>Only the summary knows the commit under which a tombstone is queued, or a backfill made a row.</summary>
+    public static bool NeedsSummary(Record stored, FeedIndex? feed) =>
+        stored.Versions.IsDeleted || stored.FeedAt < feed?.Since;
+
     public void Begin(StoreState committed, bool isJournaling = false)
     {
         _isJournaling = isJournaling;
@@ -179,7 +183,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
 
     private void Stage(RecordKey key, Record before, Record after)
     {
-        var (rowKey, row) = (RowKeys.Of(key), default(Range));
+        var (rowKey, row, feed) = (RowKeys.Of(key), default(Range), key.HintFor is null ? State.FeedOf(key.Key) : null);
         if (after.Versions.IsEmpty)
         {
             Batch.Delete(RowKeys.TableOf(key.HintFor), rowKey);
@@ -187,6 +191,8 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         else
         {
             VersionCodec.Write(Batch.Values, after);
+            // The next change must find the feed's row, and reads the record anyway.
+            if (feed is not null) Batch.Values.Count(State.Commits);
             row = Batch.Put(RowKeys.TableOf(key.HintFor), rowKey);
         }
         var (old, now) = (SummaryRow.Of(key.Key, before, State.Commits), SummaryRow.Of(key.Key, after, State.Commits));
@@ -197,10 +203,9 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
             return;
         }
 
-        var hasFeed = State.FeedOf(key.Key) is not null;
-        if (hasFeed && now.Exists) now = now with { FeedAt = State.Commits };
-        // Only the stored summary knows the commit under which a record is queued.
-        Index(key.Key, old.DeletedAt != 0 || (hasFeed && old.Exists) ? rows.GetSummary(key.Key) : old, now, row);
+        if (feed is not null && now.Exists) now = now with { FeedAt = State.Commits };
+        var stored = old.Exists && NeedsSummary(before, feed) ? rows.GetSummary(key.Key) : old with { FeedAt = before.FeedAt };
+        Index(key.Key, stored, now, row);
         if (now.Exists) PutSummary(rowKey, now);
         else Batch.Delete(Table.Summaries, rowKey);
     }
