@@ -1,4 +1,3 @@
-using Dynamo.Core.Feeds;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 using Dynamo.Tests.Checker;
@@ -8,17 +7,18 @@ namespace Dynamo.Simulation.Tests.World;
 /// <summary>Breaks the rules of feeds in the messages between members and consumers.</summary>
 internal static class FeedMutations
 {
-    public static object Apply(WireMutation mutation, object message) => message is not FeedPolled { Report: var report } polled
-        ? message
-        : mutation switch
-        {
-            WireMutation.CursorsNeverExpire => polled with { Report = report with { RetainedUntilMs = long.MaxValue } },
-            WireMutation.CursorsNotExtended when report.Page.IsEnd =>
-                polled with { Report = report with { RetainedUntilMs = 0 } },
-            WireMutation.OnePrimaryIsCaughtUp => polled with { Layout = Sized(polled.Layout, 1) },
-            WireMutation.FeedsNeedTwoCertainPrimaries => polled with { Layout = Sized(polled.Layout, 2) },
-            _ => message,
-        };
+    public static FeedPolled Apply(SimWorld world, FeedPolled polled) => world.Mutation switch
+    {
+        WireMutation.CursorsNeverExpire => polled with { Report = polled.Report with { RetainedUntilMs = long.MaxValue } },
+        WireMutation.CursorsNotExtended when polled.Report.Page.IsEnd =>
+            polled with { Report = polled.Report with { RetainedUntilMs = 0 } },
+        WireMutation.EarlyPagesSeemLast when !polled.Report.Page.Rows.IsEmpty && world.Random.Next(4) > 0 =>
+            polled with { Report = polled.Report with { Page = new([], default, IsEnd: true) } },
+        // The copy of the layout keeps its id.
+        WireMutation.FeedsNeedTwoCertainPrimaries when polled.Layout is { } layout =>
+            polled with { Layout = layout with { Sizes = [2] } },
+        _ => polled,
+    };
 
     // The tombstones of this bucket are buried values.
     public static FeedPolled WithoutBurials(FeedPolled polled, IStorageEngine engine)
@@ -27,7 +27,4 @@ internal static class FeedMutations
             row.Key.Bucket == Workload.Brief && engine.Read(new RecordKey(row.Key)).Versions.HasTombstone);
         return polled with { Report = polled.Report with { Page = polled.Report.Page with { Rows = rows } } };
     }
-
-    // The copy keeps the id.
-    private static FeedLayout? Sized(FeedLayout? layout, int n) => layout is null ? null : layout with { Sizes = [n] };
 }

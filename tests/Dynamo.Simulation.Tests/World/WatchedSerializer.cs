@@ -65,7 +65,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
             (WireMutation.FallbacksKeepNothing, WriteBatch writes) => Without(writes, i => i.HintFor is not null),
             (WireMutation.HandOffsNotStored, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.Transfer),
             (WireMutation.EventsNotWrittenBack, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.ReadRepair),
-            (_, FeedPolled) => FeedMutations.Apply(_world.Mutation, message),
+            (_, FeedPolled polled) => FeedMutations.Apply(_world, polled),
             (WireMutation.ValuesDoNotExpire, WriteBatch writes) => new WriteBatch([.. writes.Items.Select(i => i with { Set = ForEver(i.Set) })]),
             (WireMutation.ConditionsIgnored, ClientBatch batch) => Changed(batch, p => p.Terms is { } terms ? p with { Terms = terms with { Condition = PutCondition.None } } : p),
             (WireMutation.ResentUpdatesAreNew, ClientBatch batch) => Changed(batch, p => p.Terms is { IsAgain: true } ? p with { WriteId = p.WriteId + 1 } : p),

@@ -110,8 +110,8 @@ public enum WireMutation
     /// <summary>A replica answers that it has stored the state of an event, and has not.</summary>
     EventsNotWrittenBack,
 
-    /// <summary>A consumer is caught up once it has passed each partition's first primary.</summary>
-    OnePrimaryIsCaughtUp,
+    /// <summary>A page that stops before the end of its index claims to be the last.</summary>
+    EarlyPagesSeemLast,
 
     /// <summary>A feed needs the first two primaries of each partition, and no others will do.</summary>
     FeedsNeedTwoCertainPrimaries,
