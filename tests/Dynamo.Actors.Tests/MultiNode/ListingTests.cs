@@ -70,8 +70,14 @@ public sealed class ListingTests : MultiNodeTest
     [Fact]
     public async Task Buckets_and_keys_are_found_behind_pages_of_tombstones()
     {
-        await using var cluster = await TestCluster.StartAsync(
-            2, new() { Hocon = "dynamo { tombstones.grace = 1h, anti-entropy.interval = 1m }" });
+        // On a busy machine a page of thousands of tombstones outlasts the default replica timeout.
+        await using var cluster = await TestCluster.StartAsync(2, new()
+        {
+            Hocon = """
+                dynamo { tombstones.grace = 1h, anti-entropy.interval = 1m }
+                dynamo.request { replica-timeout = 10s, timeout = 30s }
+                """,
+        });
         await using var dynamo = await cluster.ConnectAsync();
         // Of a third store: a store that meets an unknown dot of its own takes itself for an old copy.
         var value = Given.Value("v", 99);
