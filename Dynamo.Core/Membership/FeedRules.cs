@@ -20,7 +20,7 @@ internal readonly record struct FeedSetting(long Id, long RetentionMs)
     public long Generation => Id >> RenewalBits;
 
     /// <summary>The part that linked sites share. One site's loss of data expires no cursor of another.</summary>
-    public FeedSetting Shared => Of(Generation, RetentionMs);
+    public FeedSetting Shared() => Of(Generation, RetentionMs);
 
     public static FeedSetting Of(long generation, long retentionMs) => new(generation << RenewalBits, retentionMs);
 }
@@ -78,7 +78,7 @@ internal static class FeedRules
     [
         .. from entry in state.AllFeeds()
            where state.Links.Shares(self, peer, entry.Bucket)
-           select (entry.Bucket, entry.Feed.Shared),
+           select (entry.Bucket, entry.Feed.Shared()),
     ];
 
     /// <summary>The feeds of a linked site that are news here, for <see cref="Adopt"/>.</summary>
@@ -90,7 +90,7 @@ internal static class FeedRules
            where state.Level >= FeatureLevel.V070 && IsValid(entry.Bucket, entry.Feed)
                && state.Links.Shares(self, peer, entry.Bucket)
                && (entry.Feed.Generation, entry.Feed.RetentionMs).CompareTo((own.Generation, own.RetentionMs)) > 0
-           select (entry.Bucket, entry.Feed with { Id = Math.Max(entry.Feed.Shared.Id, own.Id) }),
+           select (entry.Bucket, entry.Feed with { Id = Math.Max(entry.Feed.Shared().Id, own.Id) }),
     ];
 
     public static ClusterState Adopt(ClusterState state, IEnumerable<(string Bucket, FeedSetting Feed)> feeds) =>

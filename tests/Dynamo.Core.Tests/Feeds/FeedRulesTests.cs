@@ -148,7 +148,7 @@ public sealed class FeedRulesTests
     {
         var on = Set(ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V070)), 60_000, nowMs: 1000);
         var renewed = FeedRules.Renew(on, [3], BucketOptions.Default);
-        Assert.Equal((on.FeedOf("b").Id + 1, on.FeedOf("b")), (renewed.FeedOf("b").Id, renewed.FeedOf("b").Shared));
+        Assert.Equal((on.FeedOf("b").Id + 1, on.FeedOf("b")), (renewed.FeedOf("b").Id, renewed.FeedOf("b").Shared()));
         Assert.Equal(FeedSetting.Of(2000, 0), renewed.Merge(Set(on, 0, nowMs: 2000)).FeedOf("b"));
         Assert.Equal(FeedSetting.Of(1000, 90_000), on.Merge(Set(on, 90_000, nowMs: 2000)).FeedOf("b"));
         Assert.Equal(on, FeedRules.Renew(on, [1], BucketOptions.Default));
