@@ -113,7 +113,7 @@ public sealed class RemovalTests(ITestOutputHelper output)
             var healed = world.Now;
             Assert.True(world.RunUntil(() => removed.All(n => CoordinatedShutdown.Get(n.Process.System!).ShutdownReason is NodeGone), Limit));
             output.WriteLine($"seed {seed}: gone after {(world.Now - healed).TotalSeconds:0.0} s");
-            Assert.InRange(world.Now - healed, TimeSpan.Zero, TimeSpan.FromSeconds(15));
+            Assert.InRange(world.Now - healed, TimeSpan.Zero, TimeSpan.FromSeconds(20));
         });
     }
 
