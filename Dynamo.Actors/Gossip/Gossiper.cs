@@ -332,7 +332,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     {
         var (state, answer) = change is SetFeed feed
             ? OperatorChanges.Apply(_view.State, feed, _settings.Clock.MaxSkew, Context.System.Scheduler.Now)
-            : OperatorChanges.Apply(_view, _self, _settings.Bucket, change);
+            : OperatorChanges.Apply(_view, _self, _settings, change);
         Change(state);
         Sender.Tell(answer);
         ChangeLog.Add(Context.System, _log, Sender, change, answer);

@@ -1,4 +1,4 @@
-using Dynamo.Core.Buckets;
+using Dynamo.Actors.Settings;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
@@ -9,9 +9,10 @@ internal static class OperatorChanges
 {
     /// <param name="self">The node that received the message.</param>
     /// <returns>The new state (unchanged if refused) and the answer to send.</returns>
-    public static (ClusterState State, IWireMessage Answer) Apply(ClusterView view, Member self, BucketOptions fallback, IWireMessage change)
+    public static (ClusterState State, IWireMessage Answer) Apply(
+        ClusterView view, Member self, DynamoSettings settings, IWireMessage change)
     {
-        if (change is SetBucket set) return Apply(view.State, self, set);
+        if (change is SetBucket set) return Apply(view.State, self, settings.Cluster.Name, set);
         if (change is SetStaleReads stale) return Apply(view.State, stale);
         try
         {
@@ -19,7 +20,7 @@ internal static class OperatorChanges
             {
                 StageChange stage => Staging.Stage(view.State, stage.Node, stage.Kind, stage.By),
                 ClearChanges => Staging.Clear(view),
-                CommitPlan commit => Staging.Commit(view, fallback, commit.BaseEpoch, commit.PlanId),
+                CommitPlan commit => Staging.Commit(view, settings.Bucket, commit.BaseEpoch, commit.PlanId),
                 _ => throw new ArgumentException($"{change.GetType()} is not a change of the ring", nameof(change)),
             };
             return (state, new ChangeAccepted(state.Staged.Count(), state.Ring.Epoch));
@@ -43,9 +44,9 @@ internal static class OperatorChanges
         return (changed, refused is null ? new BucketSet(set.Bucket, 0) : new AdminRefused(refused));
     }
 
-    private static (ClusterState State, IWireMessage Answer) Apply(ClusterState state, Member self, SetBucket set)
+    private static (ClusterState State, IWireMessage Answer) Apply(ClusterState state, Member self, string site, SetBucket set)
     {
-        var (changed, refused) = BucketChange.Set(state, self, set.Bucket, set.Options);
+        var (changed, refused) = BucketChange.Set(state, self, set.Bucket, set.Options, site);
         return (changed, refused is null ? new BucketSet(set.Bucket, changed.Buckets[set.Bucket].Version) : new AdminRefused(refused));
     }
 }

@@ -249,11 +249,13 @@ internal sealed class LinkActor : BackgroundJob
             throw new LinkException($"{_node.Name} knows of no link: if it was rebuilt, link it again");
         }
         var theirs = hello.Links.IsEmpty && request.LinksHash == _node.Links.Hash ? _node.Links : hello.Links;
+        var lineages = (hello as LineageHello)?.Lineages;
         if (hello.IsInvitation) await AcceptAsync(hello.Links);
-        else await _node.AdoptAsync(Linking.Heard(_node.View.State, _node.Name, request.From, theirs));
-        return new LinkWelcome(
-            request.LinksHash == _node.Links.Hash ? LinkState.Empty : _node.Links, Now, _node.Clock.NowMs,
-            _links.GetValueOrDefault(request.From)?.Sent);
+        else await _node.AdoptAsync(Linking.Heard(_node.View.State, _node.Name, request.From, theirs, lineages));
+        var (own, sent) =
+            (request.LinksHash == _node.Links.Hash ? LinkState.Empty : _node.Links, _links.GetValueOrDefault(request.From)?.Sent);
+        return lineages is null ? new LinkWelcome(own, Now, _node.Clock.NowMs, sent)
+            : new LineageWelcome(own, Now, _node.Clock.NowMs, sent, _node.LineagesOf(own));
     }
 
     private async Task AcceptAsync(LinkState links)

@@ -81,7 +81,9 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
     private async Task GreetAsync()
     {
         var (links, sentAt, sentMs) = (node.Links, node.Now, node.Clock.NowMs);
-        var hello = new LinkHello(channel.Life.PeerHash == links.Hash ? LinkState.Empty : links);
+        var sent = channel.Life.PeerHash == links.Hash ? LinkState.Empty : links;
+        var hello = channel.Life.Facts is { TakesItems: true } ? new LineageHello(sent, node.LineagesOf(sent))
+            : new LinkHello(sent);
         var welcome = await channel.BeatAsync<LinkWelcome>(hello);
         var theirs = welcome.Links.IsEmpty ? links : welcome.Links;
         ClockOffsetMs = welcome.WallMs - (long)node.Now.TotalMilliseconds;
@@ -90,7 +92,7 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
             Received = RecoveryPoint.Later(Received, welcome.Sent, ClockShift.Of(sentAt, welcome.Now, node.Now));
         if (channel.Life.ConnectedSince is null) node.Log.Info("the link to {0} is up", channel.Peer);
         channel.Note(new LinkEvent.Welcomed(theirs.Hash));
-        var state = Linking.Heard(node.View.State, node.Name, channel.Peer, theirs);
+        var state = Linking.Heard(node.View.State, node.Name, channel.Peer, theirs, (welcome as LineageWelcome)?.Lineages);
         await node.AdoptAsync(channel.Life.Facts is { } facts ? ItemSupport.Note(state, channel.Peer, facts.TakesItems) : state);
         if (FeedRules.NewsIn(channel.Life.Facts?.Feeds ?? [], node.View.State, node.Name, channel.Peer) is [_, ..] news)
             await node.AdoptAsync(news);

@@ -133,6 +133,9 @@ internal sealed class LinkNode(
         }
     }
 
+    /// <summary>The marks that go with the links in a heartbeat. Unchanged links are sent empty, and need none.</summary>
+    public SiteState LineagesOf(LinkState sent) => sent.IsEmpty ? SiteState.Empty : View.State.Site.Only(MarkKind.Lineage);
+
     /// <summary>Merges links into the cluster's. The view has them when the task completes.</summary>
     public Task AdoptAsync(LinkState links) => AdoptAsync(View.State.With(links));
 

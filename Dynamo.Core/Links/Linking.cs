@@ -69,7 +69,9 @@ internal static class Linking
         : links.With(name, LinkStatus.Unlinked);
 
     /// <summary>The state after a peer has sent its links.</summary>
-    public static ClusterState Heard(ClusterState state, string self, string peer, LinkState theirs)
+    /// <param name="lineages">The peer's marks of kind <see cref="MarkKind.Lineage"/>, if it has sent them.</param>
+    public static ClusterState Heard(
+        ClusterState state, string self, string peer, LinkState theirs, SiteState? lineages = null)
     {
         var links = state.Links;
         // The peer has linked a successor of this site.
@@ -82,6 +84,7 @@ internal static class Linking
             theirs.Datacenters.GetValueOrDefault(name) is { Status: LinkStatus.Unlinked } entry
                 && entry.Id == links.Datacenters[name].Id))
             return state.With(links.With(peer, LinkStatus.Unlinked));
+        if (lineages is not null) state = state.With(lineages.Only(MarkKind.Lineage));
         return OptionConflicts.Heard(state, self, peer, theirs).With(theirs);
     }
 

@@ -11,18 +11,20 @@ namespace Dynamo.Core.Membership;
 internal static class OptionConflicts
 {
     /// <summary>An operator's change in this site. It also acknowledges an earlier conflict.</summary>
-    public static ClusterState Publish(ClusterState state, string bucket, BucketOptions options)
+    public static ClusterState Publish(ClusterState state, string self, string bucket, BucketOptions options)
     {
         var (links, site) =
             (state.Links.Sharing(bucket, options), state.Site.With(MarkKind.Conflict, bucket, MarkStage.Closed));
-        if (links != state.Links)
-            site = site.With(MarkKind.Change, bucket, MarkOf(links.Buckets[bucket].Version, links.Buckets[bucket]));
-        return state.With(links).With(site);
+        if (links == state.Links) return state.With(site);
+        var change = MarkOf(links.Buckets[bucket].Version, links.Buckets[bucket]);
+        change = change with { Past = (site[MarkKind.Lineage, bucket] ?? change).Past.SetItem(self, change.Version) };
+        return state.With(links).With(site.With(MarkKind.Change, bucket, change).With(MarkKind.Lineage, bucket, change));
     }
 
     /// <summary>
-    /// Call before a peer's options are merged. A change stays open, in every site that has it, until all peers of that
-    /// site have shown it. Options that replace it are concurrent, unless they come from a peer that has shown it.
+    /// Call after a peer's lineages are merged, and before its options are. A change stays open, in every site that has
+    /// it, until all peers of that site have shown it. Options that replace it are concurrent, unless their lineage
+    /// includes it or they come from a peer that has shown it.
     /// </summary>
     public static ClusterState Heard(ClusterState state, string self, string peer, LinkState theirs)
     {
@@ -30,7 +32,8 @@ internal static class OptionConflicts
         {
             if (theirs.Buckets.GetValueOrDefault(bucket) is not { } other) continue;
             if (other == change.Options) state = Shown(bucket, change);
-            else if (other.Version > change.Version && change.Names.Contains(peer)) state = Confirm(state, bucket);
+            else if (other.Version > change.Version && (change.Names.Contains(peer) || Follows(state, bucket, other, change)))
+                state = Confirm(state, bucket);
         }
         if (theirs.Hash == state.Links.Hash) return state;
         foreach (var (bucket, other) in theirs.Buckets)
@@ -38,7 +41,7 @@ internal static class OptionConflicts
             var own = state.Links.Buckets.GetValueOrDefault(bucket);
             if (own?.Version == other.Version && own != other) state = Settle(state, bucket, own, other);
             else if (!(own?.Version >= other.Version) && !state.Site.IsOpen(MarkKind.Change, bucket) && Awaits([peer]))
-                state = Shown(bucket, MarkOf(other.Version, other));
+                state = Shown(bucket, LineageOf(state, bucket, other) ?? MarkOf(other.Version, other));
         }
         return state;
 
@@ -57,9 +60,10 @@ internal static class OptionConflicts
     {
         foreach (var (bucket, change) in state.Site.All(MarkKind.Change))
         {
-            if (change.Options is { } own && state.Links.Buckets.GetValueOrDefault(bucket) is { } other
-                && own.Merge(other) != own)
-                state = own.IsLike(other) ? Confirm(state, bucket) : Settle(state, bucket, own, other);
+            if (change.Options is not { } own || state.Links.Buckets.GetValueOrDefault(bucket) is not { } other
+                || own.Merge(other) == own) continue;
+            state = own.IsLike(other) || Follows(state, bucket, other, change) ? Confirm(state, bucket)
+                : Settle(state, bucket, own, other);
         }
         return state;
     }
@@ -70,6 +74,12 @@ internal static class OptionConflicts
         where kept?.Version == conflict.Mark.Version
         select $"bucket {conflict.Name} was changed in two data centres at once, and has {kept}, which keeps more data than "
             + $"{conflict.Mark.Options}: set its options again to confirm or change them";
+
+    private static SiteMark? LineageOf(ClusterState state, string bucket, SharedOptions options) =>
+        state.Site[MarkKind.Lineage, bucket] is { } lineage && lineage.Options == options ? lineage : null;
+
+    private static bool Follows(ClusterState state, string bucket, SharedOptions options, SiteMark change) =>
+        !change.Past.IsEmpty && options.Version > change.Version && LineageOf(state, bucket, options)?.HasSeen(change) == true;
 
     private static ClusterState Settle(ClusterState state, string bucket, SharedOptions own, SharedOptions other)
     {

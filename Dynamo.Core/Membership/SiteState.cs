@@ -30,6 +30,9 @@ internal enum MarkKind : byte
 
     /// <summary>A linked site that cannot store items. The version is its id. Closed: it can.</summary>
     OlderSite,
+
+    /// <summary>A bucket's latest shared options, with their <see cref="SiteMark.Past"/>. Only this kind crosses links.</summary>
+    Lineage,
 }
 
 /// <summary>Later stages win over earlier ones.</summary>
@@ -49,10 +52,28 @@ internal sealed record SiteMark(long Version, MarkStage Stage = MarkStage.Open)
 
     public SharedOptions? Options { get; init; }
 
+    /// <summary>
+    /// The version vector of the options: for each site, the version of its last change among the options and their
+    /// predecessors. Empty: unknown, as for a change in a site of 0.6.0.
+    /// </summary>
+    public ImmutableSortedDictionary<string, long> Past { get; init; } =
+        ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
+
+    public bool HasSeen(SiteMark other) =>
+        other.Past.IsEmpty || other.Past.All(change => Past.GetValueOrDefault(change.Key) >= change.Value);
+
     public SiteMark Merge(SiteMark other) =>
         Version != other.Version ? (Version > other.Version ? this : other)
         : Options != other.Options ? (HasLaterOptions(other) ? this : other)
-        : Stage != other.Stage ? (Stage > other.Stage ? this : other)
+        : Further(other).WithPastOf(this).WithPastOf(other);
+
+    private SiteMark WithPastOf(SiteMark other) => HasSeen(other) ? this : this with
+    {
+        Past = Past.SetItems(other.Past.Where(change => change.Value > Past.GetValueOrDefault(change.Key))),
+    };
+
+    private SiteMark Further(SiteMark other) =>
+        Stage != other.Stage ? (Stage > other.Stage ? this : other)
         : Names.Length != other.Names.Length ? (Names.Length > other.Names.Length ? this : other)
         : string.CompareOrdinal(string.Join(' ', Names), string.Join(' ', other.Names)) >= 0 ? this : other;
 
@@ -62,7 +83,7 @@ internal sealed record SiteMark(long Version, MarkStage Stage = MarkStage.Open)
 
 /// <summary>
 /// A cluster's own notes about its links (docs/decisions/datacenters.md): a CRDT that spreads by gossip from feature level
-/// 0.7.0 on. Unlike <see cref="LinkState"/> it never crosses a link, so it works beside a site of any release.
+/// 0.7.0 on. Unlike <see cref="LinkState"/> it is not compared across links, so it works beside a site of any release.
 /// </summary>
 internal sealed class SiteState(ImmutableSortedDictionary<(MarkKind Kind, string Name), SiteMark> marks)
 {
@@ -83,6 +104,8 @@ internal sealed class SiteState(ImmutableSortedDictionary<(MarkKind Kind, string
     public IEnumerable<(string Name, SiteMark Mark)> All(MarkKind kind, MarkStage stage = MarkStage.Open) =>
         marks.Where(entry => entry.Key.Kind == kind && entry.Value.Stage == stage).Select(entry =>
             (entry.Key.Name, entry.Value));
+
+    public SiteState Only(MarkKind kind) => new(marks.RemoveRange(marks.Keys.Where(key => key.Kind != kind)));
 
     public SiteState With(MarkKind kind, string name, SiteMark mark) =>
         (this[kind, name]?.Merge(mark) ?? mark) is var merged && ReferenceEquals(merged, this[kind, name]) ? this
@@ -108,6 +131,11 @@ internal sealed class SiteState(ImmutableSortedDictionary<(MarkKind Kind, string
         to.List(entry.Value.Names, to.Text);
         to.Bool(entry.Value.Options is not null);
         if (entry.Value.Options is { } options) LinkStateCodec.Write(to, options);
+        to.List(entry.Value.Past, change =>
+        {
+            to.Text(change.Key);
+            to.Count(change.Value);
+        });
     });
 
     public static SiteState Read(ref ByteReader from)
@@ -119,6 +147,8 @@ internal sealed class SiteState(ImmutableSortedDictionary<(MarkKind Kind, string
             {
                 Names = from.Texts(),
                 Options = from.Bool() ? LinkStateCodec.ReadOptions(ref from) : null,
+                Past = ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal)
+                    .SetItems(from.List(2, static (ref change) => KeyValuePair.Create(change.Text(), change.Count()))),
             });
         }
         return site;

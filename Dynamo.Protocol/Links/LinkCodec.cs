@@ -55,6 +55,27 @@ internal static class LinkCodec
     public static LinkWelcome ReadWelcome(ref ByteReader from) =>
         new(LinkStateCodec.Read(ref from), ReadTime(ref from), from.Signed(), from.Optional(ReadPoint));
 
+    public static void Write(ByteWriter to, LineageHello m)
+    {
+        LinkStateCodec.Write(to, m.Links);
+        SiteState.Write(to, m.Lineages);
+    }
+
+    public static LineageHello ReadLineageHello(ref ByteReader from) =>
+        new(LinkStateCodec.Read(ref from), SiteState.Read(ref from));
+
+    public static void Write(ByteWriter to, LineageWelcome m)
+    {
+        Write(to, (LinkWelcome)m);
+        SiteState.Write(to, m.Lineages);
+    }
+
+    public static LineageWelcome ReadLineageWelcome(ref ByteReader from)
+    {
+        var (links, now, wallMs, sent) = ReadWelcome(ref from);
+        return new(links, now, wallMs, sent, SiteState.Read(ref from));
+    }
+
     public static void Write(ByteWriter to, SiteQuery m)
     {
         Write(to, m.Facts);

@@ -23,12 +23,20 @@ internal sealed record LinkProfile(ClusterProfile Cluster) : IWireMessage;
 /// <summary>A heartbeat; answered by <see cref="LinkWelcome"/>.</summary>
 /// <param name="Links">Empty if the peer had the same state last time.</param>
 /// <param name="IsInvitation">The receiver has never been linked, and is to take the state.</param>
-internal sealed record LinkHello(LinkState Links, bool IsInvitation = false) : IWireMessage;
+internal record LinkHello(LinkState Links, bool IsInvitation = false) : IWireMessage;
 
 /// <param name="Links">Empty if the sender has the same state.</param>
 /// <param name="Now">The responder's monotonic clock.</param>
 /// <param name="Sent">The recovery point of the responder's data centre in the sender's.</param>
-internal sealed record LinkWelcome(LinkState Links, TimeSpan Now, long WallMs, RecoveryPoint? Sent) : IWireMessage;
+internal record LinkWelcome(LinkState Links, TimeSpan Now, long WallMs, RecoveryPoint? Sent) : IWireMessage;
+
+/// <summary>The heartbeat for a site at feature level 0.7.0; answered by <see cref="LineageWelcome"/>.</summary>
+/// <param name="Lineages">The marks of kind <see cref="MarkKind.Lineage"/>; empty if the links are.</param>
+internal sealed record LineageHello(LinkState Links, SiteState Lineages) : LinkHello(Links);
+
+/// <inheritdoc cref="LineageHello" path="/param"/>
+internal sealed record LineageWelcome(LinkState Links, TimeSpan Now, long WallMs, RecoveryPoint? Sent, SiteState Lineages)
+    : LinkWelcome(Links, Now, WallMs, Sent);
 
 /// <summary>Exchanges facts with a site of 0.7.0; answered by <see cref="SiteAnswer"/>. A node of 0.6.0 refuses it.</summary>
 /// <param name="DemandsProof">The receiver's recovery point in the sender's site is to wait for a new proof.</param>

@@ -115,6 +115,8 @@ internal static class CodecRegistry
         Form.Of<SiteQuery>("K10.1", LinkCodec.Write, LinkCodec.ReadQuery),
         Form.Of<SiteAnswer>(
             "K11.1", (to, m) => LinkCodec.Write(to, m.Facts), (ref from) => new(LinkCodec.ReadFacts(ref from))),
+        Form.Of<LineageHello>("K12.1", LinkCodec.Write, LinkCodec.ReadLineageHello),
+        Form.Of<LineageWelcome>("K13.1", LinkCodec.Write, LinkCodec.ReadLineageWelcome),
         Form.Of<LinkOrder>("M10.1", LinkAdminCodec.Write, LinkAdminCodec.ReadLink),
         Form.Of<UnlinkOrder>("M11.1", (to, m) => to.Text(m.Name), (ref from) => new(from.Text())),
         Form.Of<ScopeOrder>("M12.1", LinkAdminCodec.Write, LinkAdminCodec.ReadScope),

@@ -20,11 +20,7 @@ internal sealed class BucketModel(History history, string bucket)
         var end = write.IsOk && !write.MayRepeat ? write.End : double.PositiveInfinity;
         // Other data centres learn a change at any later time.
         var start = _changes.All(change => change.Site == write.Site) ? write.Start : 0;
-        if (write.Ttl is { } own) return [own];
-        var ttls = InForce(Verb.SetTtl, start, end, initial, o => o.Ttl!.Value);
-        return history.OptionConflicts.Contains(bucket)
-            ? ttls.Append(InForce(Verb.SetTtl, 0, end, initial, o => o.Ttl!.Value).Max())
-            : ttls;
+        return write.Ttl is { } own ? [own] : InForce(Verb.SetTtl, start, end, initial, o => o.Ttl!.Value);
     }
 
     public bool UsesChangedTtl(Operation write) =>

@@ -37,9 +37,6 @@ public sealed class History(IReadOnlyDictionary<string, BucketOptions> buckets, 
     /// <summary>From this time on, all nodes agree on the ring and on which nodes are up.</summary>
     public double AgreedFrom { get; set; } = double.PositiveInfinity;
 
-    /// <summary>Buckets whose successive changes three data centres took for concurrent ones (docs/datacenters.md).</summary>
-    public IReadOnlyCollection<string> OptionConflicts { get; set; } = [];
-
     public Action<Operation>? Ended { get; init; }
 
     public double Now => now();

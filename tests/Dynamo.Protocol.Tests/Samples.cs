@@ -54,6 +54,9 @@ internal static class Samples
         .With(MarkKind.Fill, "a", new SiteMark(2, MarkStage.Lost) { Names = ["e"] })
         .With(MarkKind.Change, "b", new SiteMark(3) { Options = new(3, ConflictMode.LastWriteWins, 4) });
 
+    private static readonly SiteState Lineages = SiteState.Empty.With(
+        MarkKind.Lineage, "b", new SiteMark(3) { Options = new(3, default, 4), Past = new SiteMark(0).Past.Add("e", 3) });
+
     private static readonly LinkProgress Progress = new("west", 9)
     {
         Failure = "cut",
@@ -276,6 +279,8 @@ internal static class Samples
         ["link profile"] = new LinkProfile(new("east", [new("k", "v")], ClusterState.Empty.With(Links), ["logs"])),
         ["link hello"] = new LinkHello(Links, IsInvitation: true),
         ["link welcome"] = new LinkWelcome(LinkState.Empty, new(1), 2, new(new(3), 4)),
+        ["lineage hello"] = new LineageHello(LinkState.Empty, Lineages),
+        ["lineage welcome"] = new LineageWelcome(LinkState.Empty, new(1), 2, null, Lineages),
         ["link sets"] = new LinkSets(SetsPurpose.Offer, [new(Cart, Apple)], new(Store)),
         ["link results"] = new LinkResults([true, false]),
         ["link tree"] = new LinkTree("east", new(3, 1, [2])),

@@ -23,6 +23,7 @@ public sealed class SiteStateTests
                 {
                     Names = [$"{random.Next(2)}"],
                     Options = random.Next(2) == 0 ? null : new(1, ConflictMode.Siblings, random.Next(2)),
+                    Past = new SiteMark(0).Past.Add($"{random.Next(2)}", random.Next(1, 3)),
                 })).ToArray();
             var merged = parts.Aggregate(SiteState.Empty, (all, part) => all.Merge(part));
             random.Shuffle(parts);
@@ -113,21 +114,21 @@ public sealed class SiteStateTests
         long version, long theirs, long ours, long kept)
     {
         var linked = Linked(LinkStatus.Active);
-        var changed = OptionConflicts.Publish(linked, "docs", BucketOptions.Default with { TtlMs = ours });
+        var changed = OptionConflicts.Publish(linked, "west", "docs", BucketOptions.Default with { TtlMs = ours });
 
         var heard = Conform(
             Linking.Heard(changed, "west", "east", linked.Links.With("docs", new SharedOptions(version, default, theirs))));
 
         Assert.Equal(kept, heard.Buckets.GetValueOrDefault("docs")?.Options.TtlMs ?? 0);
         Assert.Contains("bucket docs", Assert.Single(OptionConflicts.Warnings(heard)), StringComparison.Ordinal);
-        Assert.Empty(
-            OptionConflicts.Warnings(OptionConflicts.Publish(heard, "docs", BucketOptions.Default with { TtlMs = kept })));
+        Assert.Empty(OptionConflicts.Warnings(
+            OptionConflicts.Publish(heard, "west", "docs", BucketOptions.Default with { TtlMs = kept })));
     }
 
     [Fact]
     public void A_change_that_follows_a_confirmed_one_is_no_conflict()
     {
-        var changed = OptionConflicts.Publish(Linked(LinkStatus.Active), "docs", BucketOptions.Default);
+        var changed = OptionConflicts.Publish(Linked(LinkStatus.Active), "west", "docs", BucketOptions.Default);
         var confirmed = Linking.Heard(changed, "west", "east", changed.Links);
 
         var heard = Conform(
@@ -143,7 +144,7 @@ public sealed class SiteStateTests
     public void A_change_that_only_one_of_two_peers_has_shown_still_conflicts_with_the_other(bool isOwn)
     {
         var linked = Linked(LinkStatus.Active);
-        var changed = OptionConflicts.Publish(linked, "docs", BucketOptions.Default with { TtlMs = 9 });
+        var changed = OptionConflicts.Publish(linked, "west", "docs", BucketOptions.Default with { TtlMs = 9 });
         var shown = Conform(Linking.Heard(isOwn ? changed : linked, "west", "east", changed.Links));
 
         var heard = Conform(

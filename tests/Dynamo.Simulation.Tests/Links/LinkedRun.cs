@@ -223,8 +223,6 @@ internal sealed class LinkedRun
         // Data whose tombstone was reaped too early comes back.
         _world.RunFor(TimeSpan.FromSeconds(_scenario.Reaps ? 10 : 0));
         foreach (var (site, convergence) in Survivors.Zip(copies)) convergence.ReadAll(key => site == Host || IsShared(key));
-        // Only the host changes options, so two sites can have no conflict.
-        if (_sites.Length > 2) _history.OptionConflicts = [.. _history.Buckets.Keys.Where(HadConflict)];
         return
         [
             .. HistoryChecker.Check(_history),
@@ -233,9 +231,6 @@ internal sealed class LinkedRun
                where _keepsScratch && node.Engine!.BucketSizes("", 100).Any(size => size.Bucket == Workload.Scratch)
                select new Violation(Rule.BucketStays, $"{node.Id} holds keys of {Workload.Scratch}"),
         ];
-
-        bool HadConflict(string bucket) => _sites.SelectMany(site => site.Cluster.Members)
-            .Any(node => node.SiteState[MarkKind.Conflict, bucket] is not null);
 
         bool IsShared(Key key) => !_keepsScratch || key.Bucket != Workload.Scratch;
 

@@ -262,17 +262,6 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
         }
     }
 
-    /// <summary>The site's marks as its store has them.</summary>
-    internal SiteState SiteState
-    {
-        get
-        {
-            if (Engine?.GetMeta("site") is not { } saved) return SiteState.Empty;
-            var from = new ByteReader(saved);
-            return SiteState.Read(ref from);
-        }
-    }
-
     public IActorRef Root { get; set; } = ActorRefs.Nobody;
 
     /// <summary>True once it has loaded hash trees that it had saved.</summary>
