@@ -21,6 +21,8 @@ public sealed record DynamoWatch(string Bucket)
 
     /// <summary>The number of recent events that the consumer remembers, to skip the other replicas' copies.</summary>
     internal int MaxRemembered { get; init; } = 200_000;
+
+    internal const int BytesPerRemembered = Core.Feeds.RecentEvents.EntryBytes;
 }
 
 /// <summary>The current state of a key or item that has changed.</summary>

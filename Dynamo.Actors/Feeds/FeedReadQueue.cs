@@ -97,7 +97,8 @@ internal sealed class FeedReadQueue(DynamoSettings settings, MajorityReads major
     private IWireMessage StatesOf(FeedRead request, ClusterView view, List<MajorityRead> reads)
     {
         // The new owners may have copied a partition before the write-back arrived.
-        if (LayoutOf(view) != LayoutOf(View)) return new FeedRefused("the ring or N has changed during a read");
+        if (!ReferenceEquals(view, View) && LayoutOf(view) != LayoutOf(View))
+            return new FeedRefused("the ring or N has changed during a read");
         if (reads[0].Shortfall is var (step, needed, had))
         {
             var partition = view.Ring.PartitionOf(reads[0].Key.Token);

@@ -35,8 +35,9 @@ internal sealed class MajorityReads(
         foreach (var key in engine.Preloading(request.Keys, key => new(new RecordKey(key))))
         {
             var (own, partition) = (engine.Read(new RecordKey(key)), view.Ring.PartitionOf(key.Token));
-            if (!room.TryTake(RecordSizes.Of(key, own.Versions))) break;
-            bytes += RecordSizes.Of(key, own.Versions);
+            var size = RecordSizes.Of(key, own.Versions);
+            if (!room.TryTake(size)) break;
+            bytes += size;
             if (!groups.TryGetValue(partition, out var majorities))
                 groups[partition] = majorities = Placement.For(view.State, key, options.Quorum.N).Majorities(view);
             reads.Add(new MajorityRead(key, majorities, options.Conflicts, own));

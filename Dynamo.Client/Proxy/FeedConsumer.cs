@@ -15,6 +15,10 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
     // A page of rows, with keys of a usual length.
     private const int PollBytes = 64 << 10;
 
+    // From this many rows on, a page is read in two requests at once. The member then reads its store for the second while
+    // its peer and the consumer work on the first.
+    private const int MinRowsToSplit = 64;
+
     // The cursor moves this often while there are no changes to deliver.
     private static readonly TimeSpan CursorInterval = TimeSpan.FromSeconds(1);
 
@@ -34,11 +38,10 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         {
             var source = await NextAsync().ConfigureAwait(false);
             if (Accept(source, await source.Poll!.ConfigureAwait(false)) is not { } report) continue;
-            for (var left = report.Page.Rows.RemoveAll(_recent.Has); ;)
+            for (var left = Unseen(report.Page.Rows); ;)
             {
-                var (changes, count) = left.IsEmpty ? ([], 0) : await ReadAsync(source, left).ConfigureAwait(false);
-                if (!left.IsEmpty && count == 0) break;
-                left = left[count..];
+                if (await ReadAsync(source, left).ConfigureAwait(false) is not var (changes, unread)) break;
+                left = unread;
                 if (left.IsEmpty) Pass(source, report);
                 if (PageOf(changes, isCaughtUp: left.IsEmpty && !AwaitsMinority() && _progress.TryEndRound()) is { } page)
                 {
@@ -102,7 +105,7 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
             _sources.Remove(gone);
             _progress.Forget(gone);
         }
-        var owners = state.Ring.Serving.Nodes.Concat(state.Ring.To.Nodes).Concat(_progress.Layouts.SelectMany(l => l.Nodes));
+        var owners = state.Ring.Owners.Concat(_progress.Layouts.SelectMany(layout => layout.Ring.Owners));
         foreach (var node in owners.Where(node => !state.IsGone(node))) _sources.TryAdd(node, new Source(node));
         if (_sources.Count == 0) throw new DynamoUnavailableException("the cluster has no ring yet");
     }
@@ -139,28 +142,31 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         _progress.Failed(source.Id);
     }
 
-    /// <returns>The new events among the first rows, and the number of these rows; 0: the member has failed.</returns>
-    private async Task<(List<DynamoChange> Changes, int Count)> ReadAsync(Source source, ImmutableArray<FeedRow> rows)
+    // Stores read faster in token order. A key that changed during the scan may be listed twice.
+    private ImmutableArray<FeedRow> Unseen(ImmutableArray<FeedRow> rows) =>
+        [.. rows.Where(row => !_recent.Has(row)).DistinctBy(row => row.Key).OrderBy(row => row.Key.Token.Value)];
+
+    /// <returns>The new events, and the rows that did not fit the responses; null: the member has failed.</returns>
+    private async Task<(List<DynamoChange> Changes, ImmutableArray<FeedRow> Unread)?> ReadAsync(
+        Source source, ImmutableArray<FeedRow> rows)
     {
-        var request = new FeedRead(source.Id, watch.Bucket, ImmutableArray.CreateRange(rows, row => row.Key));
-        var response = await members.ReadAsync(request, timeout).ConfigureAwait(false);
-        for (var part = 1; response is FeedStates { States: [{ Got.HasMore: true } first] }; part++)
+        if (rows.IsEmpty) return ([], []);
+        var batches = rows.Chunk(rows.Length < MinRowsToSplit ? rows.Length : (rows.Length + 1) / 2).ToArray();
+        var responses = await Task.WhenAll(batches.Select(batch => members.ReadAsync(
+            new FeedRead(source.Id, watch.Bucket, [.. batch.Select(row => row.Key)]), timeout))).ConfigureAwait(false);
+        if (Array.FindIndex(responses, response => response is not FeedStates) is var failed and >= 0)
         {
-            response = await members.ReadAsync(request with { Keys = [rows[0].Key], Part = part }, timeout)
-                .ConfigureAwait(false);
-            if (response is not FeedStates { States: [var next] }) break;
-            response = next.State != first.State ? new FeedRefused("a large key has changed while it was read")
-                : new FeedStates([next with { Got = next.Got with { Values = first.Got.Values.AddRange(next.Got.Values) } }]);
+            Fail(source, responses[failed]);
+            return null;
         }
-        if (response is not FeedStates { States: { IsEmpty: false } states } || states.Length > rows.Length)
+        var (changes, unread) = (new List<DynamoChange>(rows.Length), ImmutableArray.CreateBuilder<FeedRow>());
+        foreach (var (batch, read) in batches.Zip(responses.Cast<FeedStates>()))
         {
-            Fail(source, response);
-            return ([], 0);
+            foreach (var (row, (state, got)) in batch.Zip(read.States))
+                if (_recent.TryAdd(row with { State = state })) changes.Add(new(DynamoKey.Of(row.Key), ResultForm.Get.Of(got)));
+            unread.AddRange(batch.AsSpan(read.States.Length));
         }
-        var changes = new List<DynamoChange>(states.Length);
-        foreach (var (row, (state, got)) in rows.Zip(states))
-            if (_recent.TryAdd(row with { State = state })) changes.Add(new(DynamoKey.Of(row.Key), ResultForm.Get.Of(got)));
-        return (changes, states.Length);
+        return (changes, unread.DrainToImmutable());
     }
 
     /// <returns>Null: there is nothing to tell yet.</returns>

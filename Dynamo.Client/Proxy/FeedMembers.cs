@@ -44,9 +44,24 @@ internal sealed class FeedMembers(
     /// <returns>Null: no node responded.</returns>
     public Task<IWireMessage?> PollAsync(FeedPoll poll) => AskAsync(poll, poll with { WaitMs = 0 }, options.AttemptTimeout);
 
-    /// <inheritdoc cref="PollAsync"/>
-    public Task<IWireMessage?> ReadAsync(FeedRead read, TimeSpan timeout) =>
-        gates.GetOrAdd(read.Member, _ => new()).RunAsync(() => AskAsync(read, retry: null, timeout), stop);
+    /// <returns>The whole states of the first keys (at least one), or a refusal; null: no node responded.</returns>
+    public async Task<IWireMessage?> ReadAsync(FeedRead read, TimeSpan timeout)
+    {
+        var response = await ReadPartAsync(read).ConfigureAwait(false);
+        for (var part = 1; response is FeedStates { States: [{ Got.HasMore: true } first] }; part++)
+        {
+            response = await ReadPartAsync(read with { Keys = [read.Keys[0]], Part = part }).ConfigureAwait(false);
+            if (response is not FeedStates { States: [var next] }) break;
+            var values = first.Got.Values.AddRange(next.Got.Values);
+            response = next.State != first.State ? new FeedRefused("a large key has changed while it was read")
+                : new FeedStates([next with { Got = next.Got with { Values = values } }]);
+        }
+        return response is FeedStates { States.Length: var count } && (count == 0 || count > read.Keys.Length)
+            ? null : response;
+
+        Task<IWireMessage?> ReadPartAsync(FeedRead part) =>
+            gates.GetOrAdd(read.Member, _ => new()).RunAsync(() => AskAsync(part, retry: null, timeout), stop);
+    }
 
     // The retry is sent on the other route if the request gets no response.
     private async Task<IWireMessage?> AskAsync(FeedRequest request, FeedRequest? retry, TimeSpan timeout)

@@ -43,7 +43,7 @@ internal sealed class FeedStart(DynamoWatch watch, FeedMembers members, TimeSpan
         for (var (deadline, isFirst) = (members.Now + timeout, true); ; isFirst = false)
         {
             var cluster = members.Directory;
-            NodeId[] asked = [.. cluster.State.Ring.Serving.Nodes.Union(cluster.State.Ring.To.Nodes)
+            NodeId[] asked = [.. cluster.State.Ring.Owners
                 .Where(node => !cluster.State.IsGone(node) && !(isFirst && cluster.Unreachable.Contains(node)))];
             var responses = await Task.WhenAll(asked.Select(node => members.PollAsync(
                 new FeedPoll(node, watch.Bucket, watch.Prefix, null) { StartMs = FeedPoll.AtHead }))).ConfigureAwait(false);

@@ -42,8 +42,6 @@ internal sealed record FeedLayout(RingVersion Ring, ImmutableArray<int> Sizes, l
     /// <summary>The same while partitions move, so that a round survives the reports of a plan.</summary>
     public ulong Id { get; } = HashOf([Ring.Epoch, (long)Ring.PlanId, Generation, .. Sizes.Select(n => (long)n)]);
 
-    public IEnumerable<NodeId> Nodes => Ring.Serving.Nodes.Union(Ring.To.Nodes);
-
     public static FeedLayout Of(ClusterState state, string bucket, BucketOptions defaults) => new(
         state.Ring, [state.OptionsOf(bucket, defaults).Quorum.N, .. state.OpenMoveOf(bucket)?.FormerNs ?? []],
         state.Moves.GetValueOrDefault(bucket)?.Generation ?? 0);

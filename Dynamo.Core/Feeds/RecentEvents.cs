@@ -10,7 +10,7 @@ namespace Dynamo.Core.Feeds;
 /// <param name="capacity">At least the last half of this many keys are remembered.</param>
 internal sealed class RecentEvents(int capacity)
 {
-    private const int EntryBytes = 40;
+    public const int EntryBytes = 40;
 
     // A state's digest includes its key, so two keys with one token only evict each other.
     private Dictionary<Token, ulong> _young = [];

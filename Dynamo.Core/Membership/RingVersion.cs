@@ -67,6 +67,9 @@ public sealed class RingVersion : IEquatable<RingVersion>
 
     public long Epoch => To.Epoch;
 
+    /// <summary>The nodes that own a partition now, or will when the plan has ended.</summary>
+    internal IEnumerable<NodeId> Owners => Serving.Nodes.Union(To.Nodes);
+
     public bool IsSettled => ReferenceEquals(Serving, To);
 
     /// <summary>The first ring. If the founders' settings differ, in replicas or in founders, the greatest number of replicas wins.</summary>

@@ -27,6 +27,8 @@ public enum DueKind : byte
 
     /// <summary>Records that hold only tombstones, by the number of the commit that last changed them.</summary>
     Tombstone,
+
+    // The stored queues of feeds have the numbers 2 and 3 (RowKeys).
 }
 
 /// <param name="At">The position in the queue; see <see cref="DueKind"/>.</param>

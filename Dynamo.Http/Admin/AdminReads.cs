@@ -13,7 +13,9 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
 
     public IEnumerable<Route> All =>
     [
-        Of("/admin/status", "getStatus", "Every member: state, share, keys, hints, background work, warnings; links, recovery points and feeds", typeof(StatusDocument), StatusAsync),
+        Of("/admin/status", "getStatus",
+            "Every member: state, share, keys, hints, background work, warnings; links, recovery points and feeds",
+            typeof(StatusDocument), StatusAsync),
         Of("/admin/ring", "getRing", "The current and future owners of each partition", typeof(RingDocument), RingAsync),
         Of("/admin/transfers", "getTransfers", "Partitions in transfer, and what each waits for", typeof(TransfersDocument), TransfersAsync),
         Of("/admin/hints", "getHints", "Pending hints by holder and owner", typeof(HintsDocument), HintsAsync),

@@ -20,7 +20,7 @@ internal sealed class FeedResponse(HttpContext http, DynamoClient client, FeedSh
     // Entries of the duplicate filter, and the size of one.
     private const int LargeFilter = 20_000;
     private const int SmallFilter = (FeedShare.StreamBytes - (2 * ConsumerBytes)) / EntryBytes;
-    private const int EntryBytes = 40;
+    private const int EntryBytes = DynamoWatch.BytesPerRemembered;
 
     // The objects of an enumeration, and those of one change with its context.
     private const int ConsumerBytes = 8 << 10;
