@@ -4,8 +4,8 @@ using Xunit.Abstractions;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>
-/// Breaks the product on purpose: the named rule must catch each mutation. Three more mutations need a scripted course
-/// of events: <see cref="RuleTests"/>.
+/// Breaks the product on purpose: the named rule must catch each mutation. More mutations need a scripted course
+/// of events: <see cref="RuleTests"/> and <see cref="Feeds.FeedRuleTests"/>.
 /// </summary>
 public sealed class MutationTests(ITestOutputHelper output)
 {
@@ -42,6 +42,8 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.FeedMirrors, "usual+BurialsNotListed", 16 },
         { Rule.FeedOrder, "refills+EventsNotWrittenBack", 4 },
         { Rule.FeedCaughtUp, "refills+EarlyPagesSeemLast", 1 },
+        { Rule.FeedOrder, "refills+ReadsOfOthersEmpty", 5 },
+        { Rule.FeedCaughtUp, "refills+RefillsNotListed", 12 },
         { Rule.FeedCursors, "feeds+CursorsNotExtended", 10 },
         { Rule.Available, "lasting+FeedsNeedTwoCertainPrimaries", 4 },
         { Rule.OptionsHold, "sheds-load+OptionsNotAwaited", 1 },

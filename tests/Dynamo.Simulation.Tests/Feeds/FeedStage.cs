@@ -1,9 +1,11 @@
 using System.Text;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Versioning;
 using Dynamo.Simulation.Tests.World;
 
 namespace Dynamo.Simulation.Tests.Feeds;
@@ -57,6 +59,20 @@ internal sealed class FeedStage
 
     public static string TextOf(GetResult result) =>
         string.Join(',', result.Values.Select(value => Encoding.UTF8.GetString(value.Span)).Order(StringComparer.Ordinal));
+
+    public static VersionSet Value(string text, ulong store) => VersionSet.Of(
+        new Write(CausalContext.Empty, Encoding.UTF8.GetBytes(text), false, 0, 0), new(new(new StoreId(store), 1), 1));
+
+    /// <summary>Writes to one replica alone.</summary>
+    public void Store(SimNode node, string key, VersionSet set) =>
+        Cluster.Finish(node.Engine!.WriteAsync([new MergeIn(new(StorageKey.Of(key)), set, ConflictMode.Siblings)]));
+
+    public void Wipe(params SimNode[] nodes)
+    {
+        foreach (var node in nodes) Cluster.Kill(node, losesTail: false);
+        foreach (var node in nodes) node.Disk.Wipe();
+        foreach (var node in nodes) Cluster.Start(node);
+    }
 
     public void SetFeed(double? seconds) =>
         Cluster.Finish(

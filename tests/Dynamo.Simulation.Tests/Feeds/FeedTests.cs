@@ -4,7 +4,6 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
-using Dynamo.Core.Versioning;
 using Dynamo.Simulation.Tests.World;
 using static Dynamo.Simulation.Tests.Feeds.FeedStage;
 
@@ -95,7 +94,7 @@ public sealed class FeedTests
         // The third node never gets this key, and the first is down when the consumer returns.
         s.Cluster.Kill(s.Nodes[2], losesTail: false);
         s.Put(["unread"]);
-        Wipe(s, s.Nodes[1]);
+        s.Wipe(s.Nodes[1]);
         s.Cluster.Start(s.Nodes[2]);
         s.Await(() => s.Nodes[1].Engine!.Gaps.IsEmpty);
         s.Cluster.Kill(s.Nodes[0], losesTail: false);
@@ -112,13 +111,13 @@ public sealed class FeedTests
         s.Wait(20);
         var primaries = s.PrimariesOf("k");
         s.Cluster.World.StallsRepair = true;
-        foreach (var node in primaries[..wiped]) Store(s, node, "k", Value("v", store: 1));
+        foreach (var node in primaries[..wiped]) s.Store(node, "k", Value("v", store: 1));
         s.CatchUp();
         Assert.Equal(["k"], s.Copy.Keys);
         foreach (var node in primaries[wiped..])
             s.Cluster.Finish(node.Engine!.WriteAsync([new DropIf(new(StorageKey.Of("k")), Value("v", store: 1))]));
         s.Cluster.World.StallsRepair = false;
-        Wipe(s, primaries[..wiped]);
+        s.Wipe(primaries[..wiped]);
         s.Wait(20);
         Assert.Throws<DynamoCursorExpiredException>(() => s.CatchUp());
     });
@@ -137,7 +136,7 @@ public sealed class FeedTests
             SimNode[] dead = [.. s.PrimariesOf("k").Take(removed)];
             foreach (var node in dead) s.Cluster.Kill(node, losesTail: false);
             foreach (var node in dead) node.IsGone = true;
-            Wipe(s, s.Nodes[..wiped]);
+            s.Wipe(s.Nodes[..wiped]);
             s.Wait(10);
             foreach (var node in dead)
                 s.Cluster.Finish(s.Admin.StageAsync(s.Contact, node.Id, ChangeKind.ForceRemove, null, FeedStage.Timeout));
@@ -174,7 +173,7 @@ public sealed class FeedTests
             {
                 // Each page of rows ends at its bytes, long before the end of the index.
                 for (var i = 0; i < (step == 0 ? 12 : 2); i++)
-                    foreach (var node in s.Nodes) Store(s, node, $"{step}-{i}", Value(new string('x', 600_000), store: 1));
+                    foreach (var node in s.Nodes) s.Store(node, $"{step}-{i}", Value(new string('x', 600_000), store: 1));
                 do
                 {
                     Assert.True(s.Cluster.Run(pages.MoveNextAsync().AsTask(), Limit));
@@ -190,7 +189,7 @@ public sealed class FeedTests
     public void Siblings_beyond_one_message_arrive_whole_and_are_written_back_first() => Run(s =>
     {
         s.Cluster.World.StallsRepair = true;
-        for (var i = 0; i < 10; i++) Store(s, s.Nodes[i % 2], "k", Value($"{i}".PadRight(1_000_000), store: 1 + (ulong)i));
+        for (var i = 0; i < 10; i++) s.Store(s.Nodes[i % 2], "k", Value($"{i}".PadRight(1_000_000), store: 1 + (ulong)i));
         s.CatchUp();
         Assert.Equal(Enumerable.Range(0, 10).Select(i => $"{i}"), s.Copy["k"].Split(',').Select(value => value.Trim()));
         Assert.InRange(s.Nodes.Count(node => node.Engine!.Read(new(StorageKey.Of("k"))).Versions.Siblings.Length == 10), 2, 3);
@@ -232,17 +231,4 @@ public sealed class FeedTests
             Assert.Equal("unsupported", Assert.Throws<DynamoBadRequestException>(() => s.CatchUp()).Code);
         },
         retention: 0, settings: "dynamo.cluster.hold-feature-level = on\n");
-
-    private static VersionSet Value(string text, ulong store) => VersionSet.Of(
-        new Write(CausalContext.Empty, Encoding.UTF8.GetBytes(text), false, 0, 0), new(new(new StoreId(store), 1), 1));
-
-    private static void Store(FeedStage s, SimNode node, string key, VersionSet set) =>
-        s.Cluster.Finish(node.Engine!.WriteAsync([new MergeIn(new(StorageKey.Of(key)), set, ConflictMode.Siblings)]));
-
-    private static void Wipe(FeedStage s, params SimNode[] nodes)
-    {
-        foreach (var node in nodes) s.Cluster.Kill(node, losesTail: false);
-        foreach (var node in nodes) node.Disk.Wipe();
-        foreach (var node in nodes) s.Cluster.Start(node);
-    }
 }

@@ -1,13 +1,61 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Feeds;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.World;
 
-/// <summary>Breaks the rules of feeds in the messages between members and consumers.</summary>
-internal static class FeedMutations
+/// <summary>Breaks the rules of feeds in the messages of one process.</summary>
+/// <param name="own">The process's node; null: it is a client, or has no store yet.</param>
+internal sealed class FeedMutations(SimWorld world, Func<SimNode?> own)
 {
-    public static FeedPolled Apply(SimWorld world, FeedPolled polled) => world.Mutation switch
+    private string _bucket = "";
+    private KeyStatesRequest? _lastAsked;
+    private long _filledAt;
+
+    public object Sent(object message) => (world.Mutation, message) switch
+    {
+        // The tombstones of this bucket are buried values.
+        (WireMutation.BurialsNotListed, FeedPolled polled) => Without(polled, key =>
+            key.Bucket == Workload.Brief && own()!.Engine!.Read(new RecordKey(key)).Versions.HasTombstone),
+        (WireMutation.RefillsNotListed, FeedPolled polled) =>
+            Without(polled, key => own()!.Engine!.Feeds.CommitOf(key) <= _filledAt),
+        (WireMutation.GapsCountInRounds, FeedPolled { Report.Feed.IsOn: true } polled) when own() is { } node => polled with
+        {
+            Report = polled.Report with
+            {
+                Share = FeedShare.Of(new ClusterView(node.Id, node.State, []), _bucket, BucketOptions.Default, StoreGaps.None),
+            },
+        },
+        (WireMutation.SourcesNotRead, FeedRead read) when own() is null =>
+            read with { Member = world.Cluster!.Members.FirstOrDefault(node => node.Process.IsAlive)?.Id ?? read.Member },
+        (WireMutation.PeersRetainNothing, KeyStates states) when _lastAsked?.Keys.Length == states.States.Length
+            && own() is { Engine: { Figures.Hints: 0 } engine } =>
+            new KeyStates([.. states.States.Zip(_lastAsked.Keys, (state, key) =>
+                engine.Feeds.All.ContainsKey(key.Bucket) ? state with { HasHint = false } : state)]),
+        _ => message,
+    };
+
+    public object Received(object message)
+    {
+        if (message is FeedPoll { Bucket: var bucket }) _bucket = bucket;
+        if (message is KeyStatesRequest asked) _lastAsked = asked;
+        if (world.Mutation == WireMutation.RefillsNotListed && own()?.Engine is { Gaps.IsEmpty: false } filling)
+            _filledAt = filling.LastCommit + 1;
+        return (world.Mutation, message) switch
+        {
+            (WireMutation.IndexesKeepTheirIds, FeedPoll { From: { } position } poll) when own() is { } node
+                && node.Id == poll.Member && node.Engine!.Feeds.All.GetValueOrDefault(poll.Bucket) is { } index =>
+                poll with { From = position with { Index = index.Id } },
+            (_, FeedPolled polled) => Received(polled),
+            _ => message,
+        };
+    }
+
+    private FeedPolled Received(FeedPolled polled) => world.Mutation switch
     {
         WireMutation.CursorsNeverExpire => polled with { Report = polled.Report with { RetainedUntilMs = long.MaxValue } },
         WireMutation.CursorsNotExtended when polled.Report.Page.IsEnd =>
@@ -20,11 +68,9 @@ internal static class FeedMutations
         _ => polled,
     };
 
-    // The tombstones of this bucket are buried values.
-    public static FeedPolled WithoutBurials(FeedPolled polled, IStorageEngine engine)
+    private static FeedPolled Without(FeedPolled polled, Func<StorageKey, bool> isHidden)
     {
-        var rows = polled.Report.Page.Rows.RemoveAll(row =>
-            row.Key.Bucket == Workload.Brief && engine.Read(new RecordKey(row.Key)).Versions.HasTombstone);
+        var rows = polled.Report.Page.Rows.RemoveAll(row => isHidden(row.Key));
         return polled with { Report = polled.Report with { Page = polled.Report.Page with { Rows = rows } } };
     }
 }

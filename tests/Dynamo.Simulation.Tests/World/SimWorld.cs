@@ -47,7 +47,7 @@ public sealed class SimWorld
     public SimNetwork Network { get; }
 
     /// <summary>The rule that is broken on purpose on the wire.</summary>
-    public WireMutation Mutation { get; init; }
+    public WireMutation Mutation { get; set; }
 
     /// <summary>Transports ignore commands to renew connections.</summary>
     public bool KeepsLinks { get; init; }

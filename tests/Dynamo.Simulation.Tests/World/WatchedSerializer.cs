@@ -16,6 +16,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
     private readonly SimProcess _process;
     private readonly SimWorld _world;
     private readonly BackupMutations _backups;
+    private readonly FeedMutations _feeds;
     private KeyStatesRequest? _lastAsked;
 
     public WatchedSerializer(ExtendedActorSystem system)
@@ -25,13 +26,14 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
         _process = SimWorld.ProcessOf(system.Settings.Config);
         _world = _process.World;
         _backups = new BackupMutations(_process);
+        _feeds = new FeedMutations(_world, Own);
     }
 
     public override int Identifier => DynamoSerializer.SerializerId;
 
     public override string Manifest(object o) => _real.Manifest(o);
 
-    public override byte[] ToBinary(object obj) => _real.ToBinary(Sent(obj));
+    public override byte[] ToBinary(object obj) => _real.ToBinary(Sent(_feeds.Sent(obj)));
 
     public override object FromBinary(byte[] bytes, string manifest) => Received(_real.FromBinary(bytes, manifest));
 
@@ -42,7 +44,6 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
         (_, TreeDifferences) when _world.StallsRepair => new TreeDifferences([], [0]),
         (WireMutation.FullNodesVote, ReadAnswers answers) => answers with { RefusesWrites = false },
         (WireMutation.FullNodesBlockFills, TreeDifferences) when Own() is { Disk.TakesWrites: false } => new TreeDifferences([], [0]),
-        (WireMutation.BurialsNotListed, FeedPolled polled) => FeedMutations.WithoutBurials(polled, Own()!.Engine!),
         (WireMutation.GapsNotReported, GapsReport report) => report with { Gaps = StoreGaps.None },
         (WireMutation.GapsOverstated, GapsReport report) => report with { Gaps = StoreGaps.OfNewStore },
         (WireMutation.StaleNotMarked, ClientReplies replies) =>
@@ -58,6 +59,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
     {
         _world.Arrived?.Invoke(_process, message);
         if (message is KeyStatesRequest asked) _lastAsked = asked;
+        message = _feeds.Received(message);
         return (_world.Mutation, message) switch
         {
             (WireMutation.HintsNotStored, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.Hint),
@@ -65,7 +67,6 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
             (WireMutation.FallbacksKeepNothing, WriteBatch writes) => Without(writes, i => i.HintFor is not null),
             (WireMutation.HandOffsNotStored, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.Transfer),
             (WireMutation.EventsNotWrittenBack, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.ReadRepair),
-            (_, FeedPolled polled) => FeedMutations.Apply(_world, polled),
             (WireMutation.ValuesDoNotExpire, WriteBatch writes) => new WriteBatch([.. writes.Items.Select(i => i with { Set = ForEver(i.Set) })]),
             (WireMutation.ConditionsIgnored, ClientBatch batch) => Changed(batch, p => p.Terms is { } terms ? p with { Terms = terms with { Condition = PutCondition.None } } : p),
             (WireMutation.ResentUpdatesAreNew, ClientBatch batch) => Changed(batch, p => p.Terms is { IsAgain: true } ? p with { WriteId = p.WriteId + 1 } : p),

@@ -104,6 +104,21 @@ public enum WireMutation
     /// <summary>A feed index does not list a key whose value was buried.</summary>
     BurialsNotListed,
 
+    /// <summary>A feed index does not list the records that its store got while it had gaps.</summary>
+    RefillsNotListed,
+
+    /// <summary>A position in a lost index counts in the index that replaces it.</summary>
+    IndexesKeepTheirIds,
+
+    /// <summary>A member with gaps counts towards a caught-up page.</summary>
+    GapsCountInRounds,
+
+    /// <summary>The first member reads every key, whichever member has listed it.</summary>
+    SourcesNotRead,
+
+    /// <summary>Only the primary that reaps a tombstone retains it for a feed.</summary>
+    PeersRetainNothing,
+
     /// <summary>A cursor keeps its first deadline.</summary>
     CursorsNotExtended,
 
