@@ -25,7 +25,9 @@ internal static class Copies
         if (!state.Links.PeersOf(name).Any()) return Merge(site);
         foreach (var (node, copy) in site.All(MarkKind.Copy))
         {
-            if (hasLosses) site = site.With(MarkKind.Hold, "", new SiteMark(copy.Version));
+            // A merge closes only the marks that its node knew. Any other mark holds the site again.
+            var merged = site[MarkKind.Hold, ""] is { Stage: MarkStage.Closed } hold ? hold.Version : 0;
+            if (hasLosses) site = site.With(MarkKind.Hold, "", new SiteMark(Math.Max(copy.Version, merged + 1)));
             else if (node == self.Name ? !hasGaps : state.IsGone(new NodeId(node)))
                 site = site.With(MarkKind.Copy, node, MarkStage.Closed);
         }

@@ -171,6 +171,21 @@ public sealed class SiteStateTests
     }
 
     [Fact]
+    public void A_copy_that_a_merge_did_not_know_holds_the_whole_site_until_the_next_merge()
+    {
+        var (known, late) = (new NodeId("n1"), new NodeId("n2"));
+        var merged = Judged(Copies.Mark(Linked(LinkStatus.Active), known, 5));
+        merged = merged.With(Copies.Merge(merged.Site));
+
+        var held = Judged(merged.With(Copies.Mark(Linked(LinkStatus.Active), late, 5).Site));
+
+        Assert.True(Of(held).IsHeld);
+        Assert.False(Copies.Holds(Judged(held.With(Copies.Merge(held.Site))).Site, isDoubtful: true));
+
+        ClusterState Judged(ClusterState state) => state.With(Copies.Judge(state, known, "west", hasGaps: false, hasLosses: true));
+    }
+
+    [Fact]
     public void Items_wait_for_every_site_that_was_linked_before_the_upgrade()
     {
         var upgraded = ItemSupport.DoubtPeers(Linked(LinkStatus.Active), "west");
