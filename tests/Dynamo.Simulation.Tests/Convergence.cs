@@ -43,6 +43,12 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
             if (owned > 0 != (member.Status == MemberStatus.Up))
                 yield return $"{member.Id} is {member.Status} and owns {owned} partitions";
         }
+        // The oracle cannot read a damaged record either.
+        if (cluster.Members.FirstOrDefault(node => node.Disk.HasDamagedRecord) is { } damaged)
+        {
+            yield return $"{damaged.Id} has not rewritten its damaged record";
+            yield break;
+        }
         foreach (var obstacle in history.Keys.SelectMany(key => Obstacles(state, key.Stored))) yield return obstacle;
     }
 

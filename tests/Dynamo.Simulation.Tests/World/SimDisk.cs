@@ -81,6 +81,8 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
     /// <inheritdoc cref="SimOptions.HasColdReads"/>
     public bool HasColdReads { get; init; }
 
+    public bool HasDamagedRecord => _damage is not null;
+
     public bool TakesWrites => !IsFull && Room < DiskRoom.Full;
 
     /// <summary>The truth for the oracle: all that this disk has ever lost, or may have lost without a trace.</summary>
