@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -7,22 +6,22 @@ using Dynamo.Protocol;
 namespace Dynamo.Client.Proxy;
 
 /// <summary>
-/// One enumeration of a feed. It keeps a poll open at each member, and reads the listed keys page by page, so no key is
-/// read twice at once. <see cref="FeedProgress"/> makes its decisions.
+/// One enumeration of a feed. It keeps a poll open at each member, and reads the listed keys in steps. A step reads
+/// different keys from several members, so no key is read twice at once. <see cref="FeedProgress"/> makes its decisions.
 /// </summary>
 internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeSpan timeout)
 {
     // A page of rows, with keys of a usual length.
     private const int PollBytes = 64 << 10;
 
-    // From this many rows on, a page is read in two requests at once. The member then reads its store for the second while
-    // its peer and the consumer work on the first.
-    private const int MinRowsToSplit = 64;
+    // The replicas' pages list mostly the same keys. Each reads a part of them, so that their stores work in parallel.
+    private const int MaxReadsPerStep = 4;
+    private const int RowsPerRead = FeedRead.MaxKeys / MaxReadsPerStep;
 
     // The cursor moves this often while there are no changes to deliver.
     private static readonly TimeSpan CursorInterval = TimeSpan.FromSeconds(1);
 
-    private readonly SortedDictionary<NodeId, Source> _sources = [];
+    private readonly SortedDictionary<NodeId, FeedSource> _sources = [];
     private readonly RecentEvents _recent = new(watch.MaxRemembered);
     private FeedProgress _progress = null!;
     private (ClusterDirectory? Directory, bool HasNewLayout) _known;
@@ -36,33 +35,26 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         _availableAt = _extendedAt = _yieldedAt = members.Now;
         while (true)
         {
-            var source = await NextAsync().ConfigureAwait(false);
-            if (Accept(source, await source.Poll!.ConfigureAwait(false)) is not { } report) continue;
-            for (var left = Unseen(report.Page.Rows); ;)
-            {
-                if (await ReadAsync(source, left).ConfigureAwait(false) is not var (changes, unread)) break;
-                left = unread;
-                if (left.IsEmpty) Pass(source, report);
-                if (PageOf(changes, isCaughtUp: left.IsEmpty && !AwaitsMinority() && _progress.TryEndRound()) is { } page)
-                {
-                    yield return page;
-                    if (page.IsCaughtUp && watch.UntilCaughtUp) yield break;
-                    // The consumer's own time is no outage.
-                    _availableAt += members.Now - _yieldedAt;
-                }
-                if (left.IsEmpty) break;
-            }
+            await PollAsync().ConfigureAwait(false);
+            var changes = await ReadAsync().ConfigureAwait(false);
+            var hasPassed = PassReadPages();
+            if (changes.Count == 0 && !hasPassed) continue;
+            if (PageOf(changes, isCaughtUp: !AwaitsMinority() && _progress.TryEndRound()) is not { } page) continue;
+            yield return page;
+            if (page.IsCaughtUp && watch.UntilCaughtUp) yield break;
+            // The consumer's own time is no outage.
+            _availableAt += members.Now - _yieldedAt;
         }
     }
 
-    /// <summary>Opens the polls that are due, and waits for the response of the member that was served longest ago.</summary>
-    private async Task<Source> NextAsync()
+    /// <summary>Opens the polls that are due, and accepts responses. Waits for one if no rows are left to read.</summary>
+    private async Task PollAsync()
     {
         FollowMembers();
         var isAvailable = _progress.IsAvailable;
         if (isAvailable) _availableAt = members.Now;
         else if (members.Now - _availableAt >= timeout && _sources.Values.All(s => s.WasHeard)) throw Outage();
-        foreach (var source in _sources.Values.Where(source => source.Poll is null))
+        foreach (var source in _sources.Values.Where(source => source is { Poll: null, Report: null }))
         {
             var poll = new FeedPoll(source.Id, watch.Bucket, watch.Prefix, PositionOf(source))
             {
@@ -73,10 +65,12 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
                     : (int)FeedStart.RetryPause.TotalMilliseconds,
             };
             (source.Round, source.PolledAt) = (_progress.Round, members.Now);
-            source.Poll = PollAsync(poll, isRetry: source.Failure is not null);
+            source.Poll = SendAsync(poll, isRetry: source.Failure is not null);
         }
-        await Task.WhenAny(_sources.Values.Select(source => source.Poll!)).ConfigureAwait(false);
-        return _sources.Values.Where(source => source.Poll!.IsCompleted).MinBy(source => source.ServedAt)!;
+        if (_sources.Values.All(source => source.Report is null))
+            await Task.WhenAny(_sources.Values.Select(source => source.Poll!)).ConfigureAwait(false);
+        foreach (var source in _sources.Values)
+            if (source.Poll is { IsCompleted: true } poll) Accept(source, await poll.ConfigureAwait(false));
     }
 
     // A consumer that stops at its first caught-up page would otherwise get the minority's rows again when it resumes.
@@ -84,13 +78,13 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         source is { HasEnded: false, Failure: null }
         && (source.Poll is not { IsCompleted: false } || members.Now - source.PolledAt < FeedStart.RetryPause));
 
-    private async Task<IWireMessage?> PollAsync(FeedPoll poll, bool isRetry)
+    private async Task<IWireMessage?> SendAsync(FeedPoll poll, bool isRetry)
     {
         if (isRetry) await members.PauseAsync(FeedStart.RetryPause).ConfigureAwait(false);
         return await members.PollAsync(poll).ConfigureAwait(false);
     }
 
-    private FeedPosition? PositionOf(Source source) =>
+    private FeedPosition? PositionOf(FeedSource source) =>
         _progress.Cursor.Positions.TryGetValue(source.Id, out var position) ? position : null;
 
     // The directory may be older than the members' layouts.
@@ -106,67 +100,76 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
             _progress.Forget(gone);
         }
         var owners = state.Ring.Owners.Concat(_progress.Layouts.SelectMany(layout => layout.Ring.Owners));
-        foreach (var node in owners.Where(node => !state.IsGone(node))) _sources.TryAdd(node, new Source(node));
+        foreach (var node in owners.Where(node => !state.IsGone(node))) _sources.TryAdd(node, new FeedSource(node));
         if (_sources.Count == 0) throw new DynamoUnavailableException("the cluster has no ring yet");
     }
 
-    /// <returns>Null: the member has failed.</returns>
-    private FeedReport? Accept(Source source, IWireMessage? response)
+    private void Accept(FeedSource source, IWireMessage? response)
     {
-        (source.Poll, source.ServedAt, source.WasHeard) = (null, members.Now, true);
+        source.Poll = null;
         source.HasOlderFeed = response is FeedPolled older && older.Report.Feed.Id < _progress.Cursor.FeedId;
         if (response is FeedPolled any && _progress.WhyExpired(any.Report) is { } reason) throw Expired(reason);
-        if (response is not FeedPolled { Report: var report } polled || source.HasOlderFeed)
+        if (response is not FeedPolled polled || source.HasOlderFeed)
         {
             Fail(source, response);
-            return null;
+            return;
         }
         if (polled.Layout is { } layout) _progress.Use(source.Id, layout);
         _known.HasNewLayout |= polled.Layout is not null;
-        return report;
+        (source.Report, source.Unread) = (polled.Report, polled.Report.Page.Rows.RemoveAll(_recent.Has));
     }
 
-    private void Pass(Source source, FeedReport report)
+    /// <summary>Reads from the members that were served longest ago.</summary>
+    /// <returns>The new events.</returns>
+    private async Task<List<DynamoChange>> ReadAsync()
     {
-        // Without progress, an immediate poll would only spin.
-        (source.IsIdle, source.IsBuilt) = (report.Page.IsEnd || report.Page.To == PositionOf(source), report.IsBuilt);
-        (source.Failure, source.HasEnded) = (null, source.HasEnded || source.IsIdle);
-        _progress.Passed(source.Id, report, source.Round);
+        var (claimed, changes) = (new HashSet<StorageKey>(), new List<DynamoChange>());
+        var reads = _sources.Values.Where(source => !source.Unread.IsEmpty).OrderBy(source => source.ServedAt)
+            .Select(source => new FeedRead(
+                source.Id, watch.Bucket, [.. source.Unread.Select(row => row.Key).Where(claimed.Add).Take(RowsPerRead)]))
+            .Where(read => !read.Keys.IsEmpty).Take(MaxReadsPerStep).ToArray();
+        var responses = await Task.WhenAll(reads.Select(read => members.ReadAsync(read, timeout))).ConfigureAwait(false);
+        foreach (var (read, response) in reads.Zip(responses))
+        {
+            var source = _sources[read.Member];
+            source.ServedAt = members.Now;
+            if (response is not FeedStates { States: var states })
+            {
+                Fail(source, response);
+                continue;
+            }
+            foreach (var (key, (state, got)) in read.Keys.Zip(states))
+                if (_recent.TryAdd(new FeedRow(key, state))) changes.Add(new(DynamoKey.Of(key), ResultForm.Get.Of(got)));
+            var served = read.Keys.Take(states.Length).ToHashSet();
+            source.Unread = source.Unread.RemoveAll(row => served.Contains(row.Key));
+        }
+        return changes;
     }
 
-    private void Fail(Source source, IWireMessage? response)
+    /// <summary>Moves the cursor past each member's page whose rows are all read, from that member or another.</summary>
+    private bool PassReadPages()
     {
-        source.Failure = source.HasOlderFeed ? $"node {source.Id} has not heard of the feed"
-            : FeedStart.RefusalIn(response) ?? "";
+        var hasPassed = false;
+        foreach (var source in _sources.Values)
+        {
+            source.Unread = source.Unread.RemoveAll(_recent.Has);
+            if (source is not { Report: { } report, Unread.IsEmpty: true }) continue;
+            // Without progress, an immediate poll would only spin.
+            (source.IsIdle, source.IsBuilt) = (report.Page.IsEnd || report.Page.To == PositionOf(source), report.IsBuilt);
+            source.HasEnded |= source.IsIdle;
+            source.EndPage(failure: null);
+            _progress.Passed(source.Id, report, source.Round);
+            hasPassed = true;
+        }
+        return hasPassed;
+    }
+
+    private void Fail(FeedSource source, IWireMessage? response)
+    {
+        source.EndPage(
+            source.HasOlderFeed ? $"node {source.Id} has not heard of the feed" : FeedStart.RefusalIn(response) ?? "");
         source.IsIdle = false;
         _progress.Failed(source.Id);
-    }
-
-    // Stores read faster in token order. A key that changed during the scan may be listed twice.
-    private ImmutableArray<FeedRow> Unseen(ImmutableArray<FeedRow> rows) =>
-        [.. rows.Where(row => !_recent.Has(row)).DistinctBy(row => row.Key).OrderBy(row => row.Key.Token.Value)];
-
-    /// <returns>The new events, and the rows that did not fit the responses; null: the member has failed.</returns>
-    private async Task<(List<DynamoChange> Changes, ImmutableArray<FeedRow> Unread)?> ReadAsync(
-        Source source, ImmutableArray<FeedRow> rows)
-    {
-        if (rows.IsEmpty) return ([], []);
-        var batches = rows.Chunk(rows.Length < MinRowsToSplit ? rows.Length : (rows.Length + 1) / 2).ToArray();
-        var responses = await Task.WhenAll(batches.Select(batch => members.ReadAsync(
-            new FeedRead(source.Id, watch.Bucket, [.. batch.Select(row => row.Key)]), timeout))).ConfigureAwait(false);
-        if (Array.FindIndex(responses, response => response is not FeedStates) is var failed and >= 0)
-        {
-            Fail(source, responses[failed]);
-            return null;
-        }
-        var (changes, unread) = (new List<DynamoChange>(rows.Length), ImmutableArray.CreateBuilder<FeedRow>());
-        foreach (var (batch, read) in batches.Zip(responses.Cast<FeedStates>()))
-        {
-            foreach (var (row, (state, got)) in batch.Zip(read.States))
-                if (_recent.TryAdd(row with { State = state })) changes.Add(new(DynamoKey.Of(row.Key), ResultForm.Get.Of(got)));
-            unread.AddRange(batch.AsSpan(read.States.Length));
-        }
-        return (changes, unread.DrainToImmutable());
     }
 
     /// <returns>Null: there is nothing to tell yet.</returns>
@@ -183,7 +186,8 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         return new FeedPage(changes, _progress.Cursor.ToText(), isCaughtUp)
         {
             HeldBytes = _recent.Bytes + changes.Sum(change => ResultSize.Of(change.Result))
-                + (_sources.Values.Count(source => source is { IsIdle: false, Failure: null }) * PollBytes),
+                + (_sources.Values.Count(source => source is { IsIdle: false, Failure: null } or { Report: not null })
+                    * PollBytes),
         };
     }
 
@@ -201,35 +205,4 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
 
     private DynamoCursorExpiredException Expired(string reason) =>
         new($"the cursor of bucket {watch.Bucket} has expired, because {reason}: start again at the beginning");
-
-    private sealed class Source(NodeId id)
-    {
-        public NodeId Id => id;
-
-        /// <summary>Null: the next poll is due.</summary>
-        public Task<IWireMessage?>? Poll { get; set; }
-
-        /// <summary>The <see cref="FeedProgress.Round"/> in which the poll was sent.</summary>
-        public int Round { get; set; }
-
-        public TimeSpan PolledAt { get; set; }
-
-        public TimeSpan ServedAt { get; set; }
-
-        /// <summary>A poll has ended, with a response or without.</summary>
-        public bool WasHeard { get; set; }
-
-        /// <summary>The last page has reached the end of the index, or has made no progress.</summary>
-        public bool IsIdle { get; set; }
-
-        /// <summary>Some page has left the member idle.</summary>
-        public bool HasEnded { get; set; }
-
-        public bool IsBuilt { get; set; }
-
-        public bool HasOlderFeed { get; set; }
-
-        /// <summary>The reason of the last request's refusal; empty: no response came; null: it succeeded.</summary>
-        public string? Failure { get; set; }
-    }
 }

@@ -143,7 +143,8 @@ public sealed class FeedPitfallTests
         var requests = 0;
         s.Cluster.World.Arrived = (_, message) => requests += message is FeedRequest ? 1 : 0;
         Assert.Equal(Changes, s.CatchUp().Count);
-        Assert.InRange(requests, 1, 5 * (1 + (Changes / FeedRead.MaxKeys)));
+        // Three polls and four reads for each page of rows.
+        Assert.InRange(requests, 1, 7 * (1 + (Changes / FeedRead.MaxKeys)));
 
         _ = s.FollowAsync(new(Bucket) { From = s.Cursor }, _ => { });
         s.Wait(1);
