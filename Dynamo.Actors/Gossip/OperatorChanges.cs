@@ -44,7 +44,8 @@ internal static class OperatorChanges
         return (changed, refused is null ? new BucketSet(set.Bucket, 0) : new AdminRefused(refused));
     }
 
-    private static (ClusterState State, IWireMessage Answer) Apply(ClusterState state, Member self, string site, SetBucket set)
+    private static (ClusterState State, IWireMessage Answer) Apply(
+        ClusterState state, Member self, string site, SetBucket set)
     {
         var (changed, refused) = BucketChange.Set(state, self, set.Bucket, set.Options, site);
         return (changed, refused is null ? new BucketSet(set.Bucket, changed.Buckets[set.Bucket].Version) : new AdminRefused(refused));

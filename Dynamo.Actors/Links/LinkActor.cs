@@ -252,8 +252,8 @@ internal sealed class LinkActor : BackgroundJob
         var lineages = (hello as LineageHello)?.Lineages;
         if (hello.IsInvitation) await AcceptAsync(hello.Links);
         else await _node.AdoptAsync(Linking.Heard(_node.View.State, _node.Name, request.From, theirs, lineages));
-        var (own, sent) =
-            (request.LinksHash == _node.Links.Hash ? LinkState.Empty : _node.Links, _links.GetValueOrDefault(request.From)?.Sent);
+        var own = request.LinksHash == _node.Links.Hash ? LinkState.Empty : _node.Links;
+        var sent = _links.GetValueOrDefault(request.From)?.Sent;
         return lineages is null ? new LinkWelcome(own, Now, _node.Clock.NowMs, sent)
             : new LineageWelcome(own, Now, _node.Clock.NowMs, sent, _node.LineagesOf(own));
     }

@@ -32,7 +32,8 @@ internal static class OptionConflicts
         {
             if (theirs.Buckets.GetValueOrDefault(bucket) is not { } other) continue;
             if (other == change.Options) state = Shown(bucket, change);
-            else if (other.Version > change.Version && (change.Names.Contains(peer) || Follows(state, bucket, other, change)))
+            else if (other.Version > change.Version
+                && (change.Names.Contains(peer) || Follows(state, bucket, other, change)))
                 state = Confirm(state, bucket);
         }
         if (theirs.Hash == state.Links.Hash) return state;
@@ -79,7 +80,8 @@ internal static class OptionConflicts
         state.Site[MarkKind.Lineage, bucket] is { } lineage && lineage.Options == options ? lineage : null;
 
     private static bool Follows(ClusterState state, string bucket, SharedOptions options, SiteMark change) =>
-        !change.Past.IsEmpty && options.Version > change.Version && LineageOf(state, bucket, options)?.HasSeen(change) == true;
+        !change.Past.IsEmpty && options.Version > change.Version
+        && LineageOf(state, bucket, options)?.HasSeen(change) == true;
 
     private static ClusterState Settle(ClusterState state, string bucket, SharedOptions own, SharedOptions other)
     {

@@ -31,7 +31,7 @@ internal enum MarkKind : byte
     /// <summary>A linked site that cannot store items. The version is its id. Closed: it can.</summary>
     OlderSite,
 
-    /// <summary>A bucket's latest shared options, with their <see cref="SiteMark.Past"/>. Only this kind crosses links.</summary>
+    /// <summary>A bucket's shared options and their <see cref="SiteMark.Past"/>. Only this kind crosses links.</summary>
     Lineage,
 }
 
