@@ -18,7 +18,7 @@ internal sealed class PendingAsks(IActorRef owner)
     /// <param name="request">Identifies the ask, by reference.</param>
     public void Await<T>(object request, Task<T> response, Action<T?, Exception?> handle)
     {
-        _handlers.Add(request, completed => handle((T?)completed.Response, completed.Failure));
+        _handlers.Add(request, completed => handle(completed.Response is T result ? result : default, completed.Failure));
         response.ContinueWith(
             task => owner.Tell(
                 task.IsCompletedSuccessfully

@@ -168,7 +168,8 @@ public static class Simulation
         foreach (var node in cluster.Members) cluster.Start(node);
     }
 
-    internal static SimulationRun Summary(SimWorld world, History history, string[] faults) => new(world.Seed, faults)
+    internal static SimulationRun Summary(SimWorld world, History history, string[] faults) => new(
+        world.Seed, [.. faults, .. world.Crashes.Take(3).Select(crash => $"an actor crashed {crash}")])
     {
         Acked = history.Operations.Count(o => o.IsWrite && o.IsOk),
         Failed = history.Operations.Count(o => o.IsWrite && o.Ending is Ending.Unknown or Ending.NoEffect),

@@ -62,6 +62,14 @@ public sealed class PendingAsksTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public void A_failure_reaches_the_handler_of_a_result_that_is_a_value_type()
+    {
+        _asks.Await("one", Task.FromException<int>(new IOException("full")), (result, failure) =>
+            _handled.Enqueue($"{result}: {failure!.Message}"));
+        ExpectHandled("0: full");
+    }
+
+    [Fact]
     public void A_restarted_system_has_other_reply_addresses()
     {
         using var before = ActorSystem.Create("same");

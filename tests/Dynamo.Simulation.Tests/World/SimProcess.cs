@@ -54,6 +54,7 @@ public sealed class SimProcess(SimWorld world, string name, int port)
         IsBeingCreated = true;
         System = ActorSystem.Create(name, Overrides(config).WithFallback(config));
         IsBeingCreated = false;
+        System.EventStream.Subscribe(new CrashWatcher(this, (ExtendedActorSystem)System), typeof(Akka.Event.Error));
         var life = World.Mutation == WireMutation.ReplyAddressesRepeat ? 0 : Life;
         ReplyAddresses.Seed(System, HashCode.Combine(World.Seed, Name, life));
         RetryGates = new RetryGates(this, System);
@@ -91,7 +92,7 @@ public sealed class SimProcess(SimWorld world, string name, int port)
         sim { world = "{{World.Id}}", process = "{{Name}}" }
         {{SimDispatchers.Overrides(config)}}
         akka {
-          loglevel = OFF
+          loglevel = ERROR
           stdout-loglevel = OFF
           loggers = []
           actor.serializers.dynamo = "Dynamo.Simulation.Tests.World.WatchedSerializer, Dynamo.Simulation.Tests"

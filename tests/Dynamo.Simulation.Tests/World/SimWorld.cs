@@ -49,6 +49,9 @@ public sealed class SimWorld
     /// <summary>The rule that is broken on purpose on the wire.</summary>
     public WireMutation Mutation { get; set; }
 
+    /// <inheritdoc cref="CrashWatcher"/>
+    public List<string> Crashes { get; } = [];
+
     /// <summary>Transports ignore commands to renew connections.</summary>
     public bool KeepsLinks { get; init; }
 

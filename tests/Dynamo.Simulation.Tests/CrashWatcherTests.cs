@@ -1,0 +1,25 @@
+using Akka.Actor;
+using Dynamo.Protocol;
+using Dynamo.Simulation.Tests.World;
+
+namespace Dynamo.Simulation.Tests;
+
+public sealed class CrashWatcherTests
+{
+    [Fact]
+    public void An_actor_that_throws_is_recorded_although_its_node_continues() => OwnThread.Run(() =>
+    {
+        using var cluster = new SimCluster(new SimWorld(1), new SimOptions(Nodes: 3));
+        cluster.World.RunFor(TimeSpan.FromSeconds(5));
+        Assert.Empty(cluster.World.Crashes);
+
+        var node = cluster.Nodes[0];
+        node.Process.System!.ActorSelection($"/user/{NodePaths.Root}/{NodePaths.NameOf(NodePaths.Coordinator, node.Id)}")
+            .Tell(new ClientBatch(default), ActorRefs.Nobody);
+        cluster.World.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.Contains(nameof(NullReferenceException), Assert.Single(cluster.World.Crashes), StringComparison.Ordinal);
+        node.NoteFailure();
+        Assert.Null(node.Failure);
+    });
+}
