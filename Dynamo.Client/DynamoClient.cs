@@ -229,7 +229,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         try
         {
             var get = new GetRequest(0, Stored(key), asked, 0)
-            { WantsMetadata = true, IsContextOnly = isContextOnly, Stale = asked.Stale };
+            { WantsMetadata = true, IsContextOnly = isContextOnly, IsQueried = asked.IsQueried, Stale = asked.Stale };
             return AskAsync(form, get, asked, cancellation);
         }
         catch (Exception e)

@@ -166,6 +166,9 @@ public sealed record RequestSettings(
     /// </summary>
     public bool? AllowStale { get; init; }
 
+    /// <inheritdoc cref="Protocol.GetRequest.IsQueried"/>
+    internal bool IsQueried { get; init; }
+
     internal StaleReads Stale => AllowStale switch
     {
         true => StaleReads.Allowed,

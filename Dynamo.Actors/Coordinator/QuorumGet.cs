@@ -20,7 +20,9 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
     public static void Start(RequestContext context, ClientCall call, GetCoordination? read = null)
     {
         var (request, bucket) = (call.Request, context.OptionsOf(call.Request.Key.Bucket));
-        read ??= new(request.Key, request.Quorum.Over(bucket.Quorum), bucket.Conflicts, call.Deadline, context.View);
+        read ??= new(
+            request.Key, request.Quorum.Over(bucket.Quorum), bucket.Conflicts, call.Deadline, context.View,
+            request is GetRequest { IsQueried: true });
         var get = new QuorumGet(context, call, read);
         if (!context.Spares.TakeFullRead(context.Now)) read.ChooseSpares(context.Spares, context.View);
         if (read.HasSpares) context.GetsWithSpares.Enqueue(get);

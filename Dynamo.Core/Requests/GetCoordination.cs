@@ -41,7 +41,10 @@ public sealed class GetCoordination : Coordination
     private ulong _takers;
 
     /// <param name="view">The current view; its ring is not empty.</param>
-    public GetCoordination(StorageKey key, QuorumRules rules, ConflictMode conflicts, TimeSpan deadline, ClusterView view)
+    /// <param name="isQueried">A query has listed the key, so the get needs the query's former primaries.</param>
+    public GetCoordination(
+        StorageKey key, QuorumRules rules, ConflictMode conflicts, TimeSpan deadline, ClusterView view,
+        bool isQueried = false)
         : base(key, rules.N, Needed.ForGet(rules), deadline, view)
     {
         _key = key;
@@ -51,7 +54,7 @@ public sealed class GetCoordination : Coordination
         if (Replicas.Move is not null)
         {
             Widen(view, awaitsAll: true);
-            _former = Replicas.FormerGroups(view, isStrict: rules.PR > 0);
+            _former = Replicas.FormerGroups(view, isStrict: rules.PR > 0 && !isQueried);
         }
         JoinNextRing(Replicas, view);
         _known = new List<Known>(Participants.Length);

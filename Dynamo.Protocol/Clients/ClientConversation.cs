@@ -55,6 +55,9 @@ public sealed record GetRequest(long Id, StorageKey Key, QuorumOverrides Quorum,
 
     /// <summary>The reply has no values. Needs feature level 0.6.0.</summary>
     public bool IsContextOnly { get; init; }
+
+    /// <summary>The get reads an item on which the replicas of a query differ. Needs feature level 0.7.0.</summary>
+    internal bool IsQueried { get; init; }
 }
 
 /// <summary>A put, or with <paramref name="IsDelete"/> a delete.</summary>

@@ -12,7 +12,7 @@ namespace Dynamo.Protocol;
 internal static class RequestCodec
 {
     private const byte Get = 1, Put = 2, Delete = 3, PutOnTerms = 4, List = 5, Traced = 6, GetContext = 7, ListAll = 8;
-    private const byte ListWithItems = 9, ListAllWithItems = 10, Query = 11;
+    private const byte ListWithItems = 9, ListAllWithItems = 10, Query = 11, GetQueried = 12;
 
     // A flag in the kind, and the two bits below it, which hold StaleReads.
     private const byte WantsCodes = 0x80;
@@ -80,6 +80,7 @@ internal static class RequestCodec
             PutRequest { IsDelete: true } => Delete,
             PutRequest => Put,
             GetRequest { IsContextOnly: true } => GetContext,
+            GetRequest { IsQueried: true } => GetQueried,
             QueryRequest => Query,
             _ => Get,
         };
@@ -145,8 +146,8 @@ internal static class RequestCodec
     private static ClientRequest ReadRequest(ref ByteReader from, byte flagged)
     {
         var (kind, wantsCodes, stale) = (flagged & KindMask, flagged >= WantsCodes, (StaleReads)((flagged & ~WantsCodes) >> StaleShift));
-        if (kind is < Get or Traced or > Query
-            || stale > (kind is Get or List or ListWithItems or Query ? StaleReads.Allowed : StaleReads.Never))
+        if (kind is < Get or Traced or > GetQueried
+            || stale > (kind is Get or List or ListWithItems or Query or GetQueried ? StaleReads.Allowed : StaleReads.Never))
             throw new MalformedBytesException($"unknown request kind {flagged}");
         var id = from.Count();
         if (kind is List or ListAll or ListWithItems or ListAllWithItems)
@@ -165,9 +166,15 @@ internal static class RequestCodec
         if (kind == Query)
             return new QueryRequest(id, key, ItemsCodec.ReadRange(ref from), from.Int(), quorum, timeout)
             { WantsCodes = wantsCodes, Stale = stale };
-        if (kind is Get or GetContext)
+        if (kind is Get or GetContext or GetQueried)
             return new GetRequest(id, key, quorum, timeout)
-            { WantsMetadata = forwarded, WantsCodes = wantsCodes, IsContextOnly = kind == GetContext, Stale = stale };
+            {
+                WantsMetadata = forwarded,
+                WantsCodes = wantsCodes,
+                IsContextOnly = kind == GetContext,
+                IsQueried = kind == GetQueried,
+                Stale = stale,
+            };
         var writeId = from.Fixed64();
         var context = from.Bytes();
         var (isDelete, hasContent) = (kind == Delete, false);

@@ -113,6 +113,8 @@ internal static class Samples
         ]),
         ["get of the context"] =
             new ClientBatch([new GetRequest(1, Cart, QuorumOverrides.None, 3000) { IsContextOnly = true }]),
+        ["get of a queried item"] =
+            new ClientBatch([new GetRequest(1, Cart, QuorumOverrides.None, 3000) { IsQueried = true }]),
         ["read without values"] = new ReadBatch([new ReadItem(Cart, null, false) { OmitsValues = true }]),
         ["list all buckets"] = new ClientBatch(
             [new ListRequest(7, ListPlace.Start, "", default, 1000, QuorumOverrides.None, 3000) { SpansBuckets = true }]),

@@ -50,6 +50,28 @@ public sealed class QueryTests
     });
 
     [Fact]
+    public void While_N_changes_a_disputed_item_needs_no_more_former_primaries_than_its_page() => Run(s =>
+    {
+        var (admin, ring) = (s.Cluster.Admin("admin"), s.Cluster.State.Ring.Serving);
+        var owners = ring.Primaries(ring.PartitionOf(s.Item("a").Token), 3).ToArray()
+            .Select(id => s.Nodes.Single(node => node.Id == id)).ToArray();
+        SetN(2);
+        s.Cluster.World.StallsRepair = false;
+        s.Cluster.World.RunFor(TimeSpan.FromSeconds(30));
+        s.Cluster.Kill(owners[0], losesTail: false);
+        s.Cluster.World.StallsRepair = true;
+        SetN(3);
+        s.Cluster.World.RunFor(TimeSpan.FromSeconds(10));
+        s.Store("a", Value(1), [owners[1]]);
+
+        Assert.Equal(["a"], s.Query(descending: false, pageSize: 10));
+
+        void SetN(int n) => s.Cluster.Finish(admin.SetBucketAsync(
+            owners[1].Address, StorageKey.DefaultBucket, BucketOptions.Default with { Quorum = new QuorumRules(n, 2, 2) },
+            TimeSpan.FromSeconds(5)));
+    });
+
+    [Fact]
     public void A_long_run_of_tombstones_is_crossed_in_bounded_steps_before_and_after_reaping() => Run(s =>
     {
         const int Dead = 100_000;
