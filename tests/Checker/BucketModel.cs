@@ -44,7 +44,10 @@ internal sealed class BucketModel(History history, string bucket)
     /// <summary>In a last-write-wins bucket: the later write's quorum held the earlier write.</summary>
     public bool MustWin(Operation later, Operation earlier) =>
         later.IsOk && earlier.IsOk && earlier.End <= later.Start && later != earlier && later.Site == earlier.Site
-        && IsMajority(earlier, Copies(earlier)) && Overlap(earlier, later, Copies(later));
+        && IsMajority(earlier, Copies(earlier)) && Overlap(earlier, later, Copies(later))
+        // The shared replica may have lost the earlier stamp. The clocks decide then.
+        && (later.Start - earlier.End > history.ClockError
+            || !history.Losses.Exists(at => earlier.Start <= at && at <= later.End));
 
     /// <summary>A majority of the primaries in one data centre held the write at a time.</summary>
     public bool IsOnMajority(Operation write, Site? site, double at) =>

@@ -46,6 +46,9 @@ public sealed class History(IReadOnlyDictionary<string, BucketOptions> buckets, 
 
     public IReadOnlyList<Period> Periods => _periods;
 
+    /// <summary>The times at which a replica may have lost writes. It takes part in write quorums while it refills.</summary>
+    public List<double> Losses { get; } = [];
+
     public IEnumerable<Key> Keys => _operations.Select(o => o.Key).Where(key => key.Name != "").Distinct();
 
     /// <summary>The items that have been written so far.</summary>

@@ -107,7 +107,13 @@ public sealed class Chaos
     public Meetings Meetings { get; }
 
     /// <summary>True if an acknowledged write may now lose its copy at this node for good: it is promised to survive W - 1 such losses, and no more.</summary>
-    public bool TryLose(NodeId node) => _lost.Contains(node) || (_lost.Count < _maxLosses && _lost.Add(node));
+    public bool TryLose(NodeId node)
+    {
+        if (!_lost.Contains(node) && _lost.Count >= _maxLosses) return false;
+        _lost.Add(node);
+        _history.Losses.Add(_history.Now);
+        return true;
+    }
 
     /// <summary>No N is below two, so one loss is never that of a majority.</summary>
     public bool MayHaveLostMajority() => _lost.Count + (_cluster.LateFounder is null ? 0 : 1) >= 2;
