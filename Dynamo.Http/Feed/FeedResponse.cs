@@ -28,7 +28,7 @@ internal sealed class FeedResponse(HttpContext http, DynamoClient client, FeedSh
 
     private const int WriteBufferBytes = 64 << 10;
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan StopGrace = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(2);
 
     private readonly RequestMemory _memory = RequestMemory.Of(http);
     private readonly long _requestBytes = RequestMemory.Of(http).Lease.Bytes;
