@@ -15,6 +15,7 @@ public sealed class RegressionTests(ITestOutputHelper output) : Judging(output)
     [InlineData("lasting", 6000924, "a node that restarted on a failing disk built no hash trees, and blocked a join")]
     [InlineData("operators", 8000112, "a copy that was refilled from another copy sent deleted keys")]
     [InlineData("operators", 9200248, "a copy that a merge had missed held its node, and sync did not say so")]
+    [InlineData("linked", 9700297, "a node shared its hints before it had a ring, which crashed its link actor")]
     public void A_seed_that_found_a_defect_finds_none(string scenario, int seed, string found)
     {
         var run = Simulation.Run(seed, Scenario.Named(scenario));
