@@ -13,6 +13,8 @@ internal sealed class BucketModel(History history, string bucket)
     private readonly Period[] _ringChanges = [.. history.Periods.Where(p => p.Name == History.RingChange)];
     private readonly Period[] _removals = [.. history.Periods.Where(p => p.Name == History.Removal)];
 
+    public Tally Tally => history.Tally;
+
     /// <summary>The TTLs in seconds that a write may have got.</summary>
     public IEnumerable<double> TtlsOf(Operation write)
     {
@@ -46,13 +48,13 @@ internal sealed class BucketModel(History history, string bucket)
         later.IsOk && earlier.IsOk && earlier.End <= later.Start && later != earlier && later.Site == earlier.Site
         && IsMajority(earlier, Copies(earlier)) && Overlap(earlier, later, Copies(later))
         // The shared replica may have lost the earlier stamp. The clocks decide then.
-        && (later.Start - earlier.End > history.ClockError
-            || !history.Losses.Exists(at => earlier.Start <= at && at <= later.End));
+        && !Tally.Grants(Excuse.LostStamp, later.Start - earlier.End <= history.ClockError
+            && history.Losses.Exists(at => earlier.Start <= at && at <= later.End));
 
     /// <summary>A majority of the primaries in one data centre held the write at a time.</summary>
     public bool IsOnMajority(Operation write, Site? site, double at) =>
         write.IsOk && write.End <= at && write.Site == site && IsMajority(write, Copies(write)) && SurvivesMoves(write, at)
-        && (Ns(site, write.Start, at).Length == 1 || _changes.All(change => change.Start > at || Holds(change)));
+        && (Ns(site, write.Start, at).Length == 1 || AllKnowQuorum(at));
 
     public bool MeetsRingChange(double from, double to) => _ringChanges.Any(change => change.Overlaps(from, to));
 
@@ -60,8 +62,10 @@ internal sealed class BucketModel(History history, string bucket)
         write.Site != later.Site ? OverlapsLink(write, later, primaries)
         : SurvivesMoves(write, later.End) && (Ns(later.Site, write.Start, later.End) is [var n]
             ? Copies(write) + primaries > n
-            : IsMajority(write, Copies(write)) && IsMajority(later, primaries)
-                && _changes.All(change => change.Start > later.End || Holds(change)));
+            : IsMajority(write, Copies(write)) && IsMajority(later, primaries) && AllKnowQuorum(later.End));
+
+    private bool AllKnowQuorum(double at) =>
+        !Tally.Grants(Excuse.UnreachedNode, _changes.Any(change => change.Start <= at && !Holds(change)));
 
     // A link stores a write on W primaries.
     private bool OverlapsLink(Operation write, Operation later, int primaries) =>
@@ -77,9 +81,9 @@ internal sealed class BucketModel(History history, string bucket)
 
     // A transfer may skip owners that are down: fewer than a majority, and fewer than the bucket's W.
     private bool SurvivesMoves(Operation write, double until) =>
-        !_removals.Any(removal => removal.Overlaps(write.Start, until))
-        && (!MeetsRingChange(write.Start, until) || IsMajority(write, Copies(write))
-            || Copies(write) >= Quorums(write.Site, write.Start, until).Max(quorum => quorum.W));
+        !Tally.Grants(Excuse.RemovedNode, _removals.Any(removal => removal.Overlaps(write.Start, until)))
+        && !Tally.Grants(Excuse.WeakQuorumInMove, MeetsRingChange(write.Start, until) && !IsMajority(write, Copies(write))
+            && Copies(write) < Quorums(write.Site, write.Start, until).Max(quorum => quorum.W));
 
     private bool IsMajority(Operation of, int primaries) => 2 * primaries > Ns(of.Site, of.Start, of.End).Max();
 

@@ -39,6 +39,8 @@ public sealed class History(IReadOnlyDictionary<string, BucketOptions> buckets, 
 
     public Action<Operation>? Ended { get; init; }
 
+    public Tally Tally { get; init; } = new();
+
     public double Now => now();
 
     /// <summary>In order of their start. Read them once the workers have stopped.</summary>

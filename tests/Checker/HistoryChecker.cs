@@ -15,24 +15,27 @@ public sealed class HistoryChecker
         CheckRaces(history.AgreedFrom);
     }
 
+    private Tally Tally => _bucket.Tally;
+
     public static IReadOnlyList<Violation> Check(History history)
     {
         var byKey = history.Operations.ToLookup(o => o.Key);
         var buckets = history.Buckets.Keys.ToDictionary(name => name, name => new BucketModel(history, name));
         return
         [
-            .. history.Keys.SelectMany(key => new HistoryChecker(
-                history, key, [.. byKey[key], .. byKey[new Key(key.Bucket, "")]], buckets[key.Bucket])._found),
+            .. history.Keys.SelectMany(key => history.Tally.Audit(() => new HistoryChecker(
+                history, key, [.. byKey[key], .. byKey[new Key(key.Bucket, "")]], buckets[key.Bucket])._found)),
             .. history.Operations.Where(o => o is { Verb: Verb.Query, IsOk: true }).SelectMany(query =>
-                CheckOrder(query, byKey)),
+                CheckOrder(query, byKey, history.Tally)),
         ];
     }
 
-    private static IEnumerable<Violation> CheckOrder(Operation query, ILookup<Key, Operation> byKey)
+    private static IEnumerable<Violation> CheckOrder(Operation query, ILookup<Key, Operation> byKey, Tally tally)
     {
         var (selection, keys) = (query.Selection!, query.Items.ConvertAll(item => item.Key));
         var sorted = keys.Distinct().Where(selection.Contains).OrderBy(key => key.Sort, StringComparer.Ordinal);
-        if (!keys.SequenceEqual(selection.IsDescending ? sorted.Reverse() : sorted))
+        if (tally.Judges(Rule.OrderedQueries, keys.Count > 0)
+            && !keys.SequenceEqual(selection.IsDescending ? sorted.Reverse() : sorted))
             yield return new(Rule.OrderedQueries, $"{query}: items repeat, or are out of order or range");
         foreach (var key in keys.Where(key => !byKey.Contains(key)))
             yield return new(Rule.NothingWritten, $"{query}: {key} was not written");
@@ -72,34 +75,46 @@ public sealed class HistoryChecker
     private void CheckGet(Operation get)
     {
         RequireOnly(RuleOf(get, get.IsFinal ? Rule.Durable : Rule.ReadsSeeWrites), get, get.Shown);
+        if (Tally.IsCounting) CountAbsences(get);
         foreach (var (number, times) in get.Shown.CountBy(number => number))
         {
-            if (_model.ValueOf(number) is { MayHaveEffect: true } value && value.Start <= get.End)
+            Tally.Judges(Rule.NothingWritten);
+            if (_model.ValueOf(number) is { } value && value.Start <= get.End
+                && (value.IsOk || Tally.Excuses(Rule.NothingWritten, Excuse.UnknownOutcome, value.MayHaveEffect)))
                 CheckShown(get, value, times);
             else Report(Rule.NothingWritten, get, $"{number} was not written: {_model.ValueOf(number)}");
         }
         if (_key.Kind == KeyKind.LastWrite && get.Shown.Count > 1) Report(Rule.LastWriteWins, get, "siblings");
-        if (get.IsTorn && _model.PossibleFor(get).All(write => write.AddsValue))
+        if (Tally.Judges(Rule.AtomicMaps, _key.Kind == KeyKind.Map && _model.PossibleFor(get).All(write => write.AddsValue))
+            && get.IsTorn)
             Report(Rule.AtomicMaps, get, "the fields show different updates");
         // The first update sets the TTL. Each later one has seen it and keeps it.
         if (get.TtlShown is { } ttl && _model.PossibleFor(get).ToArray() is [var first, .. var later]
-            && later.All(update => update.KeepsTtl && _bucket.MustSee(update, first)) && ttl > 2 * first.Ttl)
+            && later.All(update => update.KeepsTtl && _bucket.MustSee(update, first))
+            && Tally.Judges(Rule.KeptTtl) && ttl > 2 * first.Ttl)
             Report(Rule.KeptTtl, get, $"{ttl} s are left after {first}");
+    }
+
+    // A correct get shows no replaced or expired value, so CheckShown cannot count those judgements.
+    private void CountAbsences(Operation get)
+    {
+        if (_model.LastReplacer(get) is { } replacer) Tally.Judges(RuleOfReplaced(get, replacer));
+        if (Array.Find(_model.Writes, write => write.AddsValue && _model.MustExpire(write, get)) is { } expired)
+            Tally.Judges(RuleOfExpired(expired));
     }
 
     private void CheckShown(Operation get, Operation value, int times)
     {
-        if (times > 1 && !value.MayRepeat)
-            Report(_key.IsTyped ? Rule.UpdatesApplyOnce : Rule.NoFalseSibling, get, $"repeats {value}");
-        if (_model.MustExpire(value, get))
-            Report(_bucket.UsesChangedTtl(value) ? Rule.OptionsHold : Rule.Expiry, get, $"expired: {value}");
-        if (_model.ReplacerOf(value, get) is { } by)
-        {
-            var rule = _key.IsTyped ? Rule.UpdatesApplyOnce : by.Verb == Verb.Drop ? Rule.DropHolds : Rule.DeletedStaysDeleted;
-            Report(RuleOf(get, rule), get, $"{value} was replaced by {by}");
-        }
+        var once = _key.IsTyped ? Rule.UpdatesApplyOnce : Rule.NoFalseSibling;
+        if (Tally.Judges(once) && times > 1 && !Tally.Excuses(once, Excuse.ResentPut, value.MayRepeat))
+            Report(once, get, $"repeats {value}");
+        if (_model.MustExpire(value, get)) Report(RuleOfExpired(value), get, $"expired: {value}");
+        if (_model.ReplacerOf(value, get) is { } by) Report(RuleOfReplaced(get, by), get, $"{value} was replaced by {by}");
         foreach (var seen in get.Shown.Where(_model.AncestorsOf(value).Contains))
-            if (!_model.ValueOf(seen)!.MayRepeat) Report(Rule.NoFalseSibling, get, $"{value} has seen {seen}");
+        {
+            if (!Tally.Excuses(Rule.NoFalseSibling, Excuse.ResentPut, _model.ValueOf(seen)!.MayRepeat))
+                Report(Rule.NoFalseSibling, get, $"{value} has seen {seen}");
+        }
     }
 
     private void CheckListing(Operation list, int times)
@@ -113,32 +128,47 @@ public sealed class HistoryChecker
     // On a key that only conditional puts write, two puts that replace the same values exclude each other.
     private void CheckRaces(double agreedFrom)
     {
-        if (!_model.Writes.All(write => write.Verb is Verb.PutIfAbsent or Verb.PutIfUnchanged && write.Start >= agreedFrom
+        if (!_model.Writes.All(write => write.Verb is Verb.PutIfAbsent or Verb.PutIfUnchanged
             && double.IsInfinity(_bucket.TtlsOf(write).Min()))) return;
-        foreach (var winners in _model.Writes.Where(write => write.IsOk).GroupBy(write => string.Join(',', write.Saw)))
-            if (winners.ToArray() is [var one, var other, ..]) Report(Rule.OneWinner, other, $"so did {one}");
+        foreach (var rivals in _model.Writes.GroupBy(write => string.Join(',', write.Saw)))
+        {
+            if (Tally.Judges(Rule.OneWinner, rivals.Skip(1).Any())
+                && rivals.Where(write => write.IsOk).ToArray() is [var one, var other, ..]
+                && !Tally.Excuses(Rule.OneWinner, Excuse.SplitViews, one.Start < agreedFrom))
+                Report(Rule.OneWinner, other, $"so did {one}");
+        }
     }
 
-    // Deleted and expired versions count as changes: the client cannot tell which of them its context covers.
-    private bool MayHaveChanged(Operation denied) => _model.PossibleFor(denied).Any(write =>
-        write.IsDelete || write.MayRepeat || _model.MayExpire(write, denied) || (denied.Saw.Contains(write.Number)
-            ? !_bucket.MustSee(denied, write)
-            : !_model.AncestorsOf(denied).Contains(write.Number) && !_bucket.MustSee(denied.Basis!, write)));
+    private bool MayHaveChanged(Operation denied)
+    {
+        Operation[] writes = [.. _model.PossibleFor(denied)];
+        return writes.Any(IsNews)
+            || Tally.Excuses(Rule.TrueConditions, Excuse.ResentPut, writes.Any(write => write.MayRepeat))
+            || Tally.Excuses(Rule.TrueConditions, Excuse.HiddenVersion,
+                writes.Any(write => write.IsDelete || _model.MayExpire(write, denied)));
+
+        bool IsNews(Operation write) => denied.Saw.Contains(write.Number) ? !_bucket.MustSee(denied, write)
+            : !_model.AncestorsOf(denied).Contains(write.Number) && !_bucket.MustSee(denied.Basis!, write);
+    }
 
     private void RequireOnly(Rule rule, Operation read, IReadOnlyList<int> shown)
     {
-        foreach (var value in _model.Missing(read, shown).Take(1))
-        {
-            var remote = value.Site != read.Site ? read.Site!.PromiseOf(value, read.Start) : null;
-            Report(remote
-                ?? (read.IsFinal && _bucket.UsesChangedTtl(value) ? Rule.OptionsHold : rule), read, $"misses {value}");
-        }
+        if (Tally.IsCounting && _model.LastOwed(read) is { } owed) Tally.Judges(RuleFor(owed));
+        foreach (var value in _model.Missing(read, shown).Take(1)) Report(RuleFor(value), read, $"misses {value}");
+
+        Rule RuleFor(Operation value) => (value.Site != read.Site ? read.Site!.PromiseOf(value, read.Start) : null)
+            ?? (read.IsFinal && _bucket.UsesChangedTtl(value) ? Rule.OptionsHold : rule);
     }
 
     private void RequirePresent(Rule rule, Operation read)
     {
-        if (!_model.MayHaveValue(read)) Report(rule, read, $"{_key} had no value");
+        if (Tally.Judges(rule) && !_model.MayHaveValue(read)) Report(rule, read, $"{_key} had no value");
     }
+
+    private Rule RuleOfExpired(Operation value) => _bucket.UsesChangedTtl(value) ? Rule.OptionsHold : Rule.Expiry;
+
+    private Rule RuleOfReplaced(Operation get, Operation by) =>
+        RuleOf(get, _key.IsTyped ? Rule.UpdatesApplyOnce : by.Verb == Verb.Drop ? Rule.DropHolds : Rule.DeletedStaysDeleted);
 
     private Rule RuleOf(Operation get, Rule general) =>
         get.Verb == Verb.Query ? Rule.CompleteQueries

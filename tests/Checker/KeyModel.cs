@@ -39,17 +39,27 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
     }
 
     /// <summary>A write that the read must see and that has replaced the value for good; null: there is none.</summary>
-    public Operation? ReplacerOf(Operation value, Operation read) => value.MayRepeat ? null
-        : Array.Find(Writes, write => MustReplace(write, value, read) && MustSee(read, write));
+    public Operation? ReplacerOf(Operation value, Operation read) =>
+        Array.Find(Writes, write => MustReplace(write, value, read) && MustSee(read, write)) is { } replacer
+        && !bucket.Tally.Grants(Excuse.ResentPut, value.MayRepeat) ? replacer : null;
+
+    /// <summary>The last value that the read must see.</summary>
+    public Operation? LastOwed(Operation read) => Array.FindLast(Writes, write => write.AddsValue && MustSee(read, write));
+
+    /// <summary>The last write that the read must see, if that write has replaced a value.</summary>
+    public Operation? LastReplacer(Operation read) => Array.FindLast(Writes, write => MustSee(read, write)) is { } last
+        && Writes.Any(value => value.AddsValue && MustReplace(last, value, read)) ? last : null;
 
     public bool MayHaveValue(Operation read) =>
         PossibleFor(read).Any(write => write.AddsValue && !MustExpire(write, read) && ReplacerOf(write, read) is null);
 
     public bool MayExpire(Operation value, Operation read) =>
-        read.End >= value.Start + bucket.TtlsOf(value).Min() - clockError;
+        value.Start + bucket.TtlsOf(value).Min() - read.End is var left
+        && (left <= 0 || bucket.Tally.Grants(Excuse.WrongClocks, left <= clockError));
 
     public bool MustExpire(Operation value, Operation read) =>
-        !key.IsTyped && read.Start > LatestEffect(value) + bucket.TtlsOf(value).Max() + clockError;
+        !key.IsTyped && read.Start - LatestEffect(value) - bucket.TtlsOf(value).Max() is > 0 and var overdue
+        && !bucket.Tally.Grants(Excuse.WrongClocks, overdue <= clockError);
 
     private static double LatestEffect(Operation write) => write.End + (write.IsOk && !write.MayRepeat ? 0 : MaxDelay);
 
@@ -76,7 +86,8 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
             && !bucket.MeetsRingChange(write.Start, write.End),
         (KeyKind.Siblings, _) => HasSeen(write, value),
         (not KeyKind.Register, Verb.Update) => false,
-        _ => MayReplace(write, value) && HasSeen(write, value) && !MayRevive(write, value, read),
+        _ => MayReplace(write, value) && HasSeen(write, value)
+            && !bucket.Tally.Grants(Excuse.ConcurrentDelete, MayRevive(write, value, read)),
     };
 
     private bool HasSeen(Operation write, Operation earlier) => write.Verb switch

@@ -57,6 +57,7 @@ public sealed class Mirror(
     /// <summary>Call once the replicas have converged.</summary>
     public async Task<IReadOnlyList<Violation>> CheckAsync()
     {
+        History.Tally.Judges(Rule.FeedMirrors);
         string[] differences = [];
         // The feed shows an expiry only once the value is buried, and one TTL may end after the other.
         for (var attempt = 0; attempt < 8; attempt++)

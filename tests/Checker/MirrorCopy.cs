@@ -35,7 +35,8 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
 
     /// <summary>Read them once the workers have stopped.</summary>
     // An operator's order may be lost and repeated, or reach a node that was cut off at any later time.
-    public IEnumerable<Violation> Violations => _found.Concat(FeedOrders > 1 ? [] : _expiries).Concat(MissedWrites()).Take(5);
+    public IEnumerable<Violation> Violations =>
+        _found.Concat(FeedOrders > 1 ? [] : _expiries).Concat(history.Tally.Audit(MissedWrites)).Take(5);
 
     private bool MayHaveExpired => history.Now - _confirmedAt > retention.TotalSeconds - history.ClockError - 1;
 
@@ -48,8 +49,8 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
     public void Apply(DynamoChange change)
     {
         var (name, clock) = (Key.NameOf(change.Key), ClockOf(change.Result));
-        if (_states.GetValueOrDefault(change.Key) is { } before && GoesBack(before, change.Result)
-            && !MayHaveExpired && !MayHaveLostMajority())
+        if (_states.GetValueOrDefault(change.Key) is { } before && history.Tally.Judges(Rule.FeedOrder)
+            && GoesBack(before, change.Result) && !IsExcused(Rule.FeedOrder))
             _found.Add(new(
                 Rule.FeedOrder, $"at {history.Now:0.000} s, {change.Key} goes back from {ClockOf(before)} to {clock}"));
         if (!change.IsGone && WhyNotHeld(change.Key, clock) is { } reason)
@@ -60,13 +61,14 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
 
     public void CaughtUp(double roundStart)
     {
+        history.Tally.Judges(Rule.FeedCursors, FeedOrders <= 1 && !MayHaveExpired);
         _confirmedAt = roundStart;
         if (!MayHaveLostMajority()) _marks.Add(new Mark(_since, roundStart, _seen));
     }
 
     public void Expired(string message)
     {
-        if (MayHaveExpired || MayHaveLostMajority()) return;
+        if (IsExcused(Rule.FeedCursors)) return;
         _expiries.Add(new(Rule.FeedCursors, $"at {history.Now:0.000} s, caught up as of {_confirmedAt:0.000} s: {message}"));
     }
 
@@ -87,6 +89,9 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
         !ClockOf(after).Covers(ClockOf(before))
         && (before.IsFound || (after.IsFound && ClockOf(before).Covers(ClockOf(after))));
 
+    private bool IsExcused(Rule rule) => history.Tally.Excuses(rule, Excuse.LateConsumer, MayHaveExpired)
+        || history.Tally.Excuses(rule, Excuse.LostMajority, MayHaveLostMajority());
+
     private IEnumerable<Violation> MissedWrites()
     {
         if (_marks.Count == 0 || !history.Buckets.ContainsKey(bucket)) return [];
@@ -95,6 +100,7 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
         return
             from write in writes
             where write.Context != "" && write.Key.Name.StartsWith(Prefix, StringComparison.Ordinal)
+            where history.Tally.Judges(Rule.FeedCaughtUp, _marks.Exists(mark => model.IsOnMajority(write, site, mark.RoundStart)))
             let context = ContextToken.Peek(DynamoContext.Parse(write.Context).Token)
             // A key that ended before the copy began may have left no trace.
             let mayEnd = writes.Any(o => o.Verb == Verb.Drop

@@ -50,6 +50,7 @@ public static class Program
         foreach (var kind in FaultKind.All.Where(k => k.WhyNot is not null)) Console.WriteLine($"without {kind.Name}: {kind.WhyNot}");
         var (all, wrong) = (new Availability(0, 0, 0), 0);
         var covered = new List<Dictionary<string, int>>();
+        var judged = new List<IReadOnlyDictionary<string, int>>();
         await using var run = new FaultRun(nodes, settings);
         await run.StartAsync(plan.ResendsPuts);
         for (var i = 0; i < rounds; i++)
@@ -65,9 +66,11 @@ public static class Program
                 Console.WriteLine($"  {failure.Count()} × {failure.Key}");
             foreach (var fault in round.Wrong) Console.WriteLine($"  WRONG: {fault}");
             if (round.Wrong.Count > 0) await SaveAsync($"history-{plan.Seed}-{round.Round}.txt", round.History.Operations);
+            judged.Add(round.History.Tally.Counts);
             covered.Add(Coverage.Of(round.History));
         }
         Console.WriteLine(new Coverage(covered, [.. plan.Kinds.Select(kind => kind.Name), BucketOperator.ChangeOfN]));
+        Console.WriteLine(Tally.Sum(judged));
         Console.WriteLine($"{rounds} rounds: {all}; {wrong} promises broken");
         return wrong == 0 ? 0 : 1;
     }

@@ -57,7 +57,8 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
     /// </summary>
     public IEnumerable<Violation> ReportedLosses() =>
         from node in cluster.Members
-        where node.Engine!.GetMeta("losses") is { Length: > 0 } && !MayHaveBeenOnlyReplica(node)
+        where history.Tally.Judges(Rule.TrueLosses) && node.Engine!.GetMeta("losses") is { Length: > 0 }
+            && !history.Tally.Excuses(Rule.TrueLosses, Excuse.LateFounder, MayHaveBeenOnlyReplica(node))
         select new Violation(Rule.TrueLosses, $"{node.Id} reports a loss that did not happen");
 
     /// <summary>Adds to the history a final read of each distinct copy of each key.</summary>

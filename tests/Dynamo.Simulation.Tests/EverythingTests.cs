@@ -8,7 +8,7 @@ public sealed class EverythingTests(ITestOutputHelper output) : Judging(output)
     [Fact]
     public void With_all_faults_at_once_every_promise_holds()
     {
-        var runs = Judged(35, "everything");
+        var runs = Judged("everything");
         Output.WriteLine(MeetingTable.Of(runs));
         if (Simulation.IsOne) return;
         var met = runs.SelectMany(r => r.Meetings.Keys).ToHashSet();

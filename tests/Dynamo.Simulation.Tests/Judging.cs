@@ -8,13 +8,13 @@ namespace Dynamo.Simulation.Tests;
 public abstract class Judging(ITestOutputHelper output)
 {
     // A seed always gives the same run (ReplayTests), so tests share the results.
-    private static readonly ConcurrentDictionary<(string Scenario, int Seed), SimulationRun> Known = new();
+    private static readonly ConcurrentDictionary<(string Scenario, int Seed), Lazy<SimulationRun>> Known = new();
 
     protected ITestOutputHelper Output { get; } = output;
 
-    protected IReadOnlyList<SimulationRun> Judged(int seeds, string scenario)
+    protected IReadOnlyList<SimulationRun> Judged(string scenario)
     {
-        var runs = Runs(seeds, scenario);
+        var runs = Runs(scenario);
         foreach (var run in runs) Output.WriteLine(run.ToString());
         var broken = runs.Where(r => r.Faults.Count > 0).Select(r => $"{scenario} {r.Seed}: {string.Join("; ", r.Faults)}").ToArray();
         Assert.True(broken.Length == 0, $"""
@@ -29,19 +29,31 @@ public abstract class Judging(ITestOutputHelper output)
         Assert.True(count > 0 || Simulation.IsOne, "no run reached the case under test");
 
     /// <summary>Runs the seeds in this process, so that a debugger sees them; many seeds run in as many processes as there are cores.</summary>
-    protected static IReadOnlyList<SimulationRun> Runs(int seeds, string scenario)
+    protected static IReadOnlyList<SimulationRun> Runs(string scenario)
     {
-        var all = Simulation.Seeds(seeds);
+        var all = Simulation.Seeds(SeedsOf(scenario));
         if (Simulation.Asked is null)
         {
             Parallel.ForEach(
                 Partitioner.Create(all, EnumerablePartitionerOptions.NoBuffering), new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount },
-                seed => Known.GetOrAdd((scenario, seed), _ => Simulation.Run(seed, Scenario.Named(scenario))));
+                seed => _ = Known.GetOrAdd(
+                    (scenario, seed), new Lazy<SimulationRun>(() => Simulation.Run(seed, Scenario.Named(scenario)))).Value);
         }
         else
         {
-            Workers.Run([.. all.Where(s => !Known.ContainsKey((scenario, s))).Select(s => (scenario, s))], (_, run) => Known[(scenario, run.Seed)] = run);
+            Workers.Run([.. all.Where(s => !Known.ContainsKey((scenario, s))).Select(s => (scenario, s))], (_, run) => Known[(scenario, run.Seed)] = new(run));
         }
-        return [.. all.Select(s => Known[(scenario, s)])];
+        return [.. all.Select(s => Known[(scenario, s)].Value)];
     }
+
+    private static int SeedsOf(string scenario) => scenario switch
+    {
+        "everything" => 35,
+        "usual" or "resends-puts" or "refills" or "lasting" or "linked" => 20,
+        "operators" => 16,
+        "strict" => 15,
+        "clock-bucket" or "reaps" or "changes-ring" or "reaps-and-changes-ring" => 10,
+        "bursts" => 8,
+        _ => 3,
+    };
 }

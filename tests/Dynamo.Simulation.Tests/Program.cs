@@ -31,6 +31,7 @@ public static class Program
         {
             var run = Alone(one.Scenario, one.Seed);
             Print(one.Scenario, run);
+            Console.Write(Tally.Sum([run.Judged]));
             return run.Faults.Count == 0 ? 0 : 1;
         }
         return Search(asked, mustCover: args[0] == All && asked.Length >= MinSeedsToCover) ? 0 : 1;
@@ -61,8 +62,9 @@ public static class Program
         }
         Console.WriteLine($"{runs.Count} runs, {broken.Count} with faults: {string.Join(", ", broken)}\n\n{MeetingTable.Of(runs)}");
         var coverage = new Coverage(runs.Select(run => run.Covered), Chaos.FaultNames);
-        string[] empty = mustCover ? [.. coverage.EmptyCells] : [];
-        Console.WriteLine($"{coverage}{(empty.Length > 0 ? $"\nnot covered: {string.Join(", ", empty)}" : "")}");
+        var tally = Tally.Sum(runs.Select(run => run.Judged));
+        string[] empty = mustCover ? [.. coverage.EmptyCells, .. tally.IdleRules.Select(rule => $"{rule}")] : [];
+        Console.WriteLine($"{coverage}\n{tally}{(empty.Length > 0 ? $"\nnot covered: {string.Join(", ", empty)}" : "")}");
         return broken.Count == 0 && empty.Length == 0;
 
         void Stop(PosixSignalContext signal)

@@ -35,6 +35,9 @@ public sealed record SimulationRun(int Seed, IReadOnlyList<string> Faults)
     /// <inheritdoc cref="Coverage"/>
     public IReadOnlyDictionary<string, int> Covered { get; init; } = new Dictionary<string, int>();
 
+    /// <inheritdoc cref="Tally.Counts"/>
+    public IReadOnlyDictionary<string, int> Judged { get; init; } = new Dictionary<string, int>();
+
     public long Events { get; init; }
 
     public TimeSpan VirtualTime { get; init; }
@@ -93,6 +96,7 @@ public static class Simulation
             Nodes = cluster.Nodes.Count,
             ClockError = (2 * scenario.MaxSkewMs / 1000d) + 2,
             AgreedFrom = scenario.KeepsNodesUp ? 0 : double.PositiveInfinity,
+            Tally = world.Tally,
             Ended = operation => world.Note($"{operation}"),
         };
         IEndpoint[] endpoints = [.. Enumerable.Range(1, Clients).Select(i => Endpoint(i, cluster, scenario))];
@@ -176,6 +180,7 @@ public static class Simulation
         FailedPuts = history.Operations.Count(o => o is { Verb: Verb.Put, Quorum.PW: 0, IsOk: false }),
         Gets = history.Operations.Count(o => o is { Verb: Verb.Get, IsOk: true, IsFinal: false }),
         Covered = Coverage.Of(history),
+        Judged = world.Tally.Counts,
         Events = world.Events,
         VirtualTime = world.Now,
         LogHash = world.LogHash,
@@ -224,6 +229,7 @@ public static class Simulation
         }
         var mirrored = obstacles.Length == 0 ? cluster.Run(mirror.CheckAsync(), SettleLimit) : mirror.Copy.Violations;
         convergence.ReadAll();
+        history.Tally.Judges(Rule.Convergence);
         var violations = HistoryChecker.Check(history).Concat(obstacles.Select(text => new Violation(Rule.Convergence, text)))
             .Concat(convergence.ReportedLosses()).Concat(mirrored);
         return [.. violations.Select(violation => $"{violation}"), .. obstacles.Length > 0 ? Views(cluster) : []];

@@ -51,6 +51,7 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
             cluster.Finish(_admin.AcceptLossesAsync(member, Patience));
         foreach (var node in members[..(minW - 1)]) cluster.Kill(node, losesTail: false);
         var failure = cluster.Run(TryBackUpAsync(members[(minW - 1)..]), Limit);
+        workload.History.Tally.Judges(Rule.BackupEnds);
         return failure is null ? [] : [new(Rule.BackupEnds, $"{minW - 1} of {members.Length} nodes are down: {failure}")];
     }
 
@@ -70,6 +71,7 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
                 var found = new Outcome.Found(records.GetValueOrDefault(key.Stored, VersionSet.Empty), 1);
                 // At time 0 no value has expired.
                 Values.Show(read, found.Values(0), found.Data(0).Select(DynamoData.Of));
+                history.Tally.Judges(Rule.BackupHolds, model.LastOwed(read) is not null);
                 foreach (var write in model.Missing(read, read.Shown).Take(1))
                     yield return new(Rule.BackupHolds, $"backup {name}, as {read}: misses {write}");
             }

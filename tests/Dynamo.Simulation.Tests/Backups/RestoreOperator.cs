@@ -45,7 +45,8 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
             from operations in history.Operations.Where(o => _keys.Contains(o.Key)).GroupBy(o => o.Key)
             let put = operations.First()
             from get in operations
-            where get is { Verb: Verb.Get, IsOk: true, Shown: [] } && bucket.MustSee(get, put)
+            where get is { Verb: Verb.Get, IsOk: true } && history.Tally.Judges(Rule.RestoreHolds, bucket.MustSee(get, put))
+                && get.Shown is []
             select new Violation(Rule.RestoreHolds, $"{get}: misses the restored {put}");
     }
 

@@ -47,6 +47,8 @@ internal sealed class Ledger(SimWorld world)
 
     public List<Violation> Violations { get; } = [];
 
+    public Tally Tally => world.Tally;
+
     public bool IsOver { get; set; }
 
     public LedgerKey Add(string bucket)
@@ -93,6 +95,7 @@ internal sealed class Ledger(SimWorld world)
             where !held.IsDeleted
             select (way.From, way.To, Key: key, held.Clock)).ToArray();
         if (await TryAsync(command, run) is { } failure) return failure;
+        Tally.Judges(Rule.TrueCommands, owed.Length > 0);
         foreach (var (from, to, key, _) in owed.Where(o => !o.Key.MayBeDeleted && !o.To.IsDestroyed
             && !(o.To.RolledBackAt >= start || o.From.RolledBackAt >= start) && o.To.Links.Holds(o.To.Name, o.Key.Bucket)
             && !o.To.Held(o.Key.Key).Clock.Covers(o.Clock)).Take(1))

@@ -37,6 +37,7 @@ internal sealed class LinkedRun
         _history = new History(Workload.BucketsOf(() => BucketOptions.Default), () => _world.Now.TotalSeconds)
         {
             ClockError = (2 * _scenario.MaxSkewMs / 1000d) + 2,
+            Tally = _world.Tally,
             Ended = operation => _world.Note($"{operation}"),
         };
         string[] names = ["east", "west", "north"];
@@ -228,7 +229,8 @@ internal sealed class LinkedRun
             .. HistoryChecker.Check(_history),
             .. obstacles.Select(text => new Violation(Rule.Convergence, text)),
             .. from node in _sites[1..].SelectMany(site => site.Cluster.Members)
-               where _keepsScratch && node.Engine!.BucketSizes("", 100).Any(size => size.Bucket == Workload.Scratch)
+               where _world.Tally.Judges(Rule.BucketStays, _keepsScratch)
+                   && node.Engine!.BucketSizes("", 100).Any(size => size.Bucket == Workload.Scratch)
                select new Violation(Rule.BucketStays, $"{node.Id} holds keys of {Workload.Scratch}"),
         ];
 

@@ -4,9 +4,9 @@ public sealed class LinkedRunTests(Xunit.Abstractions.ITestOutputHelper output) 
 {
     [Fact]
     public void With_two_and_three_data_centres_every_promise_holds() =>
-        Assert.All(Judged(20, "linked"), run => Assert.NotEqual(0, run.Acked));
+        Assert.All(Judged("linked"), run => Assert.NotEqual(0, run.Acked));
 
     [Fact]
     public void Commands_say_the_truth_and_incomplete_sites_say_so() =>
-        Assert.All(Judged(16, "operators"), run => Assert.NotEqual(0, run.Acked));
+        Assert.All(Judged("operators"), run => Assert.NotEqual(0, run.Acked));
 }

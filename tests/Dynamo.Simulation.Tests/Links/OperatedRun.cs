@@ -26,7 +26,7 @@ internal sealed class OperatedRun
         _world = new SimWorld(seed, kind.KeepsLog) { Mutation = kind.Wire };
         _random = new Random(_world.Random.Next());
         _scenario = kind with { Reaps = true, Faults = Faults };
-        _history = new History(new Dictionary<string, BucketOptions>(), () => _world.Now.TotalSeconds);
+        _history = new History(new Dictionary<string, BucketOptions>(), () => _world.Now.TotalSeconds) { Tally = _world.Tally };
         _ledger = new Ledger(_world);
         string[] names = ["east", "west", "north"];
         _random.Shuffle(names);
@@ -117,9 +117,11 @@ internal sealed class OperatedRun
             foreach (var key in _ledger.Keys.Where(key => !site.Held(key.Key).IsDeleted))
             {
                 // A node that missed the link takes its own clients' writes until it learns the scope.
-                if (key.Bucket == Ledger.Home && key.SentTo != site && !commands.HomeSites.Contains(site))
+                if (key.Bucket == Ledger.Home && !commands.HomeSites.Contains(site)
+                    && !_world.Tally.Excuses(Rule.BucketStays, Excuse.MissedLink, key.SentTo == site))
                     _ledger.Report(Rule.BucketStays, $"{site} holds {key}");
-                if (key.DeletedIn == site && site.RolledBackAt is null && group.Contains(site) && !commands.HasMerged)
+                if (key.DeletedIn == site && group.Contains(site) && !_world.Tally.Excuses(
+                    Rule.DeletedStaysDeleted, Excuse.OldCopy, site.RolledBackAt is not null || commands.HasMerged))
                     _ledger.Report(Rule.DeletedStaysDeleted, $"{key} was deleted in {site}, and is back");
             }
             foreach (var key in _ledger.Keys.Where(key =>

@@ -73,6 +73,7 @@ internal sealed class SiteApplication(Ledger ledger, OperatedSite[] sites, Rando
     private async Task ReadOwedAsync(OperatedSite site)
     {
         if (Any(key => key.OwedTo.Contains(site) && !key.MayBeDeleted) is not { } key
+            || !ledger.Tally.Judges(Rule.HonestSites)
             || await site.Client.TryGetAsync(key.Key, Strict) is not { IsDone: true, Value.IsFound: false }) return;
         if (await site.WarningsAsync() is { } said && !Admissions.Any(said.Contains) && !key.MayBeDeleted
             && sites.All(other => other.RolledBackAt is null))

@@ -123,6 +123,7 @@ internal sealed class SiteOperator(SimWorld world, Ledger ledger, OperatedSite[]
                         Patience / 4)));
             }
         }
+        world.Tally.Judges(Rule.SafeOptions, failures.TrueForAll(failure => failure is null));
         var safe = ttls.Contains(0) ? 0 : ttls.Max();
         for (var end = world.Now + (4 * Patience); world.Now < end; await world.Delay(TimeSpan.FromSeconds(1)))
         {

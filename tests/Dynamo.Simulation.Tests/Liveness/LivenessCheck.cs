@@ -24,6 +24,8 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
     private readonly List<Violation> _found = [];
     private Oracle _oracle = new(cluster);
 
+    private Tally Tally => workload.History.Tally;
+
     private IEnumerable<SimNode> Running => cluster.Members.Where(node => node.Process.IsAlive);
 
     public IReadOnlyList<Violation> Run()
@@ -85,8 +87,9 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         var put = await SendAsync(new Operation(Verb.Put, key), _oracle.CanWrite(range, quorum));
         var get = await GetAsync(key);
         // With one primary that takes writes, the put is on that primary, and the others will never get it.
-        if (put is { IsOk: true, Primaries: > 0 } && get is { IsOk: true, Shown.Count: 0 }
-            && _oracle.Primaries(range, quorum.N).Where(Oracle.TakesWrites).ToArray() is [var only] && _oracle.Holds(only, range))
+        if (put is { IsOk: true, Primaries: > 0 } && get.IsOk
+            && _oracle.Primaries(range, quorum.N).Where(Oracle.TakesWrites).ToArray() is [var only] && _oracle.Holds(only, range)
+            && Tally.Judges(Rule.NotOutvoted) && get.Shown.Count == 0)
             _found.Add(new(Rule.NotOutvoted, $"{get}: misses {put}, which {only.Id} holds"));
     }
 
@@ -102,7 +105,8 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
     private async Task<Operation> SendAsync(Operation request, bool isOwed)
     {
         await workload.SendAsync(workload.Endpoints[random.Next(workload.Endpoints.Count)], isStrict: false, request);
-        if (isOwed && request.Ending is not (Ending.Ok or Ending.Denied)) _found.Add(new(Rule.Available, $"{request}"));
+        if (Tally.Judges(Rule.Available, isOwed) && request.Ending is not (Ending.Ok or Ending.Denied))
+            _found.Add(new(Rule.Available, $"{request}"));
         return request;
     }
 
@@ -171,6 +175,7 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
 
     private void Demand(Func<IEnumerable<string>> obstacles)
     {
+        Tally.Judges(Rule.Progress);
         var end = cluster.World.Now + MoveLimit;
         while (obstacles().Any() && cluster.World.Now < end) cluster.World.RunFor(TimeSpan.FromSeconds(1));
         _found.AddRange(obstacles().Take(1).Select(text => new Violation(Rule.Progress, text)));

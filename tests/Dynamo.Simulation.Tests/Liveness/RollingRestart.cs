@@ -44,6 +44,7 @@ public sealed class RollingRestart(SimCluster cluster, Workload workload)
     private void NoteUnsafeStop(SimNode node)
     {
         var (oracle, quorum) = (new Oracle(cluster), cluster.Shape.Default.Quorum);
+        workload.History.Tally.Judges(Rule.SafeStops);
         UnsafeStops.AddRange((
             from range in oracle.Partitions.Select(oracle.RangeOf)
             let others = oracle.Primaries(range, quorum.N).Except([node]).ToArray()

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.World;
 
@@ -48,6 +49,8 @@ public sealed class SimWorld
 
     /// <summary>The rule that is broken on purpose on the wire.</summary>
     public WireMutation Mutation { get; set; }
+
+    public Tally Tally { get; } = new();
 
     /// <inheritdoc cref="CrashWatcher"/>
     public List<string> Crashes { get; } = [];
