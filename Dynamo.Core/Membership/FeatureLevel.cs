@@ -6,6 +6,7 @@ public enum FeatureLevel
     V050 = 2,
     V060 = 3,
     V070 = 4,
+    V080 = 5,
 }
 
 public static class FeatureLevels
@@ -16,6 +17,7 @@ public static class FeatureLevels
         FeatureLevel.V050 => "0.5.0",
         FeatureLevel.V060 => "0.6.0",
         FeatureLevel.V070 => "0.7.0",
+        FeatureLevel.V080 => "0.8.0",
         _ => $"protocol {(int)level}",
     };
 }

@@ -46,7 +46,7 @@ spec:
               podAffinityTerm: { labelSelector: { matchLabels: { app: dynamo } }, topologyKey: kubernetes.io/hostname }
       containers:
         - name: node
-          image: akkadynamo:0.7.0
+          image: akkadynamo:0.8.0
           # The node sizes its caches by the memory limit. A CPU limit would throttle it into timeouts.
           resources: { requests: { cpu: "1", memory: 2Gi }, limits: { memory: 2Gi } }
           # Shows the reason for a failed start in 'kubectl describe pod'.

@@ -14,7 +14,7 @@ namespace Dynamo.Cluster.Tests;
 public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
-    private static readonly string OldLevel = FeatureLevel.V060.Release();
+    private static readonly string OldLevel = FeatureLevel.V070.Release();
     private static readonly string NewLevel = ((FeatureLevel)NodeProtocol.Current).Release();
     private readonly Cli _dynamo = new();
 
@@ -89,7 +89,6 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         await VerifyAsync(load);
         // Without a new feature level, a node of the release is never refused.
         if (NewLevel != OldLevel) await AssertOldNodeIsRefusedAsync();
-        // Last, because the release refuses a store with items before it meets the cluster.
         _dynamo.Program = before;
         await AssertOldClientMissesNoItemAsync(dynamo);
 
@@ -105,8 +104,8 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         // The client may not have heard of the new level yet.
         await Waiting.UntilAsync(async () => (await dynamo.TryOverwriteAsync(item, new byte[1])).IsDone, Limit);
         Assert.Equal(item, Assert.Single((await dynamo.QueryPageAsync(new(item with { Sort = null }))).Items).Key);
-        var listed = await _dynamo.RunAsync("list", "--bucket", "orders", "--timeout", "30s");
-        Assert.Contains("need a client of 0.7.0", listed.Errors, StringComparison.Ordinal);
+        var listed = await DoneAsync("list", "--bucket", "orders", "--timeout", "30s");
+        Assert.Contains("u17", listed, StringComparison.Ordinal);
     }
 
     private async Task AssertOldNodeIsRefusedAsync()

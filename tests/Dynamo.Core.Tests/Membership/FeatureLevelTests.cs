@@ -15,12 +15,12 @@ public sealed class FeatureLevelTests
     private readonly LevelVotes _votes = new(isHeld: false, isNew: true);
 
     [Theory]
-    [InlineData(V070, 2, false, false, V070)]
+    [InlineData(V080, 2, false, false, V080)]
     [InlineData(V050, 2, false, false, null)]
     [InlineData(V060, 2, false, false, null)]
-    [InlineData(V070, 1, false, false, null)] // The peer has restarted since its vote.
-    [InlineData(V070, 2, true, false, null)]
-    [InlineData(V070, 2, false, true, null)]
+    [InlineData(V080, 1, false, false, null)] // The peer has restarted since its vote.
+    [InlineData(V080, 2, true, false, null)]
+    [InlineData(V080, 2, false, true, null)]
     public void The_level_rises_when_all_accept_it(FeatureLevel vote, long incarnation, bool isDown, bool isHeld, FeatureLevel? level)
     {
         var votes = new LevelVotes(isHeld, isNew: false);
@@ -31,15 +31,15 @@ public sealed class FeatureLevelTests
     [Fact]
     public void A_newcomer_has_a_vote_only_while_it_runs()
     {
-        _votes.Heard(Vote(V070), Upgraded);
+        _votes.Heard(Vote(V080), Upgraded);
         Assert.Null(_votes.Count(new ClusterView(A, Upgraded.With(Of(C)), [])).Level);
-        Assert.Equal(V070, _votes.Count(new ClusterView(A, Upgraded.With(Of(C)), [C])).Level);
+        Assert.Equal(V080, _votes.Count(new ClusterView(A, Upgraded.With(Of(C)), [C])).Level);
     }
 
     [Fact]
     public void A_cluster_is_founded_at_the_latest_level_unless_a_node_is_old_or_held()
     {
-        Assert.Equal(new ClusterHeader(V070, 7), Found(Alone).Header);
+        Assert.Equal(new ClusterHeader(V080, 7), Found(Alone).Header);
         Assert.Equal(V050, Found(Alone.With(_votes.Heard(Vote(V050), Alone))).Level);
         Assert.Equal(V050, Found(new LevelVotes(isHeld: true, isNew: true).Start(Alone)).Level);
     }
@@ -47,9 +47,9 @@ public sealed class FeatureLevelTests
     [Fact]
     public void A_raised_level_refuses_old_nodes_and_outlasts_a_hold()
     {
-        var (raised, held) = (Upgraded.With(new ClusterHeader(V070)), new LevelVotes(isHeld: true, isNew: false));
+        var (raised, held) = (Upgraded.With(new ClusterHeader(V080)), new LevelVotes(isHeld: true, isNew: false));
         Assert.Equal((false, true), (_votes.IsTooOld(Vote(V050), Upgraded), _votes.IsTooOld(Vote(V050), raised)));
-        Assert.Equal((V050, V070), (held.Announced(held.Start(Upgraded)), held.Announced(held.Start(raised))));
+        Assert.Equal((V050, V080), (held.Announced(held.Start(Upgraded)), held.Announced(held.Start(raised))));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class FeatureLevelTests
     [Fact]
     public void The_header_is_saved_and_gossiped_as_entries_that_the_previous_release_relays()
     {
-        var (state, to) = (Upgraded.With(new ClusterHeader(V070, 7)), new ByteWriter(256));
+        var (state, to) = (Upgraded.With(new ClusterHeader(V080, 7)), new ByteWriter(256));
         StateCodec.Write(to, state);
         var from = new ByteReader(to.ToArray());
         Assert.Equal(state, StateCodec.ReadState(ref from));
