@@ -12,6 +12,7 @@ public static class SavedState
     private const string MovesName = "moves";
     private const string LinksName = FormerName.SavedLinks;
     private const string SiteName = "site";
+    private const string EntriesName = "entries";
 
     // The open moves for 0.5.0, before an upgrade or after a rollback.
     private const string ResizesName = "resizes";
@@ -24,6 +25,7 @@ public static class SavedState
         var links = Load(engine, settings, LinksName, LinkStateCodec.Read) ?? LinkState.Empty;
         state = state.With(settings.Storage.Rename is { } rename ? Renaming.Apply(links, rename.FormerName, settings.Cluster.Name) : links);
         state = state.With(Load(engine, settings, SiteName, SiteState.Read) ?? SiteState.Empty);
+        state = state.With(Load(engine, settings, EntriesName, TaggedEntries.Read) ?? TaggedEntries.Empty);
         return Load(engine, settings, ResizesName, (ref from) => MoveCodec.ReadResizesInto(state, settings.Bucket, ref from)) ?? state;
     }
 
@@ -45,15 +47,20 @@ public static class SavedState
         }
     }
 
+    internal static Task SaveAsync(IStorageEngine engine, TaggedEntries entries) =>
+        entries.IsEmpty ? Task.CompletedTask : engine.SetMetaAsync(EntriesName, entries.ToBytes());
+
     public static Task SaveAsync(IStorageEngine engine, ClusterState state)
     {
+        // The roll call precedes the ring: a new store with only the ring would look as if it had missed the call.
+        var entries = SaveAsync(engine, state.Entries);
         // Moves first: after a crash they could not be derived from a state that has the new N already.
         Task[] moves = state.Moves.IsEmpty
             ? [] : [Save(ResizesName, MoveCodec.WriteResizes), Save(MovesName, MoveCodec.Write)];
         Task[] links = state.Links.IsEmpty ? [] : [Save(LinksName, (to, _) => LinkStateCodec.Write(to, state.Links))];
         // Marks precede the links: a bucket whose scope has widened must not look complete.
         Task[] site = state.Site.IsEmpty ? [] : [Save(SiteName, (to, _) => SiteState.Write(to, state.Site))];
-        return Task.WhenAll([.. moves, .. site, .. links, Save(Name, StateCodec.Write)]);
+        return Task.WhenAll([entries, .. moves, .. site, .. links, Save(Name, StateCodec.Write)]);
 
         Task Save(string name, Action<ByteWriter, ClusterState> write)
         {

@@ -45,6 +45,9 @@ public sealed record ClusterState(
     /// <summary>Empty in a client, and below feature level 0.7.0.</summary>
     internal SiteState Site { get; init; } = SiteState.Empty;
 
+    /// <summary>Empty in a client, and below feature level 0.8.0.</summary>
+    internal TaggedEntries Entries { get; init; } = TaggedEntries.Empty;
+
     internal IEnumerable<KeyValuePair<string, BucketMove>> OpenMoves => Moves.Where(move => move.Value.IsOpen);
 
     /// <summary>The nodes that are up or leaving by the ring, also those whose entry has not arrived.</summary>
@@ -88,6 +91,9 @@ public sealed record ClusterState(
     internal ClusterState With(SiteState site) =>
         site.IsEmpty || Level < FeatureLevel.V070 ? this : this with { Site = Site.Merge(site) };
 
+    internal ClusterState With(TaggedEntries entries) =>
+        entries.IsEmpty || Level < FeatureLevel.V080 ? this : this with { Entries = Entries.Merge(entries) };
+
     public ClusterState With(Member member) =>
         this with { Members = Members.SetItem(member.Id, Standing(Ring, Members.TryGetValue(member.Id, out var known) ? Member.Later(known, member) : member)) };
 
@@ -128,7 +134,7 @@ public sealed record ClusterState(
 
     public ClusterState Merge(ClusterState other)
     {
-        var merged = With(other.Ring).With(other.Header).With(other.Links).With(other.Site);
+        var merged = With(other.Ring).With(other.Header).With(other.Links).With(other.Site).With(other.Entries);
         foreach (var member in other.Members.Values) merged = merged.With(member);
         foreach (var (name, entry) in other.Buckets) merged = merged.With(name, entry);
         foreach (var (name, move) in other.Moves) merged = merged.With(name, move);
@@ -155,7 +161,7 @@ public sealed record ClusterState(
     public bool Equals(ClusterState? other) =>
         other is not null && Ring.Equals(other.Ring) && Members.Values.SequenceEqual(other.Members.Values) && Buckets.SequenceEqual(other.Buckets)
         && Changes.SequenceEqual(other.Changes) && Header == other.Header && Moves.SequenceEqual(other.Moves)
-        && Links.Hash == other.Links.Hash && Site.Hash == other.Site.Hash;
+        && Links.Hash == other.Links.Hash && Site.Hash == other.Site.Hash && Entries.Hash == other.Entries.Hash;
 
     public override int GetHashCode() => HashCode.Combine(Ring, Members.Count, Buckets.Count);
 }

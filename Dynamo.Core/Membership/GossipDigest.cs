@@ -29,18 +29,21 @@ public static class GossipDigest
     [
         (into, from) => into with { Ring = from.Ring },
         (into, from) => into with { Buckets = from.Buckets, Moves = from.Moves, Links = from.Links, Site = from.Site },
-        (into, from) => into with { Changes = from.Changes, Header = from.Header },
+        (into, from) => into with { Changes = from.Changes, Header = from.Header, Entries = from.Entries },
     ];
 
     // Places in Parts. The level decides whether buckets have moves.
     // Bucket options precede the ring, since a node serves as soon as it has a ring. Members follow: who knows one knows the ring.
     private static readonly int[] OrderToSend = [2, 1, 0];
 
+    /// <summary>
+    /// Without the tagged entries, which change with each roll call: clients fetch the directory when this hash changes.
+    /// </summary>
     public static ulong HashOf(ClusterState state)
     {
         var writer = new ByteWriter(1024);
         StateCodec.Write(writer, state);
-        LinkStateCodec.WriteTrailer(writer, state);
+        LinkStateCodec.WriteTrailer(writer, state with { Entries = TaggedEntries.Empty });
         return Hash(writer.Written);
     }
 

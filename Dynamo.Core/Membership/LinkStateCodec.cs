@@ -14,19 +14,19 @@ internal static class LinkStateCodec
         return XxHash3.HashToUInt64(to.Written);
     }
 
-    /// <summary>The parts of a state that only nodes get: links, site marks, then moves. Empty if it has none.</summary>
+    /// <summary>
+    /// The parts of a state that only nodes get: links, site marks, tagged entries, then moves. Empty if it has none.
+    /// </summary>
     public static void WriteTrailer(ByteWriter to, ClusterState state)
     {
-        if (!state.Links.IsEmpty || !state.Site.IsEmpty)
+        var sections = !state.Entries.IsEmpty ? 3 : !state.Site.IsEmpty ? 2 : !state.Links.IsEmpty ? 1 : 0;
+        for (var section = 0; section < sections; section++)
         {
             // A list of moves never begins with 0.
             to.Byte(0);
-            Write(to, state.Links);
-        }
-        if (!state.Site.IsEmpty)
-        {
-            to.Byte(0);
-            SiteState.Write(to, state.Site);
+            if (section == 0) Write(to, state.Links);
+            else if (section == 1) SiteState.Write(to, state.Site);
+            else to.Append(state.Entries.ToBytes());
         }
         MoveCodec.Write(to, state);
     }
@@ -35,6 +35,7 @@ internal static class LinkStateCodec
     {
         if (from.TrySkip([0])) state = state with { Links = Read(ref from) };
         if (from.TrySkip([0])) state = state with { Site = SiteState.Read(ref from) };
+        if (from.TrySkip([0])) state = state with { Entries = TaggedEntries.Read(ref from) };
         return MoveCodec.ReadInto(state, ref from);
     }
 

@@ -1,0 +1,82 @@
+using System.Collections.Immutable;
+using System.IO.Hashing;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Core.Membership;
+
+/// <summary>The subject of a <see cref="TaggedEntry"/>. The numbers are part of the format.</summary>
+internal enum EntryTag
+{
+    /// <summary>By founding: the last roll call that has begun.</summary>
+    RollCall = 1,
+
+    /// <summary>By founding and node: the last roll call that the node has answered.</summary>
+    RollAnswer = 2,
+
+    /// <summary>By pair of linked sites: the serial number that this site shows to the other.</summary>
+    SiteSerial = 3,
+
+    /// <summary>By pair of linked sites: the lowest serial number that this site accepts from the other.</summary>
+    SiteFloor = 4,
+}
+
+/// <summary>A register: the higher version wins, then the greater bytes.</summary>
+internal readonly record struct TaggedEntry(long Version, ReadOnlyMemory<byte> Value = default)
+{
+    public bool Follows(TaggedEntry other) =>
+        Version != other.Version ? Version > other.Version : Value.Span.SequenceCompareTo(other.Value.Span) > 0;
+}
+
+/// <summary>
+/// The extensible part of the gossiped state, from feature level 0.8.0 on. All entries merge by one rule, so a node
+/// also saves and relays the entries whose tag only a later release knows.
+/// </summary>
+internal sealed class TaggedEntries
+{
+    public static readonly TaggedEntries Empty = new(ImmutableSortedDictionary.Create<(EntryTag, string), TaggedEntry>(
+        Comparer<(EntryTag Tag, string Name)>.Create((a, b) =>
+            a.Tag != b.Tag ? a.Tag - b.Tag : string.CompareOrdinal(a.Name, b.Name))));
+
+    private readonly ImmutableSortedDictionary<(EntryTag Tag, string Name), TaggedEntry> _entries;
+
+    private TaggedEntries(ImmutableSortedDictionary<(EntryTag, string), TaggedEntry> entries) => _entries = entries;
+
+    public bool IsEmpty => _entries.IsEmpty;
+
+    /// <summary>0 without entries.</summary>
+    public ulong Hash => field != 0 || IsEmpty ? field : field = XxHash3.HashToUInt64(ToBytes());
+
+    /// <summary>A missing entry has version 0.</summary>
+    public TaggedEntry this[EntryTag tag, string name] => _entries.GetValueOrDefault((tag, name));
+
+    /// <summary>In the ordinal order of the names.</summary>
+    public IEnumerable<(string Name, TaggedEntry Entry)> All(EntryTag tag) => _entries
+        .SkipWhile(e => e.Key.Tag < tag).TakeWhile(e => e.Key.Tag == tag).Select(e => (e.Key.Name, e.Value));
+
+    public TaggedEntries With(EntryTag tag, string name, TaggedEntry entry) =>
+        entry.Follows(this[tag, name]) ? new(_entries.SetItem((tag, name), entry)) : this;
+
+    public TaggedEntries Merge(TaggedEntries other) =>
+        other._entries.Aggregate(this, (merged, entry) => merged.With(entry.Key.Tag, entry.Key.Name, entry.Value));
+
+    public byte[] ToBytes()
+    {
+        var to = new ByteWriter();
+        to.List(_entries, entry =>
+        {
+            to.Count((int)entry.Key.Tag);
+            to.Text(entry.Key.Name);
+            to.Count(entry.Value.Version);
+            to.Bytes(entry.Value.Value.Span);
+        });
+        return to.ToArray();
+    }
+
+    public static TaggedEntries Read(ref ByteReader from)
+    {
+        var entries = Empty;
+        for (var left = from.ListLength(4); left > 0; left--)
+            entries = entries.With((EntryTag)from.Int(), from.Text(), new(from.Count(), from.BytesInPlace().ToArray()));
+        return entries;
+    }
+}
