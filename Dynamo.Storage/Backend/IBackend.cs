@@ -44,6 +44,9 @@ internal delegate bool RowVisitor(ReadOnlySpan<byte> key, ReadOnlySpan<byte> val
 /// <summary>Ordered byte rows. Failures are <see cref="StoreException"/>s.</summary>
 internal interface IRowReader : IDisposable
 {
+    /// <summary>A seek reads no disk, and steps over no deleted rows.</summary>
+    bool HasCheapSeeks => false;
+
     /// <returns>The value, which nobody changes afterwards; null if there is no such row.</returns>
     byte[]? Get(Table table, byte[] key);
 

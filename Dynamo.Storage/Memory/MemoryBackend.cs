@@ -14,6 +14,8 @@ internal sealed class MemoryBackend : IBackend
     private int _snapshots;
     private MemoryBackend? _original;
 
+    public bool HasCheapSeeks => true;
+
     public byte[]? Get(Table table, byte[] key)
     {
         lock (_lock)

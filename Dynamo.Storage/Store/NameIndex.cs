@@ -15,6 +15,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private const int MinMatchesToScan = 16;
     private const long RowsPerLookup = 4;
 
+    private const int MaxVainSeeks = 8;
     private const long MaxSkippedSummaries = 32_000;
 
     // The work that one page of buckets may spend on deleted and expired keys.
@@ -22,6 +23,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     private const int MaxScannedSummaries = 8192;
 
     private int _preloadedSlices;
+    private int _vainSeeks;
 
     private int FirstSlice => Math.Max(RowKeys.SliceOf(range.First), RowKeys.SliceOf(range.After?.Token ?? default));
 
@@ -31,7 +33,7 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
     {
         var (prefix, page, maxSorted) = (new KeyPrefix(plain), new List<KeySummary>(), (2L * max) + 64);
         byte[][] starts = hasItems && plain.Length > 0 ? [prefix.Plain, prefix.OfItems] : [plain];
-        for (var slice = FirstSlice; slice <= RowKeys.SliceOf(range.Last) && page.Count < max; slice++)
+        for (var slice = FirstSlice; slice <= RowKeys.SliceOf(range.Last) && page.Count < max; slice = NextSlice(slice))
         {
             PreloadSlices(slice, plain);
             var matches = new List<StorageKey>();
@@ -118,11 +120,25 @@ internal sealed class NameIndex(IRowReader rows, KeyRange range, Preloader? prel
         }
     }
 
+    // Most slices of a small store are empty. In a large store the first seeks skip nothing, and no more follow.
+    private int NextSlice(int slice)
+    {
+        if (!rows.HasCheapSeeks || _vainSeeks == MaxVainSeeks) return slice + 1;
+        var next = RowKeys.SliceOf(range.Last) + 1;
+        ScanNames(RowKeys.Name(slice + 1, []), RowKeys.Name(next, []), key =>
+        {
+            next = Math.Max(slice + 1, RowKeys.SliceOf(key.Token));
+            return false;
+        });
+        _vainSeeks = next == slice + 1 ? _vainSeeks + 1 : 0;
+        return next;
+    }
+
     // The window doubles, so that a page that ends early wastes no more seeks than it has used.
     private void PreloadSlices(int slice, byte[] prefix)
     {
         var done = slice - FirstSlice;
-        if (done < _preloadedSlices || preloader is not { IsDiskSlow: true }) return;
+        if (done < _preloadedSlices || rows.HasCheapSeeks || preloader is not { IsDiskSlow: true }) return;
         var count = Math.Min(Math.Clamp(done, 1, ReadAhead.Window), RowKeys.SliceOf(range.Last) - slice + 1);
         _preloadedSlices = done + count;
         Preload(count, index =>

@@ -17,15 +17,28 @@ public sealed class HistoryChecker
 
     private Tally Tally => _bucket.Tally;
 
-    public static IReadOnlyList<Violation> Check(History history)
+    public static IReadOnlyList<Violation> Check(History history) => Check(history, history.Operations, history.Keys);
+
+    /// <summary>Checks a history that still grows. Skips the reads in flight, and the keys that a request may be changing.</summary>
+    public static IReadOnlyList<Violation> CheckSoFar(History history)
     {
-        var byKey = history.Operations.ToLookup(o => o.Key);
+        var changing = history.Operations
+            .Where(o => o.End < o.Start && o.Verb is not (Verb.Get or Verb.List or Verb.Query or Verb.Watch))
+            .Select(o => o.Key).ToHashSet();
+        return Check(
+            history, [.. history.Operations.Where(o => o.End >= o.Start || o.IsWrite)],
+            history.Keys.Where(key => !changing.Contains(key) && !changing.Contains(new Key(key.Bucket, ""))));
+    }
+
+    private static Violation[] Check(History history, IReadOnlyList<Operation> operations, IEnumerable<Key> keys)
+    {
+        var byKey = operations.ToLookup(o => o.Key);
         var buckets = history.Buckets.Keys.ToDictionary(name => name, name => new BucketModel(history, name));
         return
         [
-            .. history.Keys.SelectMany(key => history.Tally.Audit(() => new HistoryChecker(
+            .. keys.SelectMany(key => history.Tally.Audit(() => new HistoryChecker(
                 history, key, [.. byKey[key], .. byKey[new Key(key.Bucket, "")]], buckets[key.Bucket])._found)),
-            .. history.Operations.Where(o => o is { Verb: Verb.Query, IsOk: true }).SelectMany(query =>
+            .. operations.Where(o => o is { Verb: Verb.Query, IsOk: true }).SelectMany(query =>
                 CheckOrder(query, byKey, history.Tally)),
         ];
     }

@@ -9,7 +9,7 @@ public enum Step
 }
 
 /// <summary>Makes random requests of every kind through one endpoint.</summary>
-public sealed class Worker(Workload workload, int number, Random random)
+public sealed class Worker(Workload workload, int number, Random steps)
 {
     private const int MaxPadding = 300 << 10;
     private const double Day = 24 * 3600;
@@ -28,8 +28,9 @@ public sealed class Worker(Workload workload, int number, Random random)
     ];
 
     private readonly IEndpoint _endpoint = workload.Endpoints[number % workload.Endpoints.Count];
-    private readonly bool _writesLarge = random.Next(6) == 0;
+    private readonly bool _writesLarge = steps.Next(6) == 0 && number % 16 < 4;
     private readonly Dictionary<Key, HashSet<int>> _seenInSession = [];
+    private Random _random = new(0);
     private Key? _own;
     private bool _isStrict;
 
@@ -40,8 +41,10 @@ public sealed class Worker(Workload workload, int number, Random random)
     {
         while (!workload.IsOver)
         {
-            await workload.PauseAsync(workload.MaxPause * random.NextDouble());
-            _isStrict = random.NextDouble() < workload.StrictShare;
+            // The draws within a step depend on its responses, and must not shift the later steps.
+            _random = new Random(steps.Next());
+            await workload.PauseAsync(workload.MaxPause * _random.NextDouble());
+            _isStrict = _random.NextDouble() < workload.StrictShare;
             if (HasSession && OneIn(2)) await InSessionAsync(KeyOf(Workload.Plain));
             else await TakeAsync(workload.Focus is { } focus && OneIn(2) ? focus : Any(Mix));
         }
@@ -110,7 +113,7 @@ public sealed class Worker(Workload workload, int number, Random random)
     {
         Operation[] gets =
         [
-            .. Enumerable.Range(0, random.Next(2, 6)).Select(_ => KeyOf(Workload.Plain)).Distinct()
+            .. Enumerable.Range(0, _random.Next(2, 6)).Select(_ => KeyOf(Workload.Plain)).Distinct()
                 .Select(key => new Operation(Verb.Get, key) { IsInBatch = true }),
         ];
         await SendAsync(gets);
@@ -124,7 +127,7 @@ public sealed class Worker(Workload workload, int number, Random random)
         var item = OneIn(2) ? new Key(Workload.Plain, workload.NameOf("key", 1)) : Any(items);
         var sorts = items.Where(other => other.Collection == item.Collection).Select(other => other.Sort).Append(item.Sort)
             .ToArray();
-        string?[] bounds = [.. random.GetItems(sorts, 2).Order(StringComparer.Ordinal)];
+        string?[] bounds = [.. _random.GetItems(sorts, 2).Order(StringComparer.Ordinal)];
         var query = await SendAsync(new Operation(Verb.Query, new Key(item.Bucket, ""))
         {
             Selection = new(
@@ -149,11 +152,11 @@ public sealed class Worker(Workload workload, int number, Random random)
         Saw = get?.Shown ?? [],
         Ttl = ttl,
         IsInBatch = get is { IsInBatch: true },
-        Padding = _writesLarge && OneIn(16) ? random.Next(MaxPadding) : 0,
+        Padding = _writesLarge && OneIn(16) ? _random.Next(MaxPadding) : 0,
     };
 
     private Key KeyOf(string bucket, string name = "key", int? keys = null) =>
-        new(bucket, workload.NameOf(name, random.Next(keys ?? workload.Keys)));
+        new(bucket, workload.NameOf(name, _random.Next(keys ?? workload.Keys)));
 
     // With one writer, no concurrent update can excuse a value that returns.
     private Key OwnDataKey() =>
@@ -171,7 +174,7 @@ public sealed class Worker(Workload workload, int number, Random random)
         return workload.SendAsync(_endpoint, _isStrict, operations);
     }
 
-    private bool OneIn(int chances) => random.Next(chances) == 0;
+    private bool OneIn(int chances) => _random.Next(chances) == 0;
 
-    private T Any<T>(params T[] choices) => choices[random.Next(choices.Length)];
+    private T Any<T>(params T[] choices) => choices[_random.Next(choices.Length)];
 }

@@ -77,17 +77,24 @@ public sealed class Chaos
     private readonly List<Period> _cuts = [];
     private readonly HashSet<SimProcess> _overloaded = [];
     private readonly SimCluster _cluster;
-    private readonly Random _random;
+    private readonly Random _strikes;
+    private readonly Random _stalls;
+    private readonly Random _calms;
+    private readonly Random _floods;
     private readonly Scenario _scenario;
     private readonly HashSet<NodeId> _lost = [];
     private readonly int _maxLosses;
+
+    // New for each strike: its draws depend on the cluster's state, and must not shift the later strikes.
+    private Random _random;
     private bool _isOver;
 
     public Chaos(SimCluster cluster, Random random, Scenario scenario, History history)
     {
         _history = history;
         _cluster = cluster;
-        _random = random;
+        (_random, _strikes) = (new Random(random.Next()), cluster.Stream("strikes"));
+        (_stalls, _calms, _floods) = (cluster.Stream("stalls"), cluster.Stream("calms"), cluster.Stream("floods"));
         _scenario = scenario;
         _maxLosses = cluster.Shape.MaxLosses;
         Meetings = new Meetings(cluster);
@@ -186,19 +193,19 @@ public sealed class Chaos
         var world = _cluster.World;
         world.StallsRepair = !world.StallsRepair && !IsCalm;
         var maxMs = _scenario.ChangesRing ? 6000 : world.StallsRepair ? 20_000 : 3000;
-        world.At(TimeSpan.FromMilliseconds(_random.Next(maxMs / 4, maxMs)), StallRepair);
+        world.At(TimeSpan.FromMilliseconds(_stalls.Next(maxMs / 4, maxMs)), StallRepair);
     }
 
     private void Flood(SimProcess at, object message)
     {
-        if (message is not ClientBatch batch || !_overloaded.Contains(at) || _random.Next(2) == 0) return;
+        if (message is not ClientBatch batch || !_overloaded.Contains(at) || _floods.Next(2) == 0) return;
         var get = new GetRequest(0, batch.Requests[0].Key, QuorumOverrides.None, 0);
         at.System!.ActorSelection($"/user/{NodePaths.Root}/{NodePaths.NameOf(NodePaths.Coordinator, new NodeId(at.Name))}")
             .Tell(new ClientBatch([.. Enumerable.Repeat(get, MaxInFlight)]), ActorRefs.Nobody);
     }
 
     // Some seconds of chaos, then calm long enough for work that needs every node.
-    private void Alternate() => _cluster.World.At(TimeSpan.FromMilliseconds(_random.Next(3000, 8000)), () =>
+    private void Alternate() => _cluster.World.At(TimeSpan.FromMilliseconds(_calms.Next(3000, 8000)), () =>
     {
         if (_isOver) return;
         IsCalm = !IsCalm;
@@ -207,9 +214,10 @@ public sealed class Chaos
         Alternate();
     });
 
-    private void Next() => _cluster.World.At(TimeSpan.FromMilliseconds(_random.Next(100, _scenario.IsEverything ? 1500 : 3000)), () =>
+    private void Next() => _cluster.World.At(TimeSpan.FromMilliseconds(_strikes.Next(100, _scenario.IsEverything ? 1500 : 3000)), () =>
     {
         if (_isOver) return;
+        _random = new Random(_strikes.Next());
         if (_scenario.IsEverything && (IsCalm || _random.Next(2) == 0))
         {
             Aim();

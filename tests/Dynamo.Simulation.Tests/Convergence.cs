@@ -19,7 +19,7 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
     public Site? Site { get; init; }
 
     /// <summary>The copy of the first primary.</summary>
-    public VersionSet SetOf(Key key) => SetAt(Primaries(cluster.State, key.Stored)[0], key.Stored);
+    public VersionSet SetOf(Key key) => SetAt(cluster.PrimariesOf(key.Stored)[0], key.Stored);
 
     /// <summary>The reasons why the cluster has not converged. Lazy, with the cheap checks first.</summary>
     public IEnumerable<string> Obstacles()
@@ -67,7 +67,7 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
         var (state, nowMs) = (cluster.State, cluster.World.TrueTimeMs + (1000 * SecondsAhead));
         foreach (var key in history.Keys.Where(isHeld ?? (_ => true)).ToArray())
         {
-            var copies = Primaries(state, key.Stored).Select(node => new Outcome.Found(SetAt(node, key.Stored), 1));
+            var copies = cluster.PrimariesOf(key.Stored, state).Select(node => new Outcome.Found(SetAt(node, key.Stored), 1));
             foreach (var copy in copies.DistinctBy(copy => (copy.Merged, copy.Values(nowMs).Length)))
             {
                 var get = history.Begin(new Operation(Verb.Get, key) { IsFinal = true, Ending = Ending.Ok, Site = Site });
@@ -79,7 +79,7 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
 
     private IEnumerable<string> Obstacles(ClusterState state, StorageKey key)
     {
-        var primaries = Primaries(state, key);
+        var primaries = cluster.PrimariesOf(key, state);
         var first = SetAt(primaries[0], key);
         foreach (var node in primaries)
         {
@@ -97,12 +97,6 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
         from owners in cluster.State.Ring.Serving.Owners
         select cluster.Nodes.Where(other => owners.Take(n).Contains(other.Id)).ToArray())
         .Any(primaries => primaries.Contains(node) && primaries.All(other => other == late || other.Disk.Losses.Count > 0));
-
-    private SimNode[] Primaries(ClusterState state, StorageKey key)
-    {
-        var (ring, n) = (state.Ring.Serving, state.ReplicasOf(key, cluster.Shape.Default));
-        return [.. ring.Primaries(ring.PartitionOf(key.Token), n).ToArray().Select(id => cluster.Nodes.Single(node => node.Id == id))];
-    }
 
     private static VersionSet SetAt(SimNode node, StorageKey key) => node.Engine!.Read(new RecordKey(key)).Versions;
 }

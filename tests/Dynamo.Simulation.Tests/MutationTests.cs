@@ -9,83 +9,86 @@ namespace Dynamo.Simulation.Tests;
 /// </summary>
 public sealed class MutationTests(ITestOutputHelper output)
 {
-    /// <summary>Each with a seed that catches the mutation. <see cref="MutationSeeds"/> renews stale seeds.</summary>
-    public static TheoryData<Rule, string, int> Mutations => new()
+    // A mutation that one seed in four catches escapes all these seeds once in 100,000 changes of the product.
+    private const int MaxSeed = 40;
+
+    /// <summary>Each in a scenario that catches the mutation often.</summary>
+    public static TheoryData<Rule, string> Mutations => new()
     {
-        { Rule.Durable, "usual+AckBeforeCommit", 1 },
-        { Rule.Durable, "usual+MergeOverwrites", 2 },
-        { Rule.Durable, "usual+ReplacesUnseen", 1 },
-        { Rule.Durable, "usual+ReusesStoreId", 8 },
-        { Rule.Durable, "everything+HintsNotStored", 31 },
-        { Rule.Durable, "refills+PutsNotStored", 2 },
-        { Rule.ReadsSeeWrites, "strict+ReadsOfOthersEmpty", 3 },
-        { Rule.ReadsSeeWrites, "refills+IgnoresGaps", 7 },
-        { Rule.ReadsSeeWrites, "stale-rings+OldOwnersSuffice", 1 },
-        { Rule.ReadsSeeWrites, "data-types+CachesOvertakenReads", 2 },
-        { Rule.DeletedStaysDeleted, "reaps+AllAgreeToReap", 1 },
-        { Rule.NoFalseSibling, "locks+ContextsIgnored", 1 },
-        { Rule.NothingWritten, "locks+FailuresSayNothingWritten", 3 },
-        { Rule.LastWriteWins, "clock-bucket+RepeatedPutsLoseSilently", 4 },
-        { Rule.UpdatesApplyOnce, "data-types+ResentUpdatesAreNew", 2 },
-        { Rule.UpdatesApplyOnce, "data-types+UpdateLogsDropped", 12 },
-        { Rule.AtomicMaps, "data-types+MapUpdatesLoseAField", 2 },
-        { Rule.TrueConditions, "locks+ConditionsIgnored", 1 },
-        { Rule.TrueConditions, "locks+ChecksOwnRecordOnly", 16 },
-        { Rule.OneWinner, "sheds-load+BusyNodesSkipped", 1 },
-        { Rule.Expiry, "locks+ValuesDoNotExpire", 5 },
-        { Rule.KeptTtl, "locks+KeepTtlDropped", 3 },
-        { Rule.CompleteListing, "locks+ListingsEndEarly", 2 },
-        { Rule.CompleteListing, "exports+ExportsReadOneReplica", 4 },
-        { Rule.CompleteQueries, "queries+QueriesReadOneReplica", 18 },
-        { Rule.OrderedQueries, "queries+QueriesIgnoreDirection", 1 },
-        { Rule.FeedMirrors, "feeds+CursorsNeverExpire", 8 },
-        { Rule.FeedMirrors, "usual+BurialsNotListed", 1 },
-        { Rule.FeedOrder, "refills+EventsNotWrittenBack", 4 },
-        { Rule.FeedCaughtUp, "refills+EarlyPagesSeemLast", 1 },
-        { Rule.FeedOrder, "refills+ReadsOfOthersEmpty", 5 },
-        { Rule.FeedCaughtUp, "refills+RefillsNotListed", 32 },
-        { Rule.FeedCursors, "feeds+CursorsNotExtended", 6 },
-        { Rule.Available, "lasting+FeedsNeedTwoCertainPrimaries", 4 },
-        { Rule.OptionsHold, "sheds-load+OptionsNotAwaited", 1 },
-        { Rule.DropHolds, "drops+DropSkipsHints", 14 },
-        { Rule.BackupHolds, "restores+SnapshotsLackAPartition", 1 },
-        { Rule.BackupEnds, "restores+BackupsNeedEveryNode", 2 },
-        { Rule.RestoreHolds, "restores+RestoresKeepTheirRing", 8 },
-        { Rule.Sessions, "sessions+ReplacesUnseen", 1 },
-        { Rule.Available, "lasting+EveryCrashLosesTail", 1 },
-        { Rule.Available, "lasting+StaleNotAllowed", 1 },
-        { Rule.ReadsSeeWrites, "refills+StaleNotMarked", 8 },
-        { Rule.Progress, "lasting+FullNodesBlockFills", 3 },
-        { Rule.NotOutvoted, "lasting+FullNodesVote", 109 },
-        { Rule.TrueLosses, "refills+GapsOverstated", 1 },
-        { Rule.SafeStops, "restarts+GapsNotReported", 1 },
-        { Rule.Convergence, "changes-ring+BothPlansWin", 13 },
-        { Rule.Convergence, "changes-ring+TablesDiffer", 1 },
-        { Rule.Convergence, "refills+TreesAgree", 1 },
-        { Rule.Convergence, "linked+SitesCompareNothing", 1 },
-        { Rule.DeletedStaysDeleted, "linked+DeletesStayLocal", 2 },
-        { Rule.RecoveryPoint, "linked+JournalsVouchForAll", 1 },
-        { Rule.AwaitedWrites, "linked+WaitsAlwaysSucceed", 10 },
-        { Rule.SeededReads, "linked+SeedingSkipped", 1 },
-        { Rule.BucketStays, "linked+ScopesIgnored", 1 },
-        { Rule.TrueCommands, "operators+SyncsProveNothing", 1 },
-        { Rule.HonestSites, "operators+GivingUpNotSaid", 10 },
-        { Rule.SafeOptions, "operators+ChangesSeemConfirmed", 7 },
-        { Rule.Progress, "operators+CleanStopsIgnored", 2 },
+        { Rule.Durable, "usual+AckBeforeCommit" },
+        { Rule.Durable, "usual+MergeOverwrites" },
+        { Rule.Durable, "usual+ReplacesUnseen" },
+        { Rule.Durable, "usual+ReusesStoreId" },
+        { Rule.Durable, "everything+HintsNotStored" },
+        { Rule.Durable, "refills+PutsNotStored" },
+        { Rule.ReadsSeeWrites, "strict+ReadsOfOthersEmpty" },
+        { Rule.ReadsSeeWrites, "refills+IgnoresGaps" },
+        { Rule.ReadsSeeWrites, "stale-rings+OldOwnersSuffice" },
+        { Rule.ReadsSeeWrites, "data-types+CachesOvertakenReads" },
+        { Rule.DeletedStaysDeleted, "reaps+AllAgreeToReap" },
+        { Rule.NoFalseSibling, "locks+ContextsIgnored" },
+        { Rule.NothingWritten, "locks+FailuresSayNothingWritten" },
+        { Rule.LastWriteWins, "clock-bucket+RepeatedPutsLoseSilently" },
+        { Rule.UpdatesApplyOnce, "data-types+ResentUpdatesAreNew" },
+        { Rule.UpdatesApplyOnce, "data-types+UpdateLogsDropped" },
+        { Rule.AtomicMaps, "data-types+MapUpdatesLoseAField" },
+        { Rule.TrueConditions, "locks+ConditionsIgnored" },
+        { Rule.TrueConditions, "locks+ChecksOwnRecordOnly" },
+        { Rule.OneWinner, "sheds-load+BusyNodesSkipped" },
+        { Rule.Expiry, "locks+ValuesDoNotExpire" },
+        { Rule.KeptTtl, "locks+KeepTtlDropped" },
+        { Rule.CompleteListing, "locks+ListingsEndEarly" },
+        { Rule.CompleteListing, "exports+ExportsReadOneReplica" },
+        { Rule.CompleteQueries, "queries+QueriesReadOneReplica" },
+        { Rule.OrderedQueries, "queries+QueriesIgnoreDirection" },
+        { Rule.FeedMirrors, "feeds+CursorsNeverExpire" },
+        { Rule.FeedMirrors, "usual+BurialsNotListed" },
+        { Rule.FeedOrder, "refills+EventsNotWrittenBack" },
+        { Rule.FeedCaughtUp, "refills+EarlyPagesSeemLast" },
+        { Rule.FeedOrder, "refills+ReadsOfOthersEmpty" },
+        { Rule.FeedCaughtUp, "refills+RefillsNotListed" },
+        { Rule.FeedCursors, "feeds+CursorsNotExtended" },
+        { Rule.Available, "lasting+FeedsNeedTwoCertainPrimaries" },
+        { Rule.OptionsHold, "sheds-load+OptionsNotAwaited" },
+        { Rule.DropHolds, "drops+DropSkipsHints" },
+        { Rule.BackupHolds, "restores+SnapshotsLackAPartition" },
+        { Rule.BackupEnds, "restores+BackupsNeedEveryNode" },
+        { Rule.RestoreHolds, "restores+RestoresKeepTheirRing" },
+        { Rule.Sessions, "sessions+ReplacesUnseen" },
+        { Rule.Available, "lasting+EveryCrashLosesTail" },
+        { Rule.Available, "lasting+StaleNotAllowed" },
+        { Rule.ReadsSeeWrites, "refills+StaleNotMarked" },
+        { Rule.Progress, "lasting+FullNodesBlockFills" },
+        { Rule.NotOutvoted, "lasting+FullNodesVote" },
+        { Rule.TrueLosses, "refills+GapsOverstated" },
+        { Rule.SafeStops, "restarts+GapsNotReported" },
+        { Rule.Convergence, "changes-ring+BothPlansWin" },
+        { Rule.Convergence, "changes-ring+TablesDiffer" },
+        { Rule.Convergence, "refills+TreesAgree" },
+        { Rule.Convergence, "linked+SitesCompareNothing" },
+        { Rule.DeletedStaysDeleted, "linked+DeletesStayLocal" },
+        { Rule.RecoveryPoint, "linked+JournalsVouchForAll" },
+        { Rule.AwaitedWrites, "linked+WaitsAlwaysSucceed" },
+        { Rule.SeededReads, "linked+SeedingSkipped" },
+        { Rule.BucketStays, "linked+ScopesIgnored" },
+        { Rule.TrueCommands, "operators+SyncsProveNothing" },
+        { Rule.HonestSites, "operators+GivingUpNotSaid" },
+        { Rule.SafeOptions, "operators+ChangesSeemConfirmed" },
+        { Rule.Progress, "operators+CleanStopsIgnored" },
     };
 
     [Theory]
     [MemberData(nameof(Mutations))]
-    public void The_rule_catches_the_mutation(Rule rule, string mutant, int seed)
+    public void The_rule_catches_the_mutation(Rule rule, string mutant)
     {
-        var run = Simulation.Run(seed, Scenario.Named(mutant));
+        var caught = (
+            from seed in Enumerable.Range(1, MaxSeed)
+            from fault in Simulation.Run(seed, Scenario.Named(mutant) with { Sought = rule }).Faults
+            where fault.StartsWith($"{rule}:", StringComparison.Ordinal)
+            select $"seed {seed}: {fault}").FirstOrDefault();
 
-        foreach (var fault in run.Faults) output.WriteLine(fault);
-        Assert.True(MutationSeeds.Catches(rule, run), $"""
-            Seed {seed} of {mutant} does not break the rule {rule}.
-            If the product or the simulation has changed, the seed is probably stale. To replace all stale seeds:
-            {MutationSeeds.Command}
-            """);
+        Assert.True(caught is not null, $"No seed up to {MaxSeed} of {mutant} breaks {rule}: the rule or the scenario is too weak.");
+        output.WriteLine(caught);
     }
 
     [Fact]

@@ -19,11 +19,9 @@ public static class Program
             Workers.Serve();
             return 0;
         }
-        if (args is [MutationSeeds.Word, .. var mutants]) return MutationSeeds.Renew(mutants) ? 0 : 1;
         if (args.Length is < 2 or > 3 || !(args[0] == All || Scenario.Find(args[0]) is not null) || !int.TryParse(args[1], out var first) || !int.TryParse(args[^1], out var last) || last < first)
         {
             Console.Error.WriteLine($"usage: Dynamo.Simulation.Tests ({All}|{string.Join('|', Scenario.Names)}) FIRST-SEED [LAST-SEED]");
-            Console.Error.WriteLine($"   or: Dynamo.Simulation.Tests {MutationSeeds.Word} [MUTATION...]");
             return 2;
         }
         (string Scenario, int Seed)[] asked = [.. Enumerable.Range(first, last - first + 1).Select(seed => (args[0] == All ? Scenario.NameFor(seed) : args[0], seed))];

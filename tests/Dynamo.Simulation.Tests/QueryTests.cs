@@ -52,9 +52,7 @@ public sealed class QueryTests
     [Fact]
     public void While_N_changes_a_disputed_item_needs_no_more_former_primaries_than_its_page() => Run(s =>
     {
-        var (admin, ring) = (s.Cluster.Admin("admin"), s.Cluster.State.Ring.Serving);
-        var owners = ring.Primaries(ring.PartitionOf(s.Item("a").Token), 3).ToArray()
-            .Select(id => s.Nodes.Single(node => node.Id == id)).ToArray();
+        var (admin, owners) = (s.Cluster.Admin("admin"), s.Cluster.PrimariesOf(s.Item("a")));
         SetN(2);
         s.Cluster.World.StallsRepair = false;
         s.Cluster.World.RunFor(TimeSpan.FromSeconds(30));

@@ -61,6 +61,9 @@ public sealed record Scenario
 
     public WireMutation Wire { get; init; }
 
+    /// <summary>The run may end at the first violation of this rule.</summary>
+    public Rule? Sought { get; init; }
+
     public bool KeepsLog { get; init; }
 
     /// <summary>Operators join, remove and replace nodes during the run.</summary>
@@ -143,6 +146,9 @@ public sealed record Scenario
             ? this with { Nodes = nodes, ChangesN = nodes > 3, IsVolatile = random.Next(4) > 0 }
         : IsCrowded ? this with { Nodes = 3, Focus = Step.Modify, Faults = [Fault.LostTail, Fault.Cut, Fault.CutOff] }
         : this;
+
+    /// <summary>An idle cluster takes most of a run's CPU time, so more workers cost little, unless their steps are large.</summary>
+    public int Workers => Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
 
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 

@@ -55,7 +55,6 @@ public sealed record SimulationRun(int Seed, IReadOnlyList<string> Faults)
 public static class Simulation
 {
     private const int Clients = 3;
-    private const int Workers = 4;
 
     // Some sets have several 100 kB, and the simulation throttles handoff to as little as 8 KiB/s.
     private static readonly TimeSpan SettleLimit = TimeSpan.FromMinutes(9);
@@ -68,6 +67,10 @@ public static class Simulation
                 : scenario is { IsLinked: true } ? Links.LinkedRun.Run(seed, scenario)
                 : RunHere(seed, scenario ?? Scenario.Usual);
         }
+        catch (FirstViolation.FoundException found)
+        {
+            return new SimulationRun(seed, [found.Message]);
+        }
         catch (Exception e)
         {
             // A search goes on with the next seed.
@@ -78,7 +81,7 @@ public static class Simulation
     private static SimulationRun RunHere(int seed, Scenario kind)
     {
         var world = new SimWorld(seed, kind.KeepsLog) { Mutation = kind.Wire };
-        var random = new Random(world.Random.Next());
+        var random = world.Stream("shape");
         var scenario = kind.Drawn(random);
         var synced = random.Next(3) > 0 && !scenario.IsCrowded;
         var settings = SettingsOf(scenario, random);
@@ -102,14 +105,14 @@ public static class Simulation
         IEndpoint[] endpoints = [.. Enumerable.Range(1, Clients).Select(i => Endpoint(i, cluster, scenario))];
         var workload = new Workload(history, endpoints, world.Delay)
         {
-            Keys = scenario.IsCrowded ? 2 : 4,
+            Keys = scenario.IsCrowded ? 2 : scenario.Workers,
             MaxPause = scenario.MaxPause,
             Focus = scenario.Focus,
             HasSessions = scenario.HasSessions,
             StrictShare = scenario.IsStrict ? 1 : 0.5,
         };
         var buckets = BucketOperatorOf(cluster, workload, scenario);
-        var chaos = new Chaos(cluster, random, scenario, history);
+        var chaos = new Chaos(cluster, world.Stream("faults"), scenario, history);
         world.Arrived += new RingWatcher(cluster, history).Saw;
         if (scenario.HasLastingFaults && random.Next(4) == 0) RestartFoundersApart(cluster);
         // The founders wait ten rounds for a missing one.
@@ -120,7 +123,7 @@ public static class Simulation
         RingOperator[] operators =
         [
             .. Enumerable.Range(1, scenario.ChangesRing ? 2 : 0)
-                .Select(i => new RingOperator(cluster, chaos, workload, $"operator{i}", new Random(world.Random.Next()))),
+                .Select(i => new RingOperator(cluster, chaos, workload, $"operator{i}", world.Stream($"operator {i}"))),
         ];
         var operating = Task.WhenAll(operators.Select(o => o.RunAsync()).Append(buckets.RunAsync()));
         if (scenario.SplitsViews) operating = Task.WhenAll(operating, new ViewSplitter(cluster, workload).RunAsync());
@@ -131,16 +134,20 @@ public static class Simulation
         if (backups is not null) operating = Task.WhenAll(operating, backups.RunAsync());
         var mirror = Feeds.Mirrors.Of(cluster, workload, scenario, chaos.MayHaveLostMajority);
         operating = Task.WhenAll(operating, mirror.RunAsync());
-        var working = Task.WhenAll(Enumerable.Range(0, Workers)
-            .Select(i => new Worker(workload, i, new Random(world.Random.Next())).RunAsync()));
+        var working = Task.WhenAll(Enumerable.Range(0, scenario.Workers)
+            .Select(i => new Worker(workload, i, world.Stream($"worker {i}")).RunAsync()));
+        FirstViolation.Watch(world, scenario, () => workload.IsOver ? null
+            : HistoryChecker.CheckSoFar(history).Concat(mirror.Copy.Violations).Concat(restarts?.UnsafeStops ?? []));
         world.RunFor(scenario.Length);
         workload.IsOver = true;
         chaos.Heal();
         var early = cluster.Reaps;
-        var lasting = scenario.HasLastingFaults ? LastingFaults.Strike(cluster, chaos, random) : null;
+        var lasting = scenario.HasLastingFaults ? LastingFaults.Strike(cluster, chaos, world.Stream("lasting")) : null;
         cluster.Finish(Task.WhenAll(working, operating));
+        cluster.LiftMoveThrottle();
         Violation[] refusals = lasting is null ? [.. restarts?.UnsafeStops ?? []]
-            : [.. new LivenessCheck(cluster, workload, chaos, mirror, random).Run()];
+            : [.. new LivenessCheck(cluster, workload, chaos, mirror, world.Stream("probes")).Run()];
+        FirstViolation.EndIfAmong(refusals, scenario);
         lasting?.Heal();
         // Hints are still draining now.
         if (scenario.Focus == Step.Scratch || random.Next(3) == 0)
@@ -189,7 +196,7 @@ public static class Simulation
 
     internal static ClientEndpoint Endpoint(int number, SimCluster cluster, Scenario scenario)
     {
-        var random = cluster.World.Random;
+        var random = cluster.Stream($"endpoint {number}");
         var resends = scenario.IsEverything ? random.Next(5) == 0 : scenario.ResendsPuts;
         var client = cluster.Client($"c{number}", resends, scenario.IsEverything ? random.NextDouble() : null);
         return new ClientEndpoint(client, scenario.Grace / 2, resends);
@@ -197,7 +204,7 @@ public static class Simulation
 
     internal static BucketOperator BucketOperatorOf(SimCluster cluster, Workload workload, Scenario scenario)
     {
-        var (random, client) = (new Random(cluster.World.Random.Next()), cluster.Client("admin", resendsPuts: false));
+        var (random, client) = (cluster.Stream("buckets"), cluster.Client("admin", resendsPuts: false));
         var admin = DynamoAdmin.In(cluster.World.Network.Process(cluster.NameOf("admin")).System!);
         return new BucketOperator(workload, admin, client, Contacts, random)
         {
@@ -237,7 +244,7 @@ public static class Simulation
 
     internal static string[] Await(SimCluster cluster, Scenario scenario, Func<IEnumerable<string>> obstacles)
     {
-        var end = cluster.World.Now + (scenario.IsMutant ? TimeSpan.FromMinutes(2) : SettleLimit);
+        var end = cluster.World.Now + (scenario.IsMutant ? TimeSpan.FromMinutes(1) : SettleLimit);
         for (; obstacles().Any(); cluster.World.RunFor(TimeSpan.FromSeconds(1)))
             if (cluster.World.Now > end) return [.. obstacles()];
         return [];

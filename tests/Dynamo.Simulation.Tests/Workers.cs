@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
+using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests;
 
@@ -71,7 +72,8 @@ internal static class Workers
             foreach (var line in asked.GetConsumingEnumerable())
             {
                 var words = line.Split(' ');
-                Console.WriteLine(JsonSerializer.Serialize(Simulation.Run(int.Parse(words[1]), Scenario.Named(words[0]))));
+                var scenario = Scenario.Named(words[0]) with { Sought = words is [_, _, var rule] ? Enum.Parse<Rule>(rule) : null };
+                Console.WriteLine(JsonSerializer.Serialize(Simulation.Run(int.Parse(words[1]), scenario)));
             }
         })
         { IsBackground = true }.Start();

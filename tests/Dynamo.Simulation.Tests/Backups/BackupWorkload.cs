@@ -6,8 +6,8 @@ namespace Dynamo.Simulation.Tests.Backups;
 /// <summary>Runs the real backup and restore commands beside the workload, on targets in memory.</summary>
 internal sealed class BackupWorkload(SimCluster cluster, Workload workload)
 {
-    private readonly BackupOperator _backups = new(cluster, workload, new Random(cluster.World.Random.Next()));
-    private readonly RestoreOperator _restores = new(cluster, workload, new Random(cluster.World.Random.Next()));
+    private readonly BackupOperator _backups = new(cluster, workload, cluster.Stream("backups"));
+    private readonly RestoreOperator _restores = new(cluster, workload, cluster.Stream("restores"));
 
     public Task RunAsync() => Task.WhenAll(_backups.RunAsync(), _restores.RunAsync());
 

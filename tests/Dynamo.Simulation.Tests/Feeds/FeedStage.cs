@@ -92,12 +92,7 @@ internal sealed class FeedStage
 
     public void Remove(string key) => Assert.True(Cluster.Run(Client.RemoveAsync(key), Limit));
 
-    public SimNode[] PrimariesOf(string key)
-    {
-        var ring = Cluster.State.Ring.Serving;
-        return [.. ring.Primaries(ring.PartitionOf(StorageKey.Of(key).Token), 3).ToArray()
-            .Select(id => Nodes.Single(n => n.Id == id))];
-    }
+    public SimNode[] PrimariesOf(string key) => Cluster.PrimariesOf(StorageKey.Of(key));
 
     public int CopiesOf(string key) =>
         Nodes.Count(node => !node.Engine!.Read(new RecordKey(StorageKey.Of(key))).Versions.IsEmpty);

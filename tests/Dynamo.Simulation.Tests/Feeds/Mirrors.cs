@@ -14,7 +14,7 @@ internal static class Mirrors
     public static Mirror Of(
         SimCluster cluster, Workload workload, Scenario scenario, Func<bool> mayHaveLostMajority, string? bucket = null)
     {
-        var (random, history) = (new Random(cluster.World.Random.Next()), workload.History);
+        var (random, history) = (cluster.Stream("mirror"), workload.History);
         var client = cluster.Client("mirror", resendsPuts: false);
         var admin = DynamoAdmin.In(cluster.World.Network.Process(cluster.NameOf("mirror")).System!);
         bucket ??= scenario.Focus switch

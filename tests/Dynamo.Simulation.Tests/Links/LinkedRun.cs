@@ -61,6 +61,7 @@ internal sealed class LinkedRun
         foreach (var site in _sites) site.Cluster.MakeBuckets();
         if (_keepsScratch)
             Finish(Host.Admin.SetBucketDatacentersAsync(Contact(Host), Workload.Scratch, [Host.Name], Patience));
+        FirstViolation.Watch(_world, _scenario, () => _isOver ? null : HistoryChecker.CheckSoFar(_history));
         Work(Host);
         foreach (var site in _sites[1..]) Link(site);
         foreach (var site in _sites) Disturb(site);
@@ -120,7 +121,7 @@ internal sealed class LinkedRun
     }
 
     private void Work(Member site) => _working.AddRange(
-        Enumerable.Range(0, 2).Select(i => new Worker(site.Workload, i, new Random(_random.Next())).RunAsync()));
+        Enumerable.Range(0, 5).Select(i => new Worker(site.Workload, i, site.Cluster.Stream($"worker {i}")).RunAsync()));
 
     private void Link(Member site)
     {
@@ -256,7 +257,7 @@ internal sealed class LinkedRun
     }
 
     private NodeAddress Contact(Member site) =>
-        _random.GetItems([.. site.Cluster.Members.DefaultIfEmpty(site.Cluster.Nodes[0])], 1)[0].Address;
+        _world.Random.GetItems([.. site.Cluster.Members.DefaultIfEmpty(site.Cluster.Nodes[0])], 1)[0].Address;
 
     private Task PauseAsync(double maxSeconds) => _world.Delay(TimeSpan.FromSeconds(maxSeconds * _random.NextDouble()));
 

@@ -50,6 +50,7 @@ internal sealed class OperatedRun
             new SiteApplication(_ledger, _sites, NewRandom()), new LinkOperator(_world, _ledger, _sites, NewRandom()),
             new SiteOperator(_world, _ledger, _sites, NewRandom()));
         _world.RunFor(TimeSpan.FromSeconds(6));
+        FirstViolation.Watch(_world, _scenario, () => _ledger.Violations);
         First.HasJoined = true;
         Finish(First.Admin.SetBucketDatacentersAsync(First.Contact, Ledger.Home, [First.Name], OperatedSite.Patience));
         for (var i = 0; i < 40; i++) Finish(app.PutAsync(First.Client, i % 4 == 0 ? Ledger.Home : Ledger.Shop));

@@ -1,11 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
+using Akka.Remote;
+using Dynamo.Core.Storage;
 
 namespace Dynamo.Simulation.Tests.World;
 
 /// <summary>
 /// Records the exceptions that a process logs as errors. A supervisor restarts the actor, and retries hide most such
-/// defects from the history. It is no actor, so that it adds no turn to a run.
+/// defects from the history.
 /// </summary>
 internal sealed class CrashWatcher(SimProcess process, ExtendedActorSystem system) : MinimalActorRef
 {
@@ -15,8 +17,12 @@ internal sealed class CrashWatcher(SimProcess process, ExtendedActorSystem syste
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        // Faults of the disk and the network are part of the run, and have other types.
-        if (message is Error { Cause: SystemException cause and not OperationCanceledException } error)
+        if (message is Error { Cause: { } cause } error && !IsFault(cause))
             process.World.Crashes.Add($"at {process.World.Now.TotalSeconds:0.000} s, {process.Name}: {error.Message}: {cause}");
     }
+
+    // Faults of the disk and the network are part of the run. Akka.Remote's exceptions have no public base class.
+    private static bool IsFault(Exception cause) => cause is ActorInitializationException or AggregateException
+        ? cause.InnerException is { } inner && IsFault(inner)
+        : cause is StoreException or OperationCanceledException || cause.GetType().Assembly == typeof(RemoteSettings).Assembly;
 }

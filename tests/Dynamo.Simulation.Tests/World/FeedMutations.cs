@@ -13,10 +13,9 @@ namespace Dynamo.Simulation.Tests.World;
 internal sealed class FeedMutations(SimWorld world, Func<SimNode?> own)
 {
     private string _bucket = "";
-    private KeyStatesRequest? _lastAsked;
     private long _filledAt;
 
-    public object Sent(object message) => (world.Mutation, message) switch
+    public object Sent(object message, KeyStatesRequest? lastAsked) => (world.Mutation, message) switch
     {
         // The tombstones of this bucket are buried values.
         (WireMutation.BurialsNotListed, FeedPolled polled) => Without(polled, key =>
@@ -32,9 +31,9 @@ internal sealed class FeedMutations(SimWorld world, Func<SimNode?> own)
         },
         (WireMutation.SourcesNotRead, FeedRead read) when own() is null =>
             read with { Member = world.Cluster!.Members.FirstOrDefault(node => node.Process.IsAlive)?.Id ?? read.Member },
-        (WireMutation.PeersRetainNothing, KeyStates states) when _lastAsked?.Keys.Length == states.States.Length
+        (WireMutation.PeersRetainNothing, KeyStates states) when lastAsked?.Keys.Length == states.States.Length
             && own() is { Engine: { Figures.Hints: 0 } engine } =>
-            new KeyStates([.. states.States.Zip(_lastAsked.Keys, (state, key) =>
+            new KeyStates([.. states.States.Zip(lastAsked.Keys, (state, key) =>
                 engine.Feeds.All.ContainsKey(key.Bucket) ? state with { HasHint = false } : state)]),
         _ => message,
     };
@@ -42,7 +41,6 @@ internal sealed class FeedMutations(SimWorld world, Func<SimNode?> own)
     public object Received(object message)
     {
         if (message is FeedPoll { Bucket: var bucket }) _bucket = bucket;
-        if (message is KeyStatesRequest asked) _lastAsked = asked;
         if (world.Mutation == WireMutation.RefillsNotListed && own()?.Engine is { Gaps.IsEmpty: false } filling)
             _filledAt = filling.LastCommit + 1;
         return (world.Mutation, message) switch
@@ -60,7 +58,7 @@ internal sealed class FeedMutations(SimWorld world, Func<SimNode?> own)
         WireMutation.CursorsNeverExpire => polled with { Report = polled.Report with { RetainedUntilMs = long.MaxValue } },
         WireMutation.CursorsNotExtended when polled.Report.Page.IsEnd =>
             polled with { Report = polled.Report with { RetainedUntilMs = 0 } },
-        WireMutation.EarlyPagesSeemLast when !polled.Report.Page.Rows.IsEmpty && world.Random.Next(4) > 0 =>
+        WireMutation.EarlyPagesSeemLast when !polled.Report.Page.Rows.IsEmpty && world.Network.Random.Next(4) > 0 =>
             polled with { Report = polled.Report with { Page = new([], default, IsEnd: true) } },
         // The copy of the layout keeps its id.
         WireMutation.FeedsNeedTwoCertainPrimaries when polled.Layout is { } layout =>

@@ -53,13 +53,14 @@ public sealed class SimCluster : IDisposable
 
     // Fewer than the other nodes: that a node is down, some learn only from others.
     private readonly int _watchers;
+    private (ClusterState[] Parts, ClusterState Merged) _state = ([], ClusterState.Empty);
 
     public SimCluster(SimWorld world, SimOptions? options = null)
     {
         World = world;
         _options = options ?? new SimOptions();
         world.Enter();
-        _watchers = world.Random.Next(2, 5);
+        _watchers = Stream("watchers").Next(2, 5);
         for (var i = 1; i <= Shape.Nodes; i++) _nodes.Add(Made($"n{i}"));
         foreach (var node in _nodes.SkipLast(_options.HasLateFounder ? 1 : 0)) Start(node);
         for (var i = 1; i <= Shape.Spares; i++)
@@ -77,13 +78,45 @@ public sealed class SimCluster : IDisposable
     public IReadOnlyList<SimNode> Nodes => _nodes;
 
     /// <summary>The merged cluster state of all running nodes.</summary>
-    public ClusterState State => Members.Where(n => n.Engine is not null).Select(n => n.State).Aggregate(ClusterState.Empty, (a, b) => a.Merge(b));
+    public ClusterState State
+    {
+        get
+        {
+            ClusterState[] states = [.. Members.Select(node => node.State)];
+            if (!states.SequenceEqual<ClusterState>(_state.Parts, ReferenceEqualityComparer.Instance))
+                _state = (states, states.Aggregate(ClusterState.Empty, (a, b) => a.Merge(b)));
+            return _state.Merged;
+        }
+    }
 
     /// <summary>Nodes that have ever run, without those that left or were removed.</summary>
     public IEnumerable<SimNode> Members => _nodes.Where(n => n.Engine is not null && !n.IsGone);
 
     /// <summary>Tombstones that nodes have reaped.</summary>
     public int Reaps => _nodes.Sum(n => n.Reaps + (n.Process.IsAlive ? n.Engine!.Reaps : 0));
+
+    /// <inheritdoc cref="SimWorld.Stream"/>
+    public Random Stream(string name) => World.Stream(NameOf(name));
+
+    /// <summary>Under the serving ring and the bucket's current N.</summary>
+    /// <param name="state">Null: <see cref="State"/>.</param>
+    public SimNode[] PrimariesOf(StorageKey key, ClusterState? state = null)
+    {
+        state ??= State;
+        var (ring, n) = (state.Ring.Serving, state.ReplicasOf(key, Shape.Default));
+        return [.. ring.Primaries(ring.PartitionOf(key.Token), n).ToArray().Select(id => _nodes.Single(node => node.Id == id))];
+    }
+
+    /// <summary>Lifts <see cref="SimOptions.MoveRate"/> on the running nodes, once no fault is left for moves to meet.</summary>
+    // A node that has just started needs a moment to create its actors.
+    public void LiftMoveThrottle() => World.At(TimeSpan.FromMilliseconds(500), () =>
+    {
+        foreach (var node in Members)
+        {
+            node.Process.System?.ActorSelection(node.Root.Path / NodePaths.NameOf(NodePaths.Upkeep, node.Id))
+                .Tell(new UpkeepRequest(MoveRate: 16 << 20), ActorRefs.Nobody);
+        }
+    });
 
     public void Start(SimNode node)
     {
@@ -152,14 +185,15 @@ public sealed class SimCluster : IDisposable
         }
     }
 
-    /// <summary>Creates the shape's buckets, and gives gossip time to spread them.</summary>
+    /// <summary>Creates the shape's buckets, and gives a change of N time to end.</summary>
     public void MakeBuckets()
     {
         if (Shape.Buckets.IsEmpty) return;
         var admin = Admin("clerk");
         foreach (var (name, options) in Shape.Buckets)
             Run(admin.SetBucketAsync(Members.First().Address, name, options, TimeSpan.FromSeconds(5)), TimeSpan.FromSeconds(10));
-        World.RunFor(TimeSpan.FromSeconds(5));
+        World.Network.Process(NameOf("clerk")).Kill();
+        World.RunFor(TimeSpan.FromSeconds(Shape.Buckets.Values.All(bucket => bucket.Quorum.N == Shape.Default.Quorum.N) ? 1 : 5));
     }
 
     /// <summary>An administrator on a machine of its own.</summary>
@@ -177,7 +211,7 @@ public sealed class SimCluster : IDisposable
         // The gate as in a client's own system.
         var config = ConfigurationFactory.ParseString(Links + "akka { log-dead-letters = off, remote.retry-gate-closed-for = 100ms }");
         var system = process.Start(config.WithFallback(WireConfig.Fallback), $"dynamo-client-{name}");
-        return DynamoClient.In(system, change?.Invoke(options) ?? options, new Random(World.Random.Next()));
+        return DynamoClient.In(system, change?.Invoke(options) ?? options, Stream($"client {name}"));
     }
 
     /// <summary>Runs the world until an asynchronous operation is over, and returns its result.</summary>
@@ -206,7 +240,7 @@ public sealed class SimCluster : IDisposable
     // Commits older than half of the grace are on every disk and in every copy: a store that forgets more brings back deleted data (docs/operations.md).
     private SimNode Made(string name) =>
         new(Add(name),
-            new SimDisk(new Random(World.Random.Next()), _options.Grace / 2)
+            new SimDisk(Stream($"disk {name}"), _options.Grace / 2)
             {
                 Mutation = _options.Mutation,
                 IsVolatile = IsVolatile,
@@ -232,7 +266,7 @@ public sealed class SimCluster : IDisposable
           links { interval = 400ms, timeout = 3s, compare-interval = 8s }
           background.rate = {{_options.MoveRate}}
           tombstones { grace = {{_options.Grace.TotalMilliseconds}}ms, interval = 300ms }
-          random-seed = {{World.Random.Next(1, int.MaxValue)}}
+          random-seed = {{Stream($"node {node.Id} {node.Process.Life}").Next(1, int.MaxValue)}}
         }
         """;
 }
@@ -257,7 +291,7 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
         get
         {
             var saved = Engine!.GetMeta("cluster");
-            if (saved != _state.Saved) _state = (saved, Read(saved));
+            if (!saved.AsSpan().SequenceEqual(_state.Saved)) _state = (saved, Read(saved));
             return _state.Read;
         }
     }

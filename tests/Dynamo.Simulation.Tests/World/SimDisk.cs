@@ -100,6 +100,8 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
     // For a second in three, and at different times on each disk, the data is in the page cache.
     bool IBackend.HasSlowReads => HasColdReads && ((long)_now().TotalSeconds + (_readPhase ??= random.Next(3))) % 3 != 0;
 
+    bool IRowReader.HasCheapSeeks => true;
+
     DamagedRange? IBackend.RangeToRewrite => _damage;
 
     /// <returns>Whether the store is marked as a copy.</returns>

@@ -39,7 +39,7 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
             IsCopy = isCopy,
             Witness = disk,
             // A few records, so that runs have hits, misses and evictions. The smaller cache evicts even hot keys.
-            CacheBytes = disk.HasColdReads && process.World.Random.Next(2) == 0 ? 1024 : 4096,
+            CacheBytes = disk.HasColdReads && process.World.Stream($"cache {process.Name}").Next(2) == 0 ? 1024 : 4096,
             Log = line => process.World.Note($"{process.Name}: {line}"),
         };
     }
@@ -100,7 +100,7 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
         private void Step()
         {
             _isBusy = true;
-            var random = _process.World.Random;
+            var random = _process.DiskTimes;
             if (_writer.Prepare())
             {
                 var sync = TimeSpan.FromMicroseconds(_syncs ? random.Next(100, 2000) : 20);

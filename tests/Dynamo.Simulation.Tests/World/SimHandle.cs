@@ -56,9 +56,9 @@ internal sealed class SimHandle : AssociationHandle
         Process.BytesSent += payload.Length;
         Process.LargestFrame = Math.Max(Process.LargestFrame, payload.Length);
         _world.Note("sent", Process, _peer.Process, payload.Length);
-        var faults = _world.Network.Faults;
-        if (faults.Breaks > 0 && _world.Random.NextDouble() < faults.Breaks) Break();
-        else Send(payload, faults.Stalls > 0 && _world.Random.NextDouble() < faults.Stalls ? FirstRetry * _world.Random.Next(1, 8) : TimeSpan.Zero);
+        var (faults, random) = (_world.Network.Faults, _world.Network.Random);
+        if (faults.Breaks > 0 && random.NextDouble() < faults.Breaks) Break();
+        else Send(payload, faults.Stalls > 0 && random.NextDouble() < faults.Stalls ? FirstRetry * random.Next(1, 8) : TimeSpan.Zero);
         return true;
     }
 
@@ -86,7 +86,7 @@ internal sealed class SimHandle : AssociationHandle
     private void Break()
     {
         _world.Note("reset", Process, _peer.Process, 0);
-        var told = _world.Random.Next(3);
+        var told = _world.Network.Random.Next(3);
         if (told != 1) _world.At(_world.Network.Delay(), Lost);
         if (told != 2) _world.At(_world.Network.Delay(), _peer.Lost);
     }

@@ -25,6 +25,8 @@ public sealed class SimNetwork(SimWorld world)
 
     public SimWan Wan { get; } = new(world);
 
+    internal Random Random { get; } = world.Stream("network");
+
     public SimProcess Add(string name, string site = "")
     {
         var process = new SimProcess(world, name, 7100 + _processes.Count) { Site = site };
@@ -60,7 +62,7 @@ public sealed class SimNetwork(SimWorld world)
     internal TimeSpan Delay()
     {
         var (min, max) = (Faults.MinDelay.Ticks, Faults.MaxDelay.Ticks);
-        var chance = world.Random.NextDouble();
+        var chance = Random.NextDouble();
         return new TimeSpan(min + (long)((max - min) * chance * chance * chance));
     }
 

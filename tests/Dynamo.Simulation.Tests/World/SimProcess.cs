@@ -15,6 +15,9 @@ public sealed class SimProcess(SimWorld world, string name, int port)
 
     public int Port { get; } = port;
 
+    /// <summary>Draws the times of its disk's reads and commits.</summary>
+    public Random DiskTimes { get; } = world.Stream($"disk times {name}");
+
     public Queue<Action> Turns { get; } = new();
 
     /// <summary>Raised by each death: messages for an earlier life do not reach the next one.</summary>

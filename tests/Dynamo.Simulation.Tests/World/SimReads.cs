@@ -15,7 +15,7 @@ internal sealed class SimReads(SimProcess process, SimDisk disk) : IReadDriver
 
     public void Start(int count, GroupRead read, Action done)
     {
-        var (random, left) = (process.World.Random, count);
+        var (random, left) = (process.DiskTimes, count);
         for (var index = 0; index < count; index++)
         {
             var fill = read(index);

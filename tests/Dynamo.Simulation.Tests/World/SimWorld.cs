@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.IO.Hashing;
 using System.Text;
 using Dynamo.Tests.Checker;
 
@@ -23,6 +24,7 @@ public sealed class SimWorld
     private ulong _logHash = 14695981039346656037;
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private readonly Random _akkasRandom;
+    private readonly Random _scheduling;
     private string? _intruder;
     private long _order;
     private long _turnsAtThisTime;
@@ -31,7 +33,7 @@ public sealed class SimWorld
     {
         Seed = seed;
         Random = new Random(seed);
-        _akkasRandom = new Random(Random.Next());
+        (_akkasRandom, _scheduling) = (Stream("akka"), Stream("scheduling"));
         Id = Guid.NewGuid().ToString("n");
         _log = keepLog ? new StringBuilder() : null;
         Network = new SimNetwork(this);
@@ -43,6 +45,7 @@ public sealed class SimWorld
     /// <summary>The name in the configuration by which actor systems find their world.</summary>
     public string Id { get; }
 
+    /// <summary>For the test itself. The world draws only from its own <see cref="Stream"/>s.</summary>
     public Random Random { get; }
 
     public SimNetwork Network { get; }
@@ -84,6 +87,9 @@ public sealed class SimWorld
     public ulong LogHash => _logHash;
 
     public static SimWorld Of(string id) => Worlds[id];
+
+    /// <summary>A new generator that depends only on the seed and the name, so that no other draw shifts its numbers.</summary>
+    public Random Stream(string name) => new((int)XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(name), Seed));
 
     /// <summary>Makes this thread the world's: nothing runs elsewhere, and Akka.NET's random source and clock are the world's.</summary>
     public void Enter()
@@ -170,7 +176,7 @@ public sealed class SimWorld
         if (_ready.Count > 0)
         {
             if (++_turnsAtThisTime > 5_000_000) throw new InvalidOperationException($"seed {Seed}: time stands still at {Now}");
-            var process = _ready[Random.Next(_ready.Count)];
+            var process = _ready[_scheduling.Next(_ready.Count)];
             var turn = process.Turns.Dequeue();
             Sort(process);
             turn();

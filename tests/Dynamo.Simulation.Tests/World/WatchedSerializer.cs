@@ -33,7 +33,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
 
     public override string Manifest(object o) => _real.Manifest(o);
 
-    public override byte[] ToBinary(object obj) => _real.ToBinary(Sent(_feeds.Sent(obj)));
+    public override byte[] ToBinary(object obj) => _real.ToBinary(Sent(_feeds.Sent(obj, _lastAsked)));
 
     public override object FromBinary(byte[] bytes, string manifest) => Received(_real.FromBinary(bytes, manifest));
 
@@ -153,11 +153,9 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
 
     private KeyState StateWanted(StorageKey key)
     {
-        var cluster = _world.Cluster!;
-        var ring = cluster.State.Ring.Serving;
-        var primaries = ring.Primaries(ring.PartitionOf(key.Token), 3).ToArray();
+        var primaries = _world.Cluster!.PrimariesOf(key);
         // The asker is the first primary: its digest counts, whether or not this node has the key.
-        var digest = VersionCodec.Digest(key, cluster.Nodes.Single(n => n.Id == primaries[0]).Engine!.Read(new RecordKey(key)).Versions);
-        return new KeyState(primaries.Any(p => p.Name == _process.Name) ? digest : 0, false);
+        var digest = VersionCodec.Digest(key, primaries[0].Engine!.Read(new RecordKey(key)).Versions);
+        return new KeyState(primaries.Any(p => p.Process == _process) ? digest : 0, false);
     }
 }
