@@ -55,6 +55,21 @@ public sealed class ClusterRestore(
     public async Task<RestoreReport> RunAsync(string name, RestoreOptions options)
     {
         if (options.WhyInvalid() is { } invalid) throw new ArgumentException(invalid, nameof(options));
+        return await CommandSteps.RunAsync(async steps =>
+        {
+            try
+            {
+                return await RunAsync(name, options, steps);
+            }
+            catch (BackupException e) when (steps.HasEffect)
+            {
+                throw new BackupException(steps.Explain(e), e);
+            }
+        });
+    }
+
+    private async Task<RestoreReport> RunAsync(string name, RestoreOptions options, CommandSteps steps)
+    {
         await using var use = await MarkAsync();
         var backup = await new BackupCatalog(target).ReadAsync(name, cancellation);
         var cluster = await CheckClusterAsync(options);
@@ -68,18 +83,22 @@ public sealed class ClusterRestore(
         var links = await BucketScopes.LinksAsync(admin.Nodes, cluster, contact, timeout, cancellation);
         var scopes = ScopePlan.Of(backup, survey.Buckets, cluster.ClusterName, links, options);
         options.Approve?.Invoke(plan.Adopted);
+        var setup = new BucketSetup(new BucketPatcher(admin.Nodes, contact, timeout, cancellation), [.. plan.Patches(scopes)]);
+        await setup.ValidateAsync(cluster);
         if (!options.IsDryRun)
         {
-            await BucketScopes.SetAsync(admin, cluster, contact, scopes, contents.Down, timeout, cancellation);
-            foreach (var (bucket, own) in plan.Adopted) await admin.SetBucketAsync(contact, bucket, own, timeout, cancellation);
-            foreach (var bucket in plan.AllowStale) await admin.SetStaleReadsAsync(contact, bucket, true, timeout, cancellation);
-            plan = await TurnFeedsOnAsync(plan);
+            var owners = cluster.State.Present.Where(member => member.Status != MemberStatus.Joining);
+            await setup.ApplyAsync([.. owners.Select(member => member.Id).Except(contents.Down)], steps);
+            plan = await TurnFeedsOnAsync(plan, steps);
         }
 
         var reader = options.Bucket is null && contents.Buckets is { Count: 0 } ? null
             : new LiveRecords(admin.Nodes, contents.Down, timeout, cancellation);
         var resume = options.Bucket is null ? "Resume the restore with --merge" : "Run the restore again";
-        var tracker = new ClusterTracker(admin.Nodes, contact, cluster, resume, timeout, cancellation);
+        var tracker = new ClusterTracker(admin.Nodes, contact, cluster, resume, timeout, cancellation)
+        {
+            Buckets = [.. survey.Buckets.Select(bucket => options.Into ?? bucket)],
+        };
         var writer = new ReplicaWriter(admin.Nodes, tracker, contents.Down, resume, timeout, cancellation);
         var restorer = new RecordRestorer(options, survey, reader, writer, Random.NextInt64(1, 1L << 56));
         await RestoreAsync(name, backup, options, restorer, tracker);
@@ -93,13 +112,14 @@ public sealed class ClusterRestore(
         };
     }
 
-    private async Task<BucketPlan> TurnFeedsOnAsync(BucketPlan plan)
+    private async Task<BucketPlan> TurnFeedsOnAsync(BucketPlan plan, CommandSteps steps)
     {
         foreach (var (bucket, retention) in plan.Feeds)
         {
             try
             {
                 await admin.SetFeedAsync(contact, bucket, retention, timeout, cancellation);
+                steps.Done($"the feed of bucket {bucket}");
             }
             catch (DynamoBadRequestException)
             {

@@ -89,6 +89,10 @@ public sealed partial class DynamoClient
         }
     }
 
+    /// <summary>The PR of a request in a bucket, by the client's directory.</summary>
+    internal int PROf(string bucket, RequestSettings settings) =>
+        settings.PR ?? (Site?.Directory is { } cluster ? cluster.State.OptionsOf(bucket, cluster.Defaults).Quorum.PR : 0);
+
     internal bool CanListAll => Level >= FeatureLevel.V060;
 
     /// <summary>One page of the keys of all buckets. It may include deleted keys. Needs <see cref="CanListAll"/>.</summary>

@@ -1,5 +1,6 @@
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;
@@ -24,17 +25,26 @@ internal sealed class Listing(
         var partition = context.View.Ring.PartitionOf(request.Place.From);
         var quorum = new PageQuorum<KeysPage>(
             context, request, request.Bucket, partition,
-            BucketsOf(context, request).Select(bucket => (bucket, request.Quorum.Over(context.OptionsOf(bucket).Quorum))));
+            BucketsOf(context, request).Select(bucket => (bucket, RulesOf(context, request, bucket))),
+            request.SpansBuckets ? ReadPurpose.Export : ReadPurpose.Page);
         var conflicts = context.OptionsOf(request.Bucket).Conflicts;
         return new Listing(request, quorum, conflicts, context.Settings.Request.ReplicaTimeout, context.Clock.NowMs)
             .PageAsync(request.Place.From, context.View.Ring.Tokens(partition).Last);
     }
 
     // One bucket for each quorum that the listing must meet. The empty name has the default options.
-    private static IEnumerable<string> BucketsOf(RequestContext context, ListRequest request) => !request.SpansBuckets
-        ? [request.Bucket]
+    private static IEnumerable<string> BucketsOf(RequestContext context, ListRequest request) =>
+        request is not ({ SpansBuckets: true } or { Bucket: "", Quorum.PR: > 0 }) ? [request.Bucket]
         : context.View.State.Buckets.Keys.Prepend("").DistinctBy(name => context.OptionsOf(name).Quorum)
             .Union(context.View.State.OpenMoves.Select(move => move.Key));
+
+    // A strict listing of the buckets' names meets every bucket's quorum, as far as that bucket has replicas.
+    private static QuorumRules RulesOf(RequestContext context, ListRequest request, string bucket)
+    {
+        var own = context.OptionsOf(bucket).Quorum;
+        return request.SpansBuckets || bucket == request.Bucket ? request.Quorum.Over(own)
+            : request.Quorum.ReplaceIn(own).Within(Math.Min(own.N, context.View.Ring.Nodes.Count));
+    }
 
     private async Task<ClientReply> PageAsync(Token first, Token last)
     {

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
@@ -30,12 +31,12 @@ internal sealed class PageQuorum<TPage>
     /// <param name="quorums">Each bucket whose quorum the page must meet.</param>
     public PageQuorum(
         RequestContext context, ClientRequest request, string bucket, int partition,
-        IEnumerable<(string Bucket, QuorumRules Rules)> quorums)
+        IEnumerable<(string Bucket, QuorumRules Rules)> quorums, ReadPurpose purpose = ReadPurpose.Page)
     {
         var view = context.View;
         (_request, _partition, _timeout) = (request, partition, context.Settings.Request.ReplicaTimeout);
         QuorumGroup[][] byBucket =
-            [.. quorums.Select(quorum => GroupsOf(view, quorum.Bucket, partition, quorum.Rules).ToArray())];
+            [.. quorums.Select(quorum => BucketState.Of(view.State, quorum.Bucket, quorum.Rules).Quorums(view, partition, purpose))];
         (_groups, _isChanging) = ([.. byBucket.SelectMany(groups => groups)], byBucket.Any(groups => groups.Length > 1));
         _allowsStale = request.Stale.Allow(view.State, bucket);
         _replicas =
@@ -80,14 +81,6 @@ internal sealed class PageQuorum<TPage>
             + $"{had} of the {needed} replicas needed listed partition {_partition}{_refusal}"
             + (_request.Stale == StaleReads.AsBucket && !_allowsStale ? $"; {StaleReadRules.Hint}" : "");
         return MayBeStale ? null : new RequestFailed(_request.Id, FailureKind.QuorumNotMet, reason, needed, had);
-    }
-
-    private static IEnumerable<QuorumGroup> GroupsOf(ClusterView view, string bucket, int partition, QuorumRules quorum)
-    {
-        var placed = Placement.For(view.State, bucket, partition, quorum.N);
-        yield return new([.. placed.Holders], quorum.R);
-        foreach (var former in placed.FormerGroups(view, isStrict: false)) yield return former;
-        if (placed.NextPrimaries is { IsEmpty: false } next) yield return QuorumGroup.Of(next, quorum.R);
     }
 
     private bool HasListed(NodeId node) => _listed.Exists(listed => listed.Replica.Node == node);

@@ -1,4 +1,5 @@
 using Dynamo.Actors.Settings;
+using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
@@ -13,4 +14,7 @@ internal static class Directories
         ? new DirectoryUnchanged([.. (isDraining ? view.Unreachable.Add(view.Self) : view.Unreachable).Order()])
         : new ClusterDirectory(
             settings.Cluster.Name, view.Self, view.State, hash, [.. view.Unreachable.Order()], settings.Bucket, settings.Limits.Requests);
+
+    public static BucketStates Answer(BucketStatesRequest request, DynamoSettings settings, ClusterState state) =>
+        new([.. request.Buckets.Take(BucketStatesRequest.MaxBuckets).Select(name => BucketState.Of(state, name, settings.Bucket))]);
 }

@@ -141,9 +141,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
             case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or SetFeed or RenewFeeds
-                or LinksChanged or DirectoryRequest when !_life.IsServing:
+                or PatchBucket or BucketStatesRequest or LinksChanged or DirectoryRequest when !_life.IsServing:
                 break;
-            case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or SetFeed:
+            case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or SetFeed or PatchBucket:
                 OnChange((IWireMessage)message);
                 break;
             case RenewFeeds renew:
@@ -158,6 +158,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
                 Sender.Tell(changed);
                 break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
+            case BucketStatesRequest request: Sender.Tell(Directories.Answer(request, _settings, _view.State)); break;
             case DirectoryRequest request: Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _isDraining)); break;
             default: Unhandled(message); break;
         }
@@ -330,9 +331,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void OnChange(IWireMessage change)
     {
-        var (state, answer) = change is SetFeed feed
-            ? OperatorChanges.Apply(_view.State, feed, _settings.Clock.MaxSkew, Context.System.Scheduler.Now)
-            : OperatorChanges.Apply(_view, _self, _settings, change);
+        var (state, answer) = OperatorChanges.Apply(_view, _self, _settings, change, Context.System.Scheduler.Now);
         Change(state);
         Sender.Tell(answer);
         ChangeLog.Add(Context.System, _log, Sender, change, answer);

@@ -1,4 +1,5 @@
 using Dynamo.Actors.Settings;
+using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
@@ -10,10 +11,10 @@ internal static class OperatorChanges
     /// <param name="self">The node that received the message.</param>
     /// <returns>The new state (unchanged if refused) and the answer to send.</returns>
     public static (ClusterState State, IWireMessage Answer) Apply(
-        ClusterView view, Member self, DynamoSettings settings, IWireMessage change)
+        ClusterView view, Member self, DynamoSettings settings, IWireMessage change, DateTimeOffset now)
     {
-        if (change is SetBucket set) return Apply(view.State, self, settings.Cluster.Name, set);
-        if (change is SetStaleReads stale) return Apply(view.State, stale);
+        if (PatchBucket.Of(change) is { } order)
+            return Apply(view.State, order, new(self, settings.Cluster.Name, settings.Clock.MaxSkew, now.ToUnixTimeMilliseconds()));
         try
         {
             var state = change switch
@@ -31,23 +32,10 @@ internal static class OperatorChanges
         }
     }
 
-    public static (ClusterState State, IWireMessage Answer) Apply(
-        ClusterState state, SetFeed set, TimeSpan maxSkew, DateTimeOffset now)
+    private static (ClusterState State, IWireMessage Answer) Apply(ClusterState state, PatchBucket order, PatchContext context)
     {
-        var (changed, refused) = FeedRules.Set(state, set.Bucket, set.RetentionMs, maxSkew, now.ToUnixTimeMilliseconds());
-        return (changed, refused is null ? new BucketSet(set.Bucket, 0) : new AdminRefused(refused));
-    }
-
-    private static (ClusterState State, IWireMessage Answer) Apply(ClusterState state, SetStaleReads set)
-    {
-        var (changed, refused) = StaleReadRules.Set(state, set.Bucket, set.IsAllowed);
-        return (changed, refused is null ? new BucketSet(set.Bucket, 0) : new AdminRefused(refused));
-    }
-
-    private static (ClusterState State, IWireMessage Answer) Apply(
-        ClusterState state, Member self, string site, SetBucket set)
-    {
-        var (changed, refused) = BucketChange.Set(state, self, set.Bucket, set.Options, site);
-        return (changed, refused is null ? new BucketSet(set.Bucket, changed.Buckets[set.Bucket].Version) : new AdminRefused(refused));
+        var (bucket, (changed, refused)) = (order.Patch.Bucket, order.Patch.ApplyTo(state, context));
+        var version = order.Patch.Options is null ? 0 : changed.Buckets.GetValueOrDefault(bucket)?.Version ?? 0;
+        return (order.IsDryRun ? state : changed, refused is null ? new BucketSet(bucket, version) : new AdminRefused(refused));
     }
 }

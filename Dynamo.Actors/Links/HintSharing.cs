@@ -21,8 +21,7 @@ internal sealed class HintSharing(LinkNode node)
     public bool HasUnshared(TimeSpan before)
     {
         if (node.Engine.Figures.Hints == 0 || _sharedAt >= before) return false;
-        // A peer may ask before this node has its first view.
-        if (!_isRunning && !node.View.Ring.IsNone) node.Run(RunAsync());
+        if (!_isRunning) node.Run(RunAsync());
         return true;
     }
 

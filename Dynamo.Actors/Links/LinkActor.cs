@@ -68,7 +68,7 @@ internal sealed class LinkActor : BackgroundJob
             case ViewChanged changed: OnView(changed); break;
             case LinkReportRequest asked: Sender.Tell(Report(asked.WantsState)); break;
             case SiteReportRequest: Sender.Tell(new SiteReport(Report(withState: true))); break;
-            case ProofQuery query: Sender.Tell(ReportForProof(query)); break;
+            case ProofQuery query: Respond(() => Task.FromResult(ReportForProof(query))); break;
             case PrepareStop: _node.Run(PrepareStopAsync(Sender)); break;
             case LinkRequest request:
                 Respond(() => ServeAsync(request), (_, body) => new LinkResponse(PackedMessage.Pack(body)));
@@ -78,7 +78,9 @@ internal sealed class LinkActor : BackgroundJob
                 break;
             case LinkSets or LinkTree or LinkSettle: Respond(() => _gateway.CompareAsync((IWireMessage)message)); break;
             case RemoteWait wait: Respond(() => _queries.WaitAsync(wait)); break;
-            case LinkOrder or UnlinkOrder or GiveUpOrder or ScopeOrder or MergeOrder: OnOrder((IWireMessage)message); break;
+            case LinkOrder or UnlinkOrder or GiveUpOrder or ScopeOrder or PatchBucket or MergeOrder:
+                OnOrder((IWireMessage)message);
+                break;
             case ProofOrder order: Respond(() => DemandProofAsync(order)); break;
             default: base.OnReceive(message); break;
         }
@@ -204,7 +206,8 @@ internal sealed class LinkActor : BackgroundJob
         {
             ChangeLog.Add(_node.System, Log, sender, order, result);
             return result;
-        });
+        },
+        isOrder: true);
 
     private async Task<IWireMessage> ServeAsync(LinkRequest request)
     {
@@ -268,7 +271,9 @@ internal sealed class LinkActor : BackgroundJob
     }
 
     /// <param name="finish">Gets the sender and the response or refusal, and returns the message to send.</param>
-    private void Respond(Func<Task<IWireMessage>> serve, Func<IActorRef, IWireMessage, IWireMessage>? finish = null)
+    /// <param name="isOrder">The request changes the cluster's state.</param>
+    private void Respond(
+        Func<Task<IWireMessage>> serve, Func<IActorRef, IWireMessage, IWireMessage>? finish = null, bool isOrder = false)
     {
         _node.Run(RespondAsync(Sender));
 
@@ -279,6 +284,12 @@ internal sealed class LinkActor : BackgroundJob
             {
                 response = _node.IsServing
                     ? await serve() : new AdminRefused($"node {_node.View.Self} of {_node.Name} is starting");
+            }
+            catch (AskTimeoutException e) when (isOrder)
+            {
+                // A refusal would say that nothing has changed, but a late gossiper still applies the order.
+                Failures.Note("an operator's order", e);
+                return;
             }
             catch (Exception e) when (LinkNode.IsTransient(e))
             {

@@ -8,6 +8,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.AntiEntropy;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -76,7 +77,7 @@ internal sealed class LinkNode(
     /// <summary>The nodes that may have acknowledged writes.</summary>
     public NodeId[] Members => [.. View.State.RingMembers.Order()];
 
-    private IActorRef Gossiper => NodePaths.GossiperAt(System, AddressOf(View.Self));
+    public IActorRef Gossiper => NodePaths.GossiperAt(System, AddressOf(View.Self));
 
     /// <summary>The failures that the next attempt may not meet. Any other exception restarts the actor.</summary>
     public static bool IsTransient(Exception e) =>

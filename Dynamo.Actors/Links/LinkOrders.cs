@@ -14,7 +14,7 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
         UnlinkOrder unlink => UnlinkAsync(unlink.Name, isGivenUp: false),
         GiveUpOrder lost => UnlinkAsync(lost.Name, isGivenUp: true),
         MergeOrder => node.AdoptAsync(node.View.State.With(Copies.Merge(node.View.State.Site))),
-        _ => ScopeAsync((ScopeOrder)order),
+        _ => PatchAsync(PatchBucket.Of(order) ?? throw new ArgumentException($"{order} is no order", nameof(order))),
     };
 
     /// <param name="needsAll">False: nodes that are down are left out, since other replicas have their buckets.</param>
@@ -65,6 +65,8 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
             }
             catch (AskTimeoutException)
             {
+                if (message is LinkHello)
+                    throw new LinkException($"{name} did not confirm the link, which may still come up: see 'dynamo admin status'");
                 throw new LinkException($"no node of 0.6.0 or later responds to node {node.View.Self} at {address}: "
                     + "check the address that it advertises, firewalls and TLS");
             }
@@ -98,19 +100,21 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
                 links.Values.Select(link =>
                     LinkNode.OrDefaultAsync(link.Channel.BeatAsync<LinkWelcome>(new LinkHello(unlinked)))));
             if (!isGivenUp && welcomes.All(welcome => welcome is null))
-                throw new LinkException("no linked data centre responds");
+                throw new LinkException("no linked data centre responds, but the notice may still arrive: run the command again");
         }
         await node.AdoptAsync(unlinked);
     }
 
-    private async Task ScopeAsync(ScopeOrder order)
+    // A site that the patch leaves out must have no keys of the bucket. The gossiper validates the other parts.
+    private async Task PatchAsync(PatchBucket order)
     {
-        var changed = Linking.Scope(node.View.State, node.Name, order.Bucket, order.Names);
+        var bucket = order.Patch.Bucket;
+        var changed = order.Patch.Sites is { } sites ? Linking.Scope(node.View.State, node.Name, bucket, sites) : node.Links;
         foreach (var link in links.Values.ToArray())
         {
-            if (!node.Links.Holds(link.Peer, order.Bucket) || changed.Holds(link.Peer, order.Bucket)) continue;
+            if (!node.Links.Holds(link.Peer, bucket) || changed.Holds(link.Peer, bucket)) continue;
             Linking.DemandHeld((await link.Channel.AskAsync<LinkProfile>(new LinkProbe())).Cluster, changed);
         }
-        await node.AdoptAsync(changed);
+        await node.AskAsync<BucketSet>(node.Gossiper, order);
     }
 }

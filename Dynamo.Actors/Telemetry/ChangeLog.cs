@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 using Dynamo.Remoting;
@@ -16,6 +15,7 @@ internal static class ChangeLog
     /// <param name="result">The answer that the sender gets.</param>
     public static void Add(ActorSystem system, ILoggingAdapter log, IActorRef sender, IWireMessage change, IWireMessage result)
     {
+        if (change is PatchBucket { IsDryRun: true }) return;
         var from = sender.Path.Address;
         if (from.HasLocalScope && !sender.Equals(system.DeadLetters)) return;
         var (what, outcome) = (InWords(change), result is AdminRefused refused ? $"refused: {refused.Reason}" : "done");
@@ -31,19 +31,12 @@ internal static class ChangeLog
         ClearChanges => "clear",
         AcceptLosses => "accept-losses",
         CommitPlan commit => $"commit {commit.PlanId:x16}",
-        SetBucket set => InWords(set.Bucket, set.Options),
-        SetStaleReads set => $"bucket {set.Bucket} (allow-stale={(set.IsAllowed ? "on" : "off")})",
-        SetFeed set => $"bucket {set.Bucket} (feed={(set.RetentionMs == 0 ? "off" : $"{set.RetentionMs}ms")})",
         UpkeepRequest upkeep => upkeep.Compact ? "compact" : $"rate {upkeep.MoveRate} bytes/s",
         DrainRequest drain => drain.IsOn ? "drain" : "drain --off",
         LinkOrder link => $"link {link.Address}",
         UnlinkOrder unlink => $"unlink {unlink.Name}",
         GiveUpOrder lost => $"force-unlink {lost.Name}",
         MergeOrder => "sync --merge",
-        ScopeOrder scope => $"bucket {scope.Bucket} (datacenters={string.Join(',', scope.Names.DefaultIfEmpty("all"))})",
-        _ => change.GetType().Name,
+        _ => PatchBucket.Of(change)?.Patch.ToString() ?? change.GetType().Name,
     };
-
-    private static string InWords(string bucket, BucketOptions to) =>
-        $"bucket {bucket} (n={to.Quorum.N} r={to.Quorum.R} w={to.Quorum.W} pr={to.Quorum.PR} pw={to.Quorum.PW} dw={to.Quorum.DW} conflicts={ConflictWords.Of(to.Conflicts)} ttl={to.TtlMs}ms)";
 }

@@ -1,3 +1,4 @@
+using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
@@ -33,16 +34,19 @@ internal sealed class BatchReplicas
         IsAll(index, stored) || _keys[index].Replicas.IsWritten(stored, _keys[index].W);
 
     /// <summary>The responses that a read has and needs in order to overlap every write quorum, in the group that lacks the most.</summary>
-    public (int Responses, int Needed) ReadQuorum(int index, IReadOnlyCollection<NodeId> responded) =>
-        IsAll(index, responded) ? (responded.Count, responded.Count) : _keys[index].ReadGroups
+    /// <returns>Null: it is unknown whether the bucket's N is changing.</returns>
+    public (int Responses, int Needed)? ReadQuorum(int index, IReadOnlyCollection<NodeId> responded) =>
+        _keys[index].ReadGroups is not { } groups ? null
+        : IsAll(index, responded) ? (responded.Count, responded.Count) : groups
             .Select(group => (Responses: group.Nodes.Count(responded.Contains), group.Needed)).MinBy(g => g.Responses - g.Needed);
 
     private static Owners OwnersOf(ClusterView view, StorageKey key, ClusterDirectory cluster)
     {
-        var quorum = cluster.State.OptionsOf(key.Bucket, cluster.Defaults).Quorum;
-        var replicas = Placement.For(cluster.State, key, quorum.N);
-        var overlapping = replicas.Groups(quorum.W).Select(write => write with { Needed = write.Nodes.Length - write.Needed + 1 });
-        return new Owners(replicas, quorum.W, replicas.Recipients, [.. overlapping, .. replicas.FormerGroups(view, isStrict: true)]);
+        var bucket = BucketState.Of(cluster.State, key.Bucket, cluster.Defaults);
+        var replicas = Placement.For(cluster.State, key, bucket.Options.Quorum.N);
+        return new Owners(
+            replicas, bucket.Options.Quorum.W, replicas.Recipients,
+            bucket.Move is null ? null : bucket.Quorums(view, replicas.Partition, ReadPurpose.Restore));
     }
 
     // The usual case, which needs no counting.
@@ -53,5 +57,5 @@ internal sealed class BatchReplicas
         return true;
     }
 
-    private sealed record Owners(ReplicaSet Replicas, int W, NodeId[] Recipients, QuorumGroup[] ReadGroups);
+    private sealed record Owners(ReplicaSet Replicas, int W, NodeId[] Recipients, QuorumGroup[]? ReadGroups);
 }

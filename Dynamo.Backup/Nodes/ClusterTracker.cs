@@ -11,7 +11,10 @@ internal sealed class ClusterTracker(
     NodeQuestions nodes, NodeAddress contact, ClusterDirectory first, string resume, TimeSpan timeout, CancellationToken cancellation)
 {
     private readonly Lock _gate = new();
-    private (NodeAddress Contact, ClusterDirectory Directory) _latest = (contact, first);
+    private (NodeAddress Contact, ClusterDirectory Directory) _latest = (contact, first with { StateHash = 0 });
+
+    /// <summary>The buckets whose changes of N the command must know. A node's directory lacks them.</summary>
+    public IReadOnlyCollection<string> Buckets { get; init; } = [];
 
     /// <returns>The same object as before if nothing has changed.</returns>
     /// <exception cref="BackupException">No member responds.</exception>
@@ -22,17 +25,51 @@ internal sealed class ClusterTracker(
         var request = new DirectoryRequest(known.Directory.StateHash);
         foreach (var node in known.Directory.State.Present.Select(member => member.Address).Prepend(known.Contact).Distinct())
         {
-            var response = await NodeQuestions.MaybeAsync(() => nodes.AskGossiperAsync<IWireMessage>(node, request, timeout, cancellation));
+            var response = await NodeQuestions.MaybeAsync(() => AskAsync(node, request));
             lock (_gate)
             {
                 var directory = _latest.Directory;
                 if (response is ClusterDirectory { State.Ring.Serving.IsNone: false } fresh && fresh.ClusterName == first.ClusterName)
-                    directory = fresh with { State = directory.State.Merge(fresh.State) };
+                    directory = fresh with { State = Merge(directory.State, fresh.State) };
                 else if (response is not DirectoryUnchanged) continue;
                 _latest = (node, directory);
                 return directory;
             }
         }
         throw new BackupException($"no node of the cluster {first.ClusterName} responds. {resume}");
+    }
+
+    // A move that was known earlier says nothing about one that is unknown now.
+    private static ClusterState Merge(ClusterState known, ClusterState fresh) => known.Merge(fresh) with
+    {
+        LacksMoves = fresh.LacksMoves,
+        Moves = fresh.Moves.SetItems(known.Moves.Where(move => fresh.Moves.ContainsKey(move.Key))
+            .Select(move => KeyValuePair.Create(move.Key, move.Value.Merge(fresh.Moves[move.Key])))),
+    };
+
+    // The state's hash covers the moves, so an unchanged directory has unchanged moves.
+    private async Task<IWireMessage> AskAsync(NodeAddress node, DirectoryRequest request)
+    {
+        var response = await nodes.AskGossiperAsync<IWireMessage>(node, request, timeout, cancellation);
+        return response is ClusterDirectory { State: var state } directory && Buckets.Any(state.Buckets.ContainsKey)
+            ? directory with { State = await WithMovesAsync(node, state) } : response;
+    }
+
+    private async Task<ClusterState> WithMovesAsync(NodeAddress node, ClusterState state)
+    {
+        string[] buckets = [.. Buckets.Where(state.Buckets.ContainsKey)];
+        if (state.Level < FeatureLevel.V080)
+        {
+            var warnings = (await nodes.StatusAsync(node, timeout, cancellation)).Warnings;
+            return buckets.Where(bucket => !LegacyTexts.MayBackfill(bucket, warnings))
+                .Aggregate(state, (all, bucket) => all.With(bucket, BucketMove.None));
+        }
+        foreach (var names in buckets.Chunk(BucketStatesRequest.MaxBuckets))
+        {
+            var states = await nodes.AskGossiperAsync<BucketStates>(node, new BucketStatesRequest([.. names]), timeout, cancellation);
+            foreach (var bucket in states.Buckets)
+                if (bucket.Move is { } move) state = state.With(bucket.Name, bucket.Entry).With(bucket.Name, move);
+        }
+        return state;
     }
 }

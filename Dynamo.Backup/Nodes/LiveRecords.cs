@@ -9,8 +9,8 @@ using Dynamo.Protocol;
 namespace Dynamo.Backup.Nodes;
 
 /// <summary>A key's merged set, from the primaries that responded.</summary>
-/// <param name="Needed">The responses that overlap every write quorum of primaries.</param>
-internal readonly record struct LiveRecord(VersionSet Set, int Responses, int Needed)
+/// <param name="Needed">The responses that overlap every write quorum of primaries; null: unknown.</param>
+internal readonly record struct LiveRecord(VersionSet Set, int Responses, int? Needed)
 {
     public bool HasQuorum => Responses >= Needed;
 }
@@ -35,8 +35,8 @@ internal sealed class LiveRecords(
 
         IEnumerable<LiveRecord> Records() => sets.Select((set, i) =>
         {
-            var (responses, needed) = placement.ReadQuorum(i, responded[i]);
-            return new LiveRecord(set, responses, needed);
+            var quorum = placement.ReadQuorum(i, responded[i]);
+            return new LiveRecord(set, quorum?.Responses ?? responded[i].Count, quorum?.Needed);
         });
 
         async Task AddAsync(IEnumerable<Member> replicas)

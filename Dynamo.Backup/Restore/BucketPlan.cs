@@ -1,5 +1,6 @@
 using Dynamo.Backup.Format;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
@@ -18,6 +19,16 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
 
     /// <summary>The buckets that take any option from the backup.</summary>
     public IEnumerable<string> Changed => Adopted.Keys.Union(AllowStale).Union(Feeds.Select(feed => feed.Bucket));
+
+    /// <summary>One patch for each bucket. Feeds are set apart, because a restore goes on without a refused one.</summary>
+    /// <param name="scopes">See <see cref="ScopePlan"/>.</param>
+    public IEnumerable<BucketPatch> Patches(IReadOnlyDictionary<string, IReadOnlyList<string>> scopes) =>
+        scopes.Keys.Union(Adopted.Keys).Union(AllowStale).Select(bucket => new BucketPatch(bucket)
+        {
+            Options = Adopted.GetValueOrDefault(bucket),
+            AllowsStale = AllowStale.Contains(bucket) ? true : null,
+            Sites = scopes.GetValueOrDefault(bucket) is { } sites ? [.. sites] : null,
+        });
 
     /// <summary>The plan after the cluster has refused a bucket's feed.</summary>
     public BucketPlan WithoutFeed(string bucket) => this with

@@ -48,9 +48,10 @@ internal sealed class RecordRestorer(RestoreOptions options, BackupSurvey survey
         }
         if (!live.HasQuorum)
         {
-            throw new BackupException(
-                $"only {live.Responses} of the {live.Needed} replicas needed could tell whether the key {key} has a "
-                + "value: see 'dynamo admin status', then run the restore again");
+            var reason = live.Needed is null
+                ? $"a change of N is in progress, and nodes below feature level 0.8.0 cannot tell whether the key {key} has a value"
+                : $"only {live.Responses} of the {live.Needed} replicas needed could tell whether the key {key} has a value";
+            throw new BackupException($"{reason}: see 'dynamo admin status', then run the restore again");
         }
         // The saved clock is the history of the source key, and says nothing about a key of another bucket.
         var set = key == saved.Key ? saved.Set

@@ -58,7 +58,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
     private async Task<string?[]> ListingsAsync()
     {
         var buckets = new SortedSet<string>(StringComparer.Ordinal);
-        await foreach (var name in dynamo.ListBucketsAsync(settings))
+        await foreach (var name in dynamo.ListBucketsAsync(StrictIn("")))
         {
             buckets.Add(name);
             if (buckets.Count > MaxListings && dynamo.CanListAll) return [null];
@@ -69,11 +69,14 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
     private Task<ListPage> ListAsync(string? bucket, ReadOnlyMemory<byte> prefix, string token) =>
         retry.RunAsync(() => bucket is null
             ? dynamo.ListAllPageAsync(prefix, token, settings)
-            : dynamo.ListPageAsync(bucket, prefix, token, settings: settings));
+            : dynamo.ListPageAsync(bucket, prefix, token, settings: StrictIn(bucket)));
+
+    // With PR, a read during a change of N needs a majority of the former primaries.
+    private RequestSettings StrictIn(string bucket) => settings with { PR = Math.Max(1, dynamo.PROf(bucket, settings)) };
 
     private async Task<KeyRecord?> ReadAsync(DynamoKey key)
     {
-        var got = await retry.RunAsync(() => dynamo.GetAsync(key, settings));
+        var got = await retry.RunAsync(() => dynamo.GetAsync(key, StrictIn(key.Bucket)));
         if (!got.IsFound) return null;
         return got.HasMetadata
             ? KeyRecord.Of(key, got, DateTimeOffset.UtcNow)

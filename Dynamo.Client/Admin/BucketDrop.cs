@@ -28,7 +28,7 @@ internal sealed class BucketDrop(
         await Task.WhenAll(_deletes).ConfigureAwait(false);
         // Enough replicas to meet every acknowledged write, whatever the bucket's own R.
         var quorum = cluster.State.OptionsOf(bucket, cluster.Defaults).Quorum;
-        var overlap = quorum.N - quorum.W + 1;
+        var overlap = Math.Min(quorum.N - quorum.W + 1, cluster.State.Ring.Serving.Nodes.Count);
         var reads = new RequestSettings(R: Math.Max(quorum.R, overlap), PR: overlap);
         await foreach (var key in client.ListAsync(bucket, default, reads, cancellation).ConfigureAwait(false))
             await TrackAsync(DeleteAsync(key, reads, isCounted: _hinted.Contains(key.ToStorageKey()))).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -57,15 +58,8 @@ public sealed partial class DynamoAdmin
     public async Task<IReadOnlyList<NodeId>> SetStaleReadsAsync(
         NodeAddress contact, string bucket, bool isAllowed, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var spread = new StateSpread(_nodes, contact, timeout, cancellation);
-        if ((await AgreeAsync().ConfigureAwait(false)).State.Level is var level and < FeatureLevel.V070)
-            throw new DynamoBadRequestException($"the cluster is at feature level {level.Release()}, and stale reads need 0.7.0");
-        await _nodes.AskGossiperAsync<BucketSet>(contact, new SetStaleReads(bucket, isAllowed), timeout, cancellation)
-            .ConfigureAwait(false);
-        await AgreeAsync().ConfigureAwait(false);
-        return spread.Unreached;
-
-        Task<ClusterDirectory> AgreeAsync() => spread.UntilAsync((a, b) => a.Changes.SequenceEqual(b.Changes), timeout);
+        var patch = new BucketPatch(bucket) { AllowsStale = isAllowed };
+        return (await PatchBucketAsync(contact, patch, timeout, cancellation: cancellation).ConfigureAwait(false)).Unreached;
     }
 
     private async Task<StoreGaps?> GapsAsync(ClusterState state, Wire.NodeStatus status, TimeSpan timeout, CancellationToken cancellation)

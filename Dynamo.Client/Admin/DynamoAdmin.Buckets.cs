@@ -1,30 +1,29 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
-using Dynamo.Protocol;
 
 namespace Dynamo.Client.Admin;
 
 /// <summary>A bucket's options after a change.</summary>
 public sealed class ChangedBucket
 {
-    internal ChangedBucket(BucketEntry entry, IReadOnlyList<NodeId> unreached) =>
-        (Version, Options, Unreached) = (entry.Version, entry.Options, unreached);
+    internal ChangedBucket(BucketState state, IReadOnlyList<NodeId> unreached) => (State, Unreached) = (state, unreached);
 
     /// <summary>The number of times that the options were set.</summary>
-    public long Version { get; }
+    public long Version => State.Entry.Version;
 
     /// <summary>The options in force.</summary>
-    public BucketOptions Options { get; }
+    public BucketOptions Options => State.Options;
 
     /// <summary>The members that did not confirm the options. They learn them by gossip.</summary>
     public IReadOnlyList<NodeId> Unreached { get; }
+
+    internal BucketState State { get; }
 }
 
 public sealed partial class DynamoAdmin
 {
-    private const int MaxBucketAttempts = 5;
-
     /// <summary>Sets a bucket's options, and waits until every reachable node uses them.</summary>
     /// <exception cref="DynamoBadRequestException">The options are invalid.</exception>
     /// <inheritdoc cref="StatusAsync"/>
@@ -43,24 +42,15 @@ public sealed partial class DynamoAdmin
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="DynamoBadRequestException">The options are invalid.</exception>
     /// <exception cref="DynamoUnavailableException">The contact did not answer, or concurrent changes kept winning.</exception>
-    public async Task<ChangedBucket> ChangeBucketAsync(
+    public Task<ChangedBucket> ChangeBucketAsync(
         NodeAddress contact, string bucket, Func<BucketOptions, BucketOptions> change, TimeSpan timeout,
-        CancellationToken cancellation = default)
-    {
-        var spread = new StateSpread(_nodes, contact, timeout, cancellation);
-        for (var attempt = 0; attempt <= MaxBucketAttempts; attempt++)
-        {
-            var here = await spread.UntilAsync((a, b) => EntryOf(a) == EntryOf(b), timeout).ConfigureAwait(false);
-            var wanted = change(here.State.OptionsOf(bucket, here.Defaults));
-            if (attempt > 0 && EntryOf(here.State) is { } entry && entry.Options == wanted) return new(entry, spread.Unreached);
-            if (wanted.WhyNot(bucket) is { } reason) throw new DynamoBadRequestException(reason);
-            await _nodes.AskGossiperAsync<BucketSet>(contact, new SetBucket(bucket, wanted), timeout, cancellation)
-                .ConfigureAwait(false);
-        }
-        throw new DynamoUnavailableException($"other commands keep changing the options of bucket {bucket}: try again");
+        CancellationToken cancellation = default) => PatchBucketAsync(contact, new(bucket), timeout, change, cancellation);
 
-        BucketEntry? EntryOf(ClusterState state) => state.Buckets.GetValueOrDefault(bucket);
-    }
+    /// <summary>Applies all parts of a patch or none, and waits until every reachable node uses them.</summary>
+    internal Task<ChangedBucket> PatchBucketAsync(
+        NodeAddress contact, BucketPatch patch, TimeSpan timeout, Func<BucketOptions, BucketOptions>? change = null,
+        CancellationToken cancellation = default) =>
+        new BucketPatcher(_nodes, contact, timeout, cancellation).RunAsync(patch, change);
 
     /// <summary>Deletes all keys of a bucket, also those that only hints hold.</summary>
     /// <returns>The members that did not respond: hints that they hold may still arrive.</returns>

@@ -1,4 +1,4 @@
-using Dynamo.Core.Errors;
+using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -24,16 +24,10 @@ public sealed partial class DynamoAdmin
     public async Task<IReadOnlyList<NodeId>> SetFeedAsync(
         NodeAddress contact, string bucket, TimeSpan? retention, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var spread = new StateSpread(_nodes, contact, timeout, cancellation);
-        if (FeedRules.WhyTooOld((await AgreeAsync().ConfigureAwait(false)).State.Level) is { } reason)
-            throw DynamoBadRequestException.Of(new(reason, Code: FailureCodes.Unsupported));
         // The node refuses a retention below its limit, which must not turn into "off".
-        var change = new SetFeed(bucket, retention is { } given ? Math.Max(1, (long)given.TotalMilliseconds) : 0);
-        await _nodes.AskGossiperAsync<BucketSet>(contact, change, timeout, cancellation).ConfigureAwait(false);
-        await AgreeAsync().ConfigureAwait(false);
-        return spread.Unreached;
-
-        Task<ClusterDirectory> AgreeAsync() => spread.UntilAsync((a, b) => a.FeedOf(bucket) == b.FeedOf(bucket), timeout);
+        var retentionMs = retention is { } given ? Math.Max(1, (long)given.TotalMilliseconds) : 0;
+        var patch = new BucketPatch(bucket) { FeedRetentionMs = retentionMs };
+        return (await PatchBucketAsync(contact, patch, timeout, cancellation: cancellation).ConfigureAwait(false)).Unreached;
     }
 
     /// <summary>The cluster's change feeds, by bucket.</summary>

@@ -70,8 +70,7 @@ public sealed partial class DynamoAdmin
         for (; ; await _nodes.Pause(LinkPollInterval, cancellation).ConfigureAwait(false))
         {
             var here = await DatacenterAsync(contact, 5 * LinkPollTimeout, cancellation).ConfigureAwait(false);
-            var link = here.Links.FirstOrDefault(link => link.Name == datacenter)
-                ?? throw new DynamoBadRequestException($"{here.Name} has no link to a data centre called {datacenter}");
+            var link = LinkTo(here, datacenter);
             if (here.IsHeld || link.IsHeld)
                 throw new DynamoBadRequestException(SiteCompleteness.WhyHeld(here.IsHeld ? here.Name : datacenter));
             var (isSent, isReceived) = (here.At - link.Lag >= since, here.At - link.ReceivedLag >= since);
@@ -133,7 +132,12 @@ public sealed partial class DynamoAdmin
     public Task SetBucketDatacentersAsync(
         NodeAddress contact, string bucket, IReadOnlyList<string> datacenters, TimeSpan timeout,
         CancellationToken cancellation = default) =>
-        OrderAsync(contact, _ => new ScopeOrder(bucket, [.. datacenters]), timeout, cancellation);
+        PatchBucketAsync(contact, new(bucket) { Sites = [.. datacenters] }, timeout, cancellation: cancellation);
+
+    /// <exception cref="DynamoBadRequestException">There is no such link.</exception>
+    internal static LinkInfo LinkTo(DatacenterInfo here, string datacenter) =>
+        here.Links.FirstOrDefault(link => link.Name == datacenter)
+        ?? throw new DynamoBadRequestException($"{here.Name} has no link to a data centre called {datacenter}");
 
     /// <summary>Makes recovery points wait for new proofs. Below level 0.7.0 they cannot be made to.</summary>
     /// <remarks>With a peer, both points of that link wait. With an empty name, this site's points in all others.</remarks>

@@ -16,6 +16,9 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
     // Not asked again, so that a dead node costs one timeout.
     private readonly HashSet<NodeId> _silent = [];
 
+    /// <summary>The states that are compared include the links, which a directory lacks.</summary>
+    public bool ReadsLinks { get; init; }
+
     /// <summary>The members that did not respond or did not agree.</summary>
     public IReadOnlyList<NodeId> Unreached { get; private set; } = [];
 
@@ -28,6 +31,7 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
         for (var pause = FirstPause; ; limit -= pause, pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
             var here = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+            here = here with { State = await CompleteAsync(here.State, contact, timeout).ConfigureAwait(false) };
             _silent.UnionWith(here.Unreachable.Concat(here.State.UnmetOwners));
             Member[] asked = [.. here.State.Present.Where(member => member.Id != here.Node && !_silent.Contains(member.Id))];
             var states = await Task.WhenAll(asked.Select(StateOfAsync)).ConfigureAwait(false);
@@ -42,5 +46,14 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
 
     private async Task<ClusterState?> StateOfAsync(Member member) =>
         await NodeQuestions.MaybeAsync(() => nodes.DirectoryAsync(member.Address, _memberTimeout, cancellation))
-            .ConfigureAwait(false) is { } directory && directory.Node == member.Id ? directory.State : null;
+            .ConfigureAwait(false) is { } directory && directory.Node == member.Id
+            ? await NodeQuestions.MaybeAsync(() => CompleteAsync(directory.State, member.Address, _memberTimeout)).ConfigureAwait(false)
+            : null;
+
+    // The directory of a node in this process has its links, and must compare like any other.
+    private async Task<ClusterState> CompleteAsync(ClusterState state, NodeAddress node, TimeSpan limit) => state with
+    {
+        Links = !ReadsLinks || state.Level < FeatureLevel.V060 ? LinkState.Empty
+            : (await nodes.AskLinksAsync(node, new LinkReportRequest(true), limit, cancellation).ConfigureAwait(false)).State,
+    };
 }

@@ -12,15 +12,16 @@ public static class BucketChange
     /// <param name="site">The cluster's name, which only a linked cluster needs.</param>
     /// <returns>The state after the change, and the reason why it is refused; null: it is accepted.</returns>
     public static (ClusterState State, string? Refused) Set(
-        ClusterState state, Member self, string bucket, BucketOptions options, string site = "")
+        ClusterState state, Member self, string bucket, BucketOptions options, string site)
     {
-        // The others do not gossip with a gone node, so the change would never reach them.
-        if (self.IsGone) return (state, $"node {self.Id} has left the cluster or was removed");
-        if (options.WhyNot(bucket) is { } reason) return (state, reason);
+        if ((WhyGone(self) ?? options.WhyNot(bucket)) is { } reason) return (state, reason);
         if (!state.Buckets.ContainsKey(bucket) && state.Buckets.Count >= MaxBuckets)
             return (state, $"bucket {bucket}: the limit of {MaxBuckets} buckets with custom options is reached");
         var version = (state.Buckets.TryGetValue(bucket, out var entry) ? entry.Version : 0) + 1;
         if (!state.Links.Datacenters.IsEmpty) state = OptionConflicts.Publish(state, site, bucket, options);
         return (state.With(bucket, new BucketEntry(version, options)), null);
     }
+
+    // The others do not gossip with a gone node, so its change would never reach them.
+    internal static string? WhyGone(Member self) => self.IsGone ? $"node {self.Id} has left the cluster or was removed" : null;
 }

@@ -26,6 +26,12 @@ public sealed record ClusterState(
     private static readonly ImmutableSortedDictionary<string, BucketMove> NoMoves =
         ImmutableSortedDictionary.Create<string, BucketMove>(StringComparer.Ordinal);
 
+    private static readonly ImmutableSortedDictionary<string, StaleChoice> NoStaleChoices =
+        ImmutableSortedDictionary.Create<string, StaleChoice>(StringComparer.Ordinal);
+
+    private static readonly ImmutableSortedDictionary<string, FeedSetting> NoFeeds =
+        ImmutableSortedDictionary.Create<string, FeedSetting>(StringComparer.Ordinal);
+
     // Buckets are in ordinal order: a node inside a user's program has that program's culture, and must still agree with the others.
     public static readonly ClusterState Empty = new(
         ImmutableSortedDictionary<NodeId, Member>.Empty, RingVersion.None, ImmutableSortedDictionary.Create<string, BucketEntry>(StringComparer.Ordinal),
@@ -38,6 +44,14 @@ public sealed record ClusterState(
 
     /// <summary>The last move of each bucket whose N has changed. Empty in a client.</summary>
     internal ImmutableSortedDictionary<string, BucketMove> Moves { get; init; } = NoMoves;
+
+    /// <summary>The state is from a client's directory, so a bucket that <see cref="Moves"/> lacks may be moving.</summary>
+    internal bool LacksMoves { get; init; }
+
+    internal ImmutableSortedDictionary<string, StaleChoice> StaleChoices { get; init; } = NoStaleChoices;
+
+    /// <summary>Every bucket that has or had a feed.</summary>
+    internal ImmutableSortedDictionary<string, FeedSetting> FeedSettings { get; init; } = NoFeeds;
 
     /// <summary>Empty in a client.</summary>
     internal LinkState Links { get; init; } = LinkState.Empty;
@@ -119,6 +133,12 @@ public sealed record ClusterState(
     internal ClusterState With(string bucket, BucketMove move) =>
         this with { Moves = Moves.SetItem(bucket, Moves.TryGetValue(bucket, out var known) ? known.Merge(move) : move) };
 
+    internal ClusterState With(string bucket, StaleChoice choice) =>
+        this with { StaleChoices = StaleChoices.SetItem(bucket, StaleChoices.GetValueOrDefault(bucket).Merge(choice)) };
+
+    internal ClusterState With(string bucket, FeedSetting feed) =>
+        this with { FeedSettings = FeedSettings.SetItem(bucket, FeedSettings.GetValueOrDefault(bucket).Merge(feed)) };
+
     internal BucketMove? OpenMoveOf(string bucket) => Moves.GetValueOrDefault(bucket) is { IsOpen: true } move ? move : null;
 
     public ClusterState With(NodeId node, StagedChange change) =>
@@ -138,6 +158,8 @@ public sealed record ClusterState(
         foreach (var member in other.Members.Values) merged = merged.With(member);
         foreach (var (name, entry) in other.Buckets) merged = merged.With(name, entry);
         foreach (var (name, move) in other.Moves) merged = merged.With(name, move);
+        foreach (var (name, choice) in other.StaleChoices) merged = merged.With(name, choice);
+        foreach (var (name, feed) in other.FeedSettings) merged = merged.With(name, feed);
         foreach (var (node, change) in other.Changes) merged = merged.With(node, change);
         return merged;
     }
@@ -160,6 +182,7 @@ public sealed record ClusterState(
 
     public bool Equals(ClusterState? other) =>
         other is not null && Ring.Equals(other.Ring) && Members.Values.SequenceEqual(other.Members.Values) && Buckets.SequenceEqual(other.Buckets)
+        && StaleChoices.SequenceEqual(other.StaleChoices) && FeedSettings.SequenceEqual(other.FeedSettings)
         && Changes.SequenceEqual(other.Changes) && Header == other.Header && Moves.SequenceEqual(other.Moves)
         && Links.Hash == other.Links.Hash && Site.Hash == other.Site.Hash && Entries.Hash == other.Entries.Hash;
 

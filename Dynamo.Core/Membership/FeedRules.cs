@@ -5,30 +5,7 @@ using Dynamo.Core.Storage;
 
 namespace Dynamo.Core.Membership;
 
-/// <summary>A bucket's change feed. Of two settings the higher id wins, then the longer retention.</summary>
-/// <param name="Id">
-/// Cursors name it, and it rises whenever they can no longer be honoured. Its high bits are the generation that an
-/// operator has set, and its low bits count this site's renewals. 0: the bucket never had a feed.
-/// </param>
-/// <param name="RetentionMs">0: the feed is off.</param>
-internal readonly record struct FeedSetting(long Id, long RetentionMs)
-{
-    private const int RenewalBits = 20;
-
-    public bool IsOn => RetentionMs > 0;
-
-    public long Generation => Id >> RenewalBits;
-
-    /// <summary>The part that linked sites share. One site's loss of data expires no cursor of another.</summary>
-    public FeedSetting Shared() => Of(Generation, RetentionMs);
-
-    public static FeedSetting Of(long generation, long retentionMs) => new(generation << RenewalBits, retentionMs);
-}
-
-/// <summary>
-/// The feeds in a cluster's state (docs/decisions/feed.md). Like the choice of stale reads, a setting is gossiped as a
-/// withdrawn change of an impossible node name, which old clients ignore.
-/// </summary>
+/// <summary>The feeds in a cluster's state (docs/decisions/feed.md).</summary>
 internal static class FeedRules
 {
     public const int MaxFeeds = 100;
@@ -37,16 +14,12 @@ internal static class FeedRules
 
     // A feed that is off stays listed.
     private const int MaxEntries = 1000;
-    private const string Prefix = "#feed ";
 
-    public static FeedSetting FeedOf(this ClusterState state, string bucket) =>
-        state.Changes.TryGetValue(EntryOf(bucket), out var entry) ? new(entry.BaseEpoch, entry.Version) : default;
+    public static FeedSetting FeedOf(this ClusterState state, string bucket) => state.FeedSettings.GetValueOrDefault(bucket);
 
     /// <summary>Every bucket that has or had a feed.</summary>
     public static IEnumerable<(string Bucket, FeedSetting Feed)> AllFeeds(this ClusterState state) =>
-        from entry in state.Changes
-        where entry.Key.Name.StartsWith(Prefix, StringComparison.Ordinal)
-        select (entry.Key.Name[Prefix.Length..], new FeedSetting(entry.Value.BaseEpoch, entry.Value.Version));
+        state.FeedSettings.Select(entry => (entry.Key, entry.Value));
 
     public static IEnumerable<(string Bucket, FeedSetting Feed)> Feeds(this ClusterState state) =>
         state.AllFeeds().Where(entry => entry.Feed.IsOn);
@@ -70,7 +43,7 @@ internal static class FeedRules
         var keepsCursors = feed.IsOn && retentionMs > feed.RetentionMs;
         var next = keepsCursors ? feed with { RetentionMs = retentionMs }
             : FeedSetting.Of(Math.Max(feed.Generation + 1, nowMs), retentionMs);
-        return (With(state, bucket, next), null);
+        return (state.With(bucket, next), null);
     }
 
     /// <summary>The feeds that a site tells a linked one.</summary>
@@ -94,7 +67,7 @@ internal static class FeedRules
     ];
 
     public static ClusterState Adopt(ClusterState state, IEnumerable<(string Bucket, FeedSetting Feed)> feeds) =>
-        feeds.Aggregate(state, (all, entry) => With(all, entry.Bucket, entry.Feed));
+        feeds.Aggregate(state, (all, entry) => all.With(entry.Bucket, entry.Feed));
 
     /// <summary>Expires the cursors of the buckets that have, or are moving from, one of these N.</summary>
     /// <remarks>The id rises by one, so that an operator's concurrent change wins.</remarks>
@@ -131,9 +104,4 @@ internal static class FeedRules
         : feed.Id == 0 && state.AllFeeds().Count() >= MaxEntries
             ? $"the limit of {MaxEntries} buckets that have or had a feed is reached"
         : null;
-
-    private static ClusterState With(ClusterState state, string bucket, FeedSetting feed) =>
-        state.With(EntryOf(bucket), new StagedChange(feed.Id, feed.RetentionMs, ChangeKind.None));
-
-    private static NodeId EntryOf(string bucket) => new(Prefix + bucket);
 }

@@ -29,7 +29,14 @@ public static class GossipDigest
     [
         (into, from) => into with { Ring = from.Ring },
         (into, from) => into with { Buckets = from.Buckets, Moves = from.Moves, Links = from.Links, Site = from.Site },
-        (into, from) => into with { Changes = from.Changes, Header = from.Header, Entries = from.Entries },
+        (into, from) => into with
+        {
+            StaleChoices = from.StaleChoices,
+            FeedSettings = from.FeedSettings,
+            Changes = from.Changes,
+            Header = from.Header,
+            Entries = from.Entries,
+        },
     ];
 
     // Places in Parts. The level decides whether buckets have moves.

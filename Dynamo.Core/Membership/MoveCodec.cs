@@ -14,16 +14,7 @@ public static class MoveCodec
         foreach (var (bucket, move) in state.Moves)
         {
             to.Text(bucket);
-            to.Count(move.Generation);
-            to.Count(move.N);
-            to.Count(move.FormerNs.Count);
-            foreach (var n in move.FormerNs) to.Count(n);
-            to.Count(move.Reports.Count);
-            foreach (var (node, epoch) in move.Reports)
-            {
-                to.Text(node.Name);
-                to.Count(epoch);
-            }
+            Write(to, move);
         }
     }
 
@@ -32,14 +23,30 @@ public static class MoveCodec
         if (from.AtEnd) return state;
         var left = from.ListLength(5);
         if (left == 0) throw new MalformedBytesException("an empty list of bucket moves");
-        for (; left > 0; left--)
-        {
-            var (bucket, move) = (from.Text(), BucketMove.None with { Generation = from.Count(), N = from.Int() });
-            for (var ns = from.ListLength(); ns > 0; ns--) move = move with { FormerNs = move.FormerNs.Add(from.Int()) };
-            for (var nodes = from.ListLength(2); nodes > 0; nodes--) move = move.With(new NodeId(from.Text()), from.Count());
-            state = state.With(bucket, move);
-        }
+        for (; left > 0; left--) state = state.With(from.Text(), ReadMove(ref from));
         return state;
+    }
+
+    internal static void Write(ByteWriter to, BucketMove move)
+    {
+        to.Count(move.Generation);
+        to.Count(move.N);
+        to.Count(move.FormerNs.Count);
+        foreach (var n in move.FormerNs) to.Count(n);
+        to.Count(move.Reports.Count);
+        foreach (var (node, epoch) in move.Reports)
+        {
+            to.Text(node.Name);
+            to.Count(epoch);
+        }
+    }
+
+    internal static BucketMove ReadMove(ref ByteReader from)
+    {
+        var move = BucketMove.None with { Generation = from.Count(), N = from.Int() };
+        for (var ns = from.ListLength(); ns > 0; ns--) move = move with { FormerNs = move.FormerNs.Add(from.Int()) };
+        for (var nodes = from.ListLength(2); nodes > 0; nodes--) move = move.With(new NodeId(from.Text()), from.Count());
+        return move;
     }
 
     /// <summary>The open moves as 0.5.0 saves them: the smallest former N, and the largest N.</summary>

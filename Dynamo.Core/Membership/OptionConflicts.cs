@@ -32,9 +32,7 @@ internal static class OptionConflicts
         {
             if (theirs.Buckets.GetValueOrDefault(bucket) is not { } other) continue;
             if (other == change.Options) state = Shown(bucket, change);
-            else if (other.Version > change.Version
-                && (change.Names.Contains(peer) || Follows(state, bucket, other, change)))
-                state = Confirm(state, bucket);
+            else if (Follows(state, bucket, other, change, peer)) state = Confirm(state, bucket);
         }
         if (theirs.Hash == state.Links.Hash) return state;
         foreach (var (bucket, other) in theirs.Buckets)
@@ -79,9 +77,11 @@ internal static class OptionConflicts
     private static SiteMark? LineageOf(ClusterState state, string bucket, SharedOptions options) =>
         state.Site[MarkKind.Lineage, bucket] is { } lineage && lineage.Options == options ? lineage : null;
 
-    private static bool Follows(ClusterState state, string bucket, SharedOptions options, SiteMark change) =>
-        !change.Past.IsEmpty && options.Version > change.Version
-        && LineageOf(state, bucket, options)?.HasSeen(change) == true;
+    /// <param name="sender">The peer that has sent the options, if known.</param>
+    private static bool Follows(
+        ClusterState state, string bucket, SharedOptions options, SiteMark change, string? sender = null) =>
+        options.Version > change.Version && ((sender is not null && change.Names.Contains(sender))
+            || (!change.Past.IsEmpty && LineageOf(state, bucket, options)?.HasSeen(change) == true));
 
     private static ClusterState Settle(ClusterState state, string bucket, SharedOptions own, SharedOptions other)
     {

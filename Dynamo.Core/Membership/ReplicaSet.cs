@@ -51,10 +51,6 @@ public readonly struct ReplicaSet
         ? [QuorumGroup.Of([.. Primaries], needed), QuorumGroup.Of(NextPrimaries, needed)]
         : [QuorumGroup.Of([.. Primaries], needed)];
 
-    /// <summary>A majority of the primaries, in each table and under each N.</summary>
-    internal QuorumGroup[] Majorities(ClusterView view) =>
-        [.. Groups(N).Select(all => QuorumGroup.MajorityOf(all.Nodes)), .. FormerGroups(view, isStrict: true)];
-
     /// <summary>The nodes are a write quorum without fallbacks.</summary>
     internal bool IsWritten(IReadOnlyCollection<NodeId> nodes, int w) => QuorumGroup.Shortfall(Groups(w), nodes.Contains) is null;
 
@@ -75,20 +71,4 @@ public readonly struct ReplicaSet
     /// <inheritdoc cref="PreferenceList.NextFallback"/>
     internal NodeId? NextFallback(ImmutableArray<Participant> taking, ClusterView view) =>
         PreferenceList.NextFallback(view.Ring, Partition, N, taking, view.IsHealthy);
-
-    /// <summary>The groups that a read needs besides R primaries: a majority under each former N, in each table.</summary>
-    /// <param name="isStrict">False: if a majority is down, the nodes that are up suffice.</param>
-    internal QuorumGroup[] FormerGroups(ClusterView view, bool isStrict)
-    {
-        var partition = Partition;
-        HashRing[] tables = IsMoving ? [_ring.Serving, _ring.To] : [_ring.Serving];
-        return
-        [
-            .. from n in Move?.FormerNs ?? []
-               from table in tables
-               let nodes = table.Primaries(partition, n).ToImmutableArray()
-               let available = nodes.Count(node => isStrict || view.IsHealthy(node))
-               select new QuorumGroup(nodes, Math.Min((nodes.Length / 2) + 1, available)),
-        ];
-    }
 }

@@ -48,6 +48,9 @@ internal enum MarkStage : byte
 /// <summary>The higher version wins, then the later stage.</summary>
 internal sealed record SiteMark(long Version, MarkStage Stage = MarkStage.Open)
 {
+    public static readonly ImmutableSortedDictionary<string, long> NoPast =
+        ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
+
     public ImmutableArray<string> Names { get; init; } = [];
 
     public SharedOptions? Options { get; init; }
@@ -56,8 +59,7 @@ internal sealed record SiteMark(long Version, MarkStage Stage = MarkStage.Open)
     /// The version vector of the options: for each site, the version of its last change among the options and their
     /// predecessors. Empty: unknown, as for a change in a site of 0.6.0.
     /// </summary>
-    public ImmutableSortedDictionary<string, long> Past { get; init; } =
-        ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
+    public ImmutableSortedDictionary<string, long> Past { get; init; } = NoPast;
 
     public bool HasSeen(SiteMark other) =>
         other.Past.IsEmpty || other.Past.All(change => Past.GetValueOrDefault(change.Key) >= change.Value);
@@ -65,17 +67,17 @@ internal sealed record SiteMark(long Version, MarkStage Stage = MarkStage.Open)
     public SiteMark Merge(SiteMark other) =>
         Version != other.Version ? (Version > other.Version ? this : other)
         : Options != other.Options ? (HasLaterOptions(other) ? this : other)
-        : Further(other).WithPastOf(this).WithPastOf(other);
+        : IsFurther(other) ? WithPastOf(other) : other.WithPastOf(this);
 
     private SiteMark WithPastOf(SiteMark other) => HasSeen(other) ? this : this with
     {
         Past = Past.SetItems(other.Past.Where(change => change.Value > Past.GetValueOrDefault(change.Key))),
     };
 
-    private SiteMark Further(SiteMark other) =>
-        Stage != other.Stage ? (Stage > other.Stage ? this : other)
-        : Names.Length != other.Names.Length ? (Names.Length > other.Names.Length ? this : other)
-        : string.CompareOrdinal(string.Join(' ', Names), string.Join(' ', other.Names)) >= 0 ? this : other;
+    private bool IsFurther(SiteMark other) =>
+        Stage != other.Stage ? Stage > other.Stage
+        : Names.Length != other.Names.Length ? Names.Length > other.Names.Length
+        : string.CompareOrdinal(string.Join(' ', Names), string.Join(' ', other.Names)) >= 0;
 
     private bool HasLaterOptions(SiteMark other) =>
         Options is { } own && (other.Options is not { } theirs || own.Merge(theirs) == own);
@@ -147,7 +149,7 @@ internal sealed class SiteState(ImmutableSortedDictionary<(MarkKind Kind, string
             {
                 Names = from.Texts(),
                 Options = from.Bool() ? LinkStateCodec.ReadOptions(ref from) : null,
-                Past = ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal)
+                Past = SiteMark.NoPast
                     .SetItems(from.List(2, static (ref change) => KeyValuePair.Create(change.Text(), change.Count()))),
             });
         }

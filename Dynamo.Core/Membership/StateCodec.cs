@@ -12,8 +12,9 @@ public static class StateCodec
     // Beside a bucket's conflict mode, so that buckets without it keep the form that former versions read.
     private const int HasTtl = 0x80;
 
-    // The header is encoded as withdrawn changes of impossible node names, which 0.5.0 ignores but saves, gossips and
-    // merges by the higher version. So both releases compute the same state hash.
+    // The header, the choices of stale reads and the feeds are encoded as withdrawn changes of impossible node names.
+    // Older releases ignore these, but save, gossip and merge them alike, so all compute the same state hash.
+    private const string StalePrefix = "#stale ", FeedPrefix = "#feed ";
     private static readonly NodeId LevelEntry = new("#level"), FoundingEntry = new("#founding");
 
     public static void Write(ByteWriter to, ClusterState state)
@@ -29,6 +30,10 @@ public static class StateCodec
             Write(to, entry.Options);
         }
         var changes = state.Changes;
+        foreach (var (bucket, choice) in state.StaleChoices)
+            changes = changes.SetItem(new(StalePrefix + bucket), new(0, choice.Version, ChangeKind.None));
+        foreach (var (bucket, feed) in state.FeedSettings)
+            changes = changes.SetItem(new(FeedPrefix + bucket), new(feed.Id, feed.RetentionMs, ChangeKind.None));
         if (state.Header.Level is { } level) changes = changes.SetItem(LevelEntry, new(0, (long)level, ChangeKind.None));
         if (state.Header.FoundingId is > 0 and var id) changes = changes.SetItem(FoundingEntry, new(0, id, ChangeKind.None));
         to.Count(changes.Count);
@@ -55,7 +60,24 @@ public static class StateCodec
         var header = new ClusterHeader(
             changes.Remove(LevelEntry, out var level) ? (FeatureLevel)Math.Min(level.Version, int.MaxValue) : null,
             changes.Remove(FoundingEntry, out var founding) ? founding.Version : 0);
-        return new ClusterState(members.ToImmutable(), ring, buckets.ToImmutable(), changes.ToImmutable()) { Header = header };
+        var stale = TakeEntries(changes, StalePrefix, entry => new StaleChoice(entry.Version));
+        var feeds = TakeEntries(changes, FeedPrefix, entry => new FeedSetting(entry.BaseEpoch, entry.Version));
+        return new ClusterState(members.ToImmutable(), ring, buckets.ToImmutable(), changes.ToImmutable())
+        {
+            Header = header,
+            StaleChoices = stale,
+            FeedSettings = feeds,
+        };
+    }
+
+    // Removes the pseudo-nodes with a prefix from the changes, and returns their values by bucket.
+    private static ImmutableSortedDictionary<string, T> TakeEntries<T>(
+        ImmutableSortedDictionary<NodeId, StagedChange>.Builder changes, string prefix, Func<StagedChange, T> convert)
+    {
+        var entries = changes.Where(entry => entry.Key.Name.StartsWith(prefix, StringComparison.Ordinal)).ToArray();
+        changes.RemoveRange(entries.Select(entry => entry.Key));
+        return entries.ToImmutableSortedDictionary(
+            entry => entry.Key.Name[prefix.Length..], entry => convert(entry.Value), StringComparer.Ordinal);
     }
 
     public static void Write(ByteWriter to, Member member)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Numerics;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
@@ -41,7 +42,7 @@ public sealed class GetCoordination : Coordination
     private ulong _takers;
 
     /// <param name="view">The current view; its ring is not empty.</param>
-    /// <param name="isQueried">A query has listed the key, so the get needs the query's former primaries.</param>
+    /// <param name="isQueried">See <see cref="ReadPurpose.QueriedGet"/>.</param>
     public GetCoordination(
         StorageKey key, QuorumRules rules, ConflictMode conflicts, TimeSpan deadline, ClusterView view,
         bool isQueried = false)
@@ -54,7 +55,8 @@ public sealed class GetCoordination : Coordination
         if (Replicas.Move is not null)
         {
             Widen(view, awaitsAll: true);
-            _former = Replicas.FormerGroups(view, isStrict: rules.PR > 0 && !isQueried);
+            _former = BucketState.Of(view.State, key.Bucket, rules)
+                .Quorums(view, Replicas.Partition, isQueried ? ReadPurpose.QueriedGet : ReadPurpose.Get);
         }
         JoinNextRing(Replicas, view);
         _known = new List<Known>(Participants.Length);

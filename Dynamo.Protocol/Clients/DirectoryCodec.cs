@@ -22,7 +22,7 @@ internal static class DirectoryCodec
     }
 
     public static ClusterDirectory ReadDirectory(ref ByteReader from) => new(
-        from.Text(), from.Node(), StateCodec.ReadState(ref from), from.Fixed64(), from.Nodes(),
+        from.Text(), from.Node(), StateCodec.ReadState(ref from) with { LacksMoves = true }, from.Fixed64(), from.Nodes(),
         StateCodec.ReadOptions(ref from), new RequestLimits(from.Int(), from.Int()));
 
     public static void Write(ByteWriter to, DirectoryUnchanged m) => to.Nodes(m.Unreachable);

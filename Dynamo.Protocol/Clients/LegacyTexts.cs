@@ -26,6 +26,12 @@ public static partial class LegacyTexts
     public static string? RefusalOf(NodeId node, IEnumerable<string> warnings) =>
         warnings.FirstOrDefault(warning => warning.StartsWith($"node {node} ", StringComparison.Ordinal));
 
+    /// <summary>Below feature level 0.8.0, only a status warning shows changes of N. It names the first bucket of several.</summary>
+    internal static bool MayBackfill(string bucket, IEnumerable<string> warnings) => warnings.Any(warning =>
+        warning.StartsWith("backfilling ", StringComparison.Ordinal)
+        && (!warning.StartsWith("backfilling bucket ", StringComparison.Ordinal)
+            || warning.Contains(bucket, StringComparison.Ordinal) || warning.Contains(" more after ", StringComparison.Ordinal)));
+
     public static RequestFailed Decode(RequestFailed failed) => failed with
     {
         Violation = failed.Kind == FailureKind.BadRequest ? ViolationOf(failed.Reason) : null,

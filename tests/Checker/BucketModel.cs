@@ -40,7 +40,11 @@ internal sealed class BucketModel(History history, string bucket)
         var ns = Ns(read.Site, read.Start, read.End);
         if (read.Verb is Verb.Update or Verb.Retract && r + w <= ns.Max()) (r, pr) = (Math.Min(r, w), Math.Min(pr, pw));
         var asksOnlyPrimaries = read.Verb is Verb.List or Verb.Query || (read.Site?.Nodes ?? history.Nodes) <= ns.Min();
-        return Overlap(write, read, asksOnlyPrimaries ? r : pr);
+        // While N changes, a read without PR is content with any R of the former and the current primaries.
+        var maxN = Ns(read.Site, 0, read.End) is [_, _, ..] all ? all.Max() : 0;
+        return Overlap(write, read, asksOnlyPrimaries ? r : pr)
+            && !Tally.Grants(Excuse.WeakQuorumInMove, pr == 0 && !read.SpansBuckets
+                && Copies(write) + r <= Math.Min(maxN, read.Site?.Nodes ?? history.Nodes));
     }
 
     /// <summary>In a last-write-wins bucket: the later write's quorum held the earlier write.</summary>

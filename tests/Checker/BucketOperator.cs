@@ -1,6 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Tests.Checker;
@@ -20,10 +21,11 @@ public sealed class BucketOperator(
     {
         while (!workload.IsOver)
         {
-            await (random.Next(3) switch
+            await (random.Next(7) switch
             {
-                0 => DropAsync(),
-                1 when NextQuorum is not null => SetQuorumAsync(NextQuorum()),
+                0 or 1 => DropAsync(),
+                2 => SendBadPatchAsync(),
+                3 or 4 when NextQuorum is not null => SetQuorumAsync(NextQuorum()),
                 _ => ToggleTtlAsync(),
             });
             await workload.PauseAsync(TimeSpan.FromSeconds(6 * random.NextDouble()));
@@ -33,20 +35,45 @@ public sealed class BucketOperator(
     public Task DropAsync() => RunAsync(new Operation(Verb.Drop, new Key(Workload.Scratch, "")), async contact =>
         (await admin.DropBucketAsync(contact, client, Workload.Scratch, Timeout)).Select(node => node.Name));
 
+    /// <summary>Asks for the other TTL together with an invalid option. Later writes must keep the present TTL.</summary>
+    public async Task SendBadPatchAsync()
+    {
+        var ttl = double.IsInfinity(_ttl) ? Workload.BriefTtl : double.PositiveInfinity;
+        var command = new Operation(Verb.SetTtl, new Key(Workload.Brief, "")) { Ttl = ttl };
+        var patch = random.Next(3) switch
+        {
+            0 => new BucketPatch(Workload.Brief) { Sites = ["elsewhere"] },
+            1 => new BucketPatch(Workload.Brief) { FeedRetentionMs = 1, AllowsStale = true },
+            _ => new BucketPatch(Workload.Brief) { FeedRetentionMs = 1, Sites = [] },
+        };
+        await RunAsync(command, async contact =>
+            (await admin.PatchBucketAsync(contact, patch, Timeout, options => WithTtl(options, ttl))).Unreached.Select(n => n.Name));
+        // An invalid patch cannot take effect later either.
+        command.Ending = Ending.NoEffect;
+        await PutBriefAsync();
+    }
+
     // Writes follow at once: they must get the new TTL, whichever node coordinates them.
-    private async Task ToggleTtlAsync()
+    public async Task ToggleTtlAsync()
     {
         _ttl = double.IsInfinity(_ttl) ? Workload.BriefTtl : double.PositiveInfinity;
         await ChangeAsync(
             new Operation(Verb.SetTtl, new Key(Workload.Brief, "")) { Ttl = _ttl },
-            options => options with { TtlMs = double.IsInfinity(_ttl) ? 0 : (long)(_ttl * 1000) });
-        await Task.WhenAll([.. workload.Endpoints.Select(endpoint =>
-            workload.SendAsync(endpoint, false, new Operation(Verb.Put, workload.FreshKey(Workload.Brief))))]);
+            options => WithTtl(options, _ttl));
+        await PutBriefAsync();
     }
 
-    private async Task SetQuorumAsync(QuorumRules quorum)
+    private static BucketOptions WithTtl(BucketOptions options, double ttl) =>
+        options with { TtlMs = double.IsInfinity(ttl) ? 0 : (long)(ttl * 1000) };
+
+    private Task<Operation[]> PutBriefAsync() => Task.WhenAll([.. workload.Endpoints.Select(endpoint =>
+        workload.SendAsync(endpoint, false, new Operation(Verb.Put, workload.FreshKey(Workload.Brief))))]);
+
+    /// <param name="bucket">Null: any.</param>
+    public async Task SetQuorumAsync(QuorumRules quorum, string? bucket = null)
     {
-        var (history, bucket) = (workload.History, random.GetItems([.. workload.History.Buckets.Keys], 1)[0]);
+        var history = workload.History;
+        bucket ??= random.GetItems([.. history.Buckets.Keys], 1)[0];
         var change = new Operation(Verb.SetQuorum, new Key(bucket, "")) { Quorum = quorum };
         // The replicas take at least this long to adjust.
         if (quorum.N != workload.Quorums[bucket].N) history.Begin(ChangeOfN).End = history.Now + 3;

@@ -90,6 +90,9 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         gaps | R13.1 | 07000000000000001201000100000000000000020000000000000000
         commit note | R14.1 | 026e3107000000000000000800000000000000ac02
         commit noted | R15.1 | ac02
+        patch bucket | A26.1 | 0162010302020000000014010101e0d4030101046561737401
+        bucket states request | A27.1 | 010162
+        bucket states | A28.1 | 0101620203020200000000140107e0d4030104010465617374010103010100
         set stale reads | A22.1 | 046c6f677301
         read answers of a full node | R2.2 | 010302
         keys page of a full node | R11.1 | 00000301

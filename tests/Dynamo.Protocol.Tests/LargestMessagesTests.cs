@@ -42,10 +42,10 @@ public sealed class LargestMessagesTests
     public void One_more_bucket_with_options_of_its_own_is_refused()
     {
         var state = State();
-        var (after, refused) = BucketChange.Set(state, state.Members[Names[0]], "one-more", BucketOptions.Default);
+        var (after, refused) = BucketChange.Set(state, state.Members[Names[0]], "one-more", BucketOptions.Default, "east");
         Assert.Same(state, after);
         Assert.Equal("bucket one-more: the limit of 10000 buckets with custom options is reached", refused);
-        Assert.Null(BucketChange.Set(state, state.Members[Names[0]], BucketName(0), BucketOptions.Default).Refused);
+        Assert.Null(BucketChange.Set(state, state.Members[Names[0]], BucketName(0), BucketOptions.Default, "east").Refused);
     }
 
     private static string BucketName(int i) => i.ToString("d5", CultureInfo.InvariantCulture).PadRight(StorageKey.MaxBucketBytes, 'b');

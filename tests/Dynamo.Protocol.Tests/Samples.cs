@@ -247,6 +247,11 @@ internal static class Samples
         ["snapshot with items"] = new SnapshotState(new StoreId(7), 1, [], 0) { HasItems = true },
         ["commit note"] = new CommitNote(N1, new StoreId(7), new StoreId(8), 300),
         ["commit noted"] = new CommitNoted(300),
+        ["patch bucket"] = new PatchBucket(
+            new("b") { Options = BucketOptions.Default, AllowsStale = true, FeedRetentionMs = 60_000, Sites = ["east"] }, IsDryRun: true),
+        ["bucket states request"] = new BucketStatesRequest(["b"]),
+        ["bucket states"] = new BucketStates(
+            [new("b", new(2, BucketOptions.Default), new(1), new(7, 60_000), new(4, ["east"]), BucketMove.None.Covering(3, [1]))]),
         ["set stale reads"] = new SetStaleReads("logs", IsAllowed: true),
         ["read answers of a full node"] = new ReadAnswers([ReadAnswer.Failed]) { RefusesWrites = true },
         ["keys page of a full node"] = new KeysPage(new([], null, true)) { RefusesWrites = true },

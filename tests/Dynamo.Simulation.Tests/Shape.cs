@@ -18,7 +18,10 @@ public sealed record Shape(int Nodes, int Spares, int Partitions, BucketOptions 
     /// <summary>
     /// The number of nodes that may lose something for good in one run. An acknowledged write is on W nodes, so it survives the loss of all but one.
     /// </summary>
-    public int MaxLosses => Buckets.Values.Append(Default).Min(b => b.Quorum.W) - 1;
+    public int MaxLosses => MayDropToOneCopy ? 0 : Buckets.Values.Append(Default).Min(b => b.Quorum.W) - 1;
+
+    /// <summary>An operator may lower a bucket's N or W to 1 during the run.</summary>
+    public bool MayDropToOneCopy { get; init; }
 
     /// <summary>A shape with the workload's buckets.</summary>
     public static Shape Of(Scenario scenario, Random random)
@@ -28,7 +31,11 @@ public sealed record Shape(int Nodes, int Spares, int Partitions, BucketOptions 
         var variesQuorums = scenario.IsEverything || (scenario is { HasLastingFaults: true, Nodes: 5 } && random.Next(2) == 0);
         var shape = !scenario.IsEverything ? new Shape(scenario.Nodes, spares, 16, Draw()) : new Shape(
             random.Next(4, 8), spares, 16 << random.Next(3), Draw(), random.Next(2) * random.Next(2, 4), random.Next(1, 4));
-        return shape with { Buckets = Workload.BucketsOf(Draw).ToImmutableSortedDictionary() };
+        return shape with
+        {
+            Buckets = Workload.BucketsOf(Draw).ToImmutableSortedDictionary(),
+            MayDropToOneCopy = minW == 1 && scenario is { ChangesN: true, IsVolatile: false },
+        };
 
         BucketOptions Draw() => variesQuorums ? Options(random, minW) : BucketOptions.Default;
     }
@@ -40,8 +47,10 @@ public sealed record Shape(int Nodes, int Spares, int Partitions, BucketOptions 
 
     private static QuorumRules Quorum(Random random, int minW)
     {
-        var n = random.Next(Math.Max(2, minW), 5);
-        return new QuorumRules(n, random.Next(1, n + 1), random.Next(minW, Math.Min(n, 3) + 1));
+        // A ring may have four nodes, which is fewer than N and must still make a quorum.
+        var n = random.Next(minW, 6);
+        if (random.Next(2) == 0 && (n / 2) + 1 is var majority && majority >= minW) return new(n, majority, majority);
+        return new QuorumRules(n, random.Next(1, Math.Min(n, 4) + 1), random.Next(minW, Math.Min(n, 3) + 1));
     }
 
     public override string ToString() =>

@@ -10,9 +10,13 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Cli.Commands.Admin;
 
 /// <summary>One run of an admin command: its arguments and its cluster.</summary>
-internal sealed class AdminCall(ParseResult parsed, ClusterOptions cluster, DynamoAdmin admin, CancellationToken cancellation)
+internal sealed class AdminCall(
+    ParseResult parsed, ClusterOptions cluster, DynamoAdmin admin, CommandSteps steps, CancellationToken cancellation)
 {
     public DynamoAdmin Admin { get; } = admin;
+
+    /// <summary>The parts of the command that have taken effect. A later failure names them.</summary>
+    public CommandSteps Steps => steps;
 
     public CancellationToken Cancellation { get; } = cancellation;
 
@@ -34,7 +38,7 @@ internal sealed class AdminCall(ParseResult parsed, ClusterOptions cluster, Dyna
         cluster.AddTo(command).SetAction(async (parsed, cancellation) =>
         {
             var admin = Connections.Admin(cluster.Client(parsed));
-            return await run(new AdminCall(parsed, cluster, admin, cancellation));
+            return await CommandSteps.RunAsync(steps => run(new AdminCall(parsed, cluster, admin, steps, cancellation)));
         });
         return command;
     }

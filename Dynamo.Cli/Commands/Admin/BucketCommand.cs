@@ -2,7 +2,9 @@ using System.CommandLine;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
+using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -32,69 +34,49 @@ internal static class BucketCommand
         {
             var bucket = call.Get(name)!;
             if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new UsageException(reason);
-            var (version, options, former, unreached) = await call.AnyAsync(async contact =>
+            var ((contact, cluster), asked) = (await call.FindAsync(), call.Get(quorum));
+            var former = BucketState.Of(cluster.Directory.State, bucket, cluster.Directory.Defaults);
+            if (Changed(former.Options) is var wanted && wanted.Quorum != former.Options.Quorum && wanted.WhyNot(bucket) is null)
+                confirm.Require(call, cluster.ShortfallOf((bucket, wanted.Quorum)), "Join more nodes first");
+            var setsOptions = !asked.IsNone || call.Get(conflicts) is not null || call.Get(warn) is not null || call.Get(ttl) is not null;
+            var patch = new BucketPatch(bucket)
             {
-                var cluster = await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation);
-                var (set, now) = cluster.Bucket(bucket);
-                var asked = call.Get(quorum);
-                var wanted = Changed(now);
-                var isSet = !asked.IsNone || call.Get(conflicts) is not null || call.Get(warn) is not null || call.Get(ttl) is not null;
-                if (wanted.Quorum != now.Quorum && wanted.WhyNot(bucket) is null)
-                    confirm.Require(call, cluster.ShortfallOf((bucket, wanted.Quorum)), "Join more nodes first");
-                if (!isSet) return (set, now, now, []);
-                var done = await call.Admin.ChangeBucketAsync(contact, bucket, Changed, call.Timeout, call.Cancellation);
-                return (done.Version, done.Options, now, done.Unreached);
-
-                BucketOptions Changed(BucketOptions from) => new(
-                    asked.ReplaceIn(from.Quorum), ConflictWords.ModeOf(call.Get(conflicts)) ?? from.Conflicts,
-                    call.Get(warn) ?? from.WarnSiblings, (long?)call.Get(ttl)?.TotalMilliseconds ?? from.TtlMs);
-            });
-            var scope = await call.AnyAsync(contact => ScopeAsync(call, contact, bucket, call.Get(sites)));
-            var (allowsStale, unaware) = await call.AnyAsync(contact => StaleAsync(call, contact, bucket, call.Get(stale)));
-            var (retention, unfed) = await call.AnyAsync(contact => FeedAsync(call, contact, bucket, call.Get(feed)));
-            var retentionMs = (long?)retention?.TotalMilliseconds;
-            unreached = [.. unreached.Union(unaware).Union(unfed)];
-            UnreachedNodes.Warn(unreached);
-            if (call.IsJson) PrintJson(bucket, version, options, unreached, scope, allowsStale, retentionMs);
-            else Print(bucket, version, options);
-            if (allowsStale && !call.IsJson) Console.Out.WriteLine("it allows stale reads");
-            if (retentionMs is { } ms && !call.IsJson)
-                Console.Out.WriteLine($"it has a feed with a retention of {Human.Life(ms)}");
-            if (scope.Count > 0 && !call.IsJson)
-                Console.Out.WriteLine(TerminalText.Line($"it stays in {string.Join(", ", scope)}"));
-            if (options.Quorum.N != former.Quorum.N && !call.IsJson)
+                Options = setsOptions ? wanted : null,
+                Sites = call.Get(sites) is not { } names ? null : names == "all" ? [] : [.. names.Split(',', StringSplitOptions.TrimEntries)],
+                AllowsStale = call.Get(stale) is { } choice ? choice == "on" : null,
+                FeedRetentionMs = (long?)call.Get(feed)?.TotalMilliseconds,
+            };
+            var result = patch.IsEmpty ? new ChangedBucket(former, []) : await call.Admin.PatchBucketAsync(
+                contact, patch, patch.Sites is null ? call.Timeout : call.GossipTimeout, setsOptions ? Changed : null, call.Cancellation);
+            if (!patch.IsEmpty) call.Steps.Done($"{patch}");
+            await ShowAsync(call, contact, result);
+            if (result.Options.Quorum.N != former.Options.Quorum.N && !call.IsJson)
                 Console.Out.WriteLine("keys stay readable while their replicas are adjusted: see 'dynamo admin status'");
             return ExitCodes.Done;
+
+            BucketOptions Changed(BucketOptions from) => new(
+                asked.ReplaceIn(from.Quorum), ConflictWords.ModeOf(call.Get(conflicts)) ?? from.Conflicts,
+                call.Get(warn) ?? from.WarnSiblings, (long?)call.Get(ttl)?.TotalMilliseconds ?? from.TtlMs);
         });
     }
 
-    private static async Task<IReadOnlyList<string>> ScopeAsync(
-        AdminCall call, NodeAddress contact, string bucket, string? given)
+    private static async Task ShowAsync(AdminCall call, NodeAddress contact, ChangedBucket result)
     {
-        if (given is not null)
-        {
-            var names = given == "all" ? [] : given.Split(',', StringSplitOptions.TrimEntries);
-            await call.Admin.SetBucketDatacentersAsync(contact, bucket, names, call.GossipTimeout, call.Cancellation);
-        }
-        var here = await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation);
-        foreach (var warning in here.ScopeWarnings(bucket))
+        var (bucket, here) = (result.State, await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation));
+        foreach (var warning in here.ScopeWarnings(bucket.Name))
             await Console.Error.WriteLineAsync(TerminalText.Line($"dynamo: {warning}"));
-        return here.Buckets.GetValueOrDefault(bucket) ?? [];
-    }
-
-    private static async Task<(bool IsAllowed, IReadOnlyList<NodeId> Unreached)> StaleAsync(
-        AdminCall call, NodeAddress contact, string bucket, string? given) => given is null
-        ? ((await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation)).AllowsStale(bucket), [])
-        : (given == "on", await call.Admin.SetStaleReadsAsync(contact, bucket, given == "on", call.Timeout, call.Cancellation));
-
-    /// <param name="given">Zero turns the feed off; null leaves it unchanged.</param>
-    private static async Task<(TimeSpan? Retention, IReadOnlyList<NodeId> Unreached)> FeedAsync(
-        AdminCall call, NodeAddress contact, string bucket, TimeSpan? given)
-    {
-        if (given is null)
-            return ((await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation)).FeedRetentionOf(bucket), []);
-        var retention = given == TimeSpan.Zero ? null : given;
-        return (retention, await call.Admin.SetFeedAsync(contact, bucket, retention, call.Timeout, call.Cancellation));
+        UnreachedNodes.Warn(result.Unreached);
+        var scope = here.Buckets.GetValueOrDefault(bucket.Name) ?? [];
+        long? retentionMs = bucket.Feed.IsOn ? bucket.Feed.RetentionMs : null;
+        if (call.IsJson)
+        {
+            PrintJson(bucket.Name, result.Version, result.Options, result.Unreached, scope, bucket.Stale.IsAllowed, retentionMs);
+            return;
+        }
+        Print(bucket.Name, result.Version, result.Options);
+        if (bucket.Stale.IsAllowed) Console.Out.WriteLine("it allows stale reads");
+        if (retentionMs is { } ms) Console.Out.WriteLine($"it has a feed with a retention of {Human.Life(ms)}");
+        if (scope.Count > 0) Console.Out.WriteLine(TerminalText.Line($"it stays in {string.Join(", ", scope)}"));
     }
 
     private static void Print(string bucket, long version, BucketOptions options) => Console.Out.WriteLine(

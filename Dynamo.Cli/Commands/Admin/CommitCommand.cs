@@ -30,6 +30,7 @@ internal static class CommitCommand
             confirm.Require(call, plan.Shortfall, "Lower the quorums first, cancel with 'dynamo admin clear'");
             if (!await CommitAsync(call, contact, plan))
                 throw new FailedException("another operator's plan won: this one was not applied. See 'dynamo admin status', then stage and plan again");
+            call.Steps.Done($"the commit of plan {plan.Id}");
             if (call.Get(wait)) await UntilMovedAsync(call, plan);
             Say(call, plan, hasMoved: call.Get(wait));
             return ExitCodes.Done;

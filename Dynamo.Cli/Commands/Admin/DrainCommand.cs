@@ -24,6 +24,7 @@ internal static class DrainCommand
             var isOn = !call.Get(off);
             var clock = Stopwatch.StartNew();
             var state = await call.Admin.DrainAsync(member.Address, isOn, call.Timeout, call.Cancellation);
+            call.Steps.Done($"the drain of {member.Id}");
             while (isOn && !state.IsDone && clock.Elapsed < (call.Get(limit) ?? Usual))
             {
                 await Task.Delay(Between, call.Cancellation);

@@ -64,7 +64,7 @@ internal static class DropBucketCommand
             var unreached = await call.Admin.DropBucketAsync(contact, dynamo, bucket, call.Timeout, Count, call.Cancellation);
             return (deleted, unreached);
         }
-        catch (DynamoException e) when (e is not DynamoBadRequestException)
+        catch (DynamoException e) when (e is not DynamoBadRequestException || deleted > 0)
         {
             throw new FailedException($"stopped after {deleted} keys; run the command again to go on: {e.Message}");
         }

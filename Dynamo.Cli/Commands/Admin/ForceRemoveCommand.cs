@@ -24,6 +24,7 @@ internal static class ForceRemoveCommand
                     : $"node {lost} is alive: 'dynamo admin leave {lost}' loses no data; --yes removes it anyway");
             }
             await call.Admin.ForceRemoveAsync(contact, lost, call.Timeout, call.Cancellation);
+            call.Steps.Done($"the staged force-remove of {lost}");
             return await Changes.SayAsync(call, contact);
         });
     }

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Dynamo.Cli.Options;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;
 
@@ -13,7 +15,10 @@ internal static class JoinCommand
         {
             var newcomers = call.Get(addresses)!.Select(CommandLine.Address).ToArray();
             var (contact, _) = await call.FindAsync();
-            foreach (var newcomer in newcomers) await call.Admin.JoinAsync(contact, newcomer, call.GossipTimeout, call.Cancellation);
+            var nodes = new List<NodeId>();
+            foreach (var newcomer in newcomers)
+                nodes.Add(await call.Admin.IntroduceAsync(contact, newcomer, call.GossipTimeout, call.Cancellation));
+            await call.Admin.StageAllAsync(contact, nodes, ChangeKind.Join, call.Steps, call.GossipTimeout, call.Cancellation);
             return await Changes.SayAsync(call, contact);
         });
     }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Dynamo.Core.Membership;
 
 namespace Dynamo.Cli.Commands.Admin;
 
@@ -11,7 +12,8 @@ internal static class LeaveCommand
         return AdminCall.Make(new Command("leave", "Stages the graceful removal of nodes, which hand off their partitions first.") { nodes }, async call =>
         {
             var (contact, directory) = await call.FindAsync();
-            foreach (var member in AdminCall.Members(directory, call.Get(nodes)!)) await call.Admin.LeaveAsync(contact, member.Id, call.Timeout, call.Cancellation);
+            var leaving = Array.ConvertAll(AdminCall.Members(directory, call.Get(nodes)!), member => member.Id);
+            await call.Admin.StageAllAsync(contact, leaving, ChangeKind.Leave, call.Steps, call.Timeout, call.Cancellation);
             return await Changes.SayAsync(call, contact);
         });
     }

@@ -21,6 +21,7 @@ internal static class LinkCommands
             var newcomer = CommandLine.Address(call.Get(address)!);
             var (contact, _) = await call.FindAsync();
             var name = await call.Admin.LinkAsync(contact, newcomer, call.GossipTimeout, call.Cancellation);
+            call.Steps.Done($"the link to {name}");
             if (!call.IsJson)
                 Console.Out.WriteLine(TerminalText.Line($"{name} is linked; copying goes on if you stop waiting"));
             await WaitAsync(progress => call.Admin.SyncAsync(contact, name, Of(call, limit), progress, call.Cancellation));
@@ -38,7 +39,7 @@ internal static class LinkCommands
         return AdminCall.Make(command, async call =>
         {
             var ((contact, _), peer) = (await call.FindAsync(), call.Get(name)!);
-            if (call.Get(merge)) await call.Admin.MergeCopiesAsync(contact, call.GossipTimeout, call.Cancellation);
+            if (call.Get(merge)) await MergeAsync(call, contact, peer);
             await WaitAsync(progress => call.Admin.SyncAsync(contact, peer, Of(call, limit), progress, call.Cancellation));
             return await PrintAsync(call, contact, $"{peer} is in sync");
         });
@@ -60,6 +61,7 @@ internal static class LinkCommands
             }
             await WaitAsync(progress =>
                 call.Admin.UnlinkAsync(contact, leaving, Of(call, limit), progress, call.Cancellation));
+            call.Steps.Done($"the unlink of {leaving}");
             return await PrintAsync(call, contact, $"{leaving} is unlinked{From(here, leaving)}");
         });
     }
@@ -76,9 +78,19 @@ internal static class LinkCommands
             var alive = here.Links.FirstOrDefault(l => l.Failure is null && (l == link || lost == here.Name));
             confirm.Require(call, alive is null ? null : $"{alive.Name} is alive", $"Use 'dynamo admin unlink {lost}'");
             await call.Admin.ForceUnlinkAsync(contact, lost, call.GossipTimeout, call.Cancellation);
+            call.Steps.Done($"the unlink of {lost}");
             var kept = link?.ReceivedUpTo is { } point ? $"; its writes before {LinkText.Of(point)} are here" : "";
             return await PrintAsync(call, contact, $"{lost} is unlinked{From(here, lost)}{kept}");
         });
+    }
+
+    // A merge cannot be undone, so the sync's own refusal of a wrong name comes first.
+    private static async Task MergeAsync(AdminCall call, NodeAddress contact, string peer)
+    {
+        var here = await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation);
+        _ = DynamoAdmin.LinkTo(here, peer);
+        await call.Admin.MergeCopiesAsync(contact, call.GossipTimeout, call.Cancellation);
+        if (here.IsHeld) call.Steps.Done($"the merge of the copies in {here.Name}");
     }
 
     // With two data centres the other one is obvious.

@@ -19,6 +19,7 @@ internal static class ReplaceCommand
             var goes = AdminCall.Members(cluster, [call.Get(old)!])[0].Id;
             var comes = await SuccessorAsync(call, contact, cluster, call.Get(successor)!);
             await call.Admin.ReplaceAsync(contact, goes, comes, call.Timeout, call.Cancellation);
+            call.Steps.Done($"the staged replacement of {goes} by {comes}");
             return await Changes.SayAsync(call, contact);
         });
     }

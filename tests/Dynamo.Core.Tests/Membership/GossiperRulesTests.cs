@@ -197,17 +197,17 @@ public sealed class GossiperRulesTests
     [Fact]
     public void Each_change_of_a_bucket_has_the_next_version()
     {
-        var (once, refused) = BucketChange.Set(Two, Of(A), "carts", BucketOptions.Default);
+        var (once, refused) = BucketChange.Set(Two, Of(A), "carts", BucketOptions.Default, "east");
         Assert.Null(refused);
-        Assert.Equal(2, BucketChange.Set(once, Of(A), "carts", BucketOptions.Default).State.Buckets["carts"].Version);
+        Assert.Equal(2, BucketChange.Set(once, Of(A), "carts", BucketOptions.Default, "east").State.Buckets["carts"].Version);
     }
 
     [Fact]
     public void A_gone_node_and_impossible_options_are_refused()
     {
-        Assert.Contains("has left", BucketChange.Set(Two, Of(A) with { Status = MemberStatus.Left }, "carts", BucketOptions.Default).Refused, StringComparison.Ordinal);
+        Assert.Contains("has left", BucketChange.Set(Two, Of(A) with { Status = MemberStatus.Left }, "carts", BucketOptions.Default, "east").Refused, StringComparison.Ordinal);
         var impossible = BucketOptions.Default with { Quorum = QuorumRules.Default with { R = 9 } };
-        var (state, refused) = BucketChange.Set(Two, Of(A), "carts", impossible);
+        var (state, refused) = BucketChange.Set(Two, Of(A), "carts", impossible, "east");
         Assert.NotNull(refused);
         Assert.Equal(Two, state);
     }

@@ -14,49 +14,74 @@ using Dynamo.Tests.Checker;
 namespace Dynamo.Simulation.Tests.Backups;
 
 /// <summary>
-/// An administrator who restores backups of keys that the cluster has never seen, by merge or with a bucket, and then
-/// reads them. In the history, each restored key is a put with PW = W.
+/// An administrator who restores backups, by merge or with a bucket, and then reads their keys. Most keys are new to the
+/// cluster; an undelete also meets overwritten and deleted ones. In the history, a restored key is a put with PW = W.
 /// </summary>
 internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Random random)
 {
     private const int KeysPerBackup = 16;
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(400);
     private readonly DynamoAdmin _admin = cluster.Admin(BackupMutations.RestoreProcess);
-    private readonly HashSet<Key> _keys = [];
+    private readonly List<Operation> _restored = [];
+    // The last write of each key that the next undelete has in its backup.
+    private readonly List<Operation> _replaced = [];
+    private readonly List<(Operation Overwrite, Operation Read, Operation Restore)> _undeletes = [];
 
     public async Task RunAsync()
     {
         while (!workload.IsOver)
         {
+            await ReplaceAsync(keys: 4);
             await cluster.World.Delay(TimeSpan.FromMilliseconds(random.Next(100, 1000)));
             if (cluster.Members.Where(node => node.Process.IsAlive).ToArray() is not [_, _, ..] alive) continue;
             random.Shuffle(alive);
-            var puts = await RestoreAsync(alive[0], unreachable: random.Next(4) > 0 ? alive[1] : null);
-            await Task.WhenAll(puts.Where(put => put.IsOk).SelectMany(put => workload.Endpoints.Select(
-                endpoint => workload.SendAsync(endpoint, isStrict: true, new Operation(Verb.Get, put.Key)))).ToArray());
+            await ReadAsync(await RestoreAsync(alive[0], random.Next(4) > 0 ? alive[1] : null, undeletes: random.Next(2) == 0));
         }
     }
+
+    /// <summary>Writes keys for the next undelete, and then overwrites or deletes each.</summary>
+    public Task ReplaceAsync(int keys) => Task.WhenAll([.. Enumerable.Range(0, keys).Select(async _ =>
+    {
+        var (key, endpoint) = (workload.FreshKey(Workload.Plain), workload.Endpoints[0]);
+        if (await workload.SendAsync(endpoint, isStrict: true, new Operation(Verb.Put, key)) is not { IsOk: true } put) return;
+        var write = new Operation(random.Next(3) == 0 ? Verb.Delete : Verb.Put, key) { Basis = put, Saw = [put.Number] };
+        _replaced.Add(await workload.SendAsync(endpoint, isStrict: true, write));
+    })]);
+
+    public Task ReadAsync(Operation[] puts) => Task.WhenAll([.. puts.Where(put => put.Error is null).SelectMany(put =>
+        workload.Endpoints.Select(endpoint => workload.SendAsync(endpoint, isStrict: true, new Operation(Verb.Get, put.Key))))]);
 
     public IEnumerable<Violation> Check()
     {
         var history = workload.History;
         var bucket = new BucketModel(history, Workload.Plain);
+        var gets = history.Operations.Where(o => o is { Verb: Verb.Get, IsOk: true }).ToLookup(o => o.Key);
         return
-            from operations in history.Operations.Where(o => _keys.Contains(o.Key)).GroupBy(o => o.Key)
-            let put = operations.First()
-            from get in operations
-            where get is { Verb: Verb.Get, IsOk: true } && history.Tally.Judges(Rule.RestoreHolds, bucket.MustSee(get, put))
-                && get.Shown is []
-            select new Violation(Rule.RestoreHolds, $"{get}: misses the restored {put}");
+        [
+            .. from put in _restored
+               from get in gets[put.Key]
+               where history.Tally.Judges(Rule.RestoreHolds, bucket.MustSee(get, put)) && !get.Shown.Contains(put.Number)
+               select new Violation(Rule.RestoreHolds, $"{get}: misses the restored {put}"),
+            .. from undelete in _undeletes
+               where bucket.MustSee(undelete.Read, undelete.Overwrite)
+               from get in gets[undelete.Restore.Key]
+               where history.Tally.Judges(Rule.RestoreHolds) && get.Shown.Contains(undelete.Restore.Number)
+               select new Violation(Rule.RestoreHolds, $"{get}: an undelete has changed the key after {undelete.Overwrite}"),
+        ];
     }
 
     /// <param name="unreachable">A node that serves reads, but that the command cannot reach.</param>
-    private async Task<Operation[]> RestoreAsync(SimNode contact, SimNode? unreachable)
+    public async Task<Operation[]> RestoreAsync(SimNode contact, SimNode? unreachable, bool undeletes)
     {
         var (history, network, quorum) = (workload.History, cluster.World.Network, workload.Quorums[Workload.Plain]);
-        Operation[] puts = [.. Enumerable.Range(0, KeysPerBackup).Select(_ => history.Begin(
-            new Operation(Verb.Put, workload.FreshKey(Workload.Plain))))];
-        _keys.UnionWith(puts.Select(put => put.Key));
+        var replaced = _replaced.Where(_ => undeletes).ToDictionary(write => write.Key);
+        if (undeletes) _replaced.Clear();
+        Operation[] puts =
+        [
+            .. Enumerable.Range(0, KeysPerBackup).Select(_ => workload.FreshKey(Workload.Plain)).Concat(replaced.Keys)
+                .Select(key => history.Begin(new Operation(Verb.Put, key))),
+        ];
+        _restored.AddRange(puts);
         using var target = new MemoryTarget();
         var name = await WriteBackupAsync(
             target, cluster.Shape.Default, puts.Select(put => (put.Key.Stored, Encoding.UTF8.GetBytes(Values.Of(put)))));
@@ -66,12 +91,15 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
         target.OnOpen = folder => folder == TargetLayout.Parts && ++opens == 2 && isSlow ? UntilAMoveAsync() : Task.CompletedTask;
         try
         {
-            var options = new RestoreOptions { Bucket = random.Next(2) == 0 ? Workload.Plain : null };
+            var options = new RestoreOptions { Bucket = undeletes ? Workload.Plain : null };
             await new ClusterRestore(_admin, contact.Address, target, Timeout, merges: true, null, default) { Random = random }
                 .RunAsync(name, options);
             // The restore used the W of some moment in its course.
-            var w = new BucketModel(history, Workload.Plain).Quorums(null, puts[0].Start, history.Now).Min(rules => rules.W);
-            foreach (var put in puts) (put.Ending, put.Primaries, put.Quorum) = (Ending.Ok, w, quorum with { W = w, PW = w });
+            var bucket = new BucketModel(history, Workload.Plain);
+            var w = bucket.Quorums(null, puts[0].Start, history.Now).Min(rules => rules.W);
+            foreach (var put in puts.Where(put =>
+                !replaced.TryGetValue(put.Key, out var last) || (last.IsDelete && bucket.MustSee(ReadOf(put), last))))
+                (put.Ending, put.Primaries, put.Quorum) = (Ending.Ok, w, quorum with { W = w, PW = w });
             cluster.World.Note("restored");
         }
         catch (Exception e) when (e is BackupException or DynamoException)
@@ -81,7 +109,18 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
         }
         if (unreachable is not null) network.Heal(BackupMutations.RestoreProcess, unreachable.Id.Name);
         foreach (var put in puts) history.End(put);
+        _undeletes.AddRange(puts.Where(put => replaced.GetValueOrDefault(put.Key) is { IsDelete: false })
+            .Select(put => (replaced[put.Key], ReadOf(put), put)));
         return puts;
+    }
+
+    // An undelete first reads enough primaries to meet every write quorum.
+    private Operation ReadOf(Operation restore)
+    {
+        var (history, nodes) = (workload.History, cluster.State.Ring.To.Nodes.Count);
+        var quorums = new BucketModel(history, Workload.Plain).Quorums(null, restore.Start, history.Now).ToArray();
+        var r = quorums.Min(quorum => Math.Min(quorum.N, nodes) - quorum.W + 1);
+        return new(Verb.Get, restore.Key) { Start = restore.Start, End = history.Now, Quorum = quorums[0] with { R = r, PR = r } };
     }
 
     // A slow download, within which the ring changes.

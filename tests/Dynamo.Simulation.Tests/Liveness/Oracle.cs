@@ -53,7 +53,7 @@ internal sealed class Oracle(SimCluster cluster)
     public bool CanRead(KeyRange range, QuorumRules quorum)
     {
         var former = _isChangingN ? Primaries(range, cluster.Shape.Default.Quorum.N) : [];
-        var needed = _isChangingN ? Math.Clamp(former.Count(node => node.Process.IsAlive), 1, (former.Length / 2) + 1) : 0;
+        var needed = _isChangingN ? (former.Length / 2) + 1 : 0;
         return Primaries(range, quorum.N).Count(node => Holds(node, range)) >= quorum.R
             && former.Count(node => Holds(node, range)) >= needed;
     }

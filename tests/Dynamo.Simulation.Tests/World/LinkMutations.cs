@@ -23,7 +23,8 @@ internal static class LinkMutations
         },
         (WireMutation.WaitsAlwaysSucceed, RemoteWaited waited) =>
             new RemoteWaited([.. waited.Reached, .. waited.Missing], []),
-        (WireMutation.ScopesIgnored, ScopeOrder order) => order with { Names = [] },
+        (WireMutation.ScopesIgnored, PatchBucket { Patch: { Sites: not null, Options: null } patch }) =>
+            new PatchBucket(patch with { Sites = [] }),
         (WireMutation.SyncsProveNothing, ProofOrder) => new LinkReportRequest(false),
         (WireMutation.GivingUpNotSaid, GiveUpOrder order) => new UnlinkOrder(order.Name),
         (WireMutation.ChangesSeemConfirmed, GossipDelta delta) => delta with

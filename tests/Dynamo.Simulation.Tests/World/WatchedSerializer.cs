@@ -59,7 +59,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
     {
         _world.Arrived?.Invoke(_process, message);
         if (message is KeyStatesRequest asked) _lastAsked = asked;
-        message = _feeds.Received(message);
+        message = BucketMutations.Apply(_process, _feeds.Received(message));
         return (_world.Mutation, message) switch
         {
             (WireMutation.HintsNotStored, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.Hint),

@@ -134,6 +134,15 @@ public enum WireMutation
     /// <summary>A change of bucket options returns before the other nodes have it.</summary>
     OptionsNotAwaited,
 
+    /// <summary>A patch of a bucket sets the options although another of its parts is refused.</summary>
+    RefusedPatchesApply,
+
+    /// <summary>While N changes, a listing or query with PR is content with the former primaries that are up.</summary>
+    PagesIgnorePR,
+
+    /// <summary>A restore does not learn that N is changing.</summary>
+    RestoresIgnoreMoves,
+
     /// <summary>A drop sees no hints.</summary>
     DropSkipsHints,
 

@@ -1,0 +1,77 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Buckets.State;
+using Dynamo.Core.Errors;
+using Dynamo.Core.Membership;
+using Dynamo.Protocol;
+
+namespace Dynamo.Client.Admin;
+
+/// <summary>Sends one bucket's patch to a node, and waits until every reachable member has the result.</summary>
+internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, TimeSpan timeout, CancellationToken cancellation)
+{
+    private const int MaxAttempts = 5;
+
+    /// <summary>If a change is given, it computes the patch's options from the newest ones.</summary>
+    public Task<ChangedBucket> RunAsync(BucketPatch patch, Func<BucketOptions, BucketOptions>? change) =>
+        CommandSteps.RunAsync(async steps =>
+        {
+            var spread = new StateSpread(nodes, contact, timeout, cancellation) { ReadsLinks = patch.Sites is not null };
+            for (var attempt = 0; ; attempt++)
+            {
+                var here = await spread.UntilAsync(Agree, timeout).ConfigureAwait(false);
+                var bucket = BucketState.Of(here.State, patch.Bucket, here.Defaults);
+                var wanted = change?.Invoke(bucket.Options) ?? patch.Options;
+                if (attempt > 0 && (wanted is null || (wanted == bucket.Options && bucket.Entry.Version > 0)))
+                    return new ChangedBucket(bucket, spread.Unreached);
+                if (attempt == MaxAttempts)
+                    throw new DynamoUnavailableException($"other commands keep changing the options of bucket {patch.Bucket}: try again");
+                await SendAsync(here, patch with { Options = wanted }, steps).ConfigureAwait(false);
+            }
+
+            bool Agree(ClusterState one, ClusterState other) => BucketState.Of(one, patch.Bucket, BucketOptions.Default)
+                .HasSettingsOf(BucketState.Of(other, patch.Bucket, BucketOptions.Default));
+        });
+
+    /// <summary>Below feature level 0.8.0, the check knows neither the other sites' keys nor the node's max-skew.</summary>
+    /// <exception cref="DynamoBadRequestException">The cluster would refuse the patch.</exception>
+    public Task ValidateAsync(ClusterDirectory here, BucketPatch patch)
+    {
+        if (here.State.Level >= FeatureLevel.V080) return AskAsync(new PatchBucket(patch, IsDryRun: true));
+        if (patch.FeedRetentionMs is not null && FeedRules.WhyTooOld(here.State.Level) is { } tooOld)
+            throw DynamoBadRequestException.Of(new(tooOld, Code: FailureCodes.Unsupported));
+        var context = new PatchContext(here.State.Members[here.Node], here.ClusterName, TimeSpan.Zero, NowMs: 0);
+        return patch.ApplyTo(here.State, context).Refused is { } reason
+            ? throw new DynamoBadRequestException(reason) : Task.CompletedTask;
+    }
+
+    private async Task SendAsync(ClusterDirectory here, BucketPatch patch, CommandSteps steps)
+    {
+        // The wire has no negative numbers.
+        if (patch.Options?.WhyNot(patch.Bucket) is { } reason) throw new DynamoBadRequestException(reason);
+        var isAtomic = here.State.Level >= FeatureLevel.V080;
+        if (!isAtomic) await ValidateAsync(here, patch).ConfigureAwait(false);
+        foreach (var order in isAtomic ? [new PatchBucket(patch)] : PatchBucket.LegacyOrders(patch))
+        {
+            await AskAsync(order).ConfigureAwait(false);
+            steps.Done($"{PatchBucket.Of(order)?.Patch}");
+        }
+    }
+
+    private async Task AskAsync(IWireMessage order)
+    {
+        try
+        {
+            if (PatchBucket.Of(order)?.Patch.Sites is null)
+                await nodes.AskGossiperAsync<BucketSet>(contact, order, timeout, cancellation).ConfigureAwait(false);
+            else await nodes.AskLinksAsync(contact, order, timeout, cancellation).ConfigureAwait(false);
+        }
+        catch (DynamoUnavailableException e) when (PatchBucket.Of(order) is { IsDryRun: false, Patch: var patch })
+        {
+            throw new DynamoUnavailableException($"{e.Message}; {patch} may still take effect")
+            {
+                MayHaveTakenEffect = true,
+                IsTimeout = e.IsTimeout,
+            };
+        }
+    }
+}

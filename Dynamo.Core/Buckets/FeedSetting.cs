@@ -1,0 +1,23 @@
+namespace Dynamo.Core.Buckets;
+
+/// <summary>A bucket's change feed. Of two settings the higher id wins, then the longer retention.</summary>
+/// <param name="Id">
+/// Cursors name it, and it rises whenever they can no longer be honoured. Its high bits are the generation that an
+/// operator has set, and its low bits count this site's renewals. 0: the bucket never had a feed.
+/// </param>
+/// <param name="RetentionMs">0: the feed is off.</param>
+internal readonly record struct FeedSetting(long Id, long RetentionMs)
+{
+    private const int RenewalBits = 20;
+
+    public bool IsOn => RetentionMs > 0;
+
+    public long Generation => Id >> RenewalBits;
+
+    /// <summary>The part that linked sites share. One site's loss of data expires no cursor of another.</summary>
+    public FeedSetting Shared() => Of(Generation, RetentionMs);
+
+    public static FeedSetting Of(long generation, long retentionMs) => new(generation << RenewalBits, retentionMs);
+
+    public FeedSetting Merge(FeedSetting other) => (Id, RetentionMs).CompareTo((other.Id, other.RetentionMs)) >= 0 ? this : other;
+}

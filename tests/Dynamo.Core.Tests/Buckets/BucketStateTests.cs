@@ -1,0 +1,128 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Buckets.State;
+using Dynamo.Core.Feeds;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Quorum;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Core.Tests.Requests;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Core.Tests.Buckets;
+
+public sealed class BucketStateTests
+{
+    private const string Bucket = StorageKey.DefaultBucket;
+    private static readonly ClusterState Current = ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V070, 1));
+
+    private static readonly PatchContext East =
+        new(new Member(new("n1"), new("localhost", 1), 1, MemberStatus.Up, "", 1), "east", TimeSpan.FromSeconds(5), NowMs: 1000);
+
+    private static readonly BucketPatch Whole = new(Bucket)
+    {
+        Options = BucketOptions.Default with { TtlMs = 2000 },
+        AllowsStale = true,
+        FeedRetentionMs = 60_000,
+        Sites = ["east"],
+    };
+
+    private readonly Surroundings _around = new();
+
+    public static TheoryData<string> Cases => [.. Case.Read("quorums.txt").Select(c => c.Title)];
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public void Quorums(string title) => Case.Read("quorums.txt").Single(c => c.Title == title).Run(_around.Change, words =>
+        string.Join("; ", QuorumsOf(Enum.Parse<ReadPurpose>(words[0])).Select(group =>
+            $"{group.Needed} of {string.Concat(group.Nodes.Select(node => node.Name[1..]))}")));
+
+    [Theory]
+    [MemberData(nameof(Cases))]
+    public void The_round_of_a_feed_needs_the_same_members(string title)
+    {
+        Quorums(title);
+        var (view, defaults) = (_around.View, BucketOptions.Default with { Quorum = _around.Rules });
+        var (layout, groups) = (FeedLayout.Of(view.State, Bucket, defaults), QuorumsOf(ReadPurpose.Feed));
+        for (var subset = 0; subset < 1 << 5; subset++)
+        {
+            var members = view.State.Members.Keys.Where((_, i) => ((subset >> i) & 1) == 1).ToDictionary(
+                node => node, node => FeedShare.Of(view with { Self = node }, Bucket, defaults, StoreGaps.None));
+            Assert.Equal(QuorumGroup.Shortfall(groups, members.ContainsKey) is null, layout.FirstUncovered(members) is null);
+        }
+    }
+
+    [Fact]
+    public void A_directory_cannot_tell_the_quorums_of_a_bucket_with_options()
+    {
+        _around.Change(["ring", "n1", "n2", "n3"]);
+        var directory = _around.View.State.With("own", new BucketEntry(1, BucketOptions.Default)) with { LacksMoves = true };
+        Assert.Throws<InvalidOperationException>(() => Groups("own"));
+        Assert.Single(Groups("other"));
+
+        QuorumGroup[] Groups(string name) =>
+            BucketState.Of(directory, name, BucketOptions.Default).Quorums(_around.View, 0, ReadPurpose.Restore);
+    }
+
+    [Fact]
+    public void A_patch_sets_all_its_parts()
+    {
+        var bucket = BucketState.Of(Whole.ApplyTo(Current, East).State, Bucket, BucketOptions.Default);
+        Assert.Equal(
+            (2000, true, 60_000, "east"),
+            (bucket.Options.TtlMs, bucket.Stale.IsAllowed, bucket.Feed.RetentionMs, bucket.Sites?.Items.Single()));
+    }
+
+    [Fact]
+    public void A_patch_with_one_invalid_part_changes_nothing()
+    {
+        AssertRefused("ttl", Current, Whole with { Options = BucketOptions.Default with { TtlMs = 1 } });
+        AssertRefused("lacks east", Current, Whole with { Sites = ["west"] });
+        AssertRefused("max-skew", Current, Whole with { FeedRetentionMs = 10_000 });
+        AssertRefused("stale reads need", ClusterState.Empty, Whole with { Sites = null });
+
+        static void AssertRefused(string reason, ClusterState before, BucketPatch patch)
+        {
+            var (after, refused) = patch.ApplyTo(before, East);
+            Assert.Same(before, after);
+            Assert.Contains(reason, refused, StringComparison.Ordinal);
+        }
+    }
+
+    // 0.7.0 keeps stale reads and feeds among the staged changes, and merges them as such.
+    [Fact]
+    public void States_of_0_7_0_keep_their_bytes_hashes_and_merges()
+    {
+        var random = new Random(1);
+        for (var i = 0; i < 300; i++)
+        {
+            var (one, other) = (Draw(), Draw());
+            var (old, typed) = (one.Merge(other), Decoded(one).Merge(Decoded(other)));
+            Assert.Equal(["n1"], typed.Changes.Keys.Select(node => node.Name));
+            Assert.Equal(BytesOf(old), BytesOf(typed));
+            Assert.Equal(GossipDigest.HashOf(old), GossipDigest.HashOf(typed));
+            Assert.Equal(GossipDigest.MarksOf(old).Parts.ToArray(), GossipDigest.MarksOf(typed).Parts.ToArray());
+        }
+
+        ClusterState Draw() => random.GetItems(["a", "B", "a b", "é", "#feed a"], 3).Aggregate(
+            Current.Stage(new("n1"), ChangeKind.Leave),
+            (state, bucket) => random.Next(2) == 0
+                ? state.With(new NodeId($"#stale {bucket}"), new StagedChange(0, random.Next(1, 4), ChangeKind.None))
+                : state.With(new NodeId($"#feed {bucket}"), new StagedChange(random.Next(1, 3), random.Next(3), ChangeKind.None)));
+
+        static ClusterState Decoded(ClusterState state)
+        {
+            var from = new ByteReader(BytesOf(state));
+            return StateCodec.ReadState(ref from);
+        }
+
+        static byte[] BytesOf(ClusterState state)
+        {
+            var to = new ByteWriter();
+            StateCodec.Write(to, state);
+            return to.ToArray();
+        }
+    }
+
+    private QuorumGroup[] QuorumsOf(ReadPurpose purpose) =>
+        BucketState.Of(_around.View.State, Bucket, _around.Rules).Quorums(_around.View, 0, purpose);
+}

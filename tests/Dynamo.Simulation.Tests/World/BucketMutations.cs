@@ -1,0 +1,26 @@
+using Akka.Actor;
+using Dynamo.Core.Membership;
+using Dynamo.Protocol;
+
+namespace Dynamo.Simulation.Tests.World;
+
+/// <summary>Breaks the patches and the quorum rule of buckets in the messages that a process receives.</summary>
+internal static class BucketMutations
+{
+    public static object Apply(SimProcess process, object message)
+    {
+        switch (process.World.Mutation, message)
+        {
+            case (WireMutation.PagesIgnorePR, ClientBatch batch):
+                return new ClientBatch([.. batch.Requests.Select(request =>
+                    request is ListRequest or QueryRequest ? request with { Quorum = request.Quorum with { PR = 0 } } : request)]);
+            case (WireMutation.RestoresIgnoreMoves, BucketStates states):
+                return new BucketStates([.. states.Buckets.Select(bucket => bucket with { Move = BucketMove.None })]);
+            case (WireMutation.RefusedPatchesApply, PatchBucket { Patch: { Options: { } options } patch }):
+                NodePaths.GossiperAt(process.System!, new(process.Name, process.Port))
+                    .Tell(new SetBucket(patch.Bucket, options), ActorRefs.Nobody);
+                return message;
+            default: return message;
+        }
+    }
+}
