@@ -100,9 +100,13 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
         }
     }
 
-    private static void Note(Operation o, PutResult receipt) =>
+    private static void Note(Operation o, PutResult receipt)
+    {
         (o.Primaries, o.Reached, o.Context) =
             (receipt.Took.Count(took => took.FallbackFor is null), receipt.Datacenters, $"{receipt.Context}");
+        if (receipt.Condition is { By: var by } && receipt.Took.Any(took => took.Node == by && took.FallbackFor is null))
+            o.CheckedBy = by;
+    }
 
     private Task<PutResult> WriteAsync(Operation o, DynamoKey key, RequestSettings asked)
     {

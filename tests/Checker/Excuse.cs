@@ -19,6 +19,7 @@ public enum Excuse
     LateFounder,
     LostMajority,
     LateConsumer,
+    FeedTurnedOff,
     OldCopy,
     MissedLink,
 }

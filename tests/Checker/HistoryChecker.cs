@@ -12,7 +12,7 @@ public sealed class HistoryChecker
     {
         (_key, _bucket, _model) = (key, bucket, new KeyModel(key, operations, bucket, history.ClockError));
         foreach (var operation in operations) Check(operation);
-        CheckRaces(history.AgreedFrom);
+        CheckRaces(history);
     }
 
     private Tally Tally => _bucket.Tally;
@@ -102,7 +102,7 @@ public sealed class HistoryChecker
             && get.IsTorn)
             Report(Rule.AtomicMaps, get, "the fields show different updates");
         // The first update sets the TTL. Each later one has seen it and keeps it.
-        if (get.TtlShown is { } ttl && _model.PossibleFor(get).ToArray() is [var first, .. var later]
+        if (get.TtlShown is { } ttl && _model.PossibleFor(get).ToArray() is [{ KeepsTtl: true } first, .. var later]
             && later.All(update => update.KeepsTtl && _bucket.MustSee(update, first))
             && Tally.Judges(Rule.KeptTtl) && ttl > 2 * first.Ttl)
             Report(Rule.KeptTtl, get, $"{ttl} s are left after {first}");
@@ -134,12 +134,13 @@ public sealed class HistoryChecker
     {
         if (times == 0) RequireOnly(Rule.CompleteListing, list, []);
         else if (times > 1) Report(Rule.CompleteListing, list, $"{_key} is listed {times} times");
-        // An empty set or map still exists.
-        else if (!_key.IsTyped && !list.SpansBuckets) RequirePresent(Rule.CompleteListing, list);
+        // An emptied set or map still exists, and an export reads each key that it has listed.
+        else if (!list.SpansBuckets && !_model.PossibleFor(list).Any(write => write.Verb == Verb.Retract))
+            RequirePresent(Rule.CompleteListing, list);
     }
 
     // On a key that only conditional puts write, two puts that replace the same values exclude each other.
-    private void CheckRaces(double agreedFrom)
+    private void CheckRaces(History history)
     {
         if (!_model.Writes.All(write => write.Verb is Verb.PutIfAbsent or Verb.PutIfUnchanged
             && double.IsInfinity(_bucket.TtlsOf(write).Min()))) return;
@@ -147,9 +148,14 @@ public sealed class HistoryChecker
         {
             if (Tally.Judges(Rule.OneWinner, rivals.Skip(1).Any())
                 && rivals.Where(write => write.IsOk).ToArray() is [var one, var other, ..]
-                && !Tally.Excuses(Rule.OneWinner, Excuse.SplitViews, one.Start < agreedFrom))
+                && !Tally.Excuses(Rule.OneWinner, Excuse.SplitViews, one.Start < history.AgreedFrom && !HaveOneJudge(one, other)))
                 Report(Rule.OneWinner, other, $"so did {one}");
         }
+
+        // A fallback forgets a put once it has handed it off, and so does a store that loses data or its partition.
+        bool HaveOneJudge(Operation one, Operation other) => one.CheckedBy is not null && one.CheckedBy == other.CheckedBy
+            && Math.Max(one.End, other.End) is var end && !history.Losses.Exists(at => one.Start <= at && at <= end)
+            && !_bucket.MeetsRingChange(one.Start, end);
     }
 
     private bool MayHaveChanged(Operation denied)

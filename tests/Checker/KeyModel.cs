@@ -53,15 +53,23 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
     public bool MayHaveValue(Operation read) =>
         PossibleFor(read).Any(write => write.AddsValue && !MustExpire(write, read) && ReplacerOf(write, read) is null);
 
-    public bool MayExpire(Operation value, Operation read) =>
-        value.Start + bucket.TtlsOf(value).Min() - read.End is var left
-        && (left <= 0 || bucket.Tally.Grants(Excuse.WrongClocks, left <= clockError));
+    // An update gives the whole value of a data type a new expiry.
+    public bool MayExpire(Operation value, Operation read) => MayBeDue(value, read) && !Writes.Any(renewal =>
+        renewal is { Verb: Verb.Update, KeepsTtl: false } && !MayBeDue(value, renewal) && !MayBeDue(renewal, read)
+        && bucket.MustSee(renewal, value) && MustSee(read, renewal));
 
     public bool MustExpire(Operation value, Operation read) =>
-        !key.IsTyped && read.Start - LatestEffect(value) - bucket.TtlsOf(value).Max() is > 0 and var overdue
-        && !bucket.Tally.Grants(Excuse.WrongClocks, overdue <= clockError);
+        IsOverdue(value, read) && (!key.IsTyped || PossibleFor(read).All(write => write.IsDelete || IsOverdue(write, read)));
 
     private static double LatestEffect(Operation write) => write.End + (write.IsOk && !write.MayRepeat ? 0 : MaxDelay);
+
+    private bool MayBeDue(Operation write, Operation read) =>
+        write.Start + bucket.TtlsOf(write).Min() - read.End is var left
+        && (left <= 0 || bucket.Tally.Grants(Excuse.WrongClocks, left <= clockError));
+
+    private bool IsOverdue(Operation write, Operation read) =>
+        read.Start - LatestEffect(write) - bucket.TtlsOf(write).Max() is > 0 and var overdue
+        && !bucket.Tally.Grants(Excuse.WrongClocks, overdue <= clockError);
 
     // A session also sees the values that it has read before.
     private bool MustSee(Operation read, Operation write) => bucket.MustSee(read, write) || (read.Session is not null
@@ -82,8 +90,7 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
     private bool MustReplace(Operation write, Operation value, Operation read) => (key.Kind, write.Verb) switch
     {
         (KeyKind.LastWrite, _) => bucket.MustWin(write, value),
-        (_, Verb.Drop) => write.Names.Count == 0 && value.Site == write.Site && value.IsOk && value.End <= write.Start
-            && !bucket.MeetsRingChange(write.Start, write.End),
+        (_, Verb.Drop) => write.Names.Count == 0 && value.Site == write.Site && value.IsOk && value.End <= write.Start,
         (KeyKind.Siblings, _) => HasSeen(write, value),
         (not KeyKind.Register, Verb.Update) => false,
         _ => MayReplace(write, value) && HasSeen(write, value)

@@ -134,7 +134,7 @@ public sealed class Mirror(
     private async Task SetFeedAsync(TimeSpan? retention)
     {
         if (contacts() is not { Length: > 0 } nodes) return;
-        copy.FeedOrders++;
+        if (retention is null) copy.OffOrders++;
         await ((Task)admin.SetFeedAsync(nodes[random.Next(nodes.Length)], copy.Bucket, retention, AdminTimeout))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }

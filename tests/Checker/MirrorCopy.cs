@@ -10,7 +10,6 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
 {
     private readonly Dictionary<DynamoKey, GetResult> _states = [];
     private readonly List<Violation> _found = [];
-    private readonly List<Violation> _expiries = [];
     private readonly List<Mark> _marks = [];
 
     // All that the events of each key have shown since the copy began.
@@ -30,13 +29,10 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
     /// <summary>Why a majority of the key's primaries does not hold a state; null: it does, or nobody can tell.</summary>
     public Func<DynamoKey, CausalContext, string?> WhyNotHeld { get; init; } = (_, _) => null;
 
-    /// <summary>The number of times that an operator has turned the feed on or off.</summary>
-    public int FeedOrders { get; set; }
+    /// <summary>Orders to turn the feed off that have not expired a cursor yet. Each may arrive at any later time.</summary>
+    public int OffOrders { get; set; }
 
-    /// <summary>Read them once the workers have stopped.</summary>
-    // An operator's order may be lost and repeated, or reach a node that was cut off at any later time.
-    public IEnumerable<Violation> Violations =>
-        _found.Concat(FeedOrders > 1 ? [] : _expiries).Concat(history.Tally.Audit(MissedWrites)).Take(5);
+    public IEnumerable<Violation> Violations => _found.Concat(history.Tally.Audit(MissedWrites)).Take(5);
 
     private bool MayHaveExpired => history.Now - _confirmedAt > retention.TotalSeconds - history.ClockError - 1;
 
@@ -53,7 +49,7 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
             && GoesBack(before, change.Result) && !IsExcused(Rule.FeedOrder))
             _found.Add(new(
                 Rule.FeedOrder, $"at {history.Now:0.000} s, {change.Key} goes back from {ClockOf(before)} to {clock}"));
-        if (!change.IsGone && WhyNotHeld(change.Key, clock) is { } reason)
+        if (!change.IsGone && history.Tally.Judges(Rule.FeedOrder) && WhyNotHeld(change.Key, clock) is { } reason)
             _found.Add(new(Rule.FeedOrder, $"at {history.Now:0.000} s, {change.Key} shows {clock}, but {reason}"));
         _states[change.Key] = change.Result;
         _seen = _seen.SetItem(name, _seen.GetValueOrDefault(name, CausalContext.Empty).Join(clock));
@@ -61,15 +57,16 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
 
     public void CaughtUp(double roundStart)
     {
-        history.Tally.Judges(Rule.FeedCursors, FeedOrders <= 1 && !MayHaveExpired);
+        history.Tally.Judges(Rule.FeedCursors, OffOrders == 0 && !MayHaveExpired);
         _confirmedAt = roundStart;
-        if (!MayHaveLostMajority()) _marks.Add(new Mark(_since, roundStart, _seen));
+        _marks.Add(new Mark(_since, roundStart, _seen, MayHaveLostMajority()));
     }
 
     public void Expired(string message)
     {
         if (IsExcused(Rule.FeedCursors)) return;
-        _expiries.Add(new(Rule.FeedCursors, $"at {history.Now:0.000} s, caught up as of {_confirmedAt:0.000} s: {message}"));
+        if (history.Tally.Excuses(Rule.FeedCursors, Excuse.FeedTurnedOff, OffOrders > 0)) OffOrders--;
+        else _found.Add(new(Rule.FeedCursors, $"at {history.Now:0.000} s, caught up as of {_confirmedAt:0.000} s: {message}"));
     }
 
     public IEnumerable<string> Differences(Dictionary<DynamoKey, GetResult> held) =>
@@ -107,10 +104,11 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
                 || (o.Key == write.Key && (o.IsDelete || model.TtlsOf(o).Any(double.IsFinite))))
             let missed = _marks.Find(mark => (write.Start >= mark.Since || !mayEnd)
                 && !mark.Seen.GetValueOrDefault(write.Key.Name, CausalContext.Empty).Covers(context)
-                && model.IsOnMajority(write, site, mark.RoundStart))
+                && model.IsOnMajority(write, site, mark.RoundStart) && !history.Tally.Grants(Excuse.LostMajority, mark.FollowsLoss))
             where missed is not null
             select new Violation(Rule.FeedCaughtUp, $"caught up as of {missed.RoundStart:0.000} s without {write}");
     }
 
-    private sealed record Mark(double Since, double RoundStart, ImmutableDictionary<string, CausalContext> Seen);
+    private sealed record Mark(
+        double Since, double RoundStart, ImmutableDictionary<string, CausalContext> Seen, bool FollowsLoss);
 }

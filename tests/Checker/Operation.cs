@@ -172,6 +172,9 @@ public sealed class Operation(Verb verb, Key key)
     /// <summary>The primaries on a write's receipt.</summary>
     public int Primaries { get; set; }
 
+    /// <summary>The primary that checked a condition; null: a fallback did, or the endpoint does not tell.</summary>
+    public NodeId? CheckedBy { get; set; }
+
     public bool IsOk => Ending == Ending.Ok;
 
     public bool MayHaveEffect => Ending is Ending.Ok or Ending.Unknown;

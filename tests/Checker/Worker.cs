@@ -59,6 +59,7 @@ public sealed class Worker(Workload workload, int number, Random steps)
         Step.LastWrite => WriteAndReadAsync(
             KeyOf(Workload.LastWrite, keys: 2 * workload.Keys) with { Kind = KeyKind.LastWrite }, OneIn(8) ? Verb.Remove : Verb.Put),
         Step.Expire when OneIn(4) => KeepTtlAsync(workload.FreshKey(Workload.Data, KeyKind.Counter)),
+        Step.Expire when OneIn(4) => RenewAsync(workload.FreshKey(Workload.Data, Any(KeyKind.Counter, KeyKind.Set))),
         Step.Expire => ModifyAsync(KeyOf(Workload.Brief), Verb.Put, Any<double?>(null, null, Workload.BriefTtl, Day, double.PositiveInfinity)),
         Step.OwnData => UpdateAsync(OwnDataKey(), mayDelete: true),
         Step.SharedData => UpdateAsync(SharedDataKey(Any(DataKinds)), mayDelete: OneIn(4)),
@@ -106,6 +107,17 @@ public sealed class Worker(Workload workload, int number, Random steps)
     {
         foreach (var days in new[] { 1, 3, 3 })
             await SendAsync(new Operation(Verb.Update, key) { Ttl = days * Day, KeepsTtl = true });
+        await GetAsync(key);
+    }
+
+    // The get falls on either side of each update's expiry.
+    private async Task RenewAsync(Key key)
+    {
+        foreach (var maxPause in new[] { 0.7 * Workload.BriefTtl, 1.6 * Workload.BriefTtl })
+        {
+            await SendAsync(new Operation(Verb.Update, key) { Ttl = Workload.BriefTtl });
+            if (!workload.IsOver) await workload.PauseAsync(TimeSpan.FromSeconds(maxPause * _random.NextDouble()));
+        }
         await GetAsync(key);
     }
 

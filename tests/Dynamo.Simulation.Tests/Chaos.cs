@@ -82,8 +82,7 @@ public sealed class Chaos
     private readonly Random _calms;
     private readonly Random _floods;
     private readonly Scenario _scenario;
-    private readonly HashSet<NodeId> _lost = [];
-    private readonly int _maxLosses;
+    private readonly LossBudget _losses;
 
     // New for each strike: its draws depend on the cluster's state, and must not shift the later strikes.
     private Random _random;
@@ -96,7 +95,7 @@ public sealed class Chaos
         (_random, _strikes) = (new Random(random.Next()), cluster.Stream("strikes"));
         (_stalls, _calms, _floods) = (cluster.Stream("stalls"), cluster.Stream("calms"), cluster.Stream("floods"));
         _scenario = scenario;
-        _maxLosses = cluster.Shape.MaxLosses;
+        _losses = new LossBudget(cluster, history);
         Meetings = new Meetings(cluster);
         cluster.World.Arrived += Meetings.Saw;
         cluster.World.Arrived += Flood;
@@ -113,23 +112,22 @@ public sealed class Chaos
     /// <summary>What the faults met.</summary>
     public Meetings Meetings { get; }
 
-    /// <summary>True if an acknowledged write may now lose its copy at this node for good: it is promised to survive W - 1 such losses, and no more.</summary>
-    public bool TryLose(NodeId node)
-    {
-        if (!_lost.Contains(node) && _lost.Count >= _maxLosses) return false;
-        _lost.Add(node);
-        _history.Losses.Add(_history.Now);
-        return true;
-    }
+    /// <inheritdoc cref="LossBudget.Renewals"/>
+    public int SuccessiveLosses => _losses.Renewals;
+
+    /// <summary>True if the <see cref="LossBudget"/> lets this node lose its copies now.</summary>
+    public bool TryLose(NodeId node) => _losses.TryLose(node);
 
     /// <summary>No N is below two, so one loss is never that of a majority.</summary>
-    public bool MayHaveLostMajority() => _lost.Count + (_cluster.LateFounder is null ? 0 : 1) >= 2;
+    public bool MayHaveLostMajority() => _losses.MaxAtOnce + (_cluster.LateFounder is null ? 0 : 1) >= 2;
 
     public void Begin()
     {
         foreach (var node in _cluster.Nodes) node.Process.ClockSkew = Skew();
-        _cluster.World.Network.Faults = _random.Next(3) > 0 && !_scenario.KeepsNodesUp ? Bad : LinkFaults.None;
-        if (_random.Next(4) > 0) StallRepair();
+        var network = _scenario.KeepsNodesUp ? 0 : _random.Next(4);
+        _cluster.World.Network.Faults = network == 1 ? Bad : LinkFaults.None;
+        if (network > 1) AlternateNetwork(_cluster.Stream("bad network"), isBad: network == 2);
+        if (_random.Next(4) > 0 && _scenario.StallsRepair) StallRepair();
         if (_scenario.Reaps) Alternate();
         Next();
     }
@@ -144,8 +142,10 @@ public sealed class Chaos
         Meetings.Forget();
         _cluster.World.Network.Faults = LinkFaults.None;
         Woken = [.. _cluster.Nodes.Where(node => node.Process.IsPaused || node.Process.ClockSkew < -Lifecycle.MinPause)];
-        // Values expire when the clocks of the nodes agree.
-        foreach (var node in _cluster.Nodes) node.Process.ClockSkew = TimeSpan.FromMilliseconds(_random.Next(-100, 100));
+        // One clock stays wrong, if the others can outvote it: expired values are buried only by a majority's time.
+        var wrong = _scenario.MinNodes > 2 ? _cluster.Nodes[_random.Next(_cluster.Shape.Nodes)] : null;
+        foreach (var node in _cluster.Nodes.Where(node => node != wrong))
+            node.Process.ClockSkew = TimeSpan.FromMilliseconds(_random.Next(-100, 100));
         Mend();
         _cluster.World.Note("healed");
     }
@@ -185,6 +185,14 @@ public sealed class Chaos
     }
 
     private void End(Period period) => period.End = Math.Min(period.End, _history.Now);
+
+    // A network that is always bad lets few requests through.
+    private void AlternateNetwork(Random random, bool isBad)
+    {
+        if (_isOver) return;
+        _cluster.World.Network.Faults = isBad ? Bad : LinkFaults.None;
+        _cluster.World.At(TimeSpan.FromMilliseconds(random.Next(1000, 8000)), () => AlternateNetwork(random, !isBad));
+    }
 
     // A tiny store repairs in a moment, which would hide stale and incomplete replicas. Ring changes need comparisons.
     private void StallRepair()
@@ -258,14 +266,16 @@ public sealed class Chaos
     private void Strike(SimNode node)
     {
         var fault = _scenario.Faults[_random.Next(_scenario.Faults.Count)];
+        // Most strikes leave a quorum, so that there are responses to check.
+        var spares = _random.Next(4) > 0;
         if (fault is Fault.Crash or Fault.LostTail or Fault.LostDisk or Fault.OldDisk or Fault.Stop)
         {
-            if (!node.Process.IsAlive || _cluster.Members.Count(n => !n.Process.IsAlive) >= Math.Min(2, _cluster.Shape.Nodes - 2)) return;
+            if (!node.Process.IsAlive) return;
+            if (spares && _cluster.Members.Count(n => !n.Process.IsAlive) >= Math.Min(2, _cluster.Shape.Nodes - 2)) return;
             if (fault is Fault.LostTail or Fault.LostDisk or Fault.OldDisk && !TryLose(node.Id)) fault = Fault.Crash;
         }
         if (!MayStrike(fault, node)) return;
-        // Two of three nodes must take writes, or nothing would be left to check.
-        if (fault is Fault.FullDisk or Fault.NoRoom && _cluster.Shape.Nodes == 3 && IsOtherActive(node)) return;
+        if (spares && fault is Fault.FullDisk or Fault.NoRoom && _cluster.Shape.Nodes == 3 && IsOtherActive(node)) return;
         Meetings.Count(fault, node, IsOtherActive(node));
         var isBrief = fault == Fault.Pause && _random.Next(3) > 0;
         Strike(fault, node, isBrief ? NearTimeout() : TimeSpan.FromMilliseconds(_random.Next(200, 8000)));

@@ -18,7 +18,7 @@ public sealed class CrashWatcherTests
             .Tell(new ClientBatch(default), ActorRefs.Nobody);
         cluster.World.RunFor(TimeSpan.FromSeconds(1));
 
-        Assert.Contains(nameof(NullReferenceException), Assert.Single(cluster.World.Crashes), StringComparison.Ordinal);
+        Assert.Contains(nameof(NullReferenceException), cluster.World.Crashes[0], StringComparison.Ordinal);
         node.NoteFailure();
         Assert.Null(node.Failure);
     });

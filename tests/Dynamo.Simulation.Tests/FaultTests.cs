@@ -15,6 +15,10 @@ public sealed class FaultTests(ITestOutputHelper output) : Judging(output)
     }
 
     [Fact]
+    public void Writes_survive_the_loss_of_one_disk_after_another() =>
+        AssertReached(Judged("losses").Sum(run => run.SuccessiveLosses));
+
+    [Fact]
     public void With_resent_puts_nothing_acknowledged_is_lost_and_fewer_fail()
     {
         Judged("resends-puts");

@@ -16,11 +16,11 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    // As many as the largest N of a bucket: a request may ask for all of them.
-    private const int MinNodes = 4;
-
     private readonly DynamoAdmin _admin = cluster.Admin(name);
     private readonly List<(long Epoch, Period Period)> _open = [];
+
+    /// <inheritdoc cref="Scenario.MinNodes"/>
+    public int MinNodes { get; init; } = 3;
 
     public int Commits { get; private set; }
 
@@ -80,14 +80,16 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
                 await _admin.StageAsync(contact, victim, ChangeKind.Replace, waiting[0].Id, RequestTimeout);
                 break;
             case 4 when up.Length > MinNodes:
-                await _admin.StageAsync(contact, victim, ChangeKind.ForceRemove, null, RequestTimeout);
+                random.Shuffle(up);
+                foreach (var member in up.Take(Math.Clamp(cluster.Shape.MaxLosses, 1, up.Length - MinNodes)))
+                    await _admin.StageAsync(contact, member.Id, ChangeKind.ForceRemove, null, RequestTimeout);
                 break;
             default:
                 return;
         }
         var plan = await _admin.PlanAsync(contact, RequestTimeout);
         // Several staged changes may leave too few nodes. One that hands nothing over takes a copy with it, and a run may lose only so many.
-        if (plan.Plan.Target.Nodes.Count() < MinNodes || plan.Removed.Count > 1 || (plan.Removed.Count == 1 && !chaos.TryLose(plan.Removed[0])))
+        if (plan.Plan.Target.Nodes.Count() < MinNodes || !plan.Removed.All(chaos.TryLose))
         {
             await _admin.ClearAsync(contact, RequestTimeout);
             return;

@@ -1,3 +1,4 @@
+using Dynamo.Core.Buckets;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -33,6 +34,13 @@ public sealed record Scenario
         ["queries"] = new() { Focus = Step.Query, ChangesRing = true, ChangesN = true },
         ["feeds"] = new() { HasAbsentConsumer = true, Reaps = true, Focus = Step.Delete },
         ["lasting"] = new() { HasLastingFaults = true },
+        ["full-disks"] = new() { HasLastingFaults = true, Nodes = 4, Lasting = (Dead: 0, Full: 2), Faults = [Fault.SlowDisk] },
+        ["dead-pairs"] =
+            new() { HasLastingFaults = true, Quorum = new(4, 2, 3), Lasting = (Dead: 2, Full: 0), Faults = [Fault.Crash, Fault.Cut] },
+        ["small-rings"] = new() { Nodes = 3, ChangesRing = true, Faults = [Fault.Crash, Fault.SlowDisk, Fault.LostDisk] },
+        ["removals"] = new() { Quorum = new(4, 2, 3), ChangesRing = true, Faults = [Fault.Crash, Fault.SlowDisk] },
+        ["losses"] = new() { Nodes = 3, StallsRepair = false, Faults = [Fault.LostDisk, Fault.OldDisk, Fault.BadBlock] },
+        ["moving-drops"] = new() { Focus = Step.Scratch, ChangesRing = true, Faults = [Fault.SlowDisk, Fault.NoRoom] },
         ["restarts"] = new() { RestartsNodes = true, Faults = [Fault.SlowDisk, Fault.ClockJump] },
         ["linked"] = new() { IsLinked = true },
         ["operators"] = new() { IsOperated = true },
@@ -102,7 +110,22 @@ public sealed record Scenario
     /// <summary>The feed's consumer is away for about its retention, so clocks must keep to dynamo.clock.max-skew.</summary>
     public bool HasAbsentConsumer { get; init; }
 
-    public int MaxSkewMs => Focus == Step.LastWrite ? 60_000 : HasAbsentConsumer ? 200 : 5000;
+    public int MaxSkewMs => Focus == Step.LastWrite ? 60_000 : HasAbsentConsumer || HasGoodClocks ? 100 : 5000;
+
+    /// <summary>Wrong clocks excuse an expiry that is seconds off, so half of the runs have none.</summary>
+    public bool HasGoodClocks { get; init; }
+
+    /// <summary>Of every bucket; null: the default, or what the seed draws.</summary>
+    public QuorumRules? Quorum { get; init; }
+
+    /// <summary>The smallest ring that operators leave: enough nodes for any R or W that the run may draw.</summary>
+    public int MinNodes => ChangesN || IsEverything ? 4 : ChangesRing ? Quorum?.W ?? 2 : 3;
+
+    /// <summary>The nodes that stay dead and the disks that stay full; null: the seed draws them.</summary>
+    public (int Dead, int Full)? Lasting { get; init; }
+
+    /// <summary>In most runs, repairs and refills stall for seconds at a time.</summary>
+    public bool StallsRepair { get; init; } = true;
 
     /// <summary>Three nodes have no fallbacks, so even sloppy quorums must overlap.</summary>
     public int Nodes { get; init; } = 5;
@@ -135,7 +158,7 @@ public sealed record Scenario
     public Scenario Drawn(Random random) =>
         IsEverything ? this with { Reaps = random.Next(3) == 0, ChangesRing = random.Next(2) == 0, ChangesN = random.Next(2) == 0 }
         : HasAbsentConsumer ? this with { ChangesRing = random.Next(4) == 0, ChangesN = random.Next(4) == 0 }
-        : HasLastingFaults ? this with
+        : HasLastingFaults && Lasting is null ? this with
         {
             Nodes = random.Next(3, 6),
             IsVolatile = random.Next(6) == 0,

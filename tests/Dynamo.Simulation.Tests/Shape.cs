@@ -37,7 +37,8 @@ public sealed record Shape(int Nodes, int Spares, int Partitions, BucketOptions 
             MayDropToOneCopy = minW == 1 && scenario is { ChangesN: true, IsVolatile: false },
         };
 
-        BucketOptions Draw() => variesQuorums ? Options(random, minW) : BucketOptions.Default;
+        BucketOptions Draw() => scenario.Quorum is { } quorum ? BucketOptions.Default with { Quorum = quorum }
+            : variesQuorums ? Options(random, minW) : BucketOptions.Default;
     }
 
     /// <summary>Quorum numbers that keep the promise: no W below the one that <see cref="MaxLosses"/> counts on.</summary>

@@ -20,6 +20,9 @@ public sealed record SimulationRun(int Seed, IReadOnlyList<string> Faults)
 
     public int RingChanges { get; init; }
 
+    /// <inheritdoc cref="Chaos.SuccessiveLosses"/>
+    public int SuccessiveLosses { get; init; }
+
     /// <summary>Tombstones reaped during chaos.</summary>
     public int EarlyReaps { get; init; }
 
@@ -82,7 +85,7 @@ public static class Simulation
     {
         var world = new SimWorld(seed, kind.KeepsLog) { Mutation = kind.Wire };
         var random = world.Stream("shape");
-        var scenario = kind.Drawn(random);
+        var scenario = kind.Drawn(random) with { HasGoodClocks = world.Stream("clocks").Next(2) == 0 };
         var synced = random.Next(3) > 0 && !scenario.IsCrowded;
         var settings = SettingsOf(scenario, random);
         using var cluster = new SimCluster(world, new SimOptions(SyncsCommits: synced, Mutation: scenario.Storage, Overrides: settings)
@@ -97,7 +100,8 @@ public static class Simulation
         var history = new History(cluster.Shape.Buckets, () => world.Now.TotalSeconds)
         {
             Nodes = cluster.Nodes.Count,
-            ClockError = (2 * scenario.MaxSkewMs / 1000d) + 2,
+            // Each of two nodes may measure the others' clocks wrongly by half of dynamo.clock.max-skew.
+            ClockError = (2 * scenario.MaxSkewMs / 1000d) + 0.5,
             AgreedFrom = scenario.KeepsNodesUp ? 0 : double.PositiveInfinity,
             Tally = world.Tally,
             Ended = operation => world.Note($"{operation}"),
@@ -123,7 +127,10 @@ public static class Simulation
         RingOperator[] operators =
         [
             .. Enumerable.Range(1, scenario.ChangesRing ? 2 : 0)
-                .Select(i => new RingOperator(cluster, chaos, workload, $"operator{i}", world.Stream($"operator {i}"))),
+                .Select(i => new RingOperator(cluster, chaos, workload, $"operator{i}", world.Stream($"operator {i}"))
+                {
+                    MinNodes = scenario.MinNodes,
+                }),
         ];
         var operating = Task.WhenAll(operators.Select(o => o.RunAsync()).Append(buckets.RunAsync()));
         if (scenario.SplitsViews) operating = Task.WhenAll(operating, new ViewSplitter(cluster, workload).RunAsync());
@@ -142,7 +149,7 @@ public static class Simulation
         workload.IsOver = true;
         chaos.Heal();
         var early = cluster.Reaps;
-        var lasting = scenario.HasLastingFaults ? LastingFaults.Strike(cluster, chaos, world.Stream("lasting")) : null;
+        var lasting = scenario.HasLastingFaults ? LastingFaults.Strike(cluster, chaos, scenario, world.Stream("lasting")) : null;
         cluster.Finish(Task.WhenAll(working, operating));
         cluster.LiftMoveThrottle();
         Violation[] refusals = lasting is null ? [.. restarts?.UnsafeStops ?? []]
@@ -160,6 +167,7 @@ public static class Simulation
         return Summary(world, history, backups?.Check(faults) ?? faults) with
         {
             RingChanges = operators.Sum(o => o.Commits),
+            SuccessiveLosses = chaos.SuccessiveLosses,
             EarlyReaps = early,
             LateReaps = cluster.Reaps - early,
             Meetings = chaos.Meetings.Counts,
@@ -225,7 +233,9 @@ public static class Simulation
             cluster.World.RunFor(TimeSpan.FromSeconds(scenario.Reaps ? 10 : 3));
             var healed = history.Operations.Count;
             history.AgreedFrom = Math.Min(history.AgreedFrom, history.Now);
-            if (scenario.ChangesN) workload.Quorums[Workload.Plain] = cluster.State.Buckets[Workload.Plain].Options.Quorum;
+            foreach (var bucket in history.Buckets.Keys)
+                workload.Quorums[bucket] = cluster.State.OptionsOf(bucket, cluster.Shape.Default).Quorum;
+            cluster.Finish(ReadAllAsync(workload));
             cluster.Finish(workload.RaceAsync());
             obstacles =
             [
@@ -240,6 +250,14 @@ public static class Simulation
         var violations = HistoryChecker.Check(history).Concat(obstacles.Select(text => new Violation(Rule.Convergence, text)))
             .Concat(convergence.ReportedLosses()).Concat(mirrored);
         return [.. violations.Select(violation => $"{violation}"), .. obstacles.Length > 0 ? Views(cluster) : []];
+    }
+
+    private static async Task ReadAllAsync(Workload workload)
+    {
+        var reads = workload.History.Keys.Select(key => new Operation(Verb.Get, key) { IsFinal = true })
+            .Append(new Operation(Verb.List, new Key(Workload.Plain, "")) { IsFinal = true });
+        foreach (var some in reads.ToArray().Chunk(Chaos.MaxInFlight / 4))
+            await Task.WhenAll([.. some.Select(read => workload.SendAsync(workload.Endpoints[0], isStrict: true, read))]);
     }
 
     internal static string[] Await(SimCluster cluster, Scenario scenario, Func<IEnumerable<string>> obstacles)
@@ -261,7 +279,7 @@ public static class Simulation
     }
 
     internal static string SettingsOf(Scenario scenario, Random random) =>
-        $"dynamo {{ hints.interval = {(scenario.Focus == Step.Scratch ? 8000 : random.Next(1, 40) * 100)}ms, "
+        $"dynamo {{ hints.interval = {(scenario is { Focus: Step.Scratch, ChangesRing: false } ? 8000 : random.Next(1, 40) * 100)}ms, "
         + $"transfers.drop-delay = {random.Next(4, 8)}s, "
         + $"limits.in-flight = {Chaos.MaxInFlight}{(scenario.Reaps ? ", request.timeout = 2s" : "")} }}\n";
 

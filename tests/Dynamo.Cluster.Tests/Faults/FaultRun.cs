@@ -95,7 +95,6 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
         {
             Prefix = workload.Prefix,
             MayHaveLostMajority = () => plan.MayLoseMajority,
-            FeedOrders = 1,
         };
         await _admin.SetFeedAsync(_cluster.Nodes[0].Address, copy.Bucket, Retention, Limit);
         return new Mirror(

@@ -1,6 +1,5 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
-using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
@@ -10,6 +9,9 @@ namespace Dynamo.Simulation.Tests.Feeds;
 /// <summary>Gives a run its <see cref="Mirror"/>, with an oracle that reads the disks.</summary>
 internal static class Mirrors
 {
+    // Seconds from the read behind an event to its delivery.
+    private const double MaxEventAge = 10;
+
     /// <param name="bucket">Null: the scenario's focus or the seed chooses one of the workload's.</param>
     public static Mirror Of(
         SimCluster cluster, Workload workload, Scenario scenario, Func<bool> mayHaveLostMajority, string? bucket = null)
@@ -39,17 +41,15 @@ internal static class Mirrors
         Core.Membership.NodeAddress[] Contacts() =>
             [.. cluster.Members.Where(node => node.Process is { IsAlive: true, IsPaused: false }).Select(node => node.Address)];
 
-        // A tombstone may be reaped while its event waits, so this needs a long retention, and replicas that stay.
+        // A record may be reaped, moved or lost while its event waits, so a disk counts if it has ever held the state.
         string? WhyNotHeld(DynamoKey key, CausalContext clock)
         {
-            if (scenario.Reaps || scenario.ChangesN || cluster.Shape.Spares > 0 || !history.Buckets.ContainsKey(bucket)
-                || cluster.Members.Any(node => node.Disk.Losses.Count > 0))
-                return null;
-            var (stored, ring) = (key.ToStorageKey(), cluster.State.Ring.Serving);
-            var primaries = ring.Primaries(ring.PartitionOf(stored.Token), cluster.Shape.Buckets[bucket].Quorum.N).ToArray();
-            var holders = cluster.Members.Count(node =>
-                primaries.Contains(node.Id) && node.Engine!.Read(new RecordKey(stored)).Versions.Clock.Covers(clock));
-            return 2 * holders > primaries.Length ? null : $"only {holders} of its {primaries.Length} primaries hold that";
+            var n = !history.Buckets.ContainsKey(bucket) ? cluster.Shape.Default.Quorum.N
+                : new BucketModel(history, bucket).Quorums(workload.Site, history.Now - MaxEventAge, history.Now).Min(q => q.N);
+            var (stored, ring) = (key.ToStorageKey(), cluster.State.Ring);
+            var primaries = new[] { ring.From, ring.To }.Where(table => !table.IsNone).Select(table => table.Nodes.Count).Append(n).Min();
+            var holders = cluster.Nodes.Count(node => node.Disk.EverHeld.GetValueOrDefault(stored)?.Covers(clock) == true);
+            return 2 * holders > primaries ? null : $"only {holders} of its {primaries} primaries have held that";
         }
     }
 }

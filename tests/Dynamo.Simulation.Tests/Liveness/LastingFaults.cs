@@ -7,27 +7,30 @@ namespace Dynamo.Simulation.Tests.Liveness;
 public sealed class LastingFaults(SimCluster cluster)
 {
     /// <summary>Call right after the chaos, so that its refills and hints are still in progress.</summary>
-    public static LastingFaults Strike(SimCluster cluster, Chaos chaos, Random random)
+    public static LastingFaults Strike(SimCluster cluster, Chaos chaos, Scenario scenario, Random random)
     {
         SimNode[] nodes = [.. cluster.Members.Where(node => node.Process.IsAlive)];
         random.Shuffle(nodes);
-        switch (random.Next(5))
+        switch (scenario.Lasting is null ? random.Next(5) : -1)
         {
             case 0 when !cluster.IsVolatile: Restart(nodes, _ => { }); break;
             case 1 when chaos.TryLose(nodes[^1].Id): Restart([nodes[^1]], disk => disk.Wipe()); break;
             case 2 when chaos.TryLose(nodes[^1].Id): nodes[^1].DamageRecord(random); break;
         }
         // The founders must still be a majority.
-        var dead = nodes.Length < cluster.Shape.Nodes ? 0 : random.GetItems([0, 0, 1, 1, 1, 2], 1)[0];
+        var dead = nodes.Length < cluster.Shape.Nodes ? 0 : scenario.Lasting?.Dead ?? random.GetItems([0, 0, 1, 1, 1, 2], 1)[0];
         foreach (var node in nodes.Take(dead).Where(node => !cluster.IsVolatile || chaos.TryLose(node.Id)))
             cluster.Kill(node, losesTail: false);
         random.Shuffle(nodes);
-        foreach (var node in nodes.Take(random.GetItems([0, 0, 1, 1, 2], 1)[0]))
+        foreach (var node in nodes.Take(scenario.Lasting?.Full ?? random.GetItems([0, 0, 1, 1, 2], 1)[0]))
         {
             if (random.Next(3) == 0) node.Disk.IsFull = true;
             else node.Disk.Room = DiskRoom.DeletesOnly;
             cluster.World.Note($"{node.Id} stays full");
         }
+        // Clients that reach only one node, so that a coordinator must hear from others which disks are full.
+        foreach (var node in nodes[..^1].Where(_ => scenario.Lasting is { Full: > 0 }))
+            foreach (var client in new[] { "c1", "c2" }) cluster.World.Network.Cut(client, node.Id.Name);
         return new LastingFaults(cluster);
 
         void Restart(SimNode[] some, Action<SimDisk> meanwhile)
@@ -45,6 +48,7 @@ public sealed class LastingFaults(SimCluster cluster)
             (node.Disk.IsFull, node.Disk.Room) = (false, DiskRoom.Enough);
             if (!node.Process.IsAlive) cluster.Start(node);
         }
+        cluster.World.Network.Heal();
         cluster.World.Note("lasting faults healed");
     }
 }

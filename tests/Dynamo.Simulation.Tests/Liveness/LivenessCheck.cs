@@ -125,11 +125,12 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         _found.AddRange(backups.CheckContents());
     }
 
-    // The manual's remedies: a dead node is replaced, and a full cluster grows. A node may also leave.
+    // The manual's remedies: a dead node is replaced or removed, and a full cluster grows. A node may also leave.
     private void ChangeRing()
     {
         SimNode[] dead = [.. cluster.Nodes.Take(cluster.Shape.Nodes).Except(Running)];
-        if (dead is [_, _, ..] or [{ Engine: null }] || (dead is [var lost] && !chaos.TryLose(lost.Id))) return;
+        // A founder that never ran has nothing to lose.
+        if (!dead.All(node => node.Engine is null || chaos.TryLose(node.Id))) return;
         var (admin, spare) = (cluster.Admin("remedy"), cluster.Nodes[^1]);
         var contact = Running.First().Address;
         var leaving = dead.Length == 0 && random.Next(2) == 0 ? Running.Last() : null;
@@ -139,9 +140,11 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         if (dead.Length > 0) workload.History.Begin(History.Removal);
         try
         {
-            cluster.Finish(dead.SingleOrDefault(leaving) is { } old
+            cluster.Finish(dead.FirstOrDefault(leaving) is { Engine: not null } old
                 ? admin.ReplaceAsync(contact, old.Id, spare.Id, AdminTimeout)
                 : admin.StageAsync(contact, spare.Id, ChangeKind.Join, null, AdminTimeout));
+            foreach (var node in dead.Where(node => node != dead[0] || node.Engine is null))
+                cluster.Finish(admin.StageAsync(contact, node.Id, ChangeKind.ForceRemove, null, AdminTimeout));
             var plan = cluster.Run(admin.PlanAsync(contact, AdminTimeout), MoveLimit);
             cluster.Finish(admin.SubmitAsync(contact, plan, AdminTimeout));
         }
@@ -151,7 +154,7 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
             return;
         }
         cluster.World.RunFor(TimeSpan.FromSeconds(3));
-        if (dead is [var removed]) (removed.IsGone, removed.LastWords) = (true, "replaced");
+        foreach (var removed in dead) (removed.IsGone, removed.LastWords) = (true, "replaced");
         if (!IsPossible(cluster.State.Ring)) return;
         Demand(() => Running.Where(node => !node.Disk.IsFull && !node.State.Ring.IsSettled)
             .Select(node => $"{node.Id} does not finish the ring change"));

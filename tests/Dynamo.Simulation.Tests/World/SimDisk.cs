@@ -88,6 +88,9 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
     /// <summary>The truth for the oracle: all that this disk has ever lost, or may have lost without a trace.</summary>
     public List<KeyRange> Losses { get; } = [];
 
+    /// <summary>For the oracle too: every write that this disk's own records have ever covered.</summary>
+    public Dictionary<StorageKey, CausalContext> EverHeld { get; } = [];
+
     /// <summary>The machine's memory, which outlives a process.</summary>
     public (StoreId Store, long Commit)? Last
     {

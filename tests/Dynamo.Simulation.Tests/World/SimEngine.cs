@@ -57,6 +57,8 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
             if (broken.HasFlag(StorageMutation.ChecksOwnRecordOnly) && mutation is Mint { Terms.Operation: null } put)
                 mutation = put with { Terms = put.Terms with { Observed = VersionSet.Empty } };
             var applied = mutation.Apply(current, store);
+            if (applied.IsChange && Key.HintFor is null && Engine._disk.EverHeld is var held)
+                held[Key.Key] = held.GetValueOrDefault(Key.Key, CausalContext.Empty).Join(applied.Versions.Clock);
             if (applied.IsChange && mutation is DropIf && Key.HintFor is null && current.Versions.IsDeleted) Engine.Reaps++;
             return broken.HasFlag(StorageMutation.MergeOverwrites) && mutation is MergeIn merge
                 ? new Applied(Key, current, current with { Versions = new(applied.Versions.Clock, merge.Set.Siblings) })
