@@ -25,6 +25,7 @@ public static class NodePaths
     public const string HandOff = "hand-off";
     public const string Refill = "refill";
     public const string Snapshots = "snapshots";
+    internal const string StopLeases = "stop-leases";
     internal const string Links = "links";
     internal const string Feeds = "feeds";
     internal const string FeedKeeper = "feed-keeper";

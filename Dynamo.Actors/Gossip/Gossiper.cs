@@ -38,6 +38,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly ReachChecks _reach;
     private readonly WarningBoard _warnings;
     private readonly Refusals _refusals;
+    private readonly MismatchWatch _mismatches;
     private readonly NewStore _newStore;
     private readonly Clocks _clocks;
     private readonly Random _random;
@@ -77,7 +78,10 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _life = new OwnLifecycle(this, past is { IsGone: false }, (long)gossip.ProbeTimeout.TotalMilliseconds * ProbesToAnswer, random, Context);
         _names = new NameChecks(this, _life, _refusals, Context);
         _reach = ReachChecks.Of(this, Context.System, Self);
-        _admission = new PeerAdmission(this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals);
+        _mismatches = new MismatchWatch(
+            this, settings.Cluster.Founders, _life, _warnings, peer => GossiperAt(peer).Tell(Syn()), Context);
+        _admission = new PeerAdmission(
+            this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals, _mismatches);
         _isUnmarkedCopy = engine.IsCopy && saved.Links.PeersOf(settings.Cluster.Name).Any();
         _newStore = new NewStore(engine, isRestart: past is not null);
         _clocks = new Clocks(self.Id, settings.Clock, Context.System.Scheduler, Context.Parent, _log);
@@ -111,6 +115,13 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         OnTick();
     }
 
+    // Lifts the fences that the previous instance set.
+    protected override void PostRestart(Exception reason)
+    {
+        _mismatches.Publish();
+        base.PostRestart(reason);
+    }
+
     private void Begin()
     {
         Adopt(_view.State);
@@ -126,7 +137,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         var wasServing = _life.IsServing;
         _detection.Begin();
         _life.DetectPause(_log);
-        if (IsSilent && message is not (Due.Tick or Ping or Pong)) return;
+        if (IsSilent && message is not (Due.Tick or Ping or Pong or DirectoryRequest)) return;
         switch (message)
         {
             case Due.Round: OnRound(); break;
@@ -141,7 +152,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
             case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or SetFeed or RenewFeeds
-                or PatchBucket or BucketStatesRequest or LinksChanged or DirectoryRequest when !_life.IsServing:
+                or PatchBucket or BucketStatesRequest or LinksChanged when !_life.IsServing:
+            case DirectoryRequest when !_life.ShowsDirectory:
                 break;
             case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or SetFeed or PatchBucket:
                 OnChange((IWireMessage)message);
@@ -188,6 +200,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private void OnRefused(GossipRefused refused)
     {
         _refusals.RefusedBy(refused, _self.Id, _detection.NowMs);
+        _mismatches.RefusedBy(refused, Sender);
         if (refused.Holder is { } holder) _names.OnRefused(holder);
         else if (refused.Kind == Refusal.Gone) _life.Refused(refused.Reason);
     }
@@ -215,6 +228,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _newStore.Settle(_view.State);
         _saver.RoundBegan(_view);
         _life.On(new LifeEvent.RoundBegan());
+        _mismatches.RoundBegan();
         if (_life.IsServing) Change(_levels.Count(_view));
         _founding.RoundBegan();
         Change(_founding.Found(_view.State, _self.Id));

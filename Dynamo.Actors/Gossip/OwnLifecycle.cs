@@ -27,6 +27,11 @@ internal sealed class OwnLifecycle
 
     public bool IsServing => State.Phase == Phase.Serving;
 
+    /// <summary>A node that is rejected or has left serves nothing, but admin commands must be able to find that out.</summary>
+    /// <remarks>A directory without other members would leave a client with no node to turn to.</remarks>
+    public bool ShowsDirectory =>
+        IsServing || ((State.Phase == Phase.Rejected || _node.Self.Status == MemberStatus.Left) && !Others.IsEmpty);
+
     // By the wall clock, because the monotonic clock may stop while a machine is suspended.
     private long AsleepMs => _context.System.Scheduler.Now.ToUnixTimeMilliseconds() - _node.NowMs;
 

@@ -6,7 +6,8 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Gossip;
 
 /// <summary>Decides whose gossip this node handles, and tells the other peers why not (docs/decisions/admission.md).</summary>
-internal sealed class PeerAdmission(IGossipNode node, Admission admission, LevelVotes levels, NameChecks names, Refusals refusals)
+internal sealed class PeerAdmission(
+    IGossipNode node, Admission admission, LevelVotes levels, NameChecks names, Refusals refusals, MismatchWatch mismatches)
 {
     /// <returns>False: the message is refused, or has been dealt with.</returns>
     public bool LetIn(IGossip gossip, IActorRef sender)
@@ -18,6 +19,7 @@ internal sealed class PeerAdmission(IGossipNode node, Admission admission, Level
         {
             if (!names.IsOwnerOfName(gossip, gossip.From, address, sender)) return false;
             if (gossip is Pong pong) names.OnPong(pong, address);
+            mismatches.Admitted(gossip, address);
         }
         if (gossip is NameConflict conflict) refusals.InConflict(conflict.Name, conflict.Kept, conflict.Refused, node.NowMs);
         refusals.Accepted(gossip.From.Node, at, isAnswer: gossip is GossipAck or GossipMarks or GossipDelta);
@@ -35,6 +37,7 @@ internal sealed class PeerAdmission(IGossipNode node, Admission admission, Level
         }
         if (refusal is not { } kind) return true;
         NodeMetrics.GossipRefused.Add(kind);
+        if (at is { } peer) mismatches.Refused(from.Node, peer, kind);
         if (gossip is GossipSyn) Refuse(kind, from, at, refusals.ReasonOf(kind, from, at, node.Self, node.State), sender);
         return false;
     }
@@ -46,6 +49,7 @@ internal sealed class PeerAdmission(IGossipNode node, Admission admission, Level
         if (refused.Length > 0)
         {
             NodeMetrics.GossipRefused.Add(Refusal.OtherSettings);
+            if (at is { } peer) mismatches.Refused(from.Node, peer, Refusal.OtherSettings);
             Refuse(Refusal.OtherSettings, from, at, Agreement.InWords(refused, node.Self.Id, from.Node), sender);
             return false;
         }

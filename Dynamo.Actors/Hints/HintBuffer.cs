@@ -23,7 +23,7 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
 {
     private readonly StoreReports _reports = new(Context.Parent);
     private readonly PeerFailures _handOvers = new(Context.GetLogger(), "the hand-over of hints for");
-    private readonly RemovedPeers _removed = new();
+    private readonly FencedPeers _fenced = new();
     private ClusterView _view = new(settings.Node.Id, ClusterState.Empty, []);
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly Dictionary<NodeId, StorageKey> _handedTo = [];
@@ -39,9 +39,10 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
     {
         switch (message)
         {
-            case WriteBatch writes when _removed.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
+            case WriteBatch writes when _fenced.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
             case WriteBatch writes: OnWrites(writes); break;
             case MintBatch mints: OnMints(mints); break;
+            case MismatchedPeers peers: _fenced.Use(peers); break;
             case ReportNextStored: _reports.Ask(); break;
             case StoreDone done: OnStored(done); break;
             case HintsRequest: Sender.Tell(new HintsHeld([.. engine.HintCounts().Select(c => new HintsFor(c.Owner, c.Hints))])); break;
@@ -121,7 +122,7 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
     private void OnView(ClusterView view)
     {
         _view = view;
-        _removed.Use(view.State);
+        _fenced.Use(view.State);
     }
 
     // One batch at a time, so that a returning node is not flooded with hints by its peers.

@@ -45,6 +45,7 @@ namespace Dynamo.Actors.Node;
 ///             /feeds        serves the polls and reads of feed consumers
 ///             /feed-keeper  builds the feed indexes, and measures the age of their tombstones
 ///             /upkeep       compacts the store and reports bucket sizes, for an operator
+///             /stop-leases  grants the leases that keep two nodes from stopping at once
 ///             /snapshots    fixes what the store holds, for a backup that reads it
 /// /system/receptionist      the entry point for clients
 /// </code>
@@ -135,6 +136,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             case ClockMeasured measured: _clock = measured; break;
             case Expelled expelled: OnExpelled(expelled); break;
             case NodeWarnings warnings: _warnings = warnings.All; break;
+            case MismatchedPeers: TellWriters(message); break;
             case ManySiblings many:
                 _siblingWarnings.Raise(many.Bucket, StatusWarnings.Of(many), NowMs + StatusWarnings.SiblingsShownMs);
                 break;
@@ -163,8 +165,12 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private void OnStoreReport(StoreDone done)
     {
         _storeFailures.Note(done, Context.System.Scheduler.MonotonicClock);
-        if (done.Failure is null) return;
-        foreach (var writer in new[] { NodePaths.Replica, NodePaths.Hints }) Context.Child(Named(writer)).Tell(ReportNextStored.Instance);
+        if (done.Failure is not null) TellWriters(ReportNextStored.Instance);
+    }
+
+    private void TellWriters(object message)
+    {
+        foreach (var writer in new[] { NodePaths.Replica, NodePaths.Hints }) Context.Child(Named(writer)).Tell(message);
     }
 
     // ---- children
@@ -193,6 +199,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
         var refill = Start(NodePaths.Refill, CompletenessActor.Props(_settings, _engine, _losses, new RollbackWatch(_self.Id, _engine)));
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));
+        Start(NodePaths.StopLeases, NearStore(
+            StopLeaseActor.Props(_engine, Context.System.Scheduler.Now.ToUnixTimeMilliseconds(), NowMs)));
         var snapshots = Start(NodePaths.Snapshots, NearStore(
             SnapshotActor.Props(_self.Id, _settings.Bucket, _engine, _losses, _pace, _settings.Limits.BatchBytes)));
         var feeds = Start(NodePaths.Feeds, NearStore(FeedActor.Props(_settings, _engine, replica)));

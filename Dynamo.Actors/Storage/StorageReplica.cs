@@ -23,7 +23,7 @@ internal sealed class StorageReplica : UntypedActor
     private readonly RecordReads _reads;
     private readonly IActorRef _scanner;
     private readonly IActorRef[] _readers;
-    private readonly RemovedPeers _removed = new();
+    private readonly FencedPeers _fenced = new();
     private readonly TimeSpan? _requestTimeout;
     private int _lastReader;
     private FeatureLevel _level;
@@ -63,7 +63,7 @@ internal sealed class StorageReplica : UntypedActor
             case KeyStatesRequest or KeysRequest or ScanRequest: _scanner.Forward(message); break;
             case ExplainRequest asked: _scanner.Forward(new ExplainHere(asked.Key, _repairs.LastOf(asked.Key, Context.System.Scheduler.MonotonicClock))); break;
             case ViewChanged changed:
-                _removed.Use(changed.View.State);
+                _fenced.Use(changed.View.State);
                 _level = changed.View.Level;
                 break;
             case RefuseWrites:
@@ -77,7 +77,7 @@ internal sealed class StorageReplica : UntypedActor
             case MintBatch when _isStopping:
                 Sender.Tell(new Status.Failure(new StoreException("the node is stopping")));
                 break;
-            case WriteBatch writes when _removed.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
+            case WriteBatch writes when _fenced.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
             case WriteBatch writes when _engine.Space.Room >= DiskRoom.Full: WriteOnFullDisk(writes); break;
             case WriteBatch writes:
                 Note(writes);
@@ -91,6 +91,7 @@ internal sealed class StorageReplica : UntypedActor
             case ReapBatch reap:
                 Write([.. reap.Items.Select(i => new DropIf(new RecordKey(i.Key), i.Set))], applied => StoreBatches.Outcomes(_engine, applied.Length), _ => StoreBatches.All(reap.Items.Length, WriteOutcome.Refused));
                 break;
+            case MismatchedPeers peers: _fenced.Use(peers); break;
             case ReportNextStored: _reports.Ask(); break;
             case StoreDone done:
                 _reports.Note(done);

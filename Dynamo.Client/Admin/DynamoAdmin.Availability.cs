@@ -11,7 +11,7 @@ public sealed partial class DynamoAdmin
 {
     /// <summary>
     /// Says why a node must not stop now: a bucket would lose a quorum that it has, or a store in memory would lose data.
-    /// Ask before each step of a rolling restart. The response reserves nothing, so stop one node at a time.
+    /// A leaving node must finish its handoff first. The response reserves nothing: see <see cref="TakeStopLeaseAsync"/>.
     /// </summary>
     /// <param name="contact">The node to ask for the members.</param>
     /// <param name="node">The node that is to stop.</param>
@@ -20,17 +20,53 @@ public sealed partial class DynamoAdmin
     /// <returns>One line for each obstacle, such as "n2 is refilling"; empty: the node may stop.</returns>
     /// <exception cref="DynamoUnavailableException">The contact did not answer in time, or has no ring.</exception>
     public async Task<IReadOnlyList<string>> StopObstaclesAsync(
-        NodeAddress contact, NodeId node, TimeSpan timeout, CancellationToken cancellation = default)
+        NodeAddress contact, NodeId node, TimeSpan timeout, CancellationToken cancellation = default) =>
+        (await CheckStopAsync(contact, node, timeout, cancellation).ConfigureAwait(false)).Obstacles;
+
+    /// <summary>
+    /// Like <see cref="StopObstaclesAsync"/>, and if the node may stop, takes a lease from a majority of the ring. No other
+    /// node may stop until this one has restarted or the lease has expired. Below feature level 0.8.0 it only asks.
+    /// </summary>
+    /// <param name="contact">The node to ask for the members.</param>
+    /// <param name="node">The node that is to stop.</param>
+    /// <param name="duration">From 1 ms to an hour. It must cover the time until the node has stopped.</param>
+    /// <param name="timeout">How long to wait for each node. A node that takes longer counts as down.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <exception cref="DynamoUnavailableException">The contact did not answer in time, or has no ring.</exception>
+    public async Task<StopPermission> TakeStopLeaseAsync(
+        NodeAddress contact, NodeId node, TimeSpan duration, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.FromMilliseconds(1));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(duration, StopLease.MaxDuration);
+        var (obstacles, vote) = await CheckStopAsync(contact, node, timeout, cancellation).ConfigureAwait(false);
+        if (obstacles.Length > 0 || vote is null) return new(obstacles, isLeased: false);
+        obstacles = await vote.TakeAsync(duration, async () =>
+            (await CheckStopAsync(contact, node, timeout, cancellation).ConfigureAwait(false)).Obstacles).ConfigureAwait(false);
+        return new(obstacles, isLeased: obstacles.Length == 0);
+    }
+
+    /// <returns>No vote if the node needs no lease, or the cluster grants none.</returns>
+    private async Task<(string[] Obstacles, StopLeaseVote? Vote)> CheckStopAsync(
+        NodeAddress contact, NodeId node, TimeSpan timeout, CancellationToken cancellation)
     {
         var directory = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        if (directory.State.IsGone(node))
+        {
+            var isKnown = directory.Node != node
+                || await PeerKnowsOfLeaveAsync(directory, timeout, cancellation).ConfigureAwait(false);
+            return (isKnown ? [] : [$"no other member knows yet that {node} has left"], null);
+        }
         var (members, statuses) = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
         var running = members.Zip(statuses).Where(member => member.Second is not null).ToDictionary(m => m.First.Id, m => m.Second!);
+        var vote = directory.State.Level < FeatureLevel.V080 ? null
+            : new StopLeaseVote(_nodes, directory.State, [.. running.Keys], node, timeout, cancellation);
+        var rivals = vote is null ? [] : await vote.RivalsAsync().ConfigureAwait(false);
         running.Remove(node, out var own);
         var health = await Task.WhenAll(running.Values.Select(HealthAsync)).ConfigureAwait(false);
         var rule = new StopRule(directory.State, directory.Defaults, running.Keys.Zip(health).ToDictionary());
         // A node that does not respond may only be slow, so it is judged like a running one.
         var isVolatile = (own ?? running.Values.FirstOrDefault())?.Engine == "memory";
-        return [.. rule.Obstacles(node, isVolatile, own?.HintsHeld ?? 0)];
+        return ([.. rule.Obstacles(node, isVolatile, own?.HintsHeld ?? 0), .. rivals], vote);
 
         async Task<ReplicaHealth> HealthAsync(Wire.NodeStatus status)
         {
@@ -41,6 +77,14 @@ public sealed partial class DynamoAdmin
             return await GapsAsync(directory.State, status, timeout, cancellation).ConfigureAwait(false) is { } gaps
                 ? new ReplicaHealth(null, status.StoreFailure.Length > 0, gaps) : ReplicaHealth.Absent("is down");
         }
+    }
+
+    // Only the leaver can report that it has left. If it stopped first, it would stay a member that is leaving and down.
+    private async Task<bool> PeerKnowsOfLeaveAsync(ClusterDirectory leaver, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var peers = await Task.WhenAll(leaver.State.Present.Select(peer =>
+            NodeQuestions.MaybeAsync(() => _nodes.DirectoryAsync(peer.Address, timeout, cancellation)))).ConfigureAwait(false);
+        return peers.Any(peer => peer is not null && peer.State.IsGone(leaver.Node));
     }
 
     /// <summary>

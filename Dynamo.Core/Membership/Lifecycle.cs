@@ -25,6 +25,9 @@ internal enum Phase
     /// <summary>A peer says that this node is gone, perhaps by a plan that will lose to another.</summary>
     Refused,
 
+    /// <summary>Most of the ring rejects this node's configuration.</summary>
+    Rejected,
+
     Ended,
 }
 
@@ -55,6 +58,9 @@ internal abstract record LifeEvent
     public sealed record AskedBy(NodeId Member) : LifeEvent;
 
     public sealed record Refused(ImmutableArray<Member> ToAsk, bool HasLeft) : LifeEvent;
+
+    /// <summary>The set of ring members that reject this node has changed.</summary>
+    public sealed record Rejections(bool AreMajority) : LifeEvent;
 }
 
 /// <summary>
@@ -95,6 +101,12 @@ internal sealed record Lifecycle(Phase Phase, ImmutableArray<Member> Asked, long
         (Phase.CheckingName, LifeEvent.NameIsFree) => Ask(Phase.Starting, Asked),
         (Phase.CheckingName, _) => this,
         (_, LifeEvent.RoundBegan) => this with { Rounds = Rounds + 1 },
+
+        (_, LifeEvent.Rejections { AreMajority: true }) => this with { Phase = Phase.Rejected },
+        (Phase.Rejected, LifeEvent.Rejections) => Ask(Phase.Starting, Asked),
+        (Phase.Rejected, _) => this,
+        // More rejections may be in flight.
+        (Phase.Starting, LifeEvent.Rejections) => this with { DeadlineMs = null },
 
         (Phase.Starting, LifeEvent.Paused paused) => Ask(Phase.Starting, paused.ToAsk),
         (_, LifeEvent.Paused paused) => Ask(paused.WereReachable ? Phase.Waking : Phase.InDoubt, paused.ToAsk),

@@ -24,6 +24,7 @@ internal sealed class StopRule(ClusterState state, BucketOptions defaults, IRead
     /// <returns>One line for each obstacle; empty: the node may stop.</returns>
     public IEnumerable<string> Obstacles(NodeId node, bool isVolatile, long hints)
     {
+        if (state.Members.GetValueOrDefault(node)?.Status == MemberStatus.Leaving) return [$"{node} is still handing off"];
         var quorums = state.Buckets.Values.Select(bucket => bucket.Options.Quorum).Append(defaults.Quorum).Distinct();
         var obstacles =
             from quorum in quorums

@@ -24,7 +24,7 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
         },
         new("GET", "/health/ready", "getReady", "health", "Readiness check", ReadyAsync)
         {
-            Description = "The node responds within a second, has a ring, and is not drained. "
+            Description = "The node responds within a second, has a ring, and is neither drained nor rejected by most of its ring. "
                 + "Its data centre is neither being seeded nor given up. "
                 + "A node whose store refuses writes is ready only while no other node takes them.",
             HasHead = true,
@@ -46,8 +46,7 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
     private string? WhyNot(string node, NodeStatus? status) => status switch
     {
         null => $"node {node} did not answer within {Limit.TotalSeconds:0}s",
-        { RingEpoch: 0 } => $"node {node} has no ring yet, or is confirming its membership",
-        { IsDraining: true } => $"node {node} is drained",
+        _ when Readiness.WhyNot(status) is { } why => $"node {node} {why}",
         { Members: <= 1 } when expectsPeers => $"node {node} has met no other node yet",
         _ => null,
     };

@@ -94,6 +94,8 @@ internal static class CodecRegistry
         Form.Of<PatchBucket>("A26.1", BucketCodec.Write, BucketCodec.ReadPatch),
         Form.Of<BucketStatesRequest>("A27.1", (to, m) => to.List(m.Buckets, to.Text), (ref from) => new(from.Texts())),
         Form.Of<BucketStates>("A28.1", BucketCodec.Write, BucketCodec.ReadStates),
+        Form.Of<StopLeaseRequest>("A33.1", StopLeaseCodec.Write, StopLeaseCodec.ReadRequest),
+        Form.Of<StopLeases>("A34.1", StopLeaseCodec.Write, StopLeaseCodec.ReadLeases),
         Form.Of<TakeSnapshot>("B1.1", BackupCodec.Write, BackupCodec.ReadTake),
         Form.Of<SnapshotQuery>("B2.1", BackupCodec.Write, BackupCodec.ReadQuery),
         Form.Of<SnapshotState>("B3.1", BackupCodec.Write, BackupCodec.ReadState),

@@ -252,6 +252,9 @@ internal static class Samples
         ["bucket states request"] = new BucketStatesRequest(["b"]),
         ["bucket states"] = new BucketStates(
             [new("b", new(2, BucketOptions.Default), new(1), new(7, 60_000), new(4, ["east"]), BucketMove.None.Covering(3, [1]))]),
+        ["stop lease query"] = new StopLeaseRequest(null),
+        ["stop lease request"] = new StopLeaseRequest(new(new("n1"), Attempt: 7, Run: 4, DurationMs: 300)),
+        ["stop leases"] = new StopLeases(Run: 3, UptimeMs: 9, [new(new("n1"), Attempt: 7, Run: 4, DurationMs: 300, AgeMs: 5)]),
         ["set stale reads"] = new SetStaleReads("logs", IsAllowed: true),
         ["read answers of a full node"] = new ReadAnswers([ReadAnswer.Failed]) { RefusesWrites = true },
         ["keys page of a full node"] = new KeysPage(new([], null, true)) { RefusesWrites = true },

@@ -61,6 +61,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.Progress, "full-disks+FullNodesBlockFills" },
         { Rule.NotOutvoted, "full-disks+FullNodesVote" },
         { Rule.TrueLosses, "refills+GapsOverstated" },
+        { Rule.SafeStops, "restarts+StopLeasesNotKept" },
         { Rule.SafeStops, "restarts+GapsNotReported" },
         { Rule.Convergence, "changes-ring+BothPlansWin" },
         { Rule.Convergence, "changes-ring+TablesDiffer" },

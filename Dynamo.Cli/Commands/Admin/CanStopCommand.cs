@@ -1,16 +1,16 @@
 using System.CommandLine;
-using System.Diagnostics;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
+using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;
 
 /// <summary>`dynamo admin can-stop`.</summary>
 internal static class CanStopCommand
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
-
     public static Command Create()
     {
         var node = new Argument<string?>("node")
@@ -23,30 +23,53 @@ internal static class CanStopCommand
             Description = "Ask again until the node may stop, for at most this long: 30s, 10m.",
             CustomParser = argument => CommandLine.ParseDuration(argument, "--wait"),
         };
+        var lease = new Option<TimeSpan?>("--lease")
+        {
+            Description = "If the node may stop, let no other node stop until it has restarted, for at most this long: 10m.",
+            CustomParser = argument => CommandLine.ParseDuration(argument, "--lease"),
+        };
         var command = new Command("can-stop", "Says whether a node may stop now without costing a quorum or data. Exits 3 if not.");
         command.Add(node);
         command.Add(limit);
-        return AdminCall.Make(command, async call =>
-        {
-            var (clock, (contact, cluster)) = (Stopwatch.StartNew(), await call.FindAsync());
-            var id = call.Get(node) is { } name ? AdminCall.Members(cluster, [name])[0].Id : cluster.Node;
-            var obstacles = await call.Admin.StopObstaclesAsync(contact, id, call.Timeout, call.Cancellation);
-            while (obstacles.Count > 0 && clock.Elapsed < call.Get(limit))
-            {
-                await Task.Delay(PollInterval, call.Cancellation);
-                obstacles = await call.AnyAsync(any => call.Admin.StopObstaclesAsync(any, id, call.Timeout, call.Cancellation));
-            }
-            if (call.IsJson) PrintJson(id.Name, obstacles);
-            else if (obstacles.Count == 0) Console.Out.WriteLine($"{id} may stop");
-            else Console.Out.WriteLine(TerminalText.Line($"{id} must not stop yet: {string.Join("; ", obstacles)}"));
-            return obstacles.Count == 0 ? ExitCodes.Done : ExitCodes.Failed;
-        });
+        command.Add(lease);
+        return AdminCall.Make(command, call => RunAsync(call, call.Get(node), call.Get(limit), call.Get(lease)));
     }
 
-    private static void PrintJson(string node, IReadOnlyList<string> obstacles) => JsonLine.Print(json =>
+    private static async Task<int> RunAsync(AdminCall call, string? name, TimeSpan? limit, TimeSpan? lease)
+    {
+        var (id, isLeaver) = ((NodeId?)null, false);
+        var permission = await new ClusterPoll(call).UntilAsync(AskAsync, p => p.Obstacles.Count == 0, limit ?? TimeSpan.Zero);
+        var mayStop = permission.Obstacles.Count == 0;
+        if (mayStop && lease is not null && !permission.IsLeased && !isLeaver)
+            Console.Error.WriteLine("dynamo: warning: no lease was taken, because leases need feature level 0.8.0");
+        if (call.IsJson) PrintJson($"{id}", permission);
+        else if (mayStop) Console.Out.WriteLine($"{id} may stop{(permission.IsLeased ? ", and holds the stop lease" : "")}");
+        else Console.Out.WriteLine(TerminalText.Line($"{id} must not stop yet: {string.Join("; ", permission.Obstacles)}"));
+        return mayStop ? ExitCodes.Done : ExitCodes.Failed;
+
+        async Task<StopPermission> AskAsync(NodeAddress contact, ClusterInfo cluster)
+        {
+            var node = id ??= name is null ? cluster.Node : await FindAsync(call, contact, name);
+            isLeaver = cluster.Find(node)?.Status is MemberState.Leaving or MemberState.Left or MemberState.Removed;
+            return lease is { } duration
+                ? await call.Admin.TakeStopLeaseAsync(contact, node, duration, call.Timeout, call.Cancellation)
+                : new(await call.Admin.StopObstaclesAsync(contact, node, call.Timeout, call.Cancellation), isLeased: false);
+        }
+    }
+
+    // A contact that has just started empty knows the members only once it has a ring.
+    private static async Task<NodeId> FindAsync(AdminCall call, NodeAddress contact, string name)
+    {
+        await call.Admin.Nodes.RingDirectoryAsync(contact, call.Timeout, call.Cancellation);
+        var cluster = await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation);
+        return (cluster.Find(new NodeId(name)) ?? AdminCall.Members(cluster, [name])[0]).Id;
+    }
+
+    private static void PrintJson(string node, StopPermission permission) => JsonLine.Print(json =>
     {
         json.WriteString("node", node);
-        json.WriteBoolean("canStop", obstacles.Count == 0);
-        json.WriteStrings("obstacles", obstacles);
+        json.WriteBoolean("canStop", permission.Obstacles.Count == 0);
+        json.WriteStrings("obstacles", permission.Obstacles);
+        json.WriteBoolean("leased", permission.IsLeased);
     });
 }

@@ -11,8 +11,6 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin commit`.</summary>
 internal static class CommitCommand
 {
-    private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(500);
-
     public static Command Create()
     {
         var id = new Argument<string?>("plan") { Description = "Commit only if the plan still has this id, from 'dynamo admin plan'.", Arity = ArgumentArity.ZeroOrOne };
@@ -31,7 +29,7 @@ internal static class CommitCommand
             if (!await CommitAsync(call, contact, plan))
                 throw new FailedException("another operator's plan won: this one was not applied. See 'dynamo admin status', then stage and plan again");
             call.Steps.Done($"the commit of plan {plan.Id}");
-            if (call.Get(wait)) await UntilMovedAsync(call, plan);
+            if (call.Get(wait)) await UntilMovedAsync(call, cluster, plan);
             Say(call, plan, hasMoved: call.Get(wait));
             return ExitCodes.Done;
         });
@@ -76,14 +74,10 @@ internal static class CommitCommand
         else Console.Out.WriteLine($"committed: ring epoch {plan.Epoch}, {plan.Moves} replicas move; 'dynamo admin transfers --watch' shows the progress");
     }
 
-    private static async Task UntilMovedAsync(AdminCall call, PlanReport plan)
-    {
-        while (true)
-        {
-            var ring = await call.AnyAsync(contact => call.Admin.RingAsync(contact, call.Timeout, call.Cancellation));
-            // A later plan is another operator's; this one was finished before it, or was merged into it.
-            if (ring.Epoch > plan.Epoch || (ring.Epoch == plan.Epoch && ring.IsSettled)) return;
-            await Task.Delay(Between, call.Cancellation);
-        }
-    }
+    // A later plan is another operator's; this one was finished before it, or was merged into it.
+    private static Task UntilMovedAsync(AdminCall call, ClusterInfo cluster, PlanReport plan) =>
+        new ClusterPoll(call, cluster).UntilAsync(
+            (contact, _) => call.Admin.RingAsync(contact, call.Timeout, call.Cancellation),
+            ring => ring.Epoch > plan.Epoch || (ring.Epoch == plan.Epoch && ring.IsSettled),
+            TimeSpan.MaxValue);
 }

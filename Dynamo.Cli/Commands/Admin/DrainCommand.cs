@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
@@ -11,7 +10,6 @@ namespace Dynamo.Cli.Commands.Admin;
 internal static class DrainCommand
 {
     private static readonly TimeSpan Usual = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(250);
 
     public static Command Create()
     {
@@ -20,19 +18,17 @@ internal static class DrainCommand
         var limit = new Option<TimeSpan?>("--for") { Description = "How long to wait for the drain: 500ms, 3s, 1m. Default 60s.", CustomParser = argument => CommandLine.ParseDuration(argument, "--for") };
         return AdminCall.Make(new Command("drain", "Prepares a node for a restart: it rejects new requests and hands off its hints. Exits 3 on timeout.") { node, off, limit }, async call =>
         {
-            var member = AdminCall.Members(await call.ClusterAsync(), [call.Get(node)!])[0];
-            var isOn = !call.Get(off);
-            var clock = Stopwatch.StartNew();
-            var state = await call.Admin.DrainAsync(member.Address, isOn, call.Timeout, call.Cancellation);
+            var cluster = await call.ClusterAsync();
+            var (member, isOn) = (AdminCall.Members(cluster, [call.Get(node)!])[0], !call.Get(off));
+            var state = await DrainAsync();
             call.Steps.Done($"the drain of {member.Id}");
-            while (isOn && !state.IsDone && clock.Elapsed < (call.Get(limit) ?? Usual))
-            {
-                await Task.Delay(Between, call.Cancellation);
-                state = await call.Admin.DrainAsync(member.Address, isOn, call.Timeout, call.Cancellation);
-            }
+            if (isOn && !state.IsDone)
+                state = await new ClusterPoll(call, cluster).UntilAsync((_, _) => DrainAsync(), s => s.IsDone, call.Get(limit) ?? Usual);
             if (call.IsJson) PrintJson(member.Id.Name, state);
             else Console.Out.WriteLine(Sentence(member.Id.Name, state));
             return !isOn || state.IsDone ? ExitCodes.Done : ExitCodes.Failed;
+
+            Task<DrainState> DrainAsync() => call.Admin.DrainAsync(member.Address, isOn, call.Timeout, call.Cancellation);
         });
     }
 

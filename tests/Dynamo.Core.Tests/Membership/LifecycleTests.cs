@@ -33,6 +33,7 @@ public sealed class LifecycleTests
         ["name-taken"] => [new LifeEvent.NameIsTaken()],
         ["marks", var name] => [new LifeEvent.Marks(new NodeId(name))],
         ["delta", var name] => [new LifeEvent.Delta(new NodeId(name), IsLast: true)],
+        ["rejected-by", var share] => [new LifeEvent.Rejections(AreMajority: share == "most")],
         ["ack"] => [new LifeEvent.Ack()],
         ["asked-by", var name] => [new LifeEvent.AskedBy(new NodeId(name))],
         ["paused", .. var names] => [new LifeEvent.Paused(Members(names), WereReachable: true)],

@@ -5,39 +5,43 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests.Liveness;
 
-/// <summary>An operator who follows the manual's rolling restart, over and over, with no pause of its own.</summary>
+/// <summary>Two operators who each follow the manual's rolling restart on half of the nodes, with no pause of their own.</summary>
 public sealed class RollingRestart(SimCluster cluster, Workload workload)
 {
     public const string Name = "RollingRestart";
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Lease = TimeSpan.FromMinutes(10);
 
     private readonly DynamoAdmin _admin = cluster.Admin("restarter");
-
-    public int Restarts { get; private set; }
+    private readonly HashSet<SimNode> _stopping = [];
 
     /// <summary>Each stop that left a partition with fewer than R primaries that run and have no gap.</summary>
     public List<Violation> UnsafeStops { get; } = [];
 
-    public async Task RunAsync()
+    public Task RunAsync() => Task.WhenAll(
+        cluster.Nodes.Take(cluster.Shape.Nodes).Chunk((cluster.Shape.Nodes + 1) / 2).Select(RestartAsync));
+
+    private async Task RestartAsync(SimNode[] nodes)
     {
+        var restarts = 0;
         while (!workload.IsOver)
         {
-            var node = cluster.Nodes[Restarts % cluster.Shape.Nodes];
+            var node = nodes[restarts % nodes.Length];
             if (!await MayStopAsync(node))
             {
                 await cluster.World.Delay(PollInterval);
                 continue;
             }
-            NoteUnsafeStop(node);
             var (period, stopped) = (workload.History.Begin(Name), new TaskCompletionSource());
             cluster.World.At(TimeSpan.Zero, () => cluster.Stop(node, () =>
             {
                 cluster.Start(node);
+                _stopping.Remove(node);
                 stopped.SetResult();
             }));
             await stopped.Task;
-            (period.End, Restarts) = (workload.History.Now + 2, Restarts + 1);
+            (period.End, restarts) = (workload.History.Now + 2, restarts + 1);
         }
     }
 
@@ -48,7 +52,8 @@ public sealed class RollingRestart(SimCluster cluster, Workload workload)
         UnsafeStops.AddRange((
             from range in oracle.Partitions.Select(oracle.RangeOf)
             let others = oracle.Primaries(range, quorum.N).Except([node]).ToArray()
-            where others.Length < quorum.N && others.Count(other => !other.Engine!.Gaps.Overlaps(range.First, range.Last)) < quorum.R
+            where others.Length < quorum.N
+                && others.Except(_stopping).Count(other => !other.Engine!.Gaps.Overlaps(range.First, range.Last)) < quorum.R
             select new Violation(Rule.SafeStops, $"{node.Id} may stop, and leaves too few replicas of token {range.First}")).Take(1));
     }
 
@@ -57,7 +62,9 @@ public sealed class RollingRestart(SimCluster cluster, Workload workload)
     {
         try
         {
-            if (await _admin.StopObstaclesAsync(node.Address, node.Id, Timeout) is [_, ..]) return false;
+            if (await _admin.TakeStopLeaseAsync(node.Address, node.Id, Lease, Timeout) is { Obstacles: [_, ..] }) return false;
+            NoteUnsafeStop(node);
+            _stopping.Add(node);
             while (!(await _admin.DrainAsync(node.Address, isOn: true, Timeout)).IsDone) await cluster.World.Delay(PollInterval);
             return true;
         }

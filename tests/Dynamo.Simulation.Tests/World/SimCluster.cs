@@ -121,7 +121,8 @@ public sealed class SimCluster : IDisposable
     public void Start(SimNode node)
     {
         var given =
-            ConfigurationFactory.ParseString(_options.Overrides + Links + ConfigOf(node) + "\n" + _options.LastOverrides);
+            ConfigurationFactory.ParseString(_options.Overrides + Links + ConfigOf(node) + "\n" + _options.LastOverrides
+                + "\n" + node.Overrides);
         var settings = DynamoSettings.From(given);
         var system = node.Process.Start(given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback));
         node.Engine = new SimEngine(node.Process, node.Disk, _options.SyncsCommits);
@@ -281,6 +282,9 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
     public SimProcess Process { get; } = process;
 
     public SimDisk Disk { get; } = disk;
+
+    /// <summary>Settings of this node alone, from its next start.</summary>
+    public string Overrides { get; set; } = "";
 
     /// <summary>Null until the first start.</summary>
     public SimEngine? Engine { get; set; }

@@ -45,6 +45,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
         (WireMutation.FullNodesVote, ReadAnswers answers) => answers with { RefusesWrites = false },
         (WireMutation.FullNodesBlockFills, TreeDifferences) when Own() is { Disk.TakesWrites: false } => new TreeDifferences([], [0]),
         (WireMutation.GapsNotReported, GapsReport report) => report with { Gaps = StoreGaps.None },
+        (WireMutation.StopLeasesNotKept, StopLeaseRequest { Lease: { DurationMs: > 0 } lease }) =>
+            new StopLeaseRequest(lease with { DurationMs = 1 }),
         (WireMutation.GapsOverstated, GapsReport report) => report with { Gaps = StoreGaps.OfNewStore },
         (WireMutation.StaleNotMarked, ClientReplies replies) =>
             replies with { Replies = [.. replies.Replies.Select(reply => reply with { MayBeStale = false })] },

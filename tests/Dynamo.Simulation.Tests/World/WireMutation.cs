@@ -44,6 +44,9 @@ public enum WireMutation
     /// <summary>A node tells administrators and peers that it has no gaps.</summary>
     GapsNotReported,
 
+    /// <summary>A member grants a stop lease, and forgets it at once.</summary>
+    StopLeasesNotKept,
+
     /// <summary>A node tells peers that it lacks everything.</summary>
     GapsOverstated,
 

@@ -1,0 +1,16 @@
+using Dynamo.Core.Membership;
+
+namespace Dynamo.Client.Admin;
+
+internal static class Readiness
+{
+    /// <returns>Why the node takes no requests, as in "is drained"; null: it takes them.</returns>
+    public static string? WhyNot(NodeStatus status) => status switch
+    {
+        { RingEpoch: 0 } when status.Warnings.Any(w => w.StartsWith(Mismatches.Warning, StringComparison.Ordinal)) =>
+            $"is {Mismatches.Warning}: its log names the setting that differs",
+        { RingEpoch: 0 } => "has no ring yet, or is confirming its membership",
+        { IsDraining: true } => "is drained",
+        _ => null,
+    };
+}
