@@ -5,5 +5,6 @@ using Dynamo.Remoting;
 
 BatchScheduling.Enable();
 FileRights.DenyOthers();
+using var console = new Utf8Console();
 
 return await Invocation.RunAsync(CommandTree.Create(), args);

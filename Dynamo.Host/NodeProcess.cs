@@ -27,6 +27,8 @@ internal static class NodeProcess
     /// <returns>An <see cref="ExitCodes"/>.</returns>
     public static async Task<int> RunAsync(FileInfo file, LogFile? log, bool reusesName)
     {
+        // A service starts in the system folder, where a relative data-dir must not end up.
+        if (WindowsService.IsCurrent && file.Exists) Environment.CurrentDirectory = file.DirectoryName!;
         if (await LoadAsync(file, reusesName) is not { } config) return ExitCodes.BadConfiguration;
         if (reusesName) config = await ReusedName.ApplyAsync(config);
         AssemblyPreload.Run();
@@ -93,7 +95,8 @@ internal static class NodeProcess
         LineLog.Add(builder.Logging);
         builder.Services
             .Configure<HostOptions>(options => options.ShutdownTimeout = config.Settings.Request.Timeout + TimeToEnd)
-            .AddSingleton<IHostLifetime>(services => new SignalLifetime(services.GetRequiredService<IHostApplicationLifetime>(), services.GetRequiredService<ILogger<SignalLifetime>>(), log))
+            .AddSingleton<IHostLifetime>(services => WindowsService.IsCurrent ? WindowsService.Lifetime(services)
+                : new SignalLifetime(services.GetRequiredService<IHostApplicationLifetime>(), services.GetRequiredService<ILogger<SignalLifetime>>(), log))
             .AddHostedService(_ => new MallocTrimmer(config.Settings.Storage.MemoryBytes))
             .AddDynamoNode(config)
             .AddDynamoHttp(config.Settings);

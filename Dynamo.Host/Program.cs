@@ -4,6 +4,7 @@ using Dynamo.Remoting;
 
 BatchScheduling.Enable();
 FileRights.DenyOthers();
+using var console = new Utf8Console();
 
 var config = new Option<FileInfo>("--config", "-c") { Description = "The node's HOCON file; see hocon/node.conf. '-': standard input.", Required = true };
 var check = new Option<bool>("--check") { Description = "Validate the configuration without starting the node; exits 2 if it is invalid." };

@@ -1,10 +1,11 @@
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
 
 namespace Dynamo.Host;
 
-/// <summary>Ends the host on a signal.</summary>
+/// <summary>Ends the host on a signal, and tells systemd when the node has started and when it stops.</summary>
 /// <param name="log">Null: the host belongs to its terminal. Otherwise only SIGTERM ends it, and SIGHUP opens its log again.</param>
 internal sealed partial class SignalLifetime(IHostApplicationLifetime application, ILogger<SignalLifetime> logger, LogFile? log) : IHostLifetime, IDisposable
 {
@@ -17,6 +18,9 @@ internal sealed partial class SignalLifetime(IHostApplicationLifetime applicatio
         _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGINT, log is null ? Stop : Ignore));
         _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGHUP, log is null ? Stop : Reopen));
         if (OperatingSystem.IsWindows()) _signals.Add(StopPipe.Listen(application.StopApplication));
+        var systemd = new SystemdNotifier();
+        _signals.Add(application.ApplicationStarted.Register(() => systemd.Notify(ServiceState.Ready)));
+        _signals.Add(application.ApplicationStopping.Register(() => systemd.Notify(ServiceState.Stopping)));
         return Task.CompletedTask;
     }
 

@@ -13,7 +13,6 @@ namespace Dynamo.Cli.Commands;
 internal sealed class QueryCommand
 {
     private const int MaxPageItems = 1000;
-    private const int BrokenPipe = 32;
 
     private readonly KeyOptions _key = new(isPlainRead: true, isCollection: true);
     private readonly SortKeyOption _prefix = new("--prefix", "Only sort keys that begin with this text or hex.");
@@ -56,7 +55,7 @@ internal sealed class QueryCommand
             if (await PrintAsync(parsed, dynamo, query, cancellation) is { } token)
                 await Console.Error.WriteLineAsync($"dynamo: there may be more: --after {token}");
         }
-        catch (IOException e) when (e.HResult == BrokenPipe)
+        catch (IOException e) when (StandardOutput.IsBrokenPipe(e))
         {
             // A reader such as `head` has all that it wants.
         }

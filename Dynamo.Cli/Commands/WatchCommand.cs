@@ -12,7 +12,6 @@ namespace Dynamo.Cli.Commands;
 /// <summary>`dynamo watch`.</summary>
 internal sealed class WatchCommand
 {
-    private const int BrokenPipe = 32;
     private static readonly TimeSpan PipeCheckInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Option<string?> _bucket = CommandLine.Bucket();
@@ -32,6 +31,7 @@ internal sealed class WatchCommand
         CommandLine.Flag("--until-caught-up", "End once the changes made so far are printed. Default: run until Ctrl-C.");
 
     private readonly ClusterOptions _cluster = new();
+    private readonly Lock _writing = new();
 
     public static Command Create() => new WatchCommand().Build();
 
@@ -66,7 +66,7 @@ internal sealed class WatchCommand
         {
             if (!cancellation.IsCancellationRequested) return ExitCodes.Done;
         }
-        catch (IOException e) when (e.HResult == BrokenPipe)
+        catch (IOException e) when (StandardOutput.IsBrokenPipe(e))
         {
             return ExitCodes.Done;
         }
@@ -78,6 +78,7 @@ internal sealed class WatchCommand
 
         void Print(FeedPage page)
         {
+            using var turn = _writing.EnterScope();
             foreach (var line in isJson ? FeedText.Json(page) : FeedText.Lines(page)) output.WriteLine(line);
             output.Flush();
             // After a power failure, the saved cursor must not be ahead of the output.
@@ -101,9 +102,11 @@ internal sealed class WatchCommand
             _cluster.Client(parsed) with { Contacts = [.. contacts], Timeout = _cluster.Timeout(parsed) }, cancellation);
     }
 
-    private static void EndIfUnread(CancellationTokenSource ended)
+    private void EndIfUnread(CancellationTokenSource ended)
     {
+        if (!_writing.TryEnter()) return;
         if (StandardOutput.IsClosed) _ = ended.CancelAsync();
+        _writing.Exit();
     }
 
     private static void Warn(string line) => Console.Error.WriteLine($"dynamo: {TerminalText.Line(line)}");

@@ -13,7 +13,10 @@ namespace Dynamo.Cli.Local;
 /// <param name="StartedAfterBoot">The start time by Linux's own count, which neither the clock nor the time zone changes. Null: another system, or a former version.</param>
 internal sealed record LocalNode(string Name, string Address, int ProcessId, long StartedAt, bool IsGone = false, int? HttpPort = null, long? StartedAfterBoot = null)
 {
-    public LocalNode Stopped() => this with { ProcessId = 0, StartedAt = 0, StartedAfterBoot = null };
+    /// <summary>Unlike <see cref="StartedAt"/>, independent of the time zone. Null: a former version started the node.</summary>
+    public long? StartedAtUtc { get; init; }
+
+    public LocalNode Stopped() => this with { ProcessId = 0, StartedAt = 0, StartedAtUtc = null, StartedAfterBoot = null };
 }
 
 /// <param name="Founders">The nodes that the cluster started with; null: all.</param>

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Dynamo.Cli.Shared;
+using Dynamo.Host;
 
 namespace Dynamo.Cli.Local;
 
@@ -33,7 +34,13 @@ internal static partial class NodeProcesses
         {
             using var process = Process.Start(info) ?? throw new FailedException($"node {node.Name}: its process did not start");
             process.StandardInput.Close();
-            return node with { ProcessId = process.Id, StartedAt = process.StartTime.Ticks, StartedAfterBoot = StatOf(process.Id)?.StartedAfterBoot };
+            return node with
+            {
+                ProcessId = process.Id,
+                StartedAt = process.StartTime.Ticks,
+                StartedAtUtc = process.StartTime.ToUniversalTime().Ticks,
+                StartedAfterBoot = StatOf(process.Id)?.StartedAfterBoot,
+            };
         }
         catch (Win32Exception e)
         {
@@ -119,6 +126,11 @@ internal static partial class NodeProcesses
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            StandardInputEncoding = Utf8Console.Encoding,
+            StandardOutputEncoding = Utf8Console.Encoding,
+            StandardErrorEncoding = Utf8Console.Encoding,
+            // Gives the node a hidden console of its own: Windows ends every process of a console that is closed.
+            CreateNoWindow = true,
         };
         start.Environment.TryAdd(YoungestGeneration, YoungestBytes);
         return start;
@@ -147,8 +159,10 @@ internal static partial class NodeProcesses
         var stat = StatOf(process.Id);
         // A killed process whose parent is gone may stay in the process table until it is reaped.
         if (OperatingSystem.IsLinux() && stat is not { IsZombie: false }) return false;
+        if (node.StartedAfterBoot is { } started) return started == stat?.StartedAfterBoot;
+        var apart = (process.StartTime.ToUniversalTime().Ticks - node.StartedAtUtc) ?? (process.StartTime.Ticks - node.StartedAt);
         // Start times by the clock are read with clock-tick precision; within a tenth of a second it is the same process.
-        return node.StartedAfterBoot is { } started ? started == stat?.StartedAfterBoot : Math.Abs(process.StartTime.Ticks - node.StartedAt) < TimeSpan.TicksPerSecond / 10;
+        return Math.Abs(apart) < TimeSpan.TicksPerSecond / 10;
     }
 
     /// <returns>Null: the system is not Linux, or the process is gone.</returns>
@@ -171,7 +185,7 @@ internal static partial class NodeProcesses
     private static void Terminate(Process process)
     {
         if (!OperatingSystem.IsWindows()) _ = Kill(process.Id, 15);
-        else if (!Dynamo.Host.StopPipe.TrySignal(process.Id)) process.Kill();
+        else if (!StopPipe.TrySignal(process.Id)) process.Kill();
     }
 
     [LibraryImport("libc", EntryPoint = "kill")]

@@ -5,40 +5,61 @@ namespace Dynamo.Cli.Output;
 
 internal static partial class StandardOutput
 {
-    private const nint Descriptor = 1;
-    private const short PollError = 0x8;
-    private const short PollHangUp = 0x10;
+    private const int Descriptor = 1, WindowsStream = -11;
+    private const short PollOut = 0x4, PollError = 0x8, PollHangUp = 0x10;
+    private const int EPIPE = 32, ErrorBrokenPipe = 109, ErrorNoData = 232, ErrorPipeNotConnected = 233;
 
-    /// <summary>The reader of the pipe has closed it. Always false on Windows.</summary>
+    // FILE_PIPE_LOCAL_INFORMATION: its class, its number of fields, and the index and value of NamedPipeState.
+    private const int PipeInformation = 24, PipeFields = 10, PipeState = 8, PipeClosing = 4;
+
+    /// <summary>The reader of the pipe has closed it. On Windows the check waits for a write that is in progress.</summary>
     public static bool IsClosed
     {
         get
         {
-            var output = new PollEntry { Descriptor = (int)Descriptor, Events = 0, Returned = 0 };
-            return !OperatingSystem.IsWindows() && Poll(ref output, 1, 0) > 0
-                && (output.Returned & (PollError | PollHangUp)) != 0;
+            if (OperatingSystem.IsWindows())
+            {
+                var pipe = new int[PipeFields];
+                return NtQueryInformationFile(Handle, new nint[2], pipe, PipeFields * sizeof(int), PipeInformation) == 0
+                    && pipe[PipeState] == PipeClosing;
+            }
+            // macOS reports a hang-up only if some event is requested.
+            var output = new PollEntry { Descriptor = Descriptor, Events = PollOut, Returned = 0 };
+            return Poll(ref output, 1, 0) > 0 && (output.Returned & (PollError | PollHangUp)) != 0;
         }
     }
 
-    /// <summary>Opens a stream that throws when its pipe is closed. The console's own stream ignores EPIPE.</summary>
-    public static Stream Open()
-    {
-        if (!Console.IsOutputRedirected || OperatingSystem.IsWindows()) return Console.OpenStandardOutput();
-        var output = new FileStream(new SafeFileHandle(Descriptor, ownsHandle: false), FileAccess.Write, bufferSize: 0);
-        // A seekable FileStream keeps its own offset, and would overwrite what others write to the same descriptor.
-        return output.CanSeek ? Console.OpenStandardOutput() : output;
-    }
+    private static nint Handle => OperatingSystem.IsWindows() ? GetStdHandle(WindowsStream) : Descriptor;
 
-    /// <summary>Syncs the file that the output is redirected to. It does nothing for a pipe, or on Windows.</summary>
+    public static bool IsBrokenPipe(IOException e) => OperatingSystem.IsWindows()
+        ? (ushort)e.HResult is ErrorBrokenPipe or ErrorNoData or ErrorPipeNotConnected : e.HResult == EPIPE;
+
+    /// <summary>Opens a stream that throws when its pipe is closed. The console's own stream ignores a broken pipe.</summary>
+    public static Stream Open() =>
+        // A seekable FileStream keeps its own offset, and would overwrite what others write to the same descriptor.
+        Redirected() is { CanSeek: false } pipe ? pipe : Console.OpenStandardOutput();
+
+    /// <summary>Syncs the file that the output is redirected to. It does nothing for a pipe.</summary>
     public static void FlushToDisk()
     {
-        if (!Console.IsOutputRedirected || OperatingSystem.IsWindows()) return;
-        using var handle = new SafeFileHandle(Descriptor, ownsHandle: false);
-        RandomAccess.FlushToDisk(handle);
+        using var output = Redirected();
+        if (output is { CanSeek: true }) output.Flush(flushToDisk: true);
     }
+
+    public static FileStream StreamOf(nint handle) =>
+        new(new SafeFileHandle(handle, ownsHandle: false), FileAccess.Write, bufferSize: 0);
+
+    // A Windows process may have no standard output at all.
+    private static FileStream? Redirected() => Console.IsOutputRedirected && Handle > 0 ? StreamOf(Handle) : null;
 
     [LibraryImport("libc", EntryPoint = "poll")]
     private static partial int Poll(ref PollEntry entry, nuint count, int timeoutMs);
+
+    [LibraryImport("kernel32.dll")]
+    private static partial nint GetStdHandle(int stream);
+
+    [LibraryImport("ntdll.dll")]
+    private static partial int NtQueryInformationFile(nint file, Span<nint> status, Span<int> fields, int bytes, int kind);
 
     [StructLayout(LayoutKind.Sequential)]
     private struct PollEntry

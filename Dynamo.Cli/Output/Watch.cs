@@ -28,7 +28,7 @@ internal static class Watch
             (await look())();
             return ExitCodes.Done;
         }
-        if (Console.IsOutputRedirected && !OperatingSystem.IsWindows())
+        if (Console.IsOutputRedirected)
             Console.SetOut(new StreamWriter(StandardOutput.Open(), new UTF8Encoding(false)) { AutoFlush = true });
         try
         {

@@ -38,9 +38,7 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
 
     public long FreeBytes => Space.FreeBytes;
 
-    private (long TotalBytes, long FreeBytes) Space => DiskRoomRules.SpaceOf(Drive.TotalSize, Drive.AvailableFreeSpace);
-
-    private DriveInfo Drive => new(System.IO.Path.GetFullPath(path));
+    private (long TotalBytes, long FreeBytes) Space => Volume.SpaceAt(System.IO.Path.GetFullPath(path));
 
     [GeneratedRegex(
         @"^(store\.(db|sqlite)(-wal|-shm)?|snapshot\.db|last-commit|CURRENT|IDENTITY|LOCK|LOG(\.old\.\d+)?"

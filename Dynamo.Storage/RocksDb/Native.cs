@@ -10,11 +10,22 @@ internal static unsafe partial class Native
 {
     private const string Library = "rocksdb";
 
+    private static readonly Lazy<nint> Loaded = new(() => NativeLibrary.Load(FileName, typeof(Native).Assembly, null));
+
+    static Native() =>
+        NativeLibrary.SetDllImportResolver(typeof(Native).Assembly, (name, _, _) => name == Library ? Loaded.Value : 0);
+
     // The package ships the musl build under another name, beside the glibc build.
-    static Native() => NativeLibrary.SetDllImportResolver(typeof(Native).Assembly, (name, assembly, paths) =>
-        name == Library && RuntimeInformation.RuntimeIdentifier.Contains("musl", StringComparison.Ordinal)
-            ? NativeLibrary.Load($"{Library}-musl", assembly, paths)
-            : 0);
+    private static string FileName =>
+        RuntimeInformation.RuntimeIdentifier.Contains("musl", StringComparison.Ordinal) ? $"{Library}-musl" : Library;
+
+    /// <summary>Calls a function that takes only the database, and that some builds of the library lack.</summary>
+    public static bool TryCall(string function, nint db)
+    {
+        if (!NativeLibrary.TryGetExport(Loaded.Value, function, out var address)) return false;
+        ((delegate* unmanaged<nint, void>)address)(db);
+        return true;
+    }
 
     [LibraryImport(Library)] public static partial nint rocksdb_options_create();
     [LibraryImport(Library)] public static partial void rocksdb_options_destroy(nint options);
@@ -117,8 +128,9 @@ internal static unsafe partial class Native
     [LibraryImport(Library)] public static partial void rocksdb_disable_manual_compaction(nint db);
     [LibraryImport(Library)]
     public static partial void rocksdb_compactoptions_set_allow_write_stall(nint options, byte allow);
-    [LibraryImport(Library)] public static partial void rocksdb_abort_all_compactions(nint db);
-    [LibraryImport(Library)] public static partial void rocksdb_resume_all_compactions(nint db);
+    [LibraryImport(Library)] public static partial void rocksdb_enable_manual_compaction(nint db);
+    [LibraryImport(Library)] public static partial void rocksdb_pause_background_work(nint db, ref nint error);
+    [LibraryImport(Library)] public static partial void rocksdb_continue_background_work(nint db, ref nint error);
     [LibraryImport(Library)] public static partial void rocksdb_reset_status(nint status);
     [LibraryImport(Library)] public static partial nint rocksdb_flushoptions_create();
     [LibraryImport(Library)] public static partial void rocksdb_flushoptions_destroy(nint options);

@@ -56,7 +56,7 @@ internal sealed unsafe partial class RocksDbBackend
     public void SetCompactions(CompactionMode mode)
     {
         if (mode == _mode) return;
-        if (_mode == CompactionMode.None) rocksdb_resume_all_compactions(_db);
+        if (_mode == CompactionMode.None && !TryCall("rocksdb_resume_all_compactions", _db)) rocksdb_enable_manual_compaction(_db);
         _mode = mode;
         foreach (var family in _families)
         {
@@ -66,7 +66,7 @@ internal sealed unsafe partial class RocksDbBackend
             // The option applies even if the OPTIONS file, which the store never reads, cannot be written.
             rocksdb_free(error);
         }
-        if (mode == CompactionMode.None) rocksdb_abort_all_compactions(_db);
+        if (mode == CompactionMode.None && !TryCall("rocksdb_abort_all_compactions", _db)) AwaitCompactions();
     }
 
     public void PaceCompactions(double requestsPerSecond)
@@ -102,6 +102,17 @@ internal sealed unsafe partial class RocksDbBackend
         Check(error);
         if (LiveFiles().Exists(file => file.Name == range.File))
             throw StoreErrors.Damaged(_folder, $"{range.File} cannot be dropped");
+    }
+
+    // The Windows library can cancel only manual compactions. A pause returns once the running automatic ones have ended.
+    private void AwaitCompactions()
+    {
+        Pacer.Share = 1;
+        rocksdb_disable_manual_compaction(_db);
+        nint error = 0;
+        rocksdb_pause_background_work(_db, ref error);
+        rocksdb_continue_background_work(_db, ref error);
+        Check(error);
     }
 
     private nint PacingFilter()

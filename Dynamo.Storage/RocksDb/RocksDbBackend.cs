@@ -16,6 +16,10 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
     private static readonly string[] FamilyNames =
         Array.ConvertAll(Tables, table => table == Table.Meta ? "default" : table.ToString().ToLowerInvariant());
 
+    // Both texts are RocksDB's own. The system's message follows them, in the user's language.
+    private static readonly string MissingTableFile = "No such file or directory: "
+        + (OperatingSystem.IsWindows() ? "NewRandomAccessFile failed" : "While open a file for random read");
+
     private readonly string _folder;
     private readonly MemoryBudget _memory;
     private readonly Stack<Action> _cleanUp = [];
@@ -257,7 +261,7 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         var status = Marshal.PtrToStringUTF8(error)!.ReplaceLineEndings(" ");
         rocksdb_free(error);
         var isDamage = status.Contains("IO error", StringComparison.Ordinal)
-            ? status.Contains("No such file or directory: While open a file for random read", StringComparison.Ordinal)
+            ? status.Contains(MissingTableFile, StringComparison.Ordinal)
             : status.StartsWith("Corruption", StringComparison.Ordinal);
         return isDamage ? StoreErrors.Damaged(_folder, status) : StoreErrors.DiskFailed(_folder, status);
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using System.Text.Json;
 using Dynamo.Client;
 using Dynamo.Core.Membership;
@@ -183,6 +184,7 @@ public sealed class Cli : IDisposable
     public Process Start(string[] arguments, string? program = null, bool readsInput = false)
     {
         var info = new ProcessStartInfo(program ?? Program) { WorkingDirectory = _folder, RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = readsInput, UseShellExecute = false };
+        info.StandardOutputEncoding = info.StandardErrorEncoding = Encoding.UTF8;
         foreach (var argument in arguments) info.ArgumentList.Add(argument);
         return Process.Start(info)!;
     }

@@ -19,7 +19,8 @@ internal static class StartupHook
         HasRun = true;
         // Virtual time does not pass while a world waits for the processor. The tests that run beside it have deadlines.
         using var self = Process.GetCurrentProcess();
-        self.PriorityClass = ProcessPriorityClass.BelowNormal;
+        // Only root may raise a priority that is lower already.
+        if (self.PriorityClass == ProcessPriorityClass.Normal) self.PriorityClass = ProcessPriorityClass.BelowNormal;
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.StaticField, Name = "<DefaultSeed>k__BackingField")]
