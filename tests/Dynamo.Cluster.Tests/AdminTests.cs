@@ -107,6 +107,8 @@ public sealed class AdminTests(AdminTests.ThreeNodes cluster) : IClassFixture<Ad
         Assert.Equal(1, json.RootElement.GetProperty("w").GetInt32());
         Assert.Equal(1, json.RootElement.GetProperty("version").GetInt64());
         AssertRefused(await _dynamo.RunAsync("admin", "bucket", "carts", "--r", "9"), 2, "9");
+        AssertRefused(await _dynamo.RunAsync("admin", "bucket", "carts", "--ttl", "2s", "--datacenters", "elsewhere"), 2, "lacks");
+        Assert.Contains("siblings (version 1)", await DoneAsync("admin", "bucket", "carts"));
     }
 
     [Fact]
