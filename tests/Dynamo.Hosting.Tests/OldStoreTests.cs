@@ -3,6 +3,7 @@ using System.Text.Json;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.DataTypes;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
@@ -38,7 +39,31 @@ public sealed class OldStoreTests : IDisposable
     }
 
     [Theory]
+    [InlineData("b9e9239e/feed", "stopped")]
+    [InlineData("b9e9239e/feed", "killed")]
+    public async Task Items_and_a_feed_of_a_former_version_are_served_and_its_cursor_resumes(string kept, string store)
+    {
+        Versions.Unpack($"{kept}/{store}.tar.gz", _folder.At("n1/store.db"));
+        using var node = await StartAsync("n1", "");
+        await using var dynamo = await ConnectAsync(node);
+        var items = (await dynamo.QueryPageAsync(new(KeyOf("orders/u17")))).Items;
+        Assert.Equal([Order("2"), Order("3")], items.Select(item => item.Key));
+
+        // The kept cursor is older than its feed's retention.
+        var cursor = FeedCursor.Parse((await File.ReadAllTextAsync(Versions.At(kept, "cursor.txt"))).Trim())!;
+        cursor = cursor with { DeadlineMs = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds() };
+        var pages = await dynamo.WatchAsync(new("orders") { From = cursor.ToText(), UntilCaughtUp = true }).ToListAsync();
+        Assert.Equal(
+            [(Order("3"), false), (Order("1"), true)],
+            pages.SelectMany(page => page.Changes).Select(change => (change.Key, change.IsGone)).OrderBy(c => c.IsGone));
+        await node.StopAsync();
+
+        static DynamoKey Order(string sort) => KeyOf("orders/u17") with { Sort = sort };
+    }
+
+    [Theory]
     [InlineData("5a4d7f9f/links")]
+    [InlineData("b9e9239e/links")]
     public async Task Linked_data_centres_of_a_former_version_stay_linked_and_send_what_was_pending(string kept)
     {
         foreach (var site in (string[])["east", "west"]) Versions.Unpack($"{kept}/{site}.tar.gz", _folder.At($"{site}/store.db"));

@@ -26,8 +26,8 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
     private DynamoClient _client = null!;
     private DynamoAdmin _admin = null!;
 
-    /// <summary>The backups of 0.5.0 and 0.6.0 are of clusters into which that of 0.4.0 was restored.</summary>
-    public static TheoryData<string> Releases => ["e485c56", "3e7b019f", "5a4d7f9f"];
+    /// <summary>The backups of later releases are of clusters into which that of 0.4.0 was restored.</summary>
+    public static TheoryData<string> Releases => ["e485c56", "3e7b019f", "5a4d7f9f", "b9e9239e"];
 
     public async Task InitializeAsync()
     {
@@ -70,6 +70,8 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
         Assert.Equal("last", Text((await GetAsync("line", "logs")).Values));
         var cluster = await _admin.ClusterAsync(_node, Limit);
         Assert.Equal(ConflictMode.LastWriteWins, cluster.Bucket("logs").Options.Conflicts);
+        if (release == "b9e9239e")
+            Assert.Equal("order-2", Text((await _client.GetAsync(new DynamoKey("u17", "orders") { Sort = "2" })).Values));
     }
 
     [Theory]

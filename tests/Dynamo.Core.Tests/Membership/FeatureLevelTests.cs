@@ -67,7 +67,7 @@ public sealed class FeatureLevelTests
     [Fact]
     public void The_header_is_saved_and_gossiped_as_entries_that_the_previous_release_relays()
     {
-        var (state, to) = (Upgraded.With(new ClusterHeader(V080, 7)), new ByteWriter(256));
+        var (state, to) = (Upgraded.With(new ClusterHeader(V070, 7)), new ByteWriter(256));
         StateCodec.Write(to, state);
         var from = new ByteReader(to.ToArray());
         Assert.Equal(state, StateCodec.ReadState(ref from));
