@@ -76,6 +76,9 @@ internal sealed record Lifecycle(Phase Phase, ImmutableArray<Member> Asked, long
 
     // Peers need some seconds to reconnect after a pause, and a removed node to collect its refusals.
     private const int LongWait = 20;
+
+    // If half of the asked members are in doubt too, this node's connections work, and the rest are probably dead.
+    private const int SharedWait = 3;
     private const int RefusedRoundsToEnd = 5;
     private const int RoundsToBeAlone = 10;
 
@@ -135,7 +138,11 @@ internal sealed record Lifecycle(Phase Phase, ImmutableArray<Member> Asked, long
     private Lifecycle Tick(long nowMs) =>
         nowMs >= DeadlineMs || (Phase != Phase.Refused && Asked.All(member => Askers.Contains(member.Id)))
             ? this with { Phase = Phase.Serving }
-            : this with { DeadlineMs = DeadlineMs ?? nowMs + TimeoutMs, Turns = Turns + 1 };
+            : this with { DeadlineMs = DeadlineAt(nowMs), Turns = Turns + 1 };
+
+    private long DeadlineAt(long nowMs) => DeadlineMs is not { } deadline ? nowMs + TimeoutMs
+        : Phase == Phase.InDoubt && Asked.Count(member => Askers.Contains(member.Id)) >= Math.Max(1, Asked.Length / 2)
+            ? Math.Min(deadline, nowMs + (SharedWait * TimeoutMs)) : deadline;
 
     private Lifecycle Refuse(long nowMs)
     {

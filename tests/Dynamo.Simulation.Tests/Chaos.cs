@@ -132,16 +132,12 @@ public sealed class Chaos
         Next();
     }
 
-    /// <summary>The nodes that healing has resumed, or whose clock it has moved forward as far as a pause does.</summary>
-    public IReadOnlyList<SimNode> Woken { get; private set; } = [];
-
     /// <summary>Ends all faults: every process runs again and the network is whole.</summary>
     public void Heal()
     {
         _isOver = true;
         Meetings.Forget();
         _cluster.World.Network.Faults = LinkFaults.None;
-        Woken = [.. _cluster.Nodes.Where(node => node.Process.IsPaused || node.Process.ClockSkew < -Lifecycle.MinPause)];
         // One clock stays wrong, if the others can outvote it: expired values are buried only by a majority's time.
         var wrong = _scenario.MinNodes > 2 ? _cluster.Nodes[_random.Next(_cluster.Shape.Nodes)] : null;
         foreach (var node in _cluster.Nodes.Where(node => node != wrong))

@@ -41,6 +41,8 @@ public sealed record Scenario
         ["removals"] = new() { Quorum = new(4, 2, 3), ChangesRing = true, Faults = [Fault.Crash, Fault.SlowDisk] },
         ["losses"] = new() { Nodes = 3, StallsRepair = false, Faults = [Fault.LostDisk, Fault.OldDisk, Fault.BadBlock] },
         ["moving-drops"] = new() { Focus = Step.Scratch, ChangesRing = true, Faults = [Fault.SlowDisk, Fault.NoRoom] },
+        ["pauses"] =
+            new() { HasLastingFaults = true, Lasting = (Dead: 1, Full: 0), PausesSurvivors = true, Faults = [Fault.SlowDisk] },
         ["restarts"] = new() { RestartsNodes = true, Faults = [Fault.SlowDisk, Fault.ClockJump] },
         ["linked"] = new() { IsLinked = true },
         ["operators"] = new() { IsOperated = true },
@@ -123,6 +125,9 @@ public sealed record Scenario
 
     /// <summary>The nodes that stay dead and the disks that stay full; null: the seed draws them.</summary>
     public (int Dead, int Full)? Lasting { get; init; }
+
+    /// <summary>The other nodes are paused while those die; otherwise the seed decides that.</summary>
+    public bool PausesSurvivors { get; init; }
 
     /// <summary>In most runs, repairs and refills stall for seconds at a time.</summary>
     public bool StallsRepair { get; init; } = true;

@@ -31,6 +31,12 @@ public sealed class LastingFaults(SimCluster cluster)
         // Clients that reach only one node, so that a coordinator must hear from others which disks are full.
         foreach (var node in nodes[..^1].Where(_ => scenario.Lasting is { Full: > 0 }))
             foreach (var client in new[] { "c1", "c2" }) cluster.World.Network.Cut(client, node.Id.Name);
+        // Each survivor must ask whether it was removed meanwhile, and no member that serves is left to tell it.
+        foreach (var node in scenario.PausesSurvivors || random.Next(3) == 0 ? nodes.Where(node => node.Process.IsAlive) : [])
+        {
+            node.Process.Pause();
+            cluster.World.At(TimeSpan.FromSeconds(4), node.Process.Resume);
+        }
         return new LastingFaults(cluster);
 
         void Restart(SimNode[] some, Action<SimDisk> meanwhile)

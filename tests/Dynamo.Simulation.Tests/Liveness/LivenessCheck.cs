@@ -31,8 +31,6 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
     public IReadOnlyList<Violation> Run()
     {
         cluster.World.RunFor(DetectionTime);
-        // No member is left to tell the others that they were not removed meanwhile (docs/availability.md).
-        if (Running.All(chaos.Woken.Contains)) cluster.World.RunFor(TimeSpan.FromSeconds(30));
         _oracle = new Oracle(cluster);
         Demand(OpenRefills);
         cluster.Finish(ProbeAsync());
@@ -93,13 +91,10 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
             _found.Add(new(Rule.NotOutvoted, $"{get}: misses {put}, which {only.Id} holds"));
     }
 
-    // Only the first running primary may check a condition, or two puts could win.
     private Task<Operation> ReadAndWriteAsync(Verb verb, Key key)
     {
         var (range, quorum) = (Oracle.RangeOf(key), workload.Quorums[key.Bucket]);
-        var first = Array.Find(_oracle.Primaries(range, quorum.N), node => node.Process.IsAlive);
-        return SendAsync(new Operation(verb, key), _oracle.CanRead(range, quorum) && _oracle.CanWrite(range, quorum)
-            && (verb == Verb.Update || Oracle.TakesWrites(first!)));
+        return SendAsync(new Operation(verb, key), _oracle.CanRead(range, quorum) && _oracle.CanWrite(range, quorum));
     }
 
     private async Task<Operation> SendAsync(Operation request, bool isOwed)
