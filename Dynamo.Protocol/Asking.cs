@@ -31,6 +31,7 @@ public static class Asking
                 canceling.Unregister();
             },
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        if (message is StoreRequest request && StoreFence.Of(system).Stamp is { } stamp) message = request with { Stamp = stamp };
         ActorInternals.Request(target, message, ReplyAddresses.Of(system).NextPath(), answer);
         return answer.Task;
     }

@@ -168,6 +168,7 @@ internal sealed class QuorumPut : QuorumRequest
         var item = new MintItem(mint) { Trace = trace };
         if (_withdrawal is not null) Context.QueuedPuts.Add(this);
         Hold(_write.Value.Length);
+        CheckOwnGaps();
         Context.LastWrites.Wrote(Key, Context.Now);
         if (Context.Replicas.TryMint(item, OnAssigned, OnCommitted)) Context.Admission.RecentWrites.Begun(_put.WriteId);
         else Coordination.NoRoomToMint(Effects);
@@ -184,11 +185,19 @@ internal sealed class QuorumPut : QuorumRequest
         void OnCommitted(Applied? applied, bool isSynced, Exception? failure)
         {
             if (!Resume(span, applied is null)) return;
+            CheckOwnGaps();
             var mayHaveCommitted = failure?.GetBaseException() is StoreException { MayHaveCommitted: true };
             if (applied is not null) Coordination.Minted(applied, isSynced, Bucket, Effects);
             else Coordination.NotMinted(failure!.Message, failure is AskTimeoutException, Effects, mayHaveCommitted);
             RunEffects();
         }
+    }
+
+    // Before and after the commit: a gap may close or open meanwhile.
+    private void CheckOwnGaps()
+    {
+        if (_conflicts == ConflictMode.LastWriteWins && !Completeness.Counts(Context.Node.Gaps(), Key.Token))
+            Coordination.MetIncompleteReplica(Context.View);
     }
 
     // Conditional puts and updates never wait for a key, so they must not keep it busy either.
@@ -203,9 +212,10 @@ internal sealed class QuorumPut : QuorumRequest
         if (!Context.Replicas.TryWrite(to.Node, Item(to.FallbackFor, trace), OnWritten, Coordination.IsAwaited(place)))
             Coordination.NoRoom(place, Context.Now, Context.View, Effects);
 
-        void OnWritten(WriteOutcome outcome, KeptWrite? kept, bool isLate)
+        void OnWritten(WriteOutcome outcome, KeptWrite? kept, bool isLate, bool isIncomplete)
         {
             if (!Resume(span, outcome == WriteOutcome.Refused)) return;
+            if (isIncomplete && _conflicts == ConflictMode.LastWriteWins) Coordination.MetIncompleteReplica(Context.View);
             if (outcome == WriteOutcome.Refused) Coordination.Failed(place, isLate, Context.Now, Context.View, Effects);
             else Coordination.StoredAt(place, outcome == WriteOutcome.Synced, Effects, kept?.StampMs, kept is { IsCovered: true });
             RunEffects();

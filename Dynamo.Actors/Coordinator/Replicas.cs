@@ -51,7 +51,8 @@ internal sealed class Replicas
     public delegate void ReadHandler(ReadAnswer? answer, bool isLate, bool refusesWrites);
 
     /// <param name="isLate">The ask timed out, and the replica may still store the write.</param>
-    public delegate void WriteHandler(WriteOutcome outcome, KeptWrite? kept, bool isLate);
+    /// <param name="isIncomplete">See <see cref="WriteAnswers.IsIncomplete"/>.</param>
+    public delegate void WriteHandler(WriteOutcome outcome, KeptWrite? kept, bool isLate, bool isIncomplete = false);
 
     public delegate void CommitHandler(Applied? applied, bool isSynced, Exception? failure);
 
@@ -133,9 +134,9 @@ internal sealed class Replicas
             _times.End(timed);
             if (response?.Outcomes.Length != batch.Length) response = null;
             Complete(queue, batch.Length, isAnswered: response is not null);
-            var isLate = failure is AskTimeoutException;
+            var (isLate, isIncomplete) = (failure is AskTimeoutException, response is { IsIncomplete: true });
             for (var i = 0; i < batch.Length; i++)
-                batch[i].Handle?.Invoke(response?.Outcomes[i] ?? WriteOutcome.Refused, response?.KeptOf(i), isLate);
+                batch[i].Handle?.Invoke(response?.Outcomes[i] ?? WriteOutcome.Refused, response?.KeptOf(i), isLate, isIncomplete);
         });
     }
 

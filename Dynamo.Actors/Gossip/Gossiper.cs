@@ -21,6 +21,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 {
     // A peer has this many probe timeouts to confirm a name or a membership.
     private const int ProbesToAnswer = 5;
+
+    // An answer to a roll call goes to this many peers at once, and to the others with the usual rounds.
+    private const int AnswerFanout = 2;
     private readonly DynamoSettings _settings;
     private readonly ImmutableArray<AgreedSetting> _agreed;
     private readonly ClusterSeal _seal;
@@ -40,6 +43,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly Refusals _refusals;
     private readonly MismatchWatch _mismatches;
     private readonly NewStore _newStore;
+    private readonly RollCaller _rollCalls;
+    private readonly StoreFence _fence = StoreFence.Of(Context.System);
     private readonly Clocks _clocks;
     private readonly Random _random;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -49,6 +54,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private Opinions _published = Opinions.None;
     private bool _isDraining;
     private bool _isUnmarkedCopy;
+    private bool _isStoreOld;
 
     public Gossiper(
         DynamoSettings settings, Member self, IStorageEngine engine, Random random, PeerTraffic traffic, ImmutableArray<IActorRef> listeners)
@@ -84,6 +90,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals, _mismatches);
         _isUnmarkedCopy = engine.IsCopy && saved.Links.PeersOf(settings.Cluster.Name).Any();
         _newStore = new NewStore(engine, isRestart: past is not null);
+        _rollCalls = new RollCaller(this, settings, engine, Self, isNew: past is null);
         _clocks = new Clocks(self.Id, settings.Clock, Context.System.Scheduler, Context.Parent, _log);
         _names.Start(past);
     }
@@ -101,6 +108,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private Origin Origin => new(
         _settings.Cluster.Name, _self.Id, _self.Incarnation, (int)_levels.Announced(_view.State),
         _seal.Of(_settings.Cluster.Name, _self.Id, _self.Incarnation));
+
+    private ulong GossipHash => _hash ^ _view.State.Entries.Hash;
 
     // A node that may be a duplicate must not spread its entry.
     private bool IsSilent => _life.State.Phase is Phase.CheckingName or Phase.Ended;
@@ -134,6 +143,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     protected override void OnReceive(object message)
     {
+        if (_isStoreOld) return;
         var wasServing = _life.IsServing;
         _detection.Begin();
         _life.DetectPause(_log);
@@ -146,6 +156,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case IGossip gossip: OnGossip(gossip); break;
             case GossipRefused refused: OnRefused(refused); break;
             case StateSaved saved: _saver.Note(saved); break;
+            case AnswerSynced synced: OnAnswerSynced(synced); break;
             case Introduce introduce: GossiperAt(introduce.To).Tell(Syn()); break;
             case ReachRequest request: _reach.Begin(request, Sender, _detection.NowMs); break;
             case RefusalQuery query: Sender.Tell(new RefusalReport(_refusals.Between(query.Node, query.At))); break;
@@ -167,6 +178,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case BucketMoved moved: Change(_view.State.With(moved.Bucket, moved.Move)); break;
             case LinksChanged changed:
                 Change(FeedRules.Adopt(_view.State.With(changed.Links).With(changed.Site), changed.Feeds));
+                Change(_view.State.With(changed.Entries));
+                if (!changed.Entries.IsEmpty) Publish();
                 Sender.Tell(changed);
                 break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
@@ -230,6 +243,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _life.On(new LifeEvent.RoundBegan());
         _mismatches.RoundBegan();
         if (_life.IsServing) Change(_levels.Count(_view));
+        if (_life.IsServing) _rollCalls.Step();
         _founding.RoundBegan();
         Change(_founding.Found(_view.State, _self.Id));
         if (_life.IsServing) Change(Rebalancing.Apply(_view, _settings.Bucket));
@@ -238,7 +252,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         foreach (var peer in _rounds.Next(_detection.Peers, _detection.Opinions.IsUnreachable, _view.State, _self.Address, _detection.NowMs)) GossiperAt(peer).Tell(syn);
     }
 
-    private GossipSyn Syn() => new(Origin, _hash, ToTell(), _agreed, _clocks.NowMs);
+    private GossipSyn Syn() => new(Origin, GossipHash, ToTell(), _agreed, _clocks.NowMs);
 
     private ImmutableArray<Suspicion> ToTell() => _detection.Opinions.ToTell(_settings.Gossip.MaxMessageBytes / 4, _random);
 
@@ -252,7 +266,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             if (_life.AskedBy(syn.From.Node)) Sender.Tell(Syn());
             return;
         }
-        var marks = _exchange.Answer(syn.Hash, _view.Gossiped, _hash);
+        var marks = _exchange.Answer(syn.Hash, _view.Gossiped, GossipHash);
         var clock = _clocks.Answer(syn);
         Sender.Tell(marks is null ? new GossipAck(Origin, ToTell(), clock) : new GossipMarks(Origin, marks, ToTell(), clock));
     }
@@ -280,6 +294,14 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         }
         if (delta.Difference.Members.GetValueOrDefault(_self.Id)?.Incarnation > _self.Incarnation) _newStore.MetFormerLife();
         Change(GossipExchange.Accept(_view.State, delta.From.Node, _names.WithoutNamesake(delta.Difference)));
+        if (_life.IsServing && !_isStoreOld && !delta.Difference.Entries.IsEmpty) _rollCalls.Step();
+    }
+
+    private void OnAnswerSynced(AnswerSynced synced)
+    {
+        if (!_rollCalls.Note(synced)) return;
+        foreach (var peer in PeerChoice.Some(_detection.Peers, AnswerFanout, _detection.Opinions.IsUnreachable, _random))
+            GossiperAt(peer.Address).Tell(Syn());
     }
 
     private void SendDelta(StateMarks theirs, StateMarks? own) =>
@@ -314,6 +336,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _view = _view with { State = state };
         _hash = GossipDigest.HashOf(_view.Gossiped);
         _saver.Save(_view);
+        _fence.Use(state);
         _detection.StateChanged(_self);
     }
 
@@ -326,9 +349,24 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void Change(ClusterState state)
     {
-        if (state.Equals(_view.State)) return;
-        Adopt(state);
-        Publish();
+        if (_isStoreOld || state.Equals(_view.State)) return;
+        if (_rollCalls.IsStoreOld(state))
+        {
+            _isStoreOld = true;
+            Context.Parent.Tell(new StoreIsOld(state));
+        }
+        else if (_view.State.Equals(state with { Entries = _view.State.Entries }))
+        {
+            // Each answer to a roll call gets here. The next round publishes the entries.
+            _view = _view with { State = state };
+            _saver.SaveEntries(_view);
+            _fence.Use(state);
+        }
+        else
+        {
+            Adopt(state);
+            Publish();
+        }
     }
 
     void IGossipNode.Refute(long incarnation) => Refute(incarnation);
@@ -364,14 +402,14 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void Publish()
     {
-        if (!_life.IsServing) return;
+        if (!_life.IsServing || _isStoreOld) return;
         _clocks.Use(_view);
         Tell(_view);
     }
 
     private void Tell(ClusterView view)
     {
-        var changed = new ViewChanged(view, _hash) { Time = _clocks.Time };
+        var changed = new ViewChanged(view, _hash) { Time = _clocks.Time, ReapableUpTo = _rollCalls.ReapableUpTo };
         foreach (var listener in _listeners) listener.Tell(changed);
     }
 

@@ -29,7 +29,7 @@ public static class SavedState
         return Load(engine, settings, ResizesName, (ref from) => MoveCodec.ReadResizesInto(state, settings.Bucket, ref from)) ?? state;
     }
 
-    private static T? Load<T>(IStorageEngine engine, DynamoSettings settings, string name, ItemReader<T> read)
+    internal static T? Load<T>(IStorageEngine engine, DynamoSettings settings, string name, ItemReader<T> read)
     {
         if (engine.GetMeta(name) is not { } saved) return default;
         var from = new ByteReader(saved);

@@ -17,13 +17,11 @@ internal sealed class StateSaver(IStorageEngine engine, IActorRef gossiper, ILog
     private bool _isTroubled;
     private bool _isDue;
 
-    public void Save(ClusterView view)
-    {
-        // While all is well, no message says so.
-        Func<object>? success = _isTroubled ? () => new StateSaved(null) : null;
-        SavedState.SaveAsync(engine, view.State).PipeTo(
-            gossiper, ActorRefs.NoSender, success, e => new StateSaved(e.GetBaseException().Message.ReplaceLineEndings(" ")));
-    }
+    // While all is well, no message says so.
+    public void Save(ClusterView view) =>
+        Report(SavedState.SaveAsync(engine, view.State), _isTroubled ? () => new StateSaved(null) : null);
+
+    public void SaveEntries(ClusterView view) => Report(SavedState.SaveAsync(engine, view.State.Entries), success: null);
 
     public void Note(StateSaved saved) => _isDue = _isTroubled = !_failures.Note("saving the cluster's state", saved.Failure);
 
@@ -33,4 +31,7 @@ internal sealed class StateSaver(IStorageEngine engine, IActorRef gossiper, ILog
         _isDue = false;
         Save(view);
     }
+
+    private void Report(Task saving, Func<object>? success) => saving.PipeTo(
+        gossiper, ActorRefs.NoSender, success, e => new StateSaved(e.GetBaseException().Message.ReplaceLineEndings(" ")));
 }

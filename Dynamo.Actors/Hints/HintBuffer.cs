@@ -39,6 +39,7 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
     {
         switch (message)
         {
+            case StoreRequest request when StoreFence.Of(Context.System).Blocks(request, Sender): break;
             case WriteBatch writes when _fenced.Has(Sender): Sender.Tell(StoreBatches.All(writes.Count, WriteOutcome.Refused)); break;
             case WriteBatch writes: OnWrites(writes); break;
             case MintBatch mints: OnMints(mints); break;

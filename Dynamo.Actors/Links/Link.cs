@@ -51,7 +51,7 @@ internal sealed class Link
     public SiteFacts OwnFacts => new(_node.Agreed)
     {
         IsHeld = _node.Site.IsHeld,
-        MayBeCopy = _node.MayBeCopy,
+        MayBeCopy = _node.MayBeCopy || Channel.Life.IsOld,
         Seeding = _node.Site.Seeding,
         Lost = _node.Site.Lost,
         Refusal = _node.Engine.Failure ?? _node.Engine.Space.Refusal ?? "",
@@ -65,7 +65,8 @@ internal sealed class Link
     private long SavedSentMs => Channel.Life.RolledBackAt is null ? _saved.SentMs : 0;
 
     // Why no proof of this data centre ends.
-    private string? Obstacle => CleanStops.Awaited(_node.Owners) is [var down, ..]
+    private string? Obstacle => Channel.Life.IsOld ? SiteCompleteness.WhyHeld(_node.Name)
+        : CleanStops.Awaited(_node.Owners) is [var down, ..]
         ? $"node {down} of {_node.Name} may hold the only copy of a write: start, replace or force-remove it"
         : Recovery.NeedsProofAfter is null ? null : _comparer.Failure;
 
@@ -105,6 +106,7 @@ internal sealed class Link
                 + "TTLs are off, and last-write-wins buckets may keep the earlier write";
         }
         if (Channel.Life.DriftWarning(_node.Agreed) is { } drift) yield return drift;
+        if (Channel.Life.IsOld && !_node.Site.IsHeld) yield return SiteCompleteness.WhyHeld(_node.Name);
         if (Channel.Life.Facts is { IsHeld: true }) yield return SiteCompleteness.WhyHeld(Peer);
         if (_node.Engine.HasItems && Channel.Life.Facts is { TakesItems: false })
             yield return $"{Peer} cannot store the items of {_node.Name}, which hold up the link until {Peer} is upgraded";

@@ -223,6 +223,7 @@ internal sealed class LinkActor : BackgroundJob
                 new LinkProfile(await _orders.ProfileAsync(needsAll: request.To != "" || link is null)),
             _ when request.To != name => throw new LinkException($"an address of {request.To} now belongs to cluster {name}"),
             LinkHello hello => await WelcomeAsync(request, hello),
+            SerialQuery query => await _gateway.VetAsync(request.From, query),
             SiteQuery query => Answer(query, request.LinksHash == _node.Links.Hash, link),
             _ when request.LinksHash != _node.Links.Hash || link is null =>
                 throw new LinkException($"{name} has other links or options"),

@@ -39,6 +39,15 @@ internal sealed class LinkGateway(LinkNode node)
             : throw new LinkException($"all owners of a partition are down in {node.Name}"),
     };
 
+    /// <inheritdoc cref="SerialQuery"/>
+    public async Task<LinkResults> VetAsync(string peer, SerialQuery query)
+    {
+        if (node.View.Level < FeatureLevel.V080) return new([]);
+        var admitted = SiteSerial.Admit(node.View.State, peer, query.Pair, query.Number, query.Floor);
+        if (admitted is not null) await node.AdoptAsync(admitted);
+        return new([admitted is not null]);
+    }
+
     /// <summary>A step of a comparison, which a gateway has passed to this owner.</summary>
     public async Task<IWireMessage> CompareAsync(IWireMessage request)
     {

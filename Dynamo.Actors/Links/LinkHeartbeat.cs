@@ -1,6 +1,7 @@
 using Akka.Event;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Tombstones;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Links;
@@ -10,6 +11,7 @@ namespace Dynamo.Actors.Links;
 internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<SiteFacts> ownFacts)
 {
     private SiteFacts? _told;
+    private SerialQuery? _vetted;
     private TimeSpan? _probedAt;
     private (TimeSpan At, ulong LinksHash, SiteFacts Facts)? _demand;
 
@@ -35,6 +37,7 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
             string? failure = null;
             try
             {
+                await ShowSerialAsync();
                 if (channel.Life.AreFactsDue || !ownFacts().IsLike(_told)) await QueryAsync(demandsProof: false);
                 await GreetAsync();
             }
@@ -52,6 +55,21 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
         var hash = node.Links.Hash;
         var facts = await QueryAsync(demandsProof: true);
         _demand = (node.Now, hash, facts);
+    }
+
+    // Precedes the first heartbeat of each connection, and so every record.
+    private async Task ShowSerialAsync()
+    {
+        var serial = SiteSerial.Of(node.View.State, node.Name, channel.Peer);
+        var floor = serial.FloorIn(new RollCalls(node.View.State));
+        var query = new SerialQuery(node.Links.PairOf(node.Name, channel.Peer), serial.Number, floor);
+        if (query == _vetted && !channel.Life.AreFactsDue) return;
+        var response = await channel.BeatAsync<IWireMessage>(query);
+        var results = response is AdminRefused { Reason: PackedMessage.Unknown } ? [] : LinkNode.Expect<LinkResults>(response).Items;
+        channel.Note(new LinkEvent.Vetted(IsOld: results is [false]));
+        if (results is [true] && !channel.IsClosed && node.View.State is var state)
+            await node.AdoptAsync(serial.After(floor, new RollCalls(state).Stamp).Into(state, node.Name, channel.Peer));
+        _vetted = query;
     }
 
     private async Task<SiteFacts> QueryAsync(bool demandsProof)

@@ -143,11 +143,11 @@ internal sealed class LinkNode(
     public Task AdoptAsync(ImmutableArray<(string Bucket, FeedSetting Feed)> feeds) =>
         AskAsync<LinksChanged>(Gossiper, new LinksChanged(LinkState.Empty, SiteState.Empty) { Feeds = feeds });
 
-    /// <summary>Merges the links and marks of a state into the cluster's.</summary>
+    /// <summary>Merges the links, marks and tagged entries of a state into the cluster's.</summary>
     public async Task AdoptAsync(ClusterState state)
     {
-        if (!Includes(Links, View.State.Site, state))
-            await AskAsync<LinksChanged>(Gossiper, new LinksChanged(state.Links, state.Site));
+        if (!Includes(Links, View.State.Site, state) || View.State.With(state.Entries).Entries != View.State.Entries)
+            await AskAsync<LinksChanged>(Gossiper, new LinksChanged(state.Links, state.Site) { Entries = state.Entries });
     }
 
     /// <summary>Hurries the gossip of links and marks to the healthy members, for at most one request timeout.</summary>

@@ -13,7 +13,8 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
         LinkOrder link => LinkAsync(link.Address),
         UnlinkOrder unlink => UnlinkAsync(unlink.Name, isGivenUp: false),
         GiveUpOrder lost => UnlinkAsync(lost.Name, isGivenUp: true),
-        MergeOrder => node.AdoptAsync(node.View.State.With(Copies.Merge(node.View.State.Site))),
+        MergeOrder => node.AdoptAsync(
+            SiteSerial.Merge(node.View.State, node.Name, node.Clock.NowMs).With(Copies.Merge(node.View.State.Site))),
         _ => PatchAsync(PatchBucket.Of(order) ?? throw new ArgumentException($"{order} is no order", nameof(order))),
     };
 

@@ -11,4 +11,6 @@ internal sealed record LinksChanged(LinkState Links, SiteState Site)
 {
     /// <summary>Feeds that an operator has changed in a linked site.</summary>
     public ImmutableArray<(string Bucket, FeedSetting Feed)> Feeds { get; init; } = [];
+
+    public TaggedEntries Entries { get; init; } = TaggedEntries.Empty;
 }

@@ -8,4 +8,7 @@ public sealed record ViewChanged(ClusterView View, ulong StateHash)
 {
     /// <summary>The time by which values expire; null: no clock has been measured.</summary>
     public ClusterTime? Time { get; init; }
+
+    /// <summary>The store's last commit whose tombstones have outlasted enough roll calls to be reaped.</summary>
+    internal long ReapableUpTo { get; init; } = long.MaxValue;
 }

@@ -28,7 +28,7 @@ public static class DynamoNode
             throw new ArgumentException(
                 $"the actor system of a node is named '{NodePaths.SystemName}', not '{system.Name}': its name is part of the node's address", nameof(system));
         }
-        SavedState.Load(engine, settings);
+        StoreFence.Of(system).Use(SavedState.Load(engine, settings));
         InFlightBudget.Of(system).Limit = settings.Storage.MemoryBytes / 8;
         var extended = (ExtendedActorSystem)system;
         var address = extended.Provider.DefaultAddress;

@@ -142,6 +142,13 @@ public sealed class NodeActor : UntypedActor, IWithTimers
                 break;
             case StoreReport report: OnStoreReport(report.Done); break;
             case DamagedRecord damaged: _storeDamage.Note(damaged); break;
+            case StoreIsOld old: RenewStore(old.State); break;
+            case StoreRenewed:
+                Context.Stop(Context.Unwatch(Sender));
+                StartActors();
+                foreach (var child in _isDraining ? Context.GetChildren() : []) Brief(child);
+                break;
+            case NodeFailed failed: Fail(failed.Words, null); break;
             case NodeGone gone: CoordinatedShutdown.Get(Context.System).Run(gone); break;
             case StatusRequest: Sender.Tell(Status()); break;
             case GaugesDue:
@@ -198,7 +205,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace, _losses)));
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
         var refill = Start(NodePaths.Refill, CompletenessActor.Props(_settings, _engine, _losses, new RollbackWatch(_self.Id, _engine)));
-        Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace)));
+        var upkeep = Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace, _settings.Bucket)));
         Start(NodePaths.StopLeases, NearStore(
             StopLeaseActor.Props(_engine, Context.System.Scheduler.Now.ToUnixTimeMilliseconds(), NowMs)));
         var snapshots = Start(NodePaths.Snapshots, NearStore(
@@ -212,13 +219,22 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         ImmutableArray<IActorRef> listeners =
         [
             Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff,
-            snapshots, refill, links, feeds, feedKeeper, _receptionist,
+            snapshots, refill, links, feeds, feedKeeper, upkeep, _receptionist,
         ];
         Context.Watch(Context.ActorOf(
             Gossiper.Props(_settings, _self, _engine, random, _traffic, listeners)
                 .WithDispatcher(NodeDispatchers.Gossip),
             NodePaths.Gossiper));
         Context.Watch(_receptionist);
+    }
+
+    // The actors hold records of the old store in memory, so all of them stop.
+    private void RenewStore(ClusterState state)
+    {
+        IActorRef[] children = [.. Context.GetChildren()];
+        foreach (var child in children) Context.Stop(Context.Unwatch(child));
+        (_last, _coordinators, _warnings) = (null, [], []);
+        Context.Watch(Context.ActorOf(NearStore(OldStoreActor.Props(_settings, _engine, state, children))));
     }
 
     // A single coordinator runs on the thread that receives its messages. Several run in parallel on the thread pool.
@@ -338,6 +354,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             .. _warnings, .. _siblingWarnings.All, .. _gauges.Links.Warnings, _engine.Warning, _storeDamage.Warning,
             StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfMoves(_last?.View),
             StatusWarnings.OfRefills(_last is null ? null : Copies(_last.View)), StatusWarnings.OfLosses(_losses.UpToN),
+            StatusWarnings.OfSetAside(_self.Id, _engine.SetAside, hasLosses: !_losses.UpToN.IsEmpty),
             StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),
         ];
         return new NodeStatus(

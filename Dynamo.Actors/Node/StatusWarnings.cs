@@ -2,6 +2,7 @@ using Dynamo.Actors.Coordinator;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 
 namespace Dynamo.Actors.Node;
@@ -57,6 +58,11 @@ internal static class StatusWarnings
         : $"{lost.Count} partitions ({string.Join(", ", lost.Keys.Take(MaxNamed))}{(lost.Count > MaxNamed ? ", …" : "")}) "
             + $"had no complete replica left, so buckets with N <= {lost.Values.Max()} may have lost writes there. "
             + "The remaining data is served: restore a backup for the rest, then run 'dynamo admin accept-losses'";
+
+    public static string? OfSetAside(NodeId self, long records, bool hasLosses) => records == 0 ? null
+        : $"the store was an old copy, and {records} records are set aside because some may have been deleted since. "
+            + (hasLosses ? "They may be the only copy of the lost partitions: " : "")
+            + $"'dynamo admin old-records {self}' serves them again with --restore, or deletes them with --discard";
 
     // A 0.5.0 peer keeps its former replicas for as long as a warning starts with "backfilling ".
     public static string? OfMoves(ClusterView? view)

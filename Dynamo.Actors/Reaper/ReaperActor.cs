@@ -29,6 +29,7 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
 
     // The bucket whose own queue the pass has reached; null: the common queue, which comes first.
     private string? _bucket;
+    private long _reapableUpTo;
     private long _removed;
     private TimeSpan _nextLogAt;
 
@@ -41,7 +42,7 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
 
     protected override void OnReceive(object message)
     {
-        if (message is ViewChanged changed) _retention.Use((_view = changed.View).State);
+        if (message is ViewChanged changed) OnView(changed);
         else if (message is FeedsAged aged) _retention.Use(aged);
         else base.OnReceive(message);
     }
@@ -56,6 +57,12 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
         }
         else if (NextDue() is [_, ..] due) Witness([.. due.Select(stored => new KeySet(stored.Key, stored.Record.Versions))]);
         else NextPage();
+    }
+
+    private void OnView(ViewChanged changed)
+    {
+        (_view, _reapableUpTo) = (changed.View, changed.ReapableUpTo);
+        _retention.Use(_view.State);
     }
 
     private void NextPage()
@@ -86,7 +93,7 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
     /// <summary>This node's share of the next page of the queue. The cursor is null after the last page.</summary>
     private List<StoredRecord> NextDue()
     {
-        var aged = _grace.Advance(Now, engine.LastCommit);
+        var aged = Math.Min(_grace.Advance(Now, engine.LastCommit), _reapableUpTo);
         // Each primary has the tombstone, and only the first removes it.
         var (start, max) = (_cursor, settings.Tombstones.Batch * settings.Bucket.Quorum.N);
         var page = ScanQueue(aged, start, max);

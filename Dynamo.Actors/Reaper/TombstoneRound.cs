@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Actors.Settings;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Tombstones;
@@ -21,9 +22,10 @@ internal sealed class TombstoneRound(DynamoSettings settings, ActorSystem system
         var request = new KeyStatesRequest([.. tombstones.Select(item => item.Key)]);
         var states = await Task.WhenAll(members.Select(member => AskAsync<KeyStates>(member, request)));
         var fit = states.All(held => held.States.Length == tombstones.Length);
+        var mayReap = SiteSerial.MayReap(view.State, settings.Cluster.Name);
         return
         [
-            .. tombstones.Select((item, i) => fit && Rules.IsAgreed(
+            .. tombstones.Select((item, i) => fit && mayReap(item.Key.Bucket) && Rules.IsAgreed(
                 item.Key, VersionCodec.Digest(item.Key, item.Set),
                 members.Zip(states, (member, held) => (member, new HeldKey(held.States[i].Digest, held.States[i].HasHint)))
                     .ToDictionary())),

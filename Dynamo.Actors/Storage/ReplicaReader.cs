@@ -29,9 +29,12 @@ internal sealed class ReplicaReader : UntypedActor
     private readonly RecordReads _reads;
     private readonly FeedRetention _retention;
     private readonly ExpiryClock _clock = new(Context.System.Scheduler);
+    private readonly StoreFence _fence = StoreFence.Of(Context.System);
+    private long _reapableUpTo;
 
     public ReplicaReader(NodeId self, IStorageEngine engine, HintsUnderWay hintsUnderWay, int answerBytes, bool isWitness)
     {
+        _reapableUpTo = _fence.Stamp is null ? long.MaxValue : 0;
         _self = self;
         _engine = engine;
         _hintsUnderWay = hintsUnderWay;
@@ -50,6 +53,7 @@ internal sealed class ReplicaReader : UntypedActor
     {
         switch (message)
         {
+            case StoreRequest request when _fence.Blocks(request, Sender): break;
             case ReadBatch reads: Sender.Tell(_reads.Answer(reads, _damaged)); break;
             case SliceRequest asked: Sender.Tell(SliceOf(asked)); break;
             case KeyStatesRequest asked: Sender.Tell(StatesOf(asked)); break;
@@ -63,6 +67,7 @@ internal sealed class ReplicaReader : UntypedActor
             case FeedsAged aged: _retention.Use(aged); break;
             case ViewChanged changed:
                 _clock.Use(changed);
+                _reapableUpTo = changed.ReapableUpTo;
                 _retention.Use(changed.View.State);
                 break;
             default: Unhandled(message); break;
@@ -115,11 +120,14 @@ internal sealed class ReplicaReader : UntypedActor
         {
             states.Add(_damaged.TryDigest(_engine, new RecordKey(key)) is { } digest
                 ? new KeyState(digest, isInDoubt || areUnderWay[i] || owners.Any(owner => HasHint(key, owner))
-                    || (digest != 0 && _retention.Retains(key)))
+                    || (digest != 0 && (_retention.Retains(key) || AwaitsRollCalls(key))))
                 : new KeyState(KeyReport.Unreadable, HasHint: true));
         }
         return new KeyStates(states.MoveToImmutable());
     }
+
+    private bool AwaitsRollCalls(StorageKey key) =>
+        _reapableUpTo != long.MaxValue && !(_damaged.TrySummary(_engine, key)?.DeletedAt <= _reapableUpTo);
 
     private KeyReport Explain(ExplainHere asked)
     {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -24,6 +25,7 @@ internal sealed class StorageReplica : UntypedActor
     private readonly IActorRef _scanner;
     private readonly IActorRef[] _readers;
     private readonly FencedPeers _fenced = new();
+    private readonly StoreFence _fence = StoreFence.Of(Context.System);
     private readonly TimeSpan? _requestTimeout;
     private int _lastReader;
     private FeatureLevel _level;
@@ -53,6 +55,7 @@ internal sealed class StorageReplica : UntypedActor
     {
         switch (message)
         {
+            case StoreRequest request when _fence.Blocks(request, Sender): break;
             case ReadBatch reads: Read(reads); break;
             case SliceRequest: NextReader().Forward(message); break;
             case ItemsRequest items:
@@ -81,7 +84,7 @@ internal sealed class StorageReplica : UntypedActor
             case WriteBatch writes when _engine.Space.Room >= DiskRoom.Full: WriteOnFullDisk(writes); break;
             case WriteBatch writes:
                 Note(writes);
-                Write(StoreBatches.Merges(writes), applied => StoreBatches.Outcomes(_engine, writes, applied), _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, _self));
+                Write(StoreBatches.Merges(writes), OutcomesOf(writes), _ => StoreBatches.All(writes.Count, WriteOutcome.Refused), BatchSpans.Begin(writes, _self));
                 break;
             // The write would time out in doubt. A refusal lets another node coordinate it.
             case MintBatch when _engine.CommitDelay >= _requestTimeout:
@@ -121,16 +124,33 @@ internal sealed class StorageReplica : UntypedActor
         BatchSpans.Begin(mints, _self),
         mints.Notify is { } actor ? applied => actor.Tell(new DotsAssigned(mints, applied), ActorRefs.NoSender) : null);
 
+    // A gap may close or open during the commit. Only a sender that stamps its requests can read the flag.
+    private Func<ImmutableArray<Applied>, WriteAnswers> OutcomesOf(WriteBatch writes)
+    {
+        var before = _engine.Gaps;
+        return applied => StoreBatches.Outcomes(_engine, writes, applied) is var answers
+            && writes.Stamp is not null && (MayLackStamps(writes, before) || MayLackStamps(writes, _engine.Gaps))
+                ? answers with { IsIncomplete = true } : answers;
+    }
+
+    private static bool MayLackStamps(WriteBatch writes, StoreGaps gaps)
+    {
+        foreach (ref readonly var item in gaps.IsEmpty ? [] : writes.Items.AsSpan())
+            if (item.Conflicts == ConflictMode.LastWriteWins && !Completeness.Counts(gaps, item.Key.Token)) return true;
+        return false;
+    }
+
     // Item by item, so that refused values do not fail the deletes in their batch.
     private void WriteOnFullDisk(WriteBatch writes)
     {
         var takesRepairs = _engine.Space.Room == DiskRoom.Full;
         var places = Enumerable.Range(0, writes.Count).Where(i => IsTaken(writes.Items[i])).ToArray();
-        var taken = new WriteBatch([.. places.Select(i => writes.Items[i])]);
+        var taken = writes with { Items = [.. places.Select(i => writes.Items[i])] };
+        var outcomesOf = OutcomesOf(taken);
         var refused = StoreBatches.All(writes.Count, WriteOutcome.Refused);
         Note(taken);
         if (places.Length == 0) Sender.Tell(refused);
-        else Write(StoreBatches.Merges(taken), applied => Spread(StoreBatches.Outcomes(_engine, taken, applied)), _ => refused);
+        else Write(StoreBatches.Merges(taken), applied => Spread(outcomesOf(applied)), _ => refused);
 
         bool IsTaken(WriteItem item) =>
             item.Set.IsDeleted || (takesRepairs && item.Cause is not (WriteCause.Put or WriteCause.Link));
@@ -139,7 +159,7 @@ internal sealed class StorageReplica : UntypedActor
         {
             var outcomes = refused.Outcomes.ToArray();
             for (var i = 0; i < places.Length; i++) outcomes[places[i]] = stored.Outcomes[i];
-            return new WriteAnswers([.. outcomes], [.. stored.Kept.Select(kept => kept with { Item = places[kept.Item] })]);
+            return stored with { Outcomes = [.. outcomes], Kept = [.. stored.Kept.Select(kept => kept with { Item = places[kept.Item] })] };
         }
     }
 

@@ -30,6 +30,7 @@ internal static class ChangeLog
         StageChange stage => $"{(stage.Kind == ChangeKind.Join ? "join" : "leave")} {stage.Node}",
         ClearChanges => "clear",
         AcceptLosses => "accept-losses",
+        SetAsideOrder old => $"old-records --{(old.Restores ? "restore" : "discard")} {old.Bucket}".TrimEnd(),
         CommitPlan commit => $"commit {commit.PlanId:x16}",
         UpkeepRequest upkeep => upkeep.Compact ? "compact" : $"rate {upkeep.MoveRate} bytes/s",
         DrainRequest drain => drain.IsOn ? "drain" : "drain --off",

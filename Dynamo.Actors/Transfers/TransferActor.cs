@@ -90,6 +90,7 @@ internal sealed class TransferActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
+            case StoreRequest request when StoreFence.Of(Context.System).Blocks(request, Sender): break;
             case ChunkRequest asked: Sender.Tell(ChunkOf(asked)); break;
             case TransfersRequest asked:
                 var reports = _streams.SelectMany(s => s.Progress(Now)).Select(p => Reports.Of(p, p.Source, View.Self));

@@ -43,6 +43,9 @@ internal abstract record LinkEvent
     public sealed record Welcomed(ulong Hash) : LinkEvent;
 
     public sealed record Told(SiteFacts Facts) : LinkEvent;
+
+    /// <summary>The peer has checked this node's <see cref="SiteSerial"/>.</summary>
+    public sealed record Vetted(bool IsOld) : LinkEvent;
 }
 
 /// <summary>
@@ -60,6 +63,9 @@ internal sealed record LinkLife(string Self, string Peer)
 
     /// <summary>When the peer was last found to be started from copies. It has lost earlier recovery points.</summary>
     public TimeSpan? RolledBackAt { get; private init; }
+
+    /// <summary>The peer knows that this node's store has missed a reaping.</summary>
+    public bool IsOld { get; private init; }
 
     public ulong PeerHash { get; private init; }
 
@@ -87,6 +93,7 @@ internal sealed record LinkLife(string Self, string Peer)
             BeatsToQuery = BeatsPerQuery,
             RolledBackAt = facts.MayBeCopy && Facts is not { MayBeCopy: true } ? now : RolledBackAt,
         },
+        LinkEvent.Vetted(var isOld) => this with { IsOld = isOld },
         _ => this,
     };
 
@@ -95,7 +102,7 @@ internal sealed record LinkLife(string Self, string Peer)
         Failure != "" ? (LinkPhase.Down, Failure)
         : PeerHash != links.Hash ? (LinkPhase.Disagreeing, $"{Peer} has other links or options")
         : WhyNotReceive(settings) is { } drift ? (LinkPhase.Drifted, drift)
-        : isHeld ? (LinkPhase.Held, SiteCompleteness.WhyHeld(Self))
+        : isHeld || IsOld ? (LinkPhase.Held, SiteCompleteness.WhyHeld(Self))
         : null;
 
     /// <summary>The state of a link without a <see cref="Stoppage"/>.</summary>

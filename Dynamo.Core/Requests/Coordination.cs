@@ -95,7 +95,11 @@ public abstract class Coordination
     {
         foreach (var node in Replicas.Holders.ToArray().Skip(Replicas.N).Where(view.IsHealthy))
             Quorum.AddObserver(node);
-        if (!awaitsAll) return;
+        if (awaitsAll) AwaitHealthyPrimaries(view);
+    }
+
+    private protected void AwaitHealthyPrimaries(ClusterView view)
+    {
         for (var place = 0; place < Participants.Length; place++)
             Quorum.SetAwaited(place, Participants[place].IsPrimary && view.IsHealthy(Participants[place].Node));
     }

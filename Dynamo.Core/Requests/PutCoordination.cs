@@ -159,6 +159,15 @@ public sealed class PutCoordination : Coordination
         End(effects);
     }
 
+    /// <summary>
+    /// A participant in a last-write-wins put may have lost the stamp that the put must overtake, so the put also waits
+    /// for the other primaries within reach. Call before the participant's acknowledgement counts.
+    /// </summary>
+    internal void MetIncompleteReplica(ClusterView view)
+    {
+        if (!IsReplied) AwaitHealthyPrimaries(view);
+    }
+
     /// <summary>A participant merged the write in.</summary>
     /// <param name="keptMs">The stamp of a write that it keeps in this one's place, in a last-write-wins bucket; null: it took this one.</param>
     /// <param name="wasCovered">See <see cref="Applied.WasCovered"/>.</param>

@@ -77,6 +77,9 @@ public interface IStorageEngine : IDisposable
     /// <summary>The number of own records that hold only tombstones.</summary>
     long Tombstones { get; }
 
+    /// <summary>The number of records that an old store has set aside. They count neither as keys nor as hints.</summary>
+    long SetAside => 0;
+
     /// <summary>May wait for the disk.</summary>
     DiskStats Disk { get; }
 
@@ -159,6 +162,9 @@ public interface IStorageEngine : IDisposable
 
     /// <summary>The store has been rolled back: it takes a new id, and opens a gap over all tokens.</summary>
     Task MarkAsOldCopyAsync() => Task.CompletedTask;
+
+    /// <summary>Puts all earlier commits on disk, whatever the store's durability.</summary>
+    Task SyncAsync() => Task.CompletedTask;
 
     /// <summary>Returns the disk space of overwritten and deleted records. Reads and writes go on meanwhile.</summary>
     Task CompactAsync();

@@ -7,6 +7,9 @@ namespace Dynamo.Core.Storage;
 /// <param name="LiveUntilMs">When the last value expires; 0: deleted; <see cref="long.MaxValue"/>: never.</param>
 public readonly record struct KeySummary(StorageKey Key, ulong Digest, int Bytes, long LiveUntilMs)
 {
+    /// <summary>The commit that wrote the record, if it holds only tombstones; otherwise 0.</summary>
+    public long DeletedAt { get; init; }
+
     public bool IsLive(long nowMs) => LiveUntilMs != 0 && nowMs < LiveUntilMs;
 }
 

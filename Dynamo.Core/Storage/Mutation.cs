@@ -14,6 +14,9 @@ public readonly record struct RecordKey
 
     public RecordKey(StorageKey key, NodeId? hintFor = null) => (Key, _hintFor) = (key, hintFor?.Name);
 
+    /// <summary>The owner under which an old store keeps its former records. No node can have this name.</summary>
+    public static NodeId SetAside { get; } = new("(set aside)");
+
     public StorageKey Key { get; }
 
     /// <summary>Null: the store's own copy.</summary>
@@ -135,6 +138,8 @@ public sealed record MergeIn(RecordKey Key, VersionSet Set, ConflictMode Conflic
     public override Applied Apply(Record current, MintingStore store)
     {
         var after = current.Merge(Set, Conflicts);
+        // The sender's store held a deleted value until now, so the tombstone is written again and ages from here.
+        if (Key.HintFor is null && after.Versions.IsDeleted && Set is { IsEmpty: false, IsDeleted: false }) after = after with { };
         if (Conflicts != ConflictMode.LastWriteWins || Set.LoneDot is not { } dot || after.Versions.Has(dot))
             return new Applied(Key, current, after);
         return new Applied(Key, current, after)

@@ -24,6 +24,13 @@ internal static class LinkCodec
     public static LinkRequest ReadRequest(ref ByteReader from) =>
         new(from.Text(), from.Text(), from.Fixed64(), from.Fixed64(), from.Bytes());
 
+    public static void Write(ByteWriter to, SerialQuery m)
+    {
+        to.Fixed64(m.Pair);
+        to.Count(m.Number);
+        to.Count(m.Floor);
+    }
+
     public static void Write(ByteWriter to, LinkProfile m)
     {
         to.Text(m.Cluster.Name);

@@ -44,6 +44,13 @@ internal sealed record SiteQuery(SiteFacts Facts, bool DemandsProof) : IWireMess
 
 internal sealed record SiteAnswer(SiteFacts Facts) : IWireMessage;
 
+/// <summary>
+/// Shows a <see cref="SiteSerial"/>. The one result says whether the receiver accepts the sender's store. Below feature
+/// level 0.8.0 there is no result, and a node of 0.7.0 refuses the message.
+/// </summary>
+/// <param name="Pair">See <see cref="LinkState.PairOf"/>.</param>
+internal sealed record SerialQuery(ulong Pair, long Number, long Floor) : IWireMessage;
+
 internal enum SetsPurpose : byte
 {
     /// <summary>Merge each set through a write quorum.</summary>

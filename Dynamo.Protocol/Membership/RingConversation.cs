@@ -54,7 +54,7 @@ public sealed record TransferReports(ImmutableArray<TransferReport> Reports) : I
 
 /// <summary>Asks an owner for records of a partition, in token order, after a key.</summary>
 /// <param name="MaxBytes">The chunk ends at this size; one record always fits.</param>
-public sealed record ChunkRequest(int Partition, StorageKey? After, int MaxBytes) : IWireMessage;
+public sealed record ChunkRequest(int Partition, StorageKey? After, int MaxBytes) : StoreRequest;
 
 public sealed record TransferChunk(ImmutableArray<KeySet> Records, bool IsLast) : IWireMessage;
 

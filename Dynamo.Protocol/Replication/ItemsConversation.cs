@@ -12,7 +12,7 @@ namespace Dynamo.Protocol;
 /// <param name="Item">Any item of the collection.</param>
 /// <param name="Max">The page ends after this many live items.</param>
 /// <param name="WantsSets">False: digests suffice.</param>
-internal sealed record ItemsRequest(StorageKey Item, SortRange Range, int Max, bool WantsSets) : IWireMessage
+internal sealed record ItemsRequest(StorageKey Item, SortRange Range, int Max, bool WantsSets) : StoreRequest
 {
     /// <inheritdoc cref="KeysRequest.AllowsStale"/>
     public bool AllowsStale { get; init; }

@@ -9,6 +9,9 @@ namespace Dynamo.Protocol;
 
 internal static class ReplicaCodec
 {
+    // Precedes the outcomes of a write batch, and is no outcome itself.
+    private const byte IncompleteMark = 3;
+
     private const byte DigestRead = 0;
     private const byte WholeRead = 1;
     private const byte FailedRead = 2;
@@ -189,6 +192,7 @@ internal static class ReplicaCodec
     public static void Write(ByteWriter to, WriteAnswers answers)
     {
         to.Count(answers.Outcomes.Length);
+        if (answers.IsIncomplete) to.Byte(IncompleteMark);
         foreach (var outcome in answers.Outcomes) to.Byte((byte)outcome);
         to.Count(answers.Kept.Length);
         foreach (var kept in answers.Kept)
@@ -214,13 +218,14 @@ internal static class ReplicaCodec
     private static WriteAnswers ReadOutcomes(ref ByteReader from)
     {
         var outcomes = ImmutableArray.CreateBuilder<WriteOutcome>(from.ListLength());
+        var isIncomplete = outcomes.Capacity > 0 && from.TrySkip([IncompleteMark]);
         while (outcomes.Count < outcomes.Capacity)
         {
             var outcome = from.Byte();
             if (outcome > (byte)WriteOutcome.Refused) throw new MalformedBytesException($"unknown write outcome {outcome}");
             outcomes.Add((WriteOutcome)outcome);
         }
-        return new WriteAnswers(outcomes.MoveToImmutable());
+        return new WriteAnswers(outcomes.MoveToImmutable()) { IsIncomplete = isIncomplete };
     }
 
     public static void Write(ByteWriter to, KeyStatesRequest m)

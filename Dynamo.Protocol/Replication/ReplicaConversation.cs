@@ -18,7 +18,7 @@ public sealed record ReadItem(StorageKey Key, NodeId? HintFor, bool DigestOnly)
 }
 
 /// <summary>The reads that gathered for one replica; answered by one <see cref="ReadAnswers"/>, in the same order.</summary>
-public sealed record ReadBatch(ImmutableArray<ReadItem> Items) : IWireMessage;
+public sealed record ReadBatch(ImmutableArray<ReadItem> Items) : StoreRequest;
 
 /// <param name="Set">Null for a digest read, and if the set does not fit the answer: then read it by <see cref="SliceRequest"/>.</param>
 /// <param name="IsFailed">The record cannot be read; neither set nor digest is known.</param>
@@ -36,7 +36,7 @@ public sealed record ReadAnswers(ImmutableArray<ReadAnswer> Answers) : IWireMess
 /// <summary>Reads one record in slices, each of which fits one message; answered by <see cref="SetSlice"/>.</summary>
 /// <param name="HintFor">As in <see cref="ReadItem"/>.</param>
 /// <param name="After">The last dot of the slice before; null: the first slice is wanted.</param>
-public sealed record SliceRequest(StorageKey Key, NodeId? HintFor, Dot? After) : IWireMessage;
+public sealed record SliceRequest(StorageKey Key, NodeId? HintFor, Dot? After) : StoreRequest;
 
 /// <param name="Set">A valid set of some of the record's siblings; null: the record cannot be read.</param>
 /// <param name="Last">Its last dot; null: no slices follow.</param>
@@ -52,7 +52,7 @@ public readonly record struct WriteItem(
 }
 
 /// <summary>Sets for one replica to merge in; answered by one <see cref="WriteAnswers"/>, in the same order.</summary>
-public sealed record WriteBatch(ImmutableArray<WriteItem> Items) : IWireMessage
+public sealed record WriteBatch(ImmutableArray<WriteItem> Items) : StoreRequest
 {
     public int Count => Items.Length;
 }
@@ -82,6 +82,9 @@ public sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, Immutab
     {
     }
 
+    /// <summary>The replica may lack earlier writes of the batch's last-write-wins keys. Needs feature level 0.8.0.</summary>
+    internal bool IsIncomplete { get; init; }
+
     /// <summary>The write that was kept in the item's place; null: the item was taken, or refused.</summary>
     public KeptWrite? KeptOf(int item)
     {
@@ -96,7 +99,7 @@ public sealed record WriteAnswers(ImmutableArray<WriteOutcome> Outcomes, Immutab
 /// <param name="Bucket">Empty: one key of each bucket in the page is wanted.</param>
 /// <param name="Prefix">The first bytes of the keys wanted.</param>
 public sealed record KeysRequest(Token First, Token Last, StorageKey? After, string Bucket, ReadOnlyMemory<byte> Prefix,
-    int Max) : IWireMessage
+    int Max) : StoreRequest
 {
     /// <inheritdoc cref="ListRequest.SpansBuckets"/>
     public bool SpansBuckets { get; init; }
@@ -114,7 +117,7 @@ public sealed record KeysPage(ReplicaPage Page) : IReplicaPage
 /// <summary>Asks one node for the state of some keys.</summary>
 public sealed record KeyStatesRequest(ImmutableArray<StorageKey> Keys) : IWireMessage;
 
-/// <param name="HasHint">The node keeps a hint of the key for another node, or retains the record for a feed.</param>
+/// <param name="HasHint">The node keeps a hint of the key for another node, or must keep its tombstone for now.</param>
 public readonly record struct KeyState(ulong Digest, bool HasHint);
 
 public sealed record KeyStates(ImmutableArray<KeyState> States) : IWireMessage;

@@ -59,6 +59,7 @@ public sealed class DynamoSerializer(ExtendedActorSystem system) : SerializerWit
     }
 
     private static Form FormOf(object message) =>
-        CodecRegistry.ByType.TryGetValue(message.GetType(), out var form) ? form
+        CodecRegistry.ByType.TryGetValue(
+            message is StoreRequest { Stamp: not null } ? typeof(StoreRequest) : message.GetType(), out var form) ? form
             : throw new ArgumentException($"{message.GetType()} is not a message of the wire protocol", nameof(message));
 }

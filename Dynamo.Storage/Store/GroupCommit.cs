@@ -174,7 +174,7 @@ internal sealed class GroupCommit
             _state = _state with { Gaps = _transaction.State.Gaps };
         try
         {
-            _backend.Write(_transaction.Batch, _options.SyncsCommits);
+            _backend.Write(_transaction.Batch, _options.SyncsCommits || _transaction.ForcesSync);
         }
         catch (Exception e)
         {
@@ -186,7 +186,7 @@ internal sealed class GroupCommit
         if (_transaction.State.Id != _state.Id)
         {
             _options.Log($"other nodes have writes of the store {_state.Id} that it lacks, so it is an old copy. It now "
-                + $"writes as {_transaction.State.Id} and refills, but keys deleted since the copy may come back");
+                + $"writes as {_transaction.State.Id} and refills");
         }
         _transaction.UpdateCache();
         _state = _transaction.State;

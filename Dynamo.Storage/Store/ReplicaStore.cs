@@ -56,7 +56,9 @@ public class ReplicaStore : IStorageEngine
 
     public string? Failure => _writer.Failure?.Message;
 
-    public StoreFigures Figures => _writer.State.Figures;
+    public StoreFigures Figures => _writer.State.FiguresInUse;
+
+    public long SetAside => _writer.State.SetAside;
 
     public bool HasItems => _writer.State.Items > 0;
 
@@ -97,7 +99,11 @@ public class ReplicaStore : IStorageEngine
         return fill.Digest;
     }
 
-    public KeySummary Summary(StorageKey key) => _backend.GetSummary(key).For(key);
+    public KeySummary Summary(StorageKey key)
+    {
+        var row = _backend.GetSummary(key);
+        return row.For(key) with { DeletedAt = row.DeletedAt };
+    }
 
     public Record? Find(RecordKey key) => _options.IsDurable ? CacheOf(key)?.Find(key.Key) : Read(key);
 
@@ -125,7 +131,8 @@ public class ReplicaStore : IStorageEngine
 
     public byte[]? GetMeta(string name) => _backend.Get(Table.Meta, RowKeys.NamedValue(name));
 
-    public IReadOnlyList<HintCount> HintCounts() => [.. _writer.State.Hints.Select(h => new HintCount(h.Key, h.Value))];
+    public IReadOnlyList<HintCount> HintCounts() =>
+        [.. _writer.State.Hints.Remove(RecordKey.SetAside).Select(h => new HintCount(h.Key, h.Value))];
 
     // ---- scans
 
@@ -202,6 +209,8 @@ public class ReplicaStore : IStorageEngine
 
     public Task OpenGapAsync(Token first, Token last) =>
         Exclusively(open => open.State.Gaps = open.State.Gaps.Open(first, last));
+
+    public Task SyncAsync() => Exclusively(open => open.ForcesSync = open.State.IsUnsynced);
 
     public Task MarkAsOldCopyAsync() => Exclusively(open => open.MarkAsOldCopy());
 

@@ -63,6 +63,14 @@ internal sealed record StoreState(StoreOwner Owner)
     /// <summary>By bucket. In a row that only stores with feeds have.</summary>
     public ImmutableSortedDictionary<string, FeedIndex> Feeds { get; set; } = NoFeeds;
 
+    /// <summary>The part of the hint bytes under <see cref="RecordKey.SetAside"/>. In a row of its own.</summary>
+    public long SetAsideBytes { get; set; }
+
+    public long SetAside => Hints.GetValueOrDefault(RecordKey.SetAside);
+
+    public StoreFigures FiguresInUse => SetAsideBytes == 0 ? Figures
+        : Figures with { Hints = Figures.Hints - SetAside, HintBytes = Figures.HintBytes - SetAsideBytes };
+
     /// <summary>For a state that was read at the start: the files alone cannot prove that the last commits are there.</summary>
     public bool MayLackTail => IsUnsynced && !IsClean;
 
@@ -82,6 +90,7 @@ internal sealed record StoreState(StoreOwner Owner)
             FreedBytes = from.Count(),
             CompactedBytes = from.Count(),
             JournalHead = rows.Get(Table.Meta, RowKeys.JournalHead) is { } head ? new ByteReader(head).Count() : 0,
+            SetAsideBytes = rows.Get(Table.Meta, RowKeys.SetAsideBytes) is { } aside ? new ByteReader(aside).Count() : 0,
             IsUnsynced = rows.Get(Table.Meta, RowKeys.Unsynced) is [1],
             Gaps = rows.Get(Table.Meta, RowKeys.Gaps) is { } gaps ? StoreGaps.Read(new ByteReader(gaps)) : StoreGaps.None,
         };
@@ -130,6 +139,11 @@ internal sealed record StoreState(StoreOwner Owner)
         {
             to.Count(JournalHead);
             batch.Put(Table.Meta, RowKeys.JournalHead);
+        }
+        if (SetAsideBytes != (stored?.SetAsideBytes ?? 0))
+        {
+            to.Count(SetAsideBytes);
+            batch.Put(Table.Meta, RowKeys.SetAsideBytes);
         }
         if (!FormerIds.IsEmpty && FormerIds != stored?.FormerIds)
         {

@@ -30,6 +30,9 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
     /// <summary>The state of the store once this transaction is committed.</summary>
     public StoreState State { get; private set; } = new(options.Owner);
 
+    /// <summary>The commit is synced although the store runs without syncs.</summary>
+    public bool ForcesSync { get; set; }
+
     /// <summary>The buckets whose feed indexes get rows.</summary>
     public IReadOnlyList<string> FedBuckets => _fed;
 
@@ -39,7 +42,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
 
     public void Begin(StoreState committed, bool isJournaling = false)
     {
-        _isJournaling = isJournaling;
+        (_isJournaling, ForcesSync) = (isJournaling, false);
         _minted.Clear();
         State = committed with { Commits = committed.Commits + 1 };
         Batch.Clear();
@@ -166,7 +169,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         foreach (var (key, (before, after)) in _records) Stage(key, before, after);
         _records.Clear();
         if (_minted.Count > 0) State.JournalHead = WriteJournal.Append(Batch, State.JournalHead, _minted);
-        if (Batch.Edits.IsEmpty && State with { Commits = committed.Commits } == committed) return null;
+        if (!ForcesSync && Batch.Edits.IsEmpty && State with { Commits = committed.Commits } == committed) return null;
         foreach (var (bucket, (keys, bytes)) in _buckets) CountBucket(bucket, keys, bytes);
         _collections.Stage(Batch, State);
         var commit = new Committed(State.Commits, [.. _changes]);
@@ -264,6 +267,7 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
     {
         var ((hints, bytes), figures) = (Growth(before, after), State.Figures);
         State.Figures = figures with { Hints = figures.Hints + hints, HintBytes = figures.HintBytes + bytes };
+        if (owner == RecordKey.SetAside) State.SetAsideBytes += bytes;
         if (hints < 0) State.FreedBytes -= bytes;
         var count = State.Hints.GetValueOrDefault(owner) + hints;
         State.Hints = count > 0 ? State.Hints.SetItem(owner, count) : State.Hints.Remove(owner);

@@ -200,6 +200,11 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         hint keys request     | A18.1 | 026e32016200
         hint keys             | A19.1 | 010301626b010700
         covered write         | R4.2  | 010101010900000000000000
+        stamped request       | R20.1 | 07ac02020500636172740000
+        incomplete write      | R4.2  | 01030100
+        serial query          | K14.1 | 01000000000000000302
+        set-aside order       | A40.1 | 010162050063617274
+        set-aside page        | A41.1 | 0200
         bucket sizes request  | A16.1 | 0161
         bucket sizes          | A17.1 | 01016202ac02
         hints request         | A12.1 |

@@ -31,6 +31,8 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
         }
         foreach (var node in cluster.Members)
             if (node.Engine!.Figures.Hints is var hints and > 0) yield return $"{node.Id} still has {hints} hints";
+        foreach (var node in cluster.Members.Where(node => node.Engine!.SetAside > 0 && !node.Disk.WasRolledBack))
+            yield return $"{node.Id} has set records aside, although its store is no old copy";
         // The row starts with the number of open moves.
         foreach (var node in cluster.Members.Where(node => node.Engine!.GetMeta("resizes") is [> 0, ..]))
             yield return $"{node.Id} still has a change of N in progress";

@@ -26,6 +26,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.ReadsSeeWrites, "stale-rings+OldOwnersSuffice" },
         { Rule.ReadsSeeWrites, "data-types+CachesOvertakenReads" },
         { Rule.DeletedStaysDeleted, "reaps+AllAgreeToReap" },
+        { Rule.DeletedStaysDeleted, "reaps+OldStoresTrusted" },
         { Rule.NoFalseSibling, "locks+ContextsIgnored" },
         { Rule.NothingWritten, "locks+FailuresSayNothingWritten" },
         { Rule.LastWriteWins, "clock-bucket+RepeatedPutsLoseSilently" },

@@ -13,5 +13,6 @@ public sealed class ReapingTests(ITestOutputHelper output) : Judging(output)
         Output.WriteLine($"{early} tombstones were reaped during faults and {late} after, in {runs.Count} runs");
         AssertReached(early);
         AssertReached(late);
+        AssertReached(runs.Sum(r => r.OldStores));
     }
 }

@@ -29,6 +29,9 @@ public sealed record SimulationRun(int Seed, IReadOnlyList<string> Faults)
     /// <summary>Tombstones reaped after healing.</summary>
     public int LateReaps { get; init; }
 
+    /// <summary>Nodes that found their store to be an old copy.</summary>
+    public int OldStores { get; init; }
+
     /// <summary>Nodes that loaded the hash trees they had saved at a stop.</summary>
     public int LoadedTrees { get; init; }
 
@@ -137,6 +140,7 @@ public static class Simulation
         var restarts = scenario.RestartsNodes ? new RollingRestart(cluster, workload) : null;
         if (restarts is not null) operating = Task.WhenAll(operating, restarts.RunAsync());
         chaos.Begin();
+        var volume = scenario.Reaps ? new OldVolume(cluster, chaos, scenario.Length) : null;
         var backups = scenario.BacksUp ? new Backups.BackupWorkload(cluster, workload) : null;
         if (backups is not null) operating = Task.WhenAll(operating, backups.RunAsync());
         var mirror = Feeds.Mirrors.Of(cluster, workload, scenario, chaos.MayHaveLostMajority);
@@ -163,7 +167,7 @@ public static class Simulation
             cluster.Finish(buckets.DropAsync());
         }
 
-        string[] faults = [.. refusals.Select(v => $"{v}"), .. Check(cluster, workload, mirror, scenario)];
+        string[] faults = [.. refusals.Select(v => $"{v}"), .. Check(cluster, workload, mirror, scenario, volume)];
         return Summary(world, history, backups?.Check(faults) ?? faults) with
         {
             RingChanges = operators.Sum(o => o.Commits),
@@ -171,6 +175,7 @@ public static class Simulation
             EarlyReaps = early,
             LateReaps = cluster.Reaps - early,
             Meetings = chaos.Meetings.Counts,
+            OldStores = cluster.Nodes.Count(n => n.Engine?.SetAside > 0),
             LoadedTrees = cluster.Nodes.Count(n => n.HadTrees),
         };
     }
@@ -223,10 +228,12 @@ public static class Simulation
             [.. cluster.Members.Where(node => node.Process is { IsAlive: true, IsPaused: false }).Select(node => node.Address)];
     }
 
-    private static string[] Check(SimCluster cluster, Workload workload, Mirror mirror, Scenario scenario)
+    private static string[] Check(SimCluster cluster, Workload workload, Mirror mirror, Scenario scenario, OldVolume? volume)
     {
         var (history, convergence) = (workload.History, new Convergence(cluster, workload.History, scenario.Reaps));
-        var obstacles = Await(cluster, scenario, () => convergence.Obstacles().Concat(Suspicions(cluster)));
+        string[] Settle() => Await(cluster, scenario, () => convergence.Obstacles().Concat(Suspicions(cluster)));
+        var obstacles = Settle();
+        if (obstacles.Length == 0 && volume?.TryPutBack() == true) obstacles = Settle();
         if (obstacles.Length == 0)
         {
             // Clients learn that all nodes are up, and data whose tombstone was reaped too early comes back.

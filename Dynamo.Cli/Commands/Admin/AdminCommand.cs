@@ -11,7 +11,7 @@ internal static class AdminCommand
         BucketCommand.Create(), JoinCommand.Create(), LeaveCommand.Create(), ReplaceCommand.Create(), ForceRemoveCommand.Create(), PlanCommand.Create(),
         CommitCommand.Create(), ClearCommand.Create(), DrainCommand.Create(), BackupCommand.Create(), RestoreCommand.Create(),
         StoreCommands.Buckets(), DropBucketCommand.Create(), StoreCommands.Compact(), StoreCommands.Rate(),
-        StoreCommands.AcceptLosses(), LinkCommands.Link(), LinkCommands.Sync(), LinkCommands.Unlink(),
+        StoreCommands.AcceptLosses(), StoreCommands.OldRecords(), LinkCommands.Link(), LinkCommands.Sync(), LinkCommands.Unlink(),
         LinkCommands.ForceUnlink(), CanStopCommand.Create(), ReadyCommand.Create(),
     };
 }

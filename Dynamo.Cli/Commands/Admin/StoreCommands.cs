@@ -8,7 +8,7 @@ using Dynamo.Client.Admin;
 
 namespace Dynamo.Cli.Commands.Admin;
 
-/// <summary>`dynamo admin compact`, `rate`, `accept-losses` and `buckets`: requests to each node's store.</summary>
+/// <summary>`dynamo admin compact`, `rate`, `accept-losses`, `old-records` and `buckets`: requests to each node's store.</summary>
 internal static partial class StoreCommands
 {
     [GeneratedRegex(@"^(?<count>[0-9]{1,6}) ?(?<unit>[KMG])(?<binary>i?)B(/s)?$", RegexOptions.ExplicitCapture, -1)]
@@ -55,6 +55,28 @@ internal static partial class StoreCommands
             var count = await call.Admin.AcceptLossesAsync(node, call.Timeout, call.Cancellation);
             Print(call, node, $"{count} lost partitions accepted", json => json.WriteNumber("partitions", count));
         }));
+
+    public static Command OldRecords()
+    {
+        var name = new Argument<string>("node") { Description = "The node whose status names records that are set aside." };
+        var restore = new Option<bool>("--restore") { Description = "Serve the records again. Deleted keys may come back." };
+        var discard = new Option<bool>("--discard") { Description = "Delete the records for good." };
+        var bucket = new Option<string?>("--bucket") { Description = "Only this bucket's records. Default: all buckets." };
+        var command = new Command("old-records", "Restores or discards the records that an old store has set aside.")
+        {
+            name, restore, discard, bucket,
+        };
+        return AdminCall.Make(command, call => call.Get(restore) == call.Get(discard)
+            ? throw new UsageException("give either --restore or --discard")
+            : EachAsync(call, [call.Get(name)!], async node =>
+            {
+                var count = await (call.Get(restore)
+                    ? call.Admin.RestoreOldRecordsAsync(node, call.Get(bucket), call.Timeout, call.Cancellation)
+                    : call.Admin.DiscardOldRecordsAsync(node, call.Get(bucket), call.Timeout, call.Cancellation));
+                var verb = call.Get(restore) ? "restored" : "discarded";
+                Print(call, node, $"{count} records {verb}", json => json.WriteNumber(verb, count));
+            }));
+    }
 
     public static Command Buckets() => AdminCall.Make(
         new Command("buckets", "Shows the keys and bytes of each bucket: the sums over all replicas, divided by n."),

@@ -73,7 +73,7 @@ internal static class WireTargets
     private static IEnumerable<byte[]> SeedsOfMessages() =>
         from message in Samples.All.Values
         from form in CodecRegistry.ByManifest.Values
-        where form.Type == message.GetType()
+        where form.Type == CodecRegistry.ByManifest[Serializer.Manifest(message)].Type
         select (byte[])[.. ByteNotes.Text(form.Manifest), End, .. Serializer.ToBinary(message)];
 
     // Akka.NET throws what it likes and drops the message; what passes must not stop or control an actor.

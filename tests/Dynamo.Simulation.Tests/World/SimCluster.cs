@@ -162,7 +162,7 @@ public sealed class SimCluster : IDisposable
         node.Process.Kill();
         node.Reaps += node.Engine!.Reaps;
         if (IsVolatile) node.Disk.Wipe();
-        else if (losesTail) node.Disk.LoseTail(World.Now);
+        else if (losesTail) node.Disk.LoseTail();
         World.Note($"kill {node.Id}");
     }
 
@@ -238,7 +238,7 @@ public sealed class SimCluster : IDisposable
 
     private SimProcess Add(string name) => World.Network.Add(NameOf(name), _options.Site);
 
-    // Commits older than half of the grace are on every disk and in every copy: a store that forgets more brings back deleted data (docs/operations.md).
+    // A marked copy brings deleted data back on purpose, so the checker marks only young ones. OldVolume has the others.
     private SimNode Made(string name) =>
         new(Add(name),
             new SimDisk(Stream($"disk {name}"), _options.Grace / 2)

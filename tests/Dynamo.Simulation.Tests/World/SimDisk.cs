@@ -37,13 +37,16 @@ public enum StorageMutation
     /// <summary>A preloaded record is cached although a commit has overtaken its read.</summary>
     CachesOvertakenReads = 128,
 
+    /// <summary>Every old store is treated as if the operator had marked it as a copy.</summary>
+    OldStoresTrusted = 256,
+
     /// <summary>A store keeps its id after a failed commit, and mints that commit's dots again.</summary>
     KeepsIdAfterFailedCommit = 1 << 10,
 }
 
 /// <summary>The back end of a simulated store: rows that outlive the process, and how to undo the last writes.</summary>
-/// <param name="flushAge">Older writes are on disk whether they were synced or not, and in every copy.</param>
-public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommitWitness
+/// <param name="maxCopyAge">Older writes are in every copy that <see cref="Restore"/> makes.</param>
+public sealed class SimDisk(Random random, TimeSpan maxCopyAge) : IBackend, ICommitWitness
 {
     // How many commits back an old copy may be.
     private const int MaxKept = 20;
@@ -80,6 +83,12 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
 
     /// <inheritdoc cref="SimOptions.HasColdReads"/>
     public bool HasColdReads { get; init; }
+
+    /// <summary><see cref="Restore"/> has been called.</summary>
+    public bool WasMarked { get; private set; }
+
+    /// <summary>A <see cref="Copy"/> has been put back without a mark.</summary>
+    public bool WasRolledBack { get; private set; }
 
     public bool HasDamagedRecord => _damage is not null;
 
@@ -124,12 +133,12 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
     }
 
     /// <summary>The machine crashes: some of the unsynced tail is lost.</summary>
-    public void LoseTail(TimeSpan now)
+    public void LoseTail()
     {
         if (StoreState.Read(_rows) is { MayLackTail: true }) Losses.Add(KeyRange.All);
         // Otherwise only the disk has lost its cache.
         if (random.Next(2) == 0) Last = null;
-        TakeBack(_tail.Count(u => !u.IsSynced && now - u.At < flushAge));
+        TakeBack(_tail.Count(u => !u.IsSynced));
     }
 
     /// <summary>A record becomes unreadable, until the store has rewritten its range.</summary>
@@ -144,8 +153,8 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
     /// <summary>Replaces the store by an old copy that is marked as one.</summary>
     public void Restore(TimeSpan now)
     {
-        TakeBack(_tail.Count(u => now - u.At < flushAge));
-        _isMarkedCopy = true;
+        TakeBack(_tail.Count(u => now - u.At < maxCopyAge));
+        _isMarkedCopy = WasMarked = true;
         Losses.Add(KeyRange.All);
     }
 
@@ -158,8 +167,8 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
     }
 
     /// <summary>Copies the data directory.</summary>
-    /// <returns>Puts the copy in the store's place, and marks it as one.</returns>
-    public Action Copy()
+    /// <returns>Puts the copy in the store's place.</returns>
+    public Action Copy(bool isMarked = true)
     {
         var all = new RowBatch();
         foreach (var table in Enum.GetValues<Table>()) all.DeleteRange(table, [], [.. Enumerable.Repeat(byte.MaxValue, 64)]);
@@ -168,7 +177,7 @@ public sealed class SimDisk(Random random, TimeSpan flushAge) : IBackend, ICommi
         {
             Wipe();
             _rows.Write(rows, sync: true);
-            _isMarkedCopy = true;
+            (_isMarkedCopy, WasRolledBack) = (isMarked || Mutation.HasFlag(StorageMutation.OldStoresTrusted), !isMarked);
         };
     }
 

@@ -70,6 +70,9 @@ public sealed class SimWorld
     /// <summary>Hash trees cannot be compared, as while those of a large store are built: repairs and refills wait.</summary>
     public bool StallsRepair { get; set; }
 
+    /// <summary>Gossip carries no differences, so nodes learn nothing new.</summary>
+    public bool StallsGossip { get; set; }
+
     public TimeSpan Now { get; private set; }
 
     /// <summary>What a clock that is right shows, in milliseconds since 1970.</summary>

@@ -42,6 +42,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
         (WireMutation.AllAgreeToReap, KeyStates states) when _lastAsked?.Keys.Length == states.States.Length => new KeyStates([.. _lastAsked.Keys.Select(StateWanted)]),
         (WireMutation.ReadsOfOthersEmpty, ReadAnswers answers) => new ReadAnswers([.. answers.Answers.Select(a => a.Set is null ? a : new ReadAnswer(VersionSet.Empty, 0))]),
         (_, TreeDifferences) when _world.StallsRepair => new TreeDifferences([], [0]),
+        (_, GossipDelta delta) when _world.StallsGossip => delta with { Difference = ClusterState.Empty },
+        (WireMutation.LostStampsNotSaid, WriteAnswers answers) => answers with { IsIncomplete = false },
         (WireMutation.FullNodesVote, ReadAnswers answers) => answers with { RefusesWrites = false },
         (WireMutation.FullNodesBlockFills, TreeDifferences) when Own() is { Disk.TakesWrites: false } => new TreeDifferences([], [0]),
         (WireMutation.GapsNotReported, GapsReport report) => report with { Gaps = StoreGaps.None },
@@ -64,16 +66,17 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
         message = BucketMutations.Apply(_process, _feeds.Received(message));
         return (_world.Mutation, message) switch
         {
+            (WireMutation.StampsIgnored, StoreRequest request) => request with { Stamp = StoreFence.Of(system).Stamp },
             (WireMutation.HintsNotStored, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.Hint),
             (WireMutation.PutsNotStored, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.Put),
             (WireMutation.FallbacksKeepNothing, WriteBatch writes) => Without(writes, i => i.HintFor is not null),
             (WireMutation.HandOffsNotStored, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.Transfer),
             (WireMutation.EventsNotWrittenBack, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.ReadRepair),
-            (WireMutation.ValuesDoNotExpire, WriteBatch writes) => new WriteBatch([.. writes.Items.Select(i => i with { Set = ForEver(i.Set) })]),
+            (WireMutation.ValuesDoNotExpire, WriteBatch writes) => writes with { Items = [.. writes.Items.Select(i => i with { Set = ForEver(i.Set) })] },
             (WireMutation.ConditionsIgnored, ClientBatch batch) => Changed(batch, p => p.Terms is { } terms ? p with { Terms = terms with { Condition = PutCondition.None } } : p),
             (WireMutation.ResentUpdatesAreNew, ClientBatch batch) => Changed(batch, p => p.Terms is { IsAgain: true } ? p with { WriteId = p.WriteId + 1 } : p),
             (WireMutation.UpdateLogsDropped, WriteBatch writes) =>
-                new WriteBatch([.. writes.Items.Select(i => i with { Set = new(i.Set.Clock, i.Set.Siblings) })]),
+                writes with { Items = [.. writes.Items.Select(i => i with { Set = new(i.Set.Clock, i.Set.Siblings) })] },
             (WireMutation.UpdateLogsDropped, ReadAnswers reads) =>
                 new ReadAnswers([.. reads.Answers.Select(a => a.Set is { } set ? a with { Set = new(set.Clock, set.Siblings) } : a)]),
             (WireMutation.ContextsIgnored, ClientBatch batch) => Changed(batch, p => p with { Context = default }),
@@ -118,7 +121,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
 
     // Merging an empty set changes nothing, and is answered as stored.
     private static WriteBatch Without(WriteBatch writes, Func<WriteItem, bool> isLost) =>
-        new([.. writes.Items.Select(i => isLost(i) ? i with { Set = VersionSet.Empty } : i)]);
+        writes with { Items = [.. writes.Items.Select(i => isLost(i) ? i with { Set = VersionSet.Empty } : i)] };
 
     private static ClockReading Echo(ClockReading clock) => clock with { AnsweredMs = clock.AskedMs };
 

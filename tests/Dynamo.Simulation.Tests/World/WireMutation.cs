@@ -8,6 +8,12 @@ public enum WireMutation
     /// <summary>Every node that the reaper asks answers as the reaper wants, as if it did not ask.</summary>
     AllAgreeToReap,
 
+    /// <summary>Every request for records seems to come from a store that knows the same roll call.</summary>
+    StampsIgnored,
+
+    /// <summary>A replica that stores a last-write-wins put does not say that it has lost earlier writes.</summary>
+    LostStampsNotSaid,
+
     /// <summary>An owner answers that it has stored a hint, and has not: the hint is dropped all the same.</summary>
     HintsNotStored,
 

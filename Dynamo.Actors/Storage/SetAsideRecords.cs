@@ -1,0 +1,43 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Protocol;
+
+namespace Dynamo.Actors.Storage;
+
+/// <summary>Moves records and hints to <see cref="RecordKey.SetAside"/>, and back. Each page is one transaction.</summary>
+internal sealed class SetAsideRecords(IStorageEngine engine, DamagedRecords damaged)
+{
+    private const int PageRecords = 1000;
+
+    /// <param name="hintFor">Null: the store's own records.</param>
+    /// <returns>The page's last key; null: no readable record is left.</returns>
+    public async Task<StorageKey?> SetAsideAsync(NodeId? hintFor, StorageKey? after)
+    {
+        var page = Page(hintFor, after);
+        await engine.WriteAsync([.. Merges(page, RecordKey.SetAside, _ => ConflictMode.Siblings), .. Drops(page, hintFor)]);
+        return LastOf(page);
+    }
+
+    /// <summary>Anti-entropy and handoff bring restored records to their other owners.</summary>
+    public async Task<SetAsidePage> RunAsync(SetAsideOrder order, Func<StorageKey, ConflictMode> modeOf)
+    {
+        var page = Page(RecordKey.SetAside, order.After);
+        ImmutableArray<StoredRecord> chosen = [.. page.Where(held => order.Bucket == "" || held.Key.Bucket == order.Bucket)];
+        await engine.WriteAsync([.. order.Restores ? Merges(chosen, null, modeOf) : [], .. Drops(chosen, RecordKey.SetAside)]);
+        return new SetAsidePage(chosen.Length, LastOf(page));
+    }
+
+    private static StorageKey? LastOf(IReadOnlyList<StoredRecord> page) => page is [.., var last] ? last.Key : null;
+
+    private static IEnumerable<Mutation> Merges(IEnumerable<StoredRecord> page, NodeId? to, Func<StorageKey, ConflictMode> modeOf) =>
+        page.Select(held => new MergeIn(new RecordKey(held.Key, to), held.Record.Versions, modeOf(held.Key)));
+
+    private static IEnumerable<Mutation> Drops(IEnumerable<StoredRecord> page, NodeId? from) =>
+        page.Select(held => new DropIf(new RecordKey(held.Key, from), held.Record.Versions));
+
+    private IReadOnlyList<StoredRecord> Page(NodeId? hintFor, StorageKey? after) => hintFor is { } owner
+        ? damaged.ScanHints(engine, owner, after, PageRecords)
+        : damaged.Scan(engine, KeyRange.All.First, KeyRange.All.Last, after, PageRecords);
+}
