@@ -6,8 +6,8 @@ x-node: &node
   mem_limit: 1g
   # The drain of a node takes a few seconds.
   stop_grace_period: 40s
-  # Bounded, because a restart fixes neither invalid settings nor a removed node.
-  restart: "on-failure:3"
+  # A reboot stops the nodes cleanly, and on-failure would leave them stopped.
+  restart: unless-stopped
 
 # Ports are published to this machine only, since they need no authentication. n1 builds the image for all.
 services:

@@ -1,6 +1,7 @@
+# kubectl create secret generic dynamo-secret --from-literal=secret="$(openssl rand -hex 32)"
 # kubectl apply -f ops/kubernetes/statefulset.yaml
-# Pods have stable names, which are the nodes' names and, through the headless service, their addresses. The first three found the ring; for more, scale up and
-# run 'dynamo admin join', 'plan', 'commit'. Scale down only after 'dynamo admin leave', and delete that pod's volume claim.
+# Pods have stable names, which are the nodes' names and, through the headless service, their addresses. The first three
+# found the ring. See docs/platforms.md for updates, scaling and TLS.
 apiVersion: v1
 kind: Service
 metadata: { name: dynamo }
@@ -11,6 +12,14 @@ spec:
   selector: { app: dynamo }
   ports: [{ name: remoting, port: 7100 }, { name: http, port: 8100 }]
 ---
+# For HTTP clients: only pods that are ready, and none that terminate.
+apiVersion: v1
+kind: Service
+metadata: { name: dynamo-client }
+spec:
+  selector: { app: dynamo }
+  ports: [{ name: http, port: 8100 }]
+---
 # Two nodes down at once would leave keys without a quorum.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -18,12 +27,6 @@ metadata: { name: dynamo }
 spec:
   maxUnavailable: 1
   selector: { matchLabels: { app: dynamo } }
----
-apiVersion: v1
-kind: Secret
-metadata: { name: dynamo-secret }
-# The same on all nodes. Replace it: it seals contexts and gossip.
-stringData: { secret: "replace-me-with-32-random-bytes-in-hex" }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -38,7 +41,9 @@ spec:
     spec:
       # Five minutes for the preStop hook, and one for the drain.
       terminationGracePeriodSeconds: 360
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
+      securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, seccompProfile: { type: RuntimeDefault } }
+      automountServiceAccountToken: false
+      volumes: [{ name: tls, secret: { secretName: dynamo-tls, optional: true } }]
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -47,6 +52,7 @@ spec:
       containers:
         - name: node
           image: akkadynamo:0.8.0
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           # The node sizes its caches by the memory limit. A CPU limit would throttle it into timeouts.
           resources: { requests: { cpu: "1", memory: 2Gi }, limits: { memory: 2Gi } }
           # Shows the reason for a failed start in 'kubectl describe pod'.
@@ -57,9 +63,17 @@ spec:
             # With this suffix the nodes' addresses resolve in every namespace.
             - { name: DOMAIN, value: ".$(NAMESPACE).svc" }
             - { name: SECRET, valueFrom: { secretKeyRef: { name: dynamo-secret, key: secret } } }
+          # The DYNAMO_TLS_* variables turn on TLS for the node, its hook and 'kubectl exec'.
+          envFrom: [{ secretRef: { name: dynamo-tls-env, optional: true } }]
           command: ["sh", "-c"]
           args:
             - |
+              TLS='enable-ssl = on, ssl {
+                certificate { path = ${DYNAMO_TLS_CERTIFICATE}, password = ${?DYNAMO_TLS_PASSWORD} }
+                authorities = ${DYNAMO_TLS_AUTHORITIES}
+                require-mutual-authentication = on
+              }'
+              [ -n "$DYNAMO_TLS_CERTIFICATE" ] || TLS=
               exec dynamo-host --reuse-name --config - <<EOF
               dynamo.node.name = $POD
               dynamo.cluster {
@@ -69,21 +83,31 @@ spec:
                 seeds = ["dynamo-0.dynamo$DOMAIN:7100", "dynamo-1.dynamo$DOMAIN:7100", "dynamo-2.dynamo$DOMAIN:7100"]
               }
               dynamo.storage.data-dir = /data
-              # For the probe and Prometheus. Neither port has a password: a NetworkPolicy says who may reach them.
+              # For the probes and Prometheus. It has no password: a NetworkPolicy says who may reach it.
               dynamo.http { hostname = 0.0.0.0, port = 8100 }
               akka.remote.dot-netty.tcp {
                 hostname = 0.0.0.0
                 public-hostname = "$POD.dynamo$DOMAIN"
                 port = 7100
+                $TLS
               }
               EOF
           ports: [{ name: remoting, containerPort: 7100 }, { name: http, containerPort: 8100 }]
           # A pod stops only once the others can do without it, which a ready pod that refills cannot. Allow the longest refill.
           lifecycle:
-            preStop: { exec: { command: [dynamo, admin, can-stop, --wait, 5m, --contact, "127.0.0.1:7100"] } }
+            preStop: { exec: { command: [dynamo, admin, can-stop, --wait, 5m, --lease, 10m, --contact, "127.0.0.1:7100"] } }
           # A rolling update waits until the node serves before it restarts the next one.
           readinessProbe: { httpGet: { path: /health/ready, port: http }, periodSeconds: 2, timeoutSeconds: 5 }
-          volumeMounts: [{ name: data, mountPath: /data }]
+          # HTTP starts once the store is open. A conversion or salvage of a large store gets six hours.
+          startupProbe: { httpGet: { path: /health/live, port: http }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 10800 }
+          livenessProbe:
+            httpGet: { path: /health/live, port: http }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+            # The hook gets no response from a hung node.
+            terminationGracePeriodSeconds: 30
+          volumeMounts: [{ name: data, mountPath: /data }, { name: tls, mountPath: /etc/dynamo/tls, readOnly: true }]
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

@@ -13,7 +13,8 @@ public sealed class OpsTests
     {
         var objects = KubernetesYaml.LoadAllFromString(Read("kubernetes/statefulset.yaml"), strict: true);
         var set = Assert.Single(objects.OfType<V1StatefulSet>());
-        var service = Assert.Single(objects.OfType<V1Service>());
+        var service = Assert.Single(objects.OfType<V1Service>(), s => s.Spec.PublishNotReadyAddresses == true);
+        Assert.Empty(objects.OfType<V1Secret>());
         Assert.Equal(service.Metadata.Name, set.Spec.ServiceName);
         var container = Assert.Single(set.Spec.Template.Spec.Containers);
         var script = Assert.Single(container.Args);
@@ -23,7 +24,7 @@ public sealed class OpsTests
             // As the shell does between the two marks.
             var text = script.Split("EOF")[1].Replace("$POD", $"{set.Metadata.Name}-{pod}", StringComparison.Ordinal)
                 .Replace("\\${SECRET}", "secret", StringComparison.Ordinal).Replace("$DOMAIN", ".shop.svc", StringComparison.Ordinal);
-            var node = NodeConfig.Parse(text);
+            var node = NodeConfig.Parse(text.Replace("$TLS", "", StringComparison.Ordinal));
             Assert.Empty(node.Warnings);
             Assert.Contains(node.Contact, node.Settings.Cluster.Seeds.Select(s => s.ToString()));
             Assert.Contains(node.Settings.Node.Id, node.Settings.Cluster.Founders);

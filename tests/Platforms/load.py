@@ -1,0 +1,33 @@
+"""Puts keys to the endpoints of the clients' Service until SIGTERM, then reads them back. No request is retried."""
+import signal
+import sys
+import threading
+import uuid
+from urllib.error import HTTPError
+from urllib.request import Request, urlopen
+
+from kubelet import ready_endpoints, wait_until
+
+stopped, stored, failures = threading.Event(), [], []
+
+
+def request(method, key, value=None):
+    endpoints = ready_endpoints("dynamo-client")
+    address = endpoints[key.int % len(endpoints)]["addresses"][0]
+    try:
+        with urlopen(Request(f"http://{address}:8100/buckets/load/keys/{key}", value, method=method), timeout=30) as response:
+            return response.read()
+    except OSError as error:
+        failures.append(f"{method} at {address}: {error.read() if isinstance(error, HTTPError) else error}")
+        return None
+
+
+signal.signal(signal.SIGTERM, lambda *_: stopped.set())
+wait_until(lambda: ready_endpoints("dynamo-client"), 60)
+while not stopped.wait(0.1):
+    key = uuid.uuid4()
+    if request("PUT", key, key.bytes) is not None:
+        stored.append(key)
+lost = [key for key in stored if request("GET", key) != key.bytes]
+print(f"{len(stored)} puts stored, {len(lost)} lost, {len(failures)} requests failed", *failures[:10], sep="\n")
+sys.exit(1 if failures or lost or not stored else 0)
