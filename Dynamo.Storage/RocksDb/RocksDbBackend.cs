@@ -32,7 +32,8 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
 
     public RocksDbBackend(string folder, MemoryBudget memory, OpenMode mode)
     {
-        (_folder, _memory) = (folder, memory);
+        // RocksDB recognizes a UNC path only with backslashes.
+        (_folder, _memory) = (OperatingSystem.IsWindows() ? Path.GetFullPath(folder) : folder, memory);
         try
         {
             _readOptions = Own(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);

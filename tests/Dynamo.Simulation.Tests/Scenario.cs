@@ -181,7 +181,7 @@ public sealed record Scenario
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 
     /// <summary>The virtual time with faults and requests.</summary>
-    public TimeSpan Length => TimeSpan.FromSeconds(KeepsNodesUp || HasLastingFaults ? 8 : Reaps || ChangesRing ? 35 : 25);
+    public TimeSpan Length => TimeSpan.FromSeconds(KeepsNodesUp || HasLastingFaults ? 8 : Reaps || ChangesRing ? 35 : RestartsNodes ? 50 : 25);
 
     public TimeSpan MaxPause => TimeSpan.FromMilliseconds(Reaps || ChangesRing ? 1200 : 600);
 }
