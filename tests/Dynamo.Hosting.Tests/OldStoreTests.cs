@@ -46,7 +46,7 @@ public sealed class OldStoreTests : IDisposable
         Versions.Unpack($"{kept}/{store}.tar.gz", _folder.At("n1/store.db"));
         using var node = await StartAsync("n1", "");
         await using var dynamo = await ConnectAsync(node);
-        var items = (await dynamo.QueryPageAsync(new(KeyOf("orders/u17")))).Items;
+        var items = await dynamo.QueryAsync(new(KeyOf("orders/u17"))).ToListAsync();
         Assert.Equal([Order("2"), Order("3")], items.Select(item => item.Key));
 
         // The kept cursor is older than its feed's retention.

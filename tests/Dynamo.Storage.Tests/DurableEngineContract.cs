@@ -150,6 +150,18 @@ public abstract class DurableEngineContract : EngineContract
     }
 
     [Fact]
+    public async Task Records_that_are_set_aside_survive_a_restart_and_count_as_no_hints()
+    {
+        using var folder = new StoreFolder(_folder.Engine);
+        var (key, set) = (new RecordKey(StorageKey.Of("a"), RecordKey.SetAside), Given.Value("x", 1));
+        using (var engine = folder.Open(newId: 1)) await engine.StoreAsync([new MergeIn(key, set, ConflictMode.Siblings)]);
+        using var again = folder.Open(newId: 2);
+
+        Assert.Equal((1, default, set), (again.SetAside, again.Figures, again.Read(key).Versions));
+        Assert.Empty(again.HintCounts());
+    }
+
+    [Fact]
     public async Task Hints_are_counted_by_owner_across_failures_and_restarts()
     {
         using var folder = new StoreFolder(_folder.Engine);
