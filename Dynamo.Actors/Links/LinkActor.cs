@@ -38,6 +38,7 @@ internal sealed class LinkActor : BackgroundJob
     private readonly LinkOrders _orders;
     private readonly RemoteQueries _queries;
     private readonly HintSharing _hints;
+    private readonly StrandedBuckets _stranded;
     private (string From, TimeSpan At)? _stranger;
     private bool _isStarted;
 
@@ -48,6 +49,7 @@ internal sealed class LinkActor : BackgroundJob
         _node = new LinkNode(
             settings, engine, underWay, pace, losses, Context, (task, then) => Await(task, then, _ => then()));
         (_gateway, _orders, _queries, _hints) = (new(_node), new(_node, _links), new(_node, _links), new(_node));
+        _stranded = new(_node);
     }
 
     protected override TimeSpan Interval => _node.Settings.Links.Interval * ShipEvery;
@@ -69,6 +71,10 @@ internal sealed class LinkActor : BackgroundJob
             case LinkReportRequest asked: Sender.Tell(Report(asked.WantsState)); break;
             case SiteReportRequest: Sender.Tell(new SiteReport(Report(withState: true))); break;
             case ProofQuery query: Respond(() => Task.FromResult(ReportForProof(query))); break;
+            case SavedLinksRequest:
+                Respond(() => Task.FromResult<IWireMessage>(Report(withState: false) with { State = SavedOrders.Read(_node) }));
+                break;
+            case ConfirmOrders request: Respond(() => _orders.ConfirmAsync(request)); break;
             case PrepareStop: _node.Run(PrepareStopAsync(Sender)); break;
             case LinkRequest request:
                 Respond(() => ServeAsync(request), (_, body) => new LinkResponse(PackedMessage.Pack(body)));
@@ -127,6 +133,7 @@ internal sealed class LinkActor : BackgroundJob
             [
                 .. called, .. _node.Site.Warnings(), .. OptionConflicts.Warnings(_node.View.State),
                 .. Linking.ScopeWarnings(_node.Links, _node.Name), .. _links.Values.SelectMany(link => link.Warnings()),
+                .. _stranded.Warnings(),
             ])
         { Site = _node.Links.Datacenters.IsEmpty ? null : _node.Site });
     }
@@ -151,6 +158,7 @@ internal sealed class LinkActor : BackgroundJob
         _node.Run(RepeatAsync(upkeep.FlushAsync, 1));
         _node.Run(RepeatAsync(upkeep.CollectAsync, 1));
         _node.Run(RepeatAsync(upkeep.TrimAsync, TrimEvery));
+        _node.Run(RepeatAsync(_stranded.FindAsync, TrimEvery));
         Rest();
     }
 
@@ -197,8 +205,15 @@ internal sealed class LinkActor : BackgroundJob
     private void OnOrder(IWireMessage order) => Respond(
         async () =>
         {
-            await _orders.RunAsync(order);
-            await _node.AdoptAsync(Seeding.Advance(_node.View.State, _node.Name, _ => default));
+            try
+            {
+                await _orders.RunAsync(order);
+                await _node.AdoptAsync(Seeding.Advance(_node.View.State, _node.Name, _ => default));
+            }
+            catch (AskTimeoutException)
+            {
+                throw new LinkException($"a node of {_node.Name} did not respond in time{LinkException.InDoubt}");
+            }
             await _node.SpreadAsync();
             return Report(withState: true);
         },
@@ -206,8 +221,7 @@ internal sealed class LinkActor : BackgroundJob
         {
             ChangeLog.Add(_node.System, Log, sender, order, result);
             return result;
-        },
-        isOrder: true);
+        });
 
     private async Task<IWireMessage> ServeAsync(LinkRequest request)
     {
@@ -224,6 +238,7 @@ internal sealed class LinkActor : BackgroundJob
             _ when request.To != name => throw new LinkException($"an address of {request.To} now belongs to cluster {name}"),
             LinkHello hello => await WelcomeAsync(request, hello),
             SerialQuery query => await _gateway.VetAsync(request.From, query),
+            ConfirmOrders confirm => await _orders.ConfirmAsync(confirm with { Site = name }),
             SiteQuery query => Answer(query, request.LinksHash == _node.Links.Hash, link),
             _ when request.LinksHash != _node.Links.Hash || link is null =>
                 throw new LinkException($"{name} has other links or options"),
@@ -255,7 +270,9 @@ internal sealed class LinkActor : BackgroundJob
         var theirs = hello.Links.IsEmpty && request.LinksHash == _node.Links.Hash ? _node.Links : hello.Links;
         var lineages = (hello as LineageHello)?.Lineages;
         if (hello.IsInvitation) await AcceptAsync(hello.Links);
-        else await _node.AdoptAsync(Linking.Heard(_node.View.State, _node.Name, request.From, theirs, lineages));
+        // News that needs a confirmation is left to this node's own heartbeat.
+        else if (Linking.Heard(_node.View.State, _node.Name, request.From, theirs, lineages) is var heard
+            && !OrderRules.NeedsConfirmation(_node.Links, heard.Links, _node.Name, request.From)) await _node.AdoptAsync(heard);
         var own = request.LinksHash == _node.Links.Hash ? LinkState.Empty : _node.Links;
         var sent = _links.GetValueOrDefault(request.From)?.Sent;
         return lineages is null ? new LinkWelcome(own, Now, _node.Clock.NowMs, sent)
@@ -272,9 +289,7 @@ internal sealed class LinkActor : BackgroundJob
     }
 
     /// <param name="finish">Gets the sender and the response or refusal, and returns the message to send.</param>
-    /// <param name="isOrder">The request changes the cluster's state.</param>
-    private void Respond(
-        Func<Task<IWireMessage>> serve, Func<IActorRef, IWireMessage, IWireMessage>? finish = null, bool isOrder = false)
+    private void Respond(Func<Task<IWireMessage>> serve, Func<IActorRef, IWireMessage, IWireMessage>? finish = null)
     {
         _node.Run(RespondAsync(Sender));
 
@@ -285,12 +300,6 @@ internal sealed class LinkActor : BackgroundJob
             {
                 response = _node.IsServing
                     ? await serve() : new AdminRefused($"node {_node.View.Self} of {_node.Name} is starting");
-            }
-            catch (AskTimeoutException e) when (isOrder)
-            {
-                // A refusal would say that nothing has changed, but a late gossiper still applies the order.
-                Failures.Note("an operator's order", e);
-                return;
             }
             catch (Exception e) when (LinkNode.IsTransient(e))
             {

@@ -110,9 +110,19 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
             Received = RecoveryPoint.Later(Received, welcome.Sent, ClockShift.Of(sentAt, welcome.Now, node.Now));
         if (channel.Life.ConnectedSince is null) node.Log.Info("the link to {0} is up", channel.Peer);
         channel.Note(new LinkEvent.Welcomed(theirs.Hash));
-        var state = Linking.Heard(node.View.State, node.Name, channel.Peer, theirs, (welcome as LineageWelcome)?.Lineages);
+        var state = await HearAsync(theirs, (welcome as LineageWelcome)?.Lineages);
         await node.AdoptAsync(channel.Life.Facts is { } facts ? ItemSupport.Note(state, channel.Peer, facts.TakesItems) : state);
         if (FeedRules.NewsIn(channel.Life.Facts?.Feeds ?? [], node.View.State, node.Name, channel.Peer) is [_, ..] news)
             await node.AdoptAsync(news);
+    }
+
+    private async Task<ClusterState> HearAsync(LinkState theirs, SiteState? lineages)
+    {
+        var heard = Linking.Heard(node.View.State, node.Name, channel.Peer, theirs, lineages);
+        if (!OrderRules.NeedsConfirmation(node.Links, heard.Links, node.Name, channel.Peer)) return heard;
+        var confirmed = await SavedOrders.ConfirmAtPeerAsync(channel, needsAll: false) ?? theirs;
+        // The lineages belong to the options of the heartbeat.
+        var news = new LinkState(confirmed.Datacenters, theirs.Buckets, theirs.Scopes);
+        return Linking.Heard(node.View.State, node.Name, channel.Peer, news, lineages);
     }
 }

@@ -156,13 +156,19 @@ internal sealed class LinkNode(
         var (state, deadline) = (View.State, Now + settings.Request.Timeout);
         for (var unaware = Members; unaware.Length > 0 && Now < deadline;)
         {
-            foreach (var member in unaware.Where(member => member != View.Self && View.IsHealthy(member)))
-                Gossiper.Tell(new Introduce(AddressOf(member)));
+            GossipWith(unaware);
             await PauseAsync(settings.Links.Interval / 10);
             var reports = await ReportsAsync(
                 unaware, state.Level < FeatureLevel.V070 ? new LinkReportRequest(true) : new SiteReportRequest());
             unaware = [.. reports.Where(r => !Includes(r.Of.State, r.Of.Site, state)).Select(r => r.Of.Node)];
         }
+    }
+
+    /// <summary>Starts a round of gossip with each of these members that is healthy.</summary>
+    public void GossipWith(IEnumerable<NodeId> members)
+    {
+        foreach (var member in members.Where(member => member != View.Self && View.IsHealthy(member)))
+            Gossiper.Tell(new Introduce(AddressOf(member)));
     }
 
     /// <returns>The reports of the members that have responded.</returns>

@@ -66,8 +66,7 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
             }
             catch (AskTimeoutException)
             {
-                if (message is LinkHello)
-                    throw new LinkException($"{name} did not confirm the link, which may still come up: see 'dynamo admin status'");
+                if (message is LinkHello) throw new LinkException($"{name} did not confirm the link{LinkException.InDoubt}");
                 throw new LinkException($"no node of 0.6.0 or later responds to node {node.View.Self} at {address}: "
                     + "check the address that it advertises, firewalls and TLS");
             }
@@ -80,6 +79,13 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
         var reports = await Task.WhenAll(node.Members.Where(node.View.IsHealthy).Select(member =>
             node.AskAsync<ItemsHeld>(node.ActorOf(member, NodePaths.Upkeep), ItemsHeldQuery.Instance)));
         return reports.Any(report => report.HasItems);
+    }
+
+    public async Task<IWireMessage> ConfirmAsync(ConfirmOrders request)
+    {
+        if (request.Site == node.Name) return new OrdersConfirmed(await SavedOrders.ConfirmHereAsync(node, request.NeedsAll));
+        var link = links.GetValueOrDefault(request.Site) ?? throw new LinkException($"the link to {request.Site} has changed");
+        return new OrdersConfirmed(await SavedOrders.ConfirmAtPeerAsync(link.Channel, request.NeedsAll) ?? node.Links);
     }
 
     /// <summary>Makes recovery points wait for proofs that start after this call.</summary>
@@ -101,7 +107,7 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
                 links.Values.Select(link =>
                     LinkNode.OrDefaultAsync(link.Channel.BeatAsync<LinkWelcome>(new LinkHello(unlinked)))));
             if (!isGivenUp && welcomes.All(welcome => welcome is null))
-                throw new LinkException("no linked data centre responds, but the notice may still arrive: run the command again");
+                throw new LinkException($"no linked data centre responds{LinkException.InDoubt}");
         }
         await node.AdoptAsync(unlinked);
     }

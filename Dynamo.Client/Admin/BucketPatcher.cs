@@ -2,6 +2,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
 namespace Dynamo.Client.Admin;
@@ -16,13 +17,17 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
         CommandSteps.RunAsync(async steps =>
         {
             var spread = new StateSpread(nodes, contact, timeout, cancellation) { ReadsLinks = patch.Sites is not null };
-            for (var attempt = 0; ; attempt++)
+            var here = await spread.UntilAsync(Agree, timeout).ConfigureAwait(false);
+            string[] holders = [.. here.State.Links.PeersOf(here.ClusterName).Where(peer => here.State.Links.Holds(peer, patch.Bucket))];
+            for (var attempt = 0; ; attempt++, here = await spread.UntilAsync(Agree, timeout).ConfigureAwait(false))
             {
-                var here = await spread.UntilAsync(Agree, timeout).ConfigureAwait(false);
                 var bucket = BucketState.Of(here.State, patch.Bucket, here.Defaults);
                 var wanted = change?.Invoke(bucket.Options) ?? patch.Options;
                 if (attempt > 0 && (wanted is null || (wanted == bucket.Options && bucket.Entry.Version > 0)))
-                    return new ChangedBucket(bucket, spread.Unreached);
+                {
+                    var excluded = holders.Where(peer => !here.State.Links.Holds(peer, patch.Bucket));
+                    return new ChangedBucket(bucket, [.. spread.Unreached, .. await UnawareAsync(here, excluded).ConfigureAwait(false)]);
+                }
                 if (attempt == MaxAttempts)
                     throw new DynamoUnavailableException($"other commands keep changing the options of bucket {patch.Bucket}: try again");
                 await SendAsync(here, patch with { Options = wanted }, steps).ConfigureAwait(false);
@@ -42,6 +47,16 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
         var context = new PatchContext(here.State.Members[here.Node], here.ClusterName, TimeSpan.Zero, NowMs: 0);
         return patch.ApplyTo(here.State, context).Refused is { } reason
             ? throw new DynamoBadRequestException(reason) : Task.CompletedTask;
+    }
+
+    // A site that is left out takes the bucket's writes until all its nodes know. It is named like an unreached node.
+    private async Task<List<NodeId>> UnawareAsync(ClusterDirectory here, IEnumerable<string> sites)
+    {
+        var confirmation = new OrderConfirmation(nodes, contact, here.State.Level, here.State.Links, timeout, cancellation);
+        var unaware = new List<NodeId>();
+        foreach (var site in sites)
+            if (await confirmation.WhyUnconfirmedAsync(new(site, NeedsAll: true)).ConfigureAwait(false) is not null) unaware.Add(new(site));
+        return unaware;
     }
 
     private async Task SendAsync(ClusterDirectory here, BucketPatch patch, CommandSteps steps)
@@ -65,12 +80,12 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
                 await nodes.AskGossiperAsync<BucketSet>(contact, order, timeout, cancellation).ConfigureAwait(false);
             else await nodes.AskLinksAsync(contact, order, timeout, cancellation).ConfigureAwait(false);
         }
-        catch (DynamoUnavailableException e) when (PatchBucket.Of(order) is { IsDryRun: false, Patch: var patch })
+        catch (DynamoUnavailableException e) when (e.IsTimeout && PatchBucket.Of(order) is { IsDryRun: false, Patch: var patch })
         {
             throw new DynamoUnavailableException($"{e.Message}; {patch} may still take effect")
             {
                 MayHaveTakenEffect = true,
-                IsTimeout = e.IsTimeout,
+                IsTimeout = true,
             };
         }
     }

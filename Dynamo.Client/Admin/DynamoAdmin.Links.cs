@@ -44,11 +44,19 @@ public sealed partial class DynamoAdmin
     public async Task<string> LinkAsync(
         NodeAddress contact, NodeAddress newcomer, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var (self, links) =
+        var before = await _nodes.SiteAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var (self, links, confirmation) =
             await OrderAsync(contact, _ => new LinkOrder(newcomer), timeout, cancellation).ConfigureAwait(false);
-        return links.PeersOf(self).MaxBy(peer =>
+        var name = links.PeersOf(self).MaxBy(peer =>
             (links.Datacenters[peer].Contacts.Items.Contains(newcomer), links.Datacenters[peer].Id))
             ?? throw new DynamoBadRequestException($"the data centre at {newcomer} has unlinked {self}");
+        foreach (var site in OrderRules.NewlyExcluded(before.Links, links, name))
+        {
+            await confirmation.DemandAsync(
+                new(site, NeedsAll: true), $"{name} is linked, but {site} may still take writes of buckets that stay elsewhere")
+                .ConfigureAwait(false);
+        }
+        return name;
     }
 
     /// <summary>
@@ -111,17 +119,17 @@ public sealed partial class DynamoAdmin
         var here = await DatacenterAsync(contact, 5 * LinkPollTimeout, cancellation).ConfigureAwait(false);
         await Task.WhenAll((datacenter == here.Name ? here.Links.Select(link => link.Name) : [datacenter])
             .Select(peer => SyncAsync(contact, peer, limit, progress, cancellation))).ConfigureAwait(false);
-        await OrderAsync(contact, _ => new UnlinkOrder(datacenter), 5 * LinkPollTimeout, cancellation).ConfigureAwait(false);
+        await UnlinkDurablyAsync(contact, datacenter, isForced: false, 5 * LinkPollTimeout, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>
     /// Gives up a data centre, and its writes that have not arrived. It can be linked again only when empty.
     /// </summary>
-    /// <exception cref="DynamoException">The contact did not answer, or there is no such link.</exception>
+    /// <exception cref="DynamoException">
+    /// The contact did not answer, there is no such link, or too few nodes have saved the order.
+    /// </exception>
     public Task ForceUnlinkAsync(NodeAddress contact, string datacenter, TimeSpan timeout, CancellationToken cancellation = default) =>
-        OrderAsync(
-            contact, level => level < FeatureLevel.V070 ? new UnlinkOrder(datacenter) : new GiveUpOrder(datacenter), timeout,
-            cancellation);
+        UnlinkDurablyAsync(contact, datacenter, isForced: true, timeout, cancellation);
 
     /// <summary>
     /// Keeps a bucket in the named data centres, or in all if none is named. The others refuse its requests.
@@ -157,13 +165,22 @@ public sealed partial class DynamoAdmin
         }
     }
 
-    private async Task<(string Name, LinkState Links)> OrderAsync(
+    private async Task UnlinkDurablyAsync(NodeAddress contact, string site, bool isForced, TimeSpan timeout, CancellationToken stop)
+    {
+        var (self, _, confirmation) = await OrderAsync(
+            contact, level => isForced && level >= FeatureLevel.V070 ? new GiveUpOrder(site) : new UnlinkOrder(site), timeout, stop)
+            .ConfigureAwait(false);
+        await confirmation.DemandAsync(new(self, NeedsAll: false), $"{site} is unlinked at {contact}, but a lost disk could undo that")
+            .ConfigureAwait(false);
+    }
+
+    private async Task<(string Name, LinkState Links, OrderConfirmation Confirmation)> OrderAsync(
         NodeAddress contact, Func<FeatureLevel, IWireMessage> order, TimeSpan timeout, CancellationToken stop)
     {
         var directory = await _nodes.RingDirectoryAsync(contact, timeout, stop).ConfigureAwait(false);
         if (Linking.WhyTooOld(directory.ClusterName, directory.State) is { } reason)
             throw new DynamoBadRequestException(reason);
         var report = await _nodes.AskLinksAsync(contact, order(directory.State.Level), timeout, stop).ConfigureAwait(false);
-        return (directory.ClusterName, report.State);
+        return (directory.ClusterName, report.State, new(_nodes, contact, directory.State.Level, report.State, timeout, stop));
     }
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -30,7 +31,10 @@ internal sealed class NodeQuestions(ActorSystem system)
         AskAsync<T>(NodePaths.GossiperAt(system, node), node, request, timeout, cancellation);
 
     public Task<LinkReport> AskLinksAsync(NodeAddress node, IWireMessage request, TimeSpan timeout, CancellationToken stop) =>
-        AskAsync<LinkReport>(NodePaths.LinksAt(system, node), node, request, timeout, stop);
+        AskLinksAsync<LinkReport>(node, request, timeout, stop);
+
+    public Task<T> AskLinksAsync<T>(NodeAddress node, IWireMessage request, TimeSpan timeout, CancellationToken stop) =>
+        AskAsync<T>(NodePaths.LinksAt(system, node), node, request, timeout, stop);
 
     public Task<ClusterDirectory> DirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
         AskGossiperAsync<ClusterDirectory>(node, new DirectoryRequest(0), timeout, cancellation);
@@ -123,6 +127,8 @@ internal sealed class NodeQuestions(ActorSystem system)
             return await system.AskFromOutside<IWireMessage>(actor, request, timeout, cancellation).ConfigureAwait(false) switch
             {
                 T answer => answer,
+                AdminRefused doubt when doubt.Reason.EndsWith(LinkException.InDoubt, StringComparison.Ordinal) =>
+                    throw new DynamoUnavailableException(doubt.Reason) { MayHaveTakenEffect = true },
                 AdminRefused refused => throw new DynamoBadRequestException(refused.Reason),
                 var other => throw new InvalidOperationException($"{node} answered with {other.GetType().Name}"),
             };

@@ -6,7 +6,14 @@ using Dynamo.Core.Ring;
 namespace Dynamo.Core.Links;
 
 /// <summary>A step across a link was refused or has failed. The message is for the operator.</summary>
-internal sealed class LinkException(string message) : Exception(message);
+internal sealed class LinkException(string message) : Exception(message)
+{
+    /// <summary>
+    /// Ends the message of an order whose outcome is unknown. Older clients read no failure but a refusal, and newer ones tell
+    /// the two apart by these words. Never changed.
+    /// </summary>
+    public const string InDoubt = ", but the command may still take effect: see 'dynamo admin status'";
+}
 
 /// <summary>The facts about a cluster that decide whether it can be linked.</summary>
 /// <param name="InUse">The buckets of which a node holds a record.</param>

@@ -19,6 +19,16 @@ internal static class LinkAdminCodec
 
     public static ScopeOrder ReadScope(ref ByteReader from) => new(from.Text(), from.Texts());
 
+    public static void Write(ByteWriter to, ConfirmOrders m)
+    {
+        to.Text(m.Site);
+        to.Bool(m.NeedsAll);
+    }
+
+    public static void Write(ByteWriter to, OrdersConfirmed m) => LinkStateCodec.Write(to, m.Links);
+
+    public static OrdersConfirmed ReadConfirmed(ref ByteReader from) => new(LinkStateCodec.Read(ref from));
+
     public static void Write(ByteWriter to, LinkReport m)
     {
         to.Node(m.Node);

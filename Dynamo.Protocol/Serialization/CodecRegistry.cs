@@ -137,6 +137,9 @@ internal static class CodecRegistry
         Form.Of<ProofQuery>("M18.1", LinkAdminCodec.Write, LinkAdminCodec.ReadProofQuery),
         Form.Empty("M19.1", new SiteReportRequest()),
         Form.Of<SiteReport>("M20.1", LinkAdminCodec.Write, LinkAdminCodec.ReadSiteReport),
+        Form.Empty("M21.1", new SavedLinksRequest()),
+        Form.Of<ConfirmOrders>("M22.1", LinkAdminCodec.Write, (ref from) => new(from.Text(), from.Bool())),
+        Form.Of<OrdersConfirmed>("M23.1", LinkAdminCodec.Write, LinkAdminCodec.ReadConfirmed),
         Form.Of<RemoteWait>("C3.1", LinkAdminCodec.Write, LinkAdminCodec.ReadWait),
         Form.Of<RemoteWaited>("C4.1", LinkAdminCodec.Write, LinkAdminCodec.ReadWaited),
 

@@ -71,11 +71,18 @@ internal sealed class BucketModel(History history, string bucket)
     private bool AllKnowQuorum(double at) =>
         !Tally.Grants(Excuse.UnreachedNode, _changes.Any(change => change.Start <= at && !Holds(change)));
 
-    // A link stores a write on W primaries.
+    // A link stores a write on W primaries, under the quorum of some moment before the read.
     private bool OverlapsLink(Operation write, Operation later, int primaries) =>
-        !_removals.Any(removal => removal.Overlaps(write.Start, later.End))
-        && !_changes.Any(change => change.Verb == Verb.SetQuorum && change.Site == later.Site && change.Start <= later.End)
-        && QuorumIn(later.Site).W + primaries > QuorumIn(later.Site).N;
+        Quorums(later.Site, write.Start, later.Start).All(quorum => Overlap(
+            new Operation(Verb.Put, write.Key)
+            {
+                Site = later.Site,
+                Start = write.Start,
+                End = later.Start,
+                Quorum = quorum with { PW = quorum.W },
+                Primaries = quorum.W,
+            },
+            later, primaries));
 
     private QuorumRules QuorumIn(Site? site) => (site?.Buckets ?? history.Buckets)[bucket].Quorum;
 
@@ -85,7 +92,8 @@ internal sealed class BucketModel(History history, string bucket)
 
     // A transfer may skip owners that are down: fewer than a majority, and fewer than the bucket's W.
     private bool SurvivesMoves(Operation write, double until) =>
-        !Tally.Grants(Excuse.RemovedNode, _removals.Any(removal => removal.Overlaps(write.Start, until)))
+        !Tally.Grants(Excuse.RemovedNode, write.Site?.ChangesRing != false
+            && _removals.Any(removal => removal.Overlaps(write.Start, until)))
         && !Tally.Grants(Excuse.WeakQuorumInMove, MeetsRingChange(write.Start, until) && !IsMajority(write, Copies(write))
             && Copies(write) < Quorums(write.Site, write.Start, until).Max(quorum => quorum.W));
 

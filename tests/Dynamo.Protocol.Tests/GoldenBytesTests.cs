@@ -93,6 +93,9 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         patch bucket | A26.1 | 0162010302020000000014010101e0d4030101046561737401
         bucket states request | A27.1 | 010162
         bucket states | A28.1 | 0101620203020200000000140107e0d4030104010465617374010103010100
+        saved links request | M21.1 |
+        confirm orders | M22.1 | 046561737401
+        orders confirmed | M23.1 | 000001016202010465617374
         set stale reads | A22.1 | 046c6f677301
         read answers of a full node | R2.2 | 010302
         keys page of a full node | R11.1 | 00000301

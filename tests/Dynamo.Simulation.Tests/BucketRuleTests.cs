@@ -1,5 +1,10 @@
 using System.Collections.Immutable;
+using Dynamo.Client;
+using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.Backups;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
@@ -11,6 +16,7 @@ namespace Dynamo.Simulation.Tests;
 public sealed class BucketRuleTests
 {
     private const int Keys = 16;
+    private const string OldLevel = "dynamo.cluster.hold-feature-level = on\n";
 
     [Theory]
     [InlineData(3, 1, WireMutation.None)]
@@ -38,28 +44,31 @@ public sealed class BucketRuleTests
 
     [Theory]
     [InlineData(WireMutation.None)]
+    [InlineData(WireMutation.None, OldLevel)]
     [InlineData(WireMutation.RestoresIgnoreMoves)]
-    public void An_undelete_needs_a_majority_under_the_former_N(WireMutation mutation)
+    public void An_undelete_needs_a_majority_under_the_former_N(WireMutation mutation, string settings = "")
     {
-        using var run = new Run(nodes: 3, n: 1, mutation);
+        using var run = new Run(nodes: 3, n: 1, mutation, settings);
         var (restores, nodes) = (new RestoreOperator(run.Cluster, run.Workload, new Random(1)), run.Cluster.Nodes);
         run.Cluster.Finish(restores.ReplaceAsync(Keys));
         run.SetN(3);
         run.Kill(nodes[2]);
-        Assert.Equal(Keys, nodes.Sum(node => node.Engine!.Figures.Keys));
+        // The oldest level refuses items, which are half of the keys.
+        Assert.Equal(settings == OldLevel ? Keys / 2 : Keys, nodes.Sum(node => node.Engine!.Figures.Keys));
 
         var puts = run.Cluster.Run(restores.RestoreAsync(nodes[0], null, undeletes: true), TimeSpan.FromMinutes(1));
         run.Start(nodes[2]);
-        foreach (var put in puts) Assert.True(run.Send(new Operation(Verb.Get, put.Key)).IsOk);
+        foreach (var put in puts.Where(put => put.Key.Sort is null)) Assert.True(run.Send(new Operation(Verb.Get, put.Key)).IsOk);
         run.AssertBreaks(restores.Check(), Rule.RestoreHolds);
     }
 
     [Theory]
     [InlineData(WireMutation.None)]
+    [InlineData(WireMutation.None, OldLevel)]
     [InlineData(WireMutation.RefusedPatchesApply)]
-    public void A_refused_patch_sets_no_TTL(WireMutation mutation)
+    public void A_refused_patch_sets_no_TTL(WireMutation mutation, string settings = "")
     {
-        using var run = new Run(nodes: 3, n: 3, mutation);
+        using var run = new Run(nodes: 3, n: 3, mutation, settings);
         run.Cluster.Finish(run.Operator.ToggleTtlAsync());
         for (var i = 0; i < 6; i++)
         {
@@ -70,12 +79,46 @@ public sealed class BucketRuleTests
         run.AssertBreaks(HistoryChecker.Check(run.Workload.History), Rule.OptionsHold);
     }
 
+    [Fact]
+    public void A_strict_listing_of_names_does_not_skip_a_bucket_whose_only_replica_is_down()
+    {
+        using var run = new Run(nodes: 3, n: 3, WireMutation.None);
+        run.SetN(1);
+        run.Kill(run.Cluster.Nodes[2]);
+        var client = run.Cluster.Client("exporter", resendsPuts: false);
+        run.Cluster.Finish(client.ListBucketsAsync().CountAsync().AsTask());
+        Assert.Throws<DynamoQuorumException>(() => run.Cluster.Finish(client.ListBucketsAsync(new(PR: 1)).CountAsync().AsTask()));
+    }
+
+    [Fact]
+    public void Several_nodes_are_staged_together_and_a_failure_midway_names_the_staged_ones()
+    {
+        using var run = new Run(nodes: 5, n: 3, WireMutation.None);
+        var (admin, contact) = (run.Cluster.Admin("operator"), run.Cluster.Nodes[0]);
+        Assert.Throws<DynamoBadRequestException>(() => Leave(new("n4"), new("n9")));
+        run.Pass(1);
+        Assert.Empty(contact.State.Staged);
+
+        run.Cluster.World.Arrived += (_, message) =>
+        {
+            if (message is ChangeAccepted) contact.Process.Pause();
+        };
+        var failure = Assert.Throws<DynamoUnavailableException>(() => Leave(new("n4"), new("n5")));
+        Assert.EndsWith("already in effect: the staged leave of n4", failure.Message, StringComparison.Ordinal);
+
+        void Leave(params NodeId[] nodes) => run.Cluster.Finish(CommandSteps.RunAsync(async steps =>
+        {
+            await admin.StageAllAsync(contact.Address, nodes, ChangeKind.Leave, steps, TimeSpan.FromSeconds(2));
+            return steps;
+        }));
+    }
+
     private sealed class Run : IDisposable
     {
-        public Run(int nodes, int n, WireMutation mutation)
+        public Run(int nodes, int n, WireMutation mutation, string settings = "")
         {
             // Neither repair nor the backfill brings a write to another replica.
-            const string slow = "dynamo { hints.max = 0, transfers.drop-delay = 5m }\n";
+            var slow = settings + "dynamo { hints.max = 0, transfers.drop-delay = 5m }\n";
             var (world, options) = (new SimWorld(1) { Mutation = mutation }, BucketOptions.Default with { Quorum = Majority(n) });
             var buckets = Workload.BucketsOf(() => options).ToImmutableSortedDictionary();
             Cluster = new(world, new SimOptions(Overrides: slow) { Shape = new(nodes, 0, 16, options) { Buckets = buckets } });

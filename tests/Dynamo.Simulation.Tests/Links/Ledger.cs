@@ -15,8 +15,14 @@ internal sealed class LedgerKey(string bucket, int number)
     /// <summary>The site that acknowledged the write or its restore; null: none has.</summary>
     public OperatedSite? Origin { get; set; }
 
-    /// <summary>The site whose own client has sent the write, whatever came of it.</summary>
-    public OperatedSite? SentTo { get; set; }
+    /// <summary>The site whose own client has sent the write before a link command had succeeded for that site.</summary>
+    public OperatedSite? SentBeforeLinkTo { get; set; }
+
+    /// <summary>The site that was started from copies which lack the key.</summary>
+    public OperatedSite? MissingFromCopyOf { get; set; }
+
+    /// <summary>An undelete has had the key in its backup.</summary>
+    public bool MayBeUndeleted { get; set; }
 
     public bool MayBeDeleted { get; set; }
 
@@ -25,6 +31,9 @@ internal sealed class LedgerKey(string bucket, int number)
 
     /// <summary>The sites that must serve the key, refuse the read, or say that they are incomplete.</summary>
     public List<OperatedSite> OwedTo { get; } = [];
+
+    /// <summary>The same key after an undelete, which is a new write.</summary>
+    public LedgerKey Undeleted(OperatedSite site) => new(bucket, number) { Origin = site };
 
     public override string ToString() => $"{bucket}/k{number} of {Origin}";
 }
@@ -98,6 +107,8 @@ internal sealed class Ledger(SimWorld world)
         Tally.Judges(Rule.TrueCommands, owed.Length > 0);
         foreach (var (from, to, key, _) in owed.Where(o => !o.Key.MayBeDeleted && !o.To.IsDestroyed
             && !(o.To.RolledBackAt >= start || o.From.RolledBackAt >= start) && o.To.Links.Holds(o.To.Name, o.Key.Bucket)
+            // A write without an origin may have had one copy, on a disk that was lost meanwhile.
+            && (o.Key.Origin is not null || o.From.Held(o.Key.Key).Clock.Covers(o.Clock))
             && !o.To.Held(o.Key.Key).Clock.Covers(o.Clock)).Take(1))
             Report(Rule.TrueCommands, $"'{command}' succeeded, and {to} lacks {key}, which {from} held");
         return null;

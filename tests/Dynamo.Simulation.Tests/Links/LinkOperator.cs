@@ -49,6 +49,7 @@ internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[]
     /// <summary>Call on a healed network, once all sites have had the time to hear of each other.</summary>
     public async Task CheckAsync()
     {
+        ledger.Tally.Judges(Rule.TrueCommands, _unlinks.Count > 0);
         foreach (var (one, other) in Group.SelectMany(one =>
             Group.Where(other => other != one && !one.IsLinkedTo(other)), ValueTuple.Create).Take(1))
             ledger.Report(Rule.TrueCommands, $"{one} is no longer linked to {other}, though no command named either");
@@ -57,7 +58,8 @@ internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[]
         if (_unlinks is not [var (first, lost, _, _), ..]
             || !_unlinks.All(u => u is { IsForced: true, IsDone: true } && u.By == first)
             || lost == first || lost.IsDestroyed || lost.Links.PeersOf(lost.Name).Any()) return;
-        if (await lost.WarningsAsync() is { } said && !said.Contains("given up", StringComparison.Ordinal))
+        if (await lost.WarningsAsync() is { } said && ledger.Tally.Judges(Rule.HonestSites)
+            && !said.Contains("given up", StringComparison.Ordinal))
             ledger.Report(Rule.HonestSites, $"{lost} was given up, and does not say so");
     }
 
@@ -110,10 +112,6 @@ internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[]
         _unlinks.Add((by, by, true, false));
         foreach (var other in others)
             if (!await TryForceAsync(by, other)) _unlinks.AddRange(others.Select(named => (by, named, true, false)));
-        // A node that has missed one order would spread the other alone.
-        while (by.Cluster.Members.Select(node => Convert.ToHexString(node.Engine!.GetMeta("links") ?? [])).Distinct()
-            .Count() > 1)
-            await world.Delay(TimeSpan.FromSeconds(1));
     }
 
     private async Task<bool> TryForceAsync(OperatedSite by, OperatedSite named)
@@ -135,6 +133,7 @@ internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[]
             site.Cluster.Kill(node, losesTail: false);
         foreach (var restore in copies) restore();
         foreach (var node in site.Cluster.Members.ToArray()) site.Cluster.Start(node);
+        foreach (var key in ledger.Keys.Where(key => site.Held(key.Key).IsDeleted)) key.MissingFromCopyOf = site;
     }
 
     private Task PauseAsync(TimeSpan max) => world.Delay(max * random.NextDouble());

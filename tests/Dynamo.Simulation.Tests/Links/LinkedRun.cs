@@ -105,7 +105,7 @@ internal sealed class LinkedRun
             HasColdReads = true,
             MoveRate = "1MiB",
         });
-        var site = new Site(name, shape.Buckets, cluster.Nodes.Count);
+        var site = new Site(name, shape.Buckets, cluster.Nodes.Count) { ChangesRing = changesRing };
         site.Arrived(Rule.AwaitedWrites, reportedAt: 0, write => write.Reached.Contains(name));
         IEndpoint[] endpoints = [Simulation.Endpoint(1, cluster, _scenario)];
         var workload = new Workload(_history, endpoints, _world.Delay,
@@ -205,14 +205,14 @@ internal sealed class LinkedRun
         _working.Add(GiveUpAsync(first, site));
     }
 
-    // A node that took the order may lose its disk before its peers hear of it.
+    // The operator repeats the command until it succeeds once.
     private async Task GiveUpAsync(Member by, Member lost)
     {
-        for (var isSure = false; !isSure; await PauseAsync(8))
+        for (; ; await PauseAsync(8))
         {
-            var (wasOver, order) = (_isOver, by.Admin.ForceUnlinkAsync(Contact(by), lost.Name, Patience));
+            var order = by.Admin.ForceUnlinkAsync(Contact(by), lost.Name, Patience);
             await order.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            isSure = wasOver && order.IsCompletedSuccessfully;
+            if (_world.Tally.Judges(Rule.TrueCommands, order.IsCompletedSuccessfully)) return;
         }
     }
 

@@ -7,12 +7,13 @@ namespace Dynamo.Simulation.Tests.Links;
 
 /// <summary>
 /// One run in which operators use every command of linked sites, under faults of nodes and of the WAN. The oracle reads the
-/// stores, so no node loses its disk here: <see cref="LinkedRun"/> has those faults, and the full workload.
+/// stores. <see cref="LinkedRun"/> has the full workload.
 /// </summary>
 internal sealed class OperatedRun
 {
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(30);
-    private static readonly Fault[] Faults = [Fault.Crash, Fault.Stop, Fault.Stop, Fault.Pause, Fault.CutOff, Fault.NoRoom];
+    private static readonly Fault[] Faults =
+        [Fault.Crash, Fault.Stop, Fault.Stop, Fault.Pause, Fault.CutOff, Fault.NoRoom, Fault.LostDisk];
 
     private readonly SimWorld _world;
     private readonly Random _random;
@@ -115,19 +116,23 @@ internal sealed class OperatedRun
     {
         foreach (var site in _sites.Where(site => !site.IsDestroyed))
         {
+            _world.Tally.Judges(Rule.BucketStays, site.HasJoined && !commands.HomeSites.Contains(site));
+            _world.Tally.Judges(Rule.DeletedStaysDeleted, group.Contains(site) && _ledger.Keys.Exists(key => key.DeletedIn == site));
             foreach (var key in _ledger.Keys.Where(key => !site.Held(key.Key).IsDeleted))
             {
-                // A node that missed the link takes its own clients' writes until it learns the scope.
                 if (key.Bucket == Ledger.Home && !commands.HomeSites.Contains(site)
-                    && !_world.Tally.Excuses(Rule.BucketStays, Excuse.MissedLink, key.SentTo == site))
+                    && !_world.Tally.Excuses(Rule.BucketStays, Excuse.MissedLink, key.SentBeforeLinkTo == site))
                     _ledger.Report(Rule.BucketStays, $"{site} holds {key}");
-                if (key.DeletedIn == site && group.Contains(site) && !_world.Tally.Excuses(
+                if (key.DeletedIn == site && !key.MayBeUndeleted && group.Contains(site) && !_world.Tally.Excuses(
                     Rule.DeletedStaysDeleted, Excuse.OldCopy, site.RolledBackAt is not null || commands.HasMerged))
                     _ledger.Report(Rule.DeletedStaysDeleted, $"{key} was deleted in {site}, and is back");
             }
-            foreach (var key in _ledger.Keys.Where(key =>
-                key.Origin == site && site.RolledBackAt is null && !key.MayBeDeleted))
-                if (site.Held(key.Key).IsDeleted) _ledger.Report(Rule.Durable, $"{site} has lost {key}");
+            foreach (var key in _ledger.Keys.Where(key => key.Origin == site && !key.MayBeDeleted))
+            {
+                if (_world.Tally.Judges(Rule.Durable) && site.Held(key.Key).IsDeleted
+                    && !_world.Tally.Excuses(Rule.Durable, Excuse.OldCopy, key.MissingFromCopyOf == site))
+                    _ledger.Report(Rule.Durable, $"{site} has lost {key}");
+            }
         }
     }
 
@@ -147,6 +152,7 @@ internal sealed class OperatedRun
             }
             foreach (var pair in group.SelectMany((one, i) => group[(i + 1)..].Where(one.IsLinkedTo), ValueTuple.Create))
             {
+                _world.Tally.Judges(Rule.Progress);
                 string? failure = "";
                 for (var attempts = 0; attempts < 3 && failure is not null; attempts++, _world.RunFor(TimeSpan.FromSeconds(1)))
                     failure = First.Cluster.Run(commands.SyncAsync(pair, TimeSpan.FromSeconds(20), merges: true),

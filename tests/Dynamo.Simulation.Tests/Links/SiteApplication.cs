@@ -9,13 +9,14 @@ namespace Dynamo.Simulation.Tests.Links;
 internal sealed class SiteApplication(Ledger ledger, OperatedSite[] sites, Random random)
 {
     private static readonly RequestSettings Strict = new(PR: 2, PW: 2, Timeout: TimeSpan.FromSeconds(2));
-    private static readonly string[] Admissions = ["incomplete", "copies", "given up", "lost"];
 
     public async Task RunAsync(OperatedSite site)
     {
         while (!ledger.IsOver && !site.IsDestroyed)
         {
             await site.Cluster.World.Delay(TimeSpan.FromMilliseconds(random.Next(500)));
+            // Some of its nodes know the link, and the command has not succeeded yet.
+            if (!site.HasJoined && site.Links.IsLinked(site.Name)) await PutAsync(site.Client, Ledger.Home);
             if (!site.HasJoined) continue;
             await (random.Next(8) switch
             {
@@ -40,8 +41,9 @@ internal sealed class SiteApplication(Ledger ledger, OperatedSite[] sites, Rando
             null; !ledger.IsOver; await sites[0].Cluster.World.Delay(TimeSpan.FromSeconds(random.NextDouble())))
         {
             if (everywhere is not null
-                && await client.TryGetAsync(everywhere.Key, Strict) is { IsDone: true, Value.IsFound: false }
-                && !everywhere.MayBeDeleted && sites.All(site => site.RolledBackAt is null))
+                && await client.TryGetAsync(everywhere.Key, Strict) is { IsDone: true } got
+                && ledger.Tally.Judges(Rule.AwaitedWrites, !everywhere.MayBeDeleted) && !got.Value.IsFound
+                && !ledger.Tally.Excuses(Rule.AwaitedWrites, Excuse.OldCopy, everywhere.MissingFromCopyOf is not null))
                 ledger.Report(Rule.AwaitedWrites, $"a client that fails over does not find {everywhere}");
             var (key, receipt) = await PutAsync(client, Ledger.Shop, Strict with { WaitFor = DatacenterWait.All });
             if (receipt?.Datacenters.Count == sites.Length - 1) everywhere = key;
@@ -52,7 +54,7 @@ internal sealed class SiteApplication(Ledger ledger, OperatedSite[] sites, Rando
         DynamoClient client, string bucket, RequestSettings? settings = null)
     {
         var key = ledger.Add(bucket);
-        key.SentTo = Array.Find(sites, site => site.Client == client);
+        key.SentBeforeLinkTo = Array.Find(sites, site => site.Client == client && !site.HasJoined);
         if (await client.TryPutAsync(key.Key, new byte[200], DynamoContext.None, settings
             ?? Strict) is not { IsDone: true } put)
             return (key, null);
@@ -73,12 +75,17 @@ internal sealed class SiteApplication(Ledger ledger, OperatedSite[] sites, Rando
     private async Task ReadOwedAsync(OperatedSite site)
     {
         if (Any(key => key.OwedTo.Contains(site) && !key.MayBeDeleted) is not { } key
-            || !ledger.Tally.Judges(Rule.HonestSites)
-            || await site.Client.TryGetAsync(key.Key, Strict) is not { IsDone: true, Value.IsFound: false }) return;
-        if (await site.WarningsAsync() is { } said && !Admissions.Any(said.Contains) && !key.MayBeDeleted
-            && sites.All(other => other.RolledBackAt is null))
+            || await site.Client.TryGetAsync(key.Key, Strict) is not { IsDone: true } got
+            || !ledger.Tally.Judges(Rule.HonestSites) || got.Value.IsFound) return;
+        if (await site.WarningsAsync() is { } said && !AdmitsLoss(said, site, key.Bucket) && !key.MayBeDeleted
+            && !ledger.Tally.Excuses(
+                Rule.HonestSites, Excuse.OldCopy, key.MissingFromCopyOf == site || key.MissingFromCopyOf == key.Origin))
             ledger.Report(Rule.HonestSites, $"{site} does not find {key}, and says only '{said}'");
     }
+
+    private static bool AdmitsLoss(string warnings, OperatedSite site, string bucket) => warnings.Split('\n').Any(warning =>
+        warning.StartsWith($"{site} is incomplete", StringComparison.Ordinal)
+        && (warning.Contains(bucket, StringComparison.Ordinal) || warning.Contains("before the link", StringComparison.Ordinal)));
 
     private LedgerKey? Any(Predicate<LedgerKey> fits) =>
         ledger.Keys.FindAll(fits) is { Count: > 0 } keys ? keys[random.Next(keys.Count)] : null;

@@ -92,17 +92,35 @@ internal sealed class SiteOperator(SimWorld world, Ledger ledger, OperatedSite[]
     private async Task RestoreAsync(OperatedSite site, Func<Task> then)
     {
         LedgerKey[] keys = [.. Enumerable.Range(0, 8).Select(_ => ledger.Add(Ledger.Shop))];
+        // An undelete also meets keys that the site has deleted, and keys that have another value than the backup's.
+        var undeletes = random.Next(2) == 0;
+        var known = ledger.Keys.FindAll(key => undeletes && key is { Bucket: Ledger.Shop, MayBeUndeleted: false });
+        LedgerKey[] deleted = [.. known.Where(key => key.DeletedIn == site).TakeLast(2)];
+        LedgerKey[] live = [.. known.Where(key => key.Origin == site && !key.MayBeDeleted).TakeLast(4)];
+        foreach (var key in deleted.Concat(live)) key.MayBeUndeleted = true;
         using var target = new MemoryTarget();
+        var saved = BitConverter.GetBytes(world.Now.Ticks);
         var name = await RestoreOperator.WriteBackupAsync(
-            target, BucketOptions.Default, keys.Select(key => (key.Key.ToStorageKey(), new byte[200])));
+            target, BucketOptions.Default, keys.Concat(deleted).Concat(live).Select(key => (key.Key.ToStorageKey(), saved)));
         var restore = new ClusterRestore(site.Admin, site.Contact, target, Patience / 8, merges: true, null, default)
         {
-            Random =
-            random
+            Random = random,
         };
-        if (await ledger.TryAsync($"{site}: restore", () => restore.RunAsync(name, new RestoreOptions())) is not null) return;
+        var options = new RestoreOptions { Bucket = undeletes ? Ledger.Shop : null };
+        if (await ledger.TryAsync($"{site}: restore {options.Bucket}", () => restore.RunAsync(name, options)) is not null) return;
         foreach (var key in keys) key.Origin = site;
+        foreach (var key in live.Where(key => ledger.Tally.Judges(Rule.RestoreHolds, !key.MayBeDeleted) && HasSaved(key)
+            && !ledger.Tally.Excuses(Rule.RestoreHolds, Excuse.OldCopy, key.MissingFromCopyOf == site)))
+            ledger.Report(Rule.RestoreHolds, $"an undelete in {site} has changed the live {key}");
+        foreach (var key in deleted.Where(_ => ledger.Tally.Judges(Rule.RestoreHolds, !site.IsDestroyed)))
+        {
+            if (HasSaved(key)) ledger.Keys.Add(key.Undeleted(site));
+            else if (!ledger.Tally.Excuses(Rule.RestoreHolds, Excuse.OldCopy, site.RolledBackAt is not null || HasMerged))
+                ledger.Report(Rule.RestoreHolds, $"an undelete in {site} has not brought back {key}");
+        }
         await then();
+
+        bool HasSaved(LedgerKey key) => site.Held(key.Key).Siblings.Any(sibling => sibling.Value.Span.SequenceEqual(saved));
     }
 
     private async Task ChangeOptionsInACutAsync(OperatedSite one, OperatedSite other)

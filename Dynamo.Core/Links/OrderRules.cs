@@ -1,0 +1,32 @@
+using Dynamo.Core.Membership;
+
+namespace Dynamo.Core.Links;
+
+/// <summary>Says when an operator's order about links is safe to rely on (docs/decisions/datacenters.md).</summary>
+internal static class OrderRules
+{
+    /// <summary>An order on this many members survives the disk losses that a write survives, and any two such sets overlap.</summary>
+    public static int Quorum(int members, int defaultW) => Math.Min(members, Math.Max(defaultW, (members / 2) + 1));
+
+    /// <summary>Whether a state has every unlink and every list of sites that another has.</summary>
+    public static bool HasOrdersOf(this LinkState links, LinkState other) =>
+        other.Scopes.All(scope =>
+            links.Scopes.GetValueOrDefault(scope.Key) is { } own && ReferenceEquals(own.Merge(scope.Value), own))
+        && other.Datacenters.All(site => other.IsLinked(site.Key)
+            || (links.Datacenters.GetValueOrDefault(site.Key) is { } own
+                && (own.Id, own.Status).CompareTo((site.Value.Id, LinkStatus.Unlinked)) >= 0));
+
+    /// <summary>
+    /// Whether a peer's news would separate this site from a third one. The sender may have missed a later order by which
+    /// its site gave up all its peers, and so removed only itself.
+    /// </summary>
+    /// <param name="heard">The links after <see cref="Linking.Heard"/>.</param>
+    public static bool NeedsConfirmation(LinkState links, LinkState heard, string self, string peer) =>
+        links.IsLinked(peer) && heard.IsLinked(peer) && links.PeersOf(self).Any(third =>
+            third != peer && (heard.Datacenters[third].IsGivenUp || heard.Datacenters[self].IsGivenUp));
+
+    /// <summary>The sites that must refuse some bucket from the moment that a newcomer is linked.</summary>
+    public static IEnumerable<string> NewlyExcluded(LinkState before, LinkState linked, string newcomer) =>
+        linked.Datacenters.Keys.Where(site => linked.IsLinked(site) && linked.Scopes.Keys.Any(bucket =>
+            !linked.Holds(site, bucket) && (site == newcomer || before.Holds(site, bucket))));
+}
