@@ -234,7 +234,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         IActorRef[] children = [.. Context.GetChildren()];
         foreach (var child in children) Context.Stop(Context.Unwatch(child));
         (_last, _coordinators, _warnings) = (null, [], []);
-        Context.Watch(Context.ActorOf(NearStore(OldStoreActor.Props(_settings, _engine, state, children))));
+        Start("old-store", NearStore(OldStoreActor.Props(_settings, _engine, state, children)));
     }
 
     // A single coordinator runs on the thread that receives its messages. Several run in parallel on the thread pool.

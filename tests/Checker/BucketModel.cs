@@ -5,6 +5,10 @@ namespace Dynamo.Tests.Checker;
 /// <summary>The options that a bucket may have had at each time, and so which quorums must overlap.</summary>
 internal sealed class BucketModel(History history, string bucket)
 {
+    // In seconds.
+    private const double ReplicaTimeout = 0.5;
+    private const double ReconnectTime = 5;
+
     private readonly Operation[] _changes =
     [
         .. history.Operations.Where(o => o.Key.Bucket == bucket && o.Verb is Verb.SetTtl or Verb.SetQuorum && o.MayHaveEffect),
@@ -53,7 +57,7 @@ internal sealed class BucketModel(History history, string bucket)
         && IsMajority(earlier, Copies(earlier)) && Overlap(earlier, later, Copies(later))
         // The shared replica may have lost the earlier stamp. The clocks decide then.
         && !Tally.Grants(Excuse.LostStamp, later.Start - earlier.End <= history.ClockError
-            && history.Losses.Exists(at => earlier.Start <= at && at <= later.End));
+            && history.Losses.Exists(at => earlier.Start <= at && at <= later.End) && MayHaveMissedPrimary(later));
 
     /// <summary>A majority of the primaries in one data centre held the write at a time.</summary>
     public bool IsOnMajority(Operation write, Site? site, double at) =>
@@ -61,6 +65,11 @@ internal sealed class BucketModel(History history, string bucket)
         && (Ns(site, write.Start, at).Length == 1 || AllKnowQuorum(at));
 
     public bool MeetsRingChange(double from, double to) => _ringChanges.Any(change => change.Overlaps(from, to));
+
+    // The put has waited for a replica's timeout, or a fault may have made a primary refuse it or look down.
+    private bool MayHaveMissedPrimary(Operation put) => put.Primaries < Ns(put.Site, put.Start, put.End).Max()
+        && (put.End - put.Start >= ReplicaTimeout || history.Periods.Any(fault =>
+            fault.Name is not ("Refill" or "ClockJump") && fault.Overlaps(put.Start - ReconnectTime, put.End)));
 
     private bool Overlap(Operation write, Operation later, int primaries) =>
         write.Site != later.Site ? OverlapsLink(write, later, primaries)
