@@ -20,13 +20,14 @@ internal sealed class PageQuorum<TPage>
     private readonly int _partition;
     private readonly QuorumGroup[] _groups;
     private readonly Replica[] _replicas;
-    private readonly TimeSpan _timeout;
+    private readonly TimeSpan _patience;
     private readonly bool _allowsStale;
     private readonly bool _isChanging;
     private readonly List<(Replica Replica, TPage Page)> _listed = [];
+    private readonly List<Replica> _late = [];
     private string _refusal = "";
     private int _refusers;
-    private bool _isHealthyOneLate;
+    private TimeSpan _timeout;
 
     /// <param name="quorums">Each bucket whose quorum the page must meet.</param>
     public PageQuorum(
@@ -35,6 +36,10 @@ internal sealed class PageQuorum<TPage>
     {
         var view = context.View;
         (_request, _partition, _timeout) = (request, partition, context.Settings.Request.ReplicaTimeout);
+        // Two rounds may have timed out before, and a failure must still reach the client before its own timeout.
+        var whole = context.Settings.Request.Timeout;
+        if (request.TimeoutMs > 0 && request.TimeoutMs < whole.TotalMilliseconds) whole = TimeSpan.FromMilliseconds(request.TimeoutMs);
+        _patience = (whole - (2 * _timeout)) / 2;
         QuorumGroup[][] byBucket =
             [.. quorums.Select(quorum => BucketState.Of(view.State, quorum.Bucket, quorum.Rules).Quorums(view, partition, purpose))];
         (_groups, _isChanging) = ([.. byBucket.SelectMany(groups => groups)], byBucket.Any(groups => groups.Length > 1));
@@ -71,9 +76,13 @@ internal sealed class PageQuorum<TPage>
         // Replicas that refuse writes must not outvote the others.
         if (_refusers == _listed.Count)
             await AskAsync([.. _replicas.Skip(asked).Where(replica => replica.IsHealthy)], request);
-        var shortfall = QuorumGroup.Shortfall(_groups, HasListed, min: 1)
-            ?? (_refusers == _listed.Count && _isHealthyOneLate ? (_refusers + 1, _refusers) : null);
-        if (shortfall is not var (needed, had)) return null;
+        // A page over many tombstones can outlast the replica timeout on every node.
+        if (_late.Count > 0 && !_allowsStale && _patience > _timeout && Shortfall() is not null)
+        {
+            _timeout = _patience;
+            await AskAsync([.. _late], request);
+        }
+        if (Shortfall() is not var (needed, had)) return null;
         if (_allowsStale)
             await AskAsync([.. _replicas.Where(replica => !HasListed(replica.Node))], request, allowsStale: true);
         MayBeStale = _allowsStale && _listed.Count > 0;
@@ -82,6 +91,9 @@ internal sealed class PageQuorum<TPage>
             + (_request.Stale == StaleReads.AsBucket && !_allowsStale ? $"; {StaleReadRules.Hint}" : "");
         return MayBeStale ? null : new RequestFailed(_request.Id, FailureKind.QuorumNotMet, reason, needed, had);
     }
+
+    private (int Needed, int Had)? Shortfall() => QuorumGroup.Shortfall(_groups, HasListed, min: 1)
+        ?? (_refusers == _listed.Count && _late.Count > 0 ? (_refusers + 1, _refusers) : null);
 
     private bool HasListed(NodeId node) => _listed.Exists(listed => listed.Replica.Node == node);
 
@@ -92,7 +104,8 @@ internal sealed class PageQuorum<TPage>
         foreach (var (replica, response) in round.Zip(await Task.WhenAll(asks)))
         {
             if (response is AdminRefused refused) _refusal = $"; {refused.Reason}";
-            _isHealthyOneLate |= response is null && replica.IsHealthy;
+            _late.Remove(replica);
+            if (response is null && replica.IsHealthy) _late.Add(replica);
             if (response is not TPage page) continue;
             _listed.Add((replica, page));
             if (page.RefusesWrites) _refusers++;

@@ -75,7 +75,7 @@ public sealed class ListingTests : MultiNodeTest
         {
             Hocon = """
                 dynamo { tombstones.grace = 1h, anti-entropy.interval = 1m }
-                dynamo.request { replica-timeout = 10s, timeout = 30s }
+                dynamo.request.timeout = 30s
                 """,
         });
         await using var dynamo = await cluster.ConnectAsync();
