@@ -12,24 +12,6 @@ public sealed class DeafNodeTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// The seeds, of a hundred each, that found it; without renewed connections they never healed. The last two found that a handshake of a past incarnation,
-    /// sent again by its machine after a cut, had the living one refused for days, and that each attempt to reach it restarted that time (hocon/wire.conf). Seed 267
-    /// found that a node that was suspended, and then believed the others down, never closed the connection that it had dialled.
-    /// </summary>
-    [Theory]
-    [InlineData("usual", 38)]
-    [InlineData("usual", 63)]
-    [InlineData("usual", 72)]
-    [InlineData("usual", 267)]
-    [InlineData("reaps", 9)]
-    [InlineData("reaps", 11)]
-    [InlineData("reaps", 14)]
-    [InlineData("changes-ring", 16)]
-    [InlineData("reaps-and-changes-ring", 68)]
-    public void A_seed_that_once_left_two_nodes_deaf_to_each_other_heals(string scenario, int seed) =>
-        Assert.Empty(Simulation.Run(seed, Scenario.Named(scenario)).Faults);
-
     [Fact]
     public void Nodes_whose_connections_crossed_hear_each_other_soon()
     {

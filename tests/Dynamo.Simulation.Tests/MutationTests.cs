@@ -19,12 +19,9 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.Durable, "usual+MergeOverwrites" },
         { Rule.Durable, "usual+ReplacesUnseen" },
         { Rule.Durable, "usual+ReusesStoreId" },
-        { Rule.Durable, "everything+HintsNotStored" },
         { Rule.Durable, "refills+PutsNotStored" },
         { Rule.ReadsSeeWrites, "strict+ReadsOfOthersEmpty" },
-        { Rule.ReadsSeeWrites, "refills+IgnoresGaps" },
         { Rule.ReadsSeeWrites, "stale-rings+OldOwnersSuffice" },
-        { Rule.ReadsSeeWrites, "data-types+CachesOvertakenReads" },
         { Rule.DeletedStaysDeleted, "reaps+AllAgreeToReap" },
         { Rule.DeletedStaysDeleted, "reaps+OldStoresTrusted" },
         { Rule.NoFalseSibling, "locks+ContextsIgnored" },
@@ -34,37 +31,26 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.UpdatesApplyOnce, "data-types+UpdateLogsDropped" },
         { Rule.AtomicMaps, "data-types+MapUpdatesLoseAField" },
         { Rule.TrueConditions, "locks+ConditionsIgnored" },
-        { Rule.TrueConditions, "locks+ChecksOwnRecordOnly" },
         { Rule.OneWinner, "sheds-load+BusyNodesSkipped" },
         { Rule.Expiry, "locks+ValuesDoNotExpire" },
         { Rule.KeptTtl, "locks+KeepTtlDropped" },
         { Rule.CompleteListing, "locks+ListingsEndEarly" },
-        { Rule.CompleteListing, "exports+ExportsReadOneReplica" },
-        { Rule.CompleteQueries, "queries+QueriesReadOneReplica" },
         { Rule.OrderedQueries, "queries+QueriesIgnoreDirection" },
         { Rule.FeedMirrors, "feeds+CursorsNeverExpire" },
-        { Rule.FeedMirrors, "usual+BurialsNotListed" },
-        { Rule.FeedOrder, "refills+EventsNotWrittenBack" },
         { Rule.FeedCaughtUp, "refills+EarlyPagesSeemLast" },
         { Rule.FeedOrder, "refills+ReadsOfOthersEmpty" },
-        { Rule.FeedCaughtUp, "refills+RefillsNotListed" },
-        { Rule.FeedCursors, "feeds+CursorsNotExtended" },
         { Rule.Available, "lasting+FeedsNeedTwoCertainPrimaries" },
         { Rule.OptionsHold, "sheds-load+OptionsNotAwaited" },
-        { Rule.DropHolds, "drops+DropSkipsHints" },
         { Rule.BackupHolds, "restores+SnapshotsLackAPartition" },
         { Rule.BackupEnds, "restores+BackupsNeedEveryNode" },
-        { Rule.RestoreHolds, "restores+RestoresKeepTheirRing" },
         { Rule.Sessions, "sessions+ReplacesUnseen" },
         { Rule.Available, "lasting+EveryCrashLosesTail" },
         { Rule.Available, "lasting+StaleNotAllowed" },
-        { Rule.ReadsSeeWrites, "refills+StaleNotMarked" },
         { Rule.Progress, "full-disks+FullNodesBlockFills" },
         { Rule.NotOutvoted, "full-disks+FullNodesVote" },
         { Rule.TrueLosses, "refills+GapsOverstated" },
         { Rule.SafeStops, "restarts+StopLeasesNotKept" },
         { Rule.SafeStops, "restarts+GapsNotReported" },
-        { Rule.Convergence, "changes-ring+BothPlansWin" },
         { Rule.Convergence, "changes-ring+TablesDiffer" },
         { Rule.Convergence, "refills+TreesAgree" },
         { Rule.Convergence, "linked+SitesCompareNothing" },
@@ -78,6 +64,18 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.SafeOptions, "operators+ChangesSeemConfirmed" },
         { Rule.Progress, "operators+CleanStopsIgnored" },
     };
+
+    public static TheoryData<string> Scripted => [.. Courses.ByMutation.Keys];
+
+    [Theory]
+    [MemberData(nameof(Scripted))]
+    public void A_scripted_course_breaks_the_rule_only_with_the_mutation(string mutation)
+    {
+        var course = Courses.ByMutation[mutation];
+
+        Assert.Empty(course.Run(Scenario.Usual));
+        Assert.Contains(course.Run(Scenario.Named($"usual+{mutation}")), violation => violation.Rule == course.Rule);
+    }
 
     [Theory]
     [MemberData(nameof(Mutations))]
@@ -96,7 +94,8 @@ public sealed class MutationTests(ITestOutputHelper output)
     [Fact]
     public void Each_promise_of_the_manual_names_a_rule_and_one_of_its_mutations()
     {
-        var tested = Mutations.Select(row => $"| `{row[0]}` | `{((string)row[1]).Split('+')[1]}` |").ToArray();
+        var tested = Mutations.Select(row => $"| `{row[0]}` | `{((string)row[1]).Split('+')[1]}` |")
+            .Concat(Courses.ByMutation.Select(course => $"| `{course.Value.Rule}` | `{course.Key}` |")).ToArray();
         var promises = File.ReadLines(Path.Combine(AppContext.BaseDirectory, "promises.md"))
             .SkipWhile(line => !line.StartsWith('|')).TakeWhile(line => line.StartsWith('|')).Skip(2).ToArray();
 

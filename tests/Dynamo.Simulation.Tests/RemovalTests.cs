@@ -127,7 +127,7 @@ public sealed class RemovalTests(ITestOutputHelper output)
             var world = new SimWorld(seed, keepLog: false);
             using var cluster = new SimCluster(world, new SimOptions(Nodes: 5, Spares: 1));
             var (spare, lost) = (cluster.Nodes[5], cluster.Nodes[seed % 5]);
-            world.RunFor(TimeSpan.FromSeconds(25));
+            world.RunFor(TimeSpan.FromSeconds(5));
             cluster.Start(spare);
             Assert.True(world.RunUntil(() => lost.State.Members.ContainsKey(spare.Id), Limit));
             SimNode[] others = [.. cluster.Nodes.Where(n => n != lost && n != spare)];

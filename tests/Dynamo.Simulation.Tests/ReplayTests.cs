@@ -30,6 +30,21 @@ public sealed class ReplayTests
         Assert.Equal($"{scenario} {here}", there.Split('\n')[0].TrimEnd());
     }
 
+    [Fact]
+    public void Other_messages_leave_the_faults_as_they_are()
+    {
+        var scenario = new Scenario { Nodes = 3, KeepsLog = true, Faults = [Fault.Pause, Fault.SlowDisk, Fault.Cut] };
+
+        var (one, other) = (Simulation.Run(1, scenario), Simulation.Run(1, scenario with { HasSessions = true }));
+
+        Assert.NotEqual(one.Events, other.Events);
+        Assert.NotEmpty(Strikes(one));
+        Assert.Equal(Strikes(one), Strikes(other));
+
+        static string[] Strikes(SimulationRun run) =>
+            [.. run.Log.Split('\n').Where(line => line.Split(' ') is [_, var what, _] && Enum.IsDefined(typeof(Fault), what))];
+    }
+
     /// <summary>The guarantee of <see cref="Workers"/> to a run of many seeds.</summary>
     [Fact]
     public void The_same_seed_gives_the_same_events_in_a_worker_that_ends_with_its_input()

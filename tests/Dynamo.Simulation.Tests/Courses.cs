@@ -1,0 +1,177 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Simulation.Tests.Backups;
+using Dynamo.Simulation.Tests.Feeds;
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Simulation.Tests;
+
+/// <summary>Scripts for the mutations that random runs rarely catch. Each returns what the checker has found.</summary>
+internal static class Courses
+{
+    private static readonly SimOptions Three = new(Nodes: 3, Overrides: "dynamo.hints.max = 0\n");
+    private static readonly SimOptions Five = new(Nodes: 5, Spares: 1);
+    private static readonly Key Bucket = new(Workload.Plain, "");
+    private static readonly Key[] Items = [.. Enumerable.Range(0, 16).Select(i => new Key(Workload.Plain, $"k{i}/a"))];
+
+    public static IReadOnlyDictionary<string, Course> ByMutation { get; } = new Dictionary<string, Course>
+    {
+        ["HintsNotStored"] = new(Rule.Durable, Five, run => WriteToFallbacks(run, drops: false)),
+        ["DropSkipsHints"] = new(Rule.DropHolds, Five, run => WriteToFallbacks(run, drops: true)),
+        ["CachesOvertakenReads"] = new(Rule.Durable, Three with { HasColdReads = true }, RaceReadsWithCommits),
+        ["IgnoresGaps"] = new(Rule.ReadsSeeWrites, Three, run => ReadWithoutHolders(run, allowsStale: false)),
+        ["StaleNotMarked"] = new(Rule.ReadsSeeWrites, Three, run => ReadWithoutHolders(run, allowsStale: true)),
+        ["ChecksOwnRecordOnly"] = new(Rule.TrueConditions, Three, ClaimDeletedKeys),
+        ["QueriesReadOneReplica"] = new(Rule.CompleteQueries, Three, run =>
+            AskStaleReplica(run, item => new(Verb.Query, Bucket) { Selection = new(item.Collection) })),
+        ["ExportsReadOneReplica"] = new(Rule.CompleteListing, Three, run =>
+            AskStaleReplica(run, _ => new(Verb.List, Bucket) { SpansBuckets = true })),
+        ["EventsNotWrittenBack"] = new(Rule.FeedOrder, Three, FollowWriteOfOneReplica),
+        ["BurialsNotListed"] = new(Rule.FeedMirrors, Three, FollowExpiry),
+        ["CursorsNotExtended"] = new(Rule.FeedCursors, Three, FollowBeyondRetention),
+        ["BothPlansWin"] = new(Rule.Convergence, Five, CommitRivalPlans),
+        ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
+    };
+
+    private static IReadOnlyList<Violation> WriteToFallbacks(ScriptedRun run, bool drops)
+    {
+        var key = new Key(Workload.Scratch, "k");
+        var primaries = run.Cluster.PrimariesOf(key.Stored);
+        run.Kill(primaries);
+        run.Put(key);
+        foreach (var node in primaries) node.Disk.Room = DiskRoom.DeletesOnly;
+        run.Start(primaries);
+        if (drops) run.Cluster.Finish(Simulation.BucketOperatorOf(run.Cluster, run.Workload, Scenario.Usual).DropAsync());
+        foreach (var node in primaries) node.Disk.Room = DiskRoom.Enough;
+        Assert.Empty(Simulation.Await(run.Cluster, Scenario.Usual, run.Stores.Obstacles));
+        run.Stores.ReadAll();
+        return run.Check();
+    }
+
+    // The cache is tiny, so each key is inspected before the next evicts it.
+    private static IReadOnlyList<Violation> RaceReadsWithCommits(ScriptedRun run)
+    {
+        Key[] keys = [.. Enumerable.Range(0, 100).Select(_ => run.Workload.FreshKey(Workload.Plain))];
+        run.Put(keys);
+        foreach (var key in keys)
+        {
+            run.Send(new Operation(Verb.Get, key), new Operation(Verb.Put, key));
+            run.Pass(0.1);
+            run.Stores.ReadAll(key.Equals);
+        }
+        return run.Check();
+    }
+
+    private static IReadOnlyList<Violation> ReadWithoutHolders(ScriptedRun run, bool allowsStale)
+    {
+        WriteWithoutThirdNode(run);
+        run.Kill(run.Nodes[..2]);
+        run.Nodes[1].Disk.Wipe();
+        run.Start(run.Nodes[1]);
+        run.Send(Items.Select(item => new Operation(Verb.Get, item) { AllowsStale = allowsStale }));
+        return run.Check();
+    }
+
+    private static IReadOnlyList<Violation> AskStaleReplica(ScriptedRun run, Func<Key, Operation> request)
+    {
+        WriteWithoutThirdNode(run);
+        foreach (var node in run.Nodes[..2]) run.Cluster.World.Network.Cut("c1", node.Id.Name);
+        foreach (var item in Items) run.Send(request(item));
+        return run.Check();
+    }
+
+    private static IReadOnlyList<Violation> ClaimDeletedKeys(ScriptedRun run)
+    {
+        var puts = run.Send(Items.Select(item => new Operation(Verb.Put, item)));
+        run.Pass(1);
+        run.Cluster.World.StallsRepair = true;
+        run.Kill(run.Nodes[2]);
+        foreach (var put in puts) run.Send(new Operation(Verb.Delete, put.Key) { Basis = put, Saw = [put.Number] });
+        run.Pass(6);
+        // A read repairs only once the last replica has responded.
+        run.Cluster.World.Network.Cut(run.Nodes[0].Id.Name, run.Nodes[2].Id.Name);
+        run.Start(run.Nodes[2]);
+        run.Send(Items.Select(item => new Operation(Verb.PutIfAbsent, item)));
+        return run.Check();
+    }
+
+    private static void WriteWithoutThirdNode(ScriptedRun run)
+    {
+        run.Cluster.World.StallsRepair = true;
+        run.Kill(run.Nodes[2]);
+        run.Put(Items);
+        // The coordinators give up on the third copy.
+        run.Pass(6);
+        run.Start(run.Nodes[2]);
+        Assert.Equal(0, run.Nodes[2].Engine!.Figures.Keys);
+    }
+
+    private static IEnumerable<Violation> FollowWriteOfOneReplica(ScriptedRun run)
+    {
+        var mirror = run.Follow(Workload.Plain);
+        run.Cluster.World.StallsRepair = true;
+        foreach (var node in run.Nodes)
+        {
+            run.Await(node.Engine!.WriteAsync(
+                [new MergeIn(new(StorageKey.Of($"k-{node.Id}")), FeedStage.Value("v", store: 1), ConflictMode.Siblings)]));
+        }
+        run.Await(mirror.CatchUpAsync());
+        return mirror.Copy.Violations;
+    }
+
+    private static IReadOnlyList<Violation> FollowExpiry(ScriptedRun run)
+    {
+        var mirror = run.Follow(Workload.Brief);
+        run.Put(new Key(Workload.Brief, "k"));
+        run.Pass(0.5);
+        run.Await(mirror.CatchUpAsync());
+        run.Pass(Workload.BriefTtl + 2);
+        return run.Await(mirror.CheckAsync());
+    }
+
+    private static IEnumerable<Violation> FollowBeyondRetention(ScriptedRun run)
+    {
+        var mirror = run.Follow(Workload.Plain);
+        foreach (var item in Items)
+        {
+            run.Put(item);
+            run.Pass(1);
+            run.Await(mirror.CatchUpAsync());
+        }
+        return mirror.Copy.Violations;
+    }
+
+    private static IEnumerable<Violation> CommitRivalPlans(ScriptedRun run)
+    {
+        foreach (var other in run.Nodes[1..]) run.Cluster.World.Network.Cut(run.Nodes[0].Id.Name, other.Id.Name);
+        foreach (var node in run.Nodes[..2]) run.Commit(node, ChangeKind.Leave, node);
+        run.Pass(2);
+        run.Cluster.World.Network.Heal();
+        run.Pass(30);
+        return run.Stores.Obstacles().Select(text => new Violation(Rule.Convergence, text));
+    }
+
+    private static IEnumerable<Violation> RestoreAroundJoins(ScriptedRun run)
+    {
+        var restores = new RestoreOperator(run.Cluster, run.Workload, run.Cluster.Stream("restores"));
+        run.Await(restores.RestoreAsync(run.Nodes[0], unreachable: null, undeletes: false));
+        run.Start(run.Nodes[3..]);
+        run.Commit(run.Nodes[0], ChangeKind.Join, run.Nodes[3..]);
+        run.Pass(15);
+        Assert.True(run.Cluster.State.Ring.IsSettled);
+        run.Cluster.Finish(restores.ReadAsync(run.Await(restores.RestoreAsync(run.Nodes[0], unreachable: null, undeletes: false))));
+        return restores.Check();
+    }
+
+    internal sealed record Course(Rule Rule, SimOptions Options, Func<ScriptedRun, IEnumerable<Violation>> Script)
+    {
+        public Violation[] Run(Scenario scenario) => OwnThread.Run(() =>
+        {
+            using var run = new ScriptedRun(scenario, Options);
+            return Script(run).ToArray();
+        });
+    }
+}
