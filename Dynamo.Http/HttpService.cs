@@ -24,6 +24,8 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
     private DynamoClient? _client;
     private WebApplication? _app;
 
+    public IHostApplicationLifetime? Lifetime => _app?.Lifetime;
+
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         var system = services.GetKeyedService<ActorSystem>(NodePaths.SystemName)

@@ -21,6 +21,9 @@ public sealed record NodeServices(
     DynamoSettings Settings, IActorRef Replica, IActorRef Hints, BackgroundPace Pace, PeerTraffic Traffic,
     RequestMeter Meter)
 {
+    /// <summary>False: no item waits for others to share its message, so requests end although time stands still.</summary>
+    internal bool Lingers { get; init; } = true;
+
     internal Func<StoreGaps> Gaps { get; init; } = () => StoreGaps.None;
 
     /// <summary>Runs a commit that changes no record.</summary>

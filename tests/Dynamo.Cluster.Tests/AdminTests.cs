@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 
 namespace Dynamo.Cluster.Tests;
@@ -72,10 +72,21 @@ public sealed class AdminTests(AdminTests.ThreeNodes cluster) : IClassFixture<Ad
     [Fact]
     public async Task Nodes_that_are_all_down_cost_one_timeout_in_all()
     {
-        var clock = Stopwatch.StartNew();
-        string[] contacts = [.. Enumerable.Range(1, 6).SelectMany(port => new[] { "--contact", $"127.0.0.1:{port}" })];
-        AssertRefused(await _dynamo.RunAsync(["admin", "status", "--timeout", "6s", .. contacts]), 3, "no node answered at 127.0.0.1:1, 127.0.0.1:2, ");
-        Assert.InRange(clock.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(20));
+        // Ports that are bound and refuse connections. One timeout for each would outlast the limit of any command.
+        var ports = Enumerable.Range(0, 64)
+            .Select(_ => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)).ToList();
+        try
+        {
+            ports.ForEach(port => port.Bind(new IPEndPoint(IPAddress.Loopback, 0)));
+            string[] contacts = [.. ports.SelectMany(port => new[] { "--contact", $"{port.LocalEndPoint}" })];
+            AssertRefused(
+                await _dynamo.RunAsync(["admin", "status", "--timeout", "6s", .. contacts]), 3,
+                $"no node answered at {contacts[1]}, {contacts[3]}, ");
+        }
+        finally
+        {
+            ports.ForEach(port => port.Dispose());
+        }
     }
 
     [Fact]

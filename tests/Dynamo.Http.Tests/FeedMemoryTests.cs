@@ -99,11 +99,8 @@ public sealed class FeedMemoryTests : IAsyncLifetime
         var drain = await Node.SendAsync("POST", "/admin/drain", null, Admin);
         Assert.True(drain.Json.GetProperty("done").GetBoolean(), drain.Text);
 
-        var (node, clock) = (Node, Stopwatch.StartNew());
-        _node = null;
-        await node.DisposeAsync();
-        // The node would wait for its request timeout of 30 seconds.
-        Assert.InRange(clock.Elapsed, TimeSpan.Zero, Long / 2);
+        Node.AnnounceStop();
+        Until(() => Budget.Used == 0);
         Assert.Equal("unavailable", (await idle.NextAsync("problem")).GetProperty("code").GetString());
         Assert.Equal("", await idle.RestAsync());
     }

@@ -53,6 +53,10 @@ public sealed class HttpNode : IAsyncLifetime
 
     internal ActorSystem Actors => _host.Services.GetRequiredService<ActorSystem>();
 
+    /// <summary>The first step of a stop. The server runs on, so it cuts no connection.</summary>
+    internal void AnnounceStop() =>
+        _host.Services.GetServices<IHostedService>().OfType<HttpService>().Single().Lifetime!.StopApplication();
+
     internal Task StartAsync() => _host.StartAsync();
 
     public async Task InitializeAsync()

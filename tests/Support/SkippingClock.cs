@@ -7,19 +7,31 @@ using Akka.Event;
 namespace Dynamo.Tests.Support;
 
 /// <summary>
-/// The usual scheduler, with a monotonic clock that a test can put forward. So a test keeps its timeouts long and lets exactly one run out: a short one also runs out whenever the
-/// machine is busy. Timers keep their pace.
+/// The usual scheduler, with a monotonic clock that a test can put forward. Timers keep their pace. With
+/// <see cref="Patient"/> or <see cref="Stopped"/>, a busy machine lets no timeout run out.
 /// </summary>
 public sealed class SkippingClock(Config config, ILoggingAdapter log) : IScheduler, IAdvancedScheduler, IDisposable
 {
+    // Shorter delays are pauses.
+    private static readonly TimeSpan MinTimeoutOfAsk = TimeSpan.FromMilliseconds(100);
+
     private readonly IScheduler _usual = new HashedWheelTimerScheduler(config, log);
     private readonly ConcurrentQueue<(TimeSpan Due, Action Run, ICancelable Timer)> _timeouts = [];
+    private readonly bool _isStopped = config.GetBoolean("skipping-clock.stopped");
+    private readonly TimeSpan _minTimeout = config.GetTimeSpan("skipping-clock.min-timeout", TimeSpan.Zero);
     private long _skippedTicks;
     private volatile bool _isWithoutPeriodic;
 
     public static Config Config { get; } = $"akka.scheduler.implementation = \"{typeof(SkippingClock).AssemblyQualifiedName}\"";
 
-    public TimeSpan MonotonicClock => _usual.MonotonicClock + TimeSpan.FromTicks(Interlocked.Read(ref _skippedTicks));
+    /// <summary>Asks time out by <see cref="SkipAndExpireAsks"/>, or after a minute, so that a broken test still ends.</summary>
+    public static Config Patient { get; } = Config.WithFallback("skipping-clock.min-timeout = 1m");
+
+    /// <summary>As <see cref="Patient"/>, and the monotonic clock moves only when the test skips time.</summary>
+    public static Config Stopped { get; } = Patient.WithFallback("skipping-clock.stopped = on");
+
+    public TimeSpan MonotonicClock =>
+        (_isStopped ? TimeSpan.FromMinutes(1) : _usual.MonotonicClock) + TimeSpan.FromTicks(Interlocked.Read(ref _skippedTicks));
 
     public TimeSpan HighResMonotonicClock => _usual.HighResMonotonicClock;
 
@@ -63,7 +75,7 @@ public sealed class SkippingClock(Config config, ILoggingAdapter log) : ISchedul
     public void ScheduleOnce(TimeSpan delay, Action action, ICancelable cancelable)
     {
         if (cancelable is not null) _timeouts.Enqueue((MonotonicClock + delay, action, cancelable));
-        _usual.Advanced.ScheduleOnce(delay, action, cancelable);
+        _usual.Advanced.ScheduleOnce(delay >= MinTimeoutOfAsk && delay < _minTimeout ? _minTimeout : delay, action, cancelable);
     }
 
     public void ScheduleOnce(TimeSpan delay, Action action) =>

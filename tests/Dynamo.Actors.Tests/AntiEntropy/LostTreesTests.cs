@@ -20,7 +20,7 @@ public sealed class LostTreesTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<
     private readonly Peers _peers;
 
     public LostTreesTests(Peers peers)
-        : base(Given.Remoting, NodePaths.SystemName)
+        : base(SkippingClock.Patient.WithFallback(Given.Remoting), NodePaths.SystemName)
     {
         _peers = peers;
         peers.FallSilent();

@@ -20,7 +20,7 @@ public sealed class RestartTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pe
     private readonly IActorRef _antiEntropy;
 
     public RestartTests(Peers peers)
-        : base(Given.Remoting, NodePaths.SystemName)
+        : base(SkippingClock.Patient.WithFallback(Given.Remoting), NodePaths.SystemName)
     {
         _peers = peers;
         peers.FallSilent();

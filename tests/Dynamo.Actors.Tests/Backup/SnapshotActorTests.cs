@@ -21,7 +21,7 @@ public sealed class SnapshotActorTests : Akka.TestKit.Xunit2.TestKit
     private readonly IActorRef _snapshots;
 
     public SnapshotActorTests()
-        : base(Given.Remoting, NodePaths.SystemName) => _snapshots = Sys.ActorOf(
+        : base(SkippingClock.Patient.WithFallback(Given.Remoting), NodePaths.SystemName) => _snapshots = Sys.ActorOf(
             SnapshotActor.Props(Given.N1, Given.Bucket(3, 2, 2), _engine, new(_engine, Log), _pace, pageBytes: 1000));
 
     [Theory]

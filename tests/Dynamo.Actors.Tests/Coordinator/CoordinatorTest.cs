@@ -30,7 +30,7 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
     private long _lastId;
 
     protected CoordinatorTest(Peers peers)
-        : base(SkippingClock.Config.WithFallback(Given.Remoting), NodePaths.SystemName)
+        : base(SkippingClock.Stopped.WithFallback(Given.Remoting), NodePaths.SystemName)
     {
         _peers = peers;
         peers.FallSilent();
@@ -59,7 +59,7 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
     protected void Start(int nodes = 3, string hocon = "", params NodeId[] down)
     {
         Settings = Given.Settings($"dynamo.request {{ replica-timeout = 20s, timeout = 60s }}\ndynamo.tombstones.grace = 5m\n{hocon}");
-        var node = new NodeServices(Settings, Replica, Hints, Given.Pace(), new PeerTraffic(), Requests);
+        var node = new NodeServices(Settings, Replica, Hints, Given.Pace(), new PeerTraffic(), Requests) { Lingers = false };
         Coordinator = Sys.ActorOf(CoordinatorActor.Props(node));
         var own = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;
         var members = _peers.First(nodes - 1).Select(p => p.Member).Prepend(Given.Member(Given.N1, new NodeAddress(own.Host, own.Port!.Value)));

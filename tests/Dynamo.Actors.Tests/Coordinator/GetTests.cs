@@ -36,6 +36,8 @@ public sealed class GetTests(Peers peers) : CoordinatorTest(peers)
         Start(hocon: "dynamo.request.replica-timeout = 50s");
         var (n2, n3, key) = (ReplicaOf(Given.N2), ReplicaOf(Given.N3), KeyOf(Given.N1));
         Ask([.. Enumerable.Range(0, 10).Select(_ => Get(key))]);
+        ExpectNoMoreReplies();
+        SkippingClock.Skip(Sys, TimeSpan.FromSeconds(1));
         foreach (var peer in new[] { n2, n3 })
             for (var reads = 0; reads < 10;) reads += peer.ExpectMsg<ReadBatch>(Given.Long).Items.Length;
         ExpectNoMoreReplies();

@@ -35,6 +35,7 @@ public sealed class HotKeyTests(Peers peers) : CoordinatorTest(peers)
         Start();
         Ask(Put(Hot, Large), Put(Hot, "small", timeoutMs: 1));
         Assert.Single(Replica.ExpectMsg<MintBatch>(Given.Long).Items);
+        SkippingClock.Skip(Sys, TimeSpan.FromSeconds(1));
         Assert.Equal(2, ExpectFailure(FailureKind.Overloaded).Id);
     }
 }

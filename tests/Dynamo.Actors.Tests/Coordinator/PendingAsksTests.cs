@@ -13,7 +13,7 @@ public sealed class PendingAsksTests : Akka.TestKit.Xunit2.TestKit
     private readonly TestProbe _asked;
 
     public PendingAsksTests()
-        : base(SkippingClock.Config)
+        : base(SkippingClock.Stopped)
     {
         _asks = new PendingAsks(TestActor);
         _asked = CreateTestProbe();

@@ -262,6 +262,7 @@ public sealed class PutTests(Peers peers) : CoordinatorTest(peers)
         var put = Put(KeyOf(Given.N1), "apple");
         Ask(put);
         Replica.ExpectMsg<MintBatch>(Given.Long);
+        SkippingClock.Skip(Sys, Settings.Request.Timeout);
         var failed = ExpectFailure(FailureKind.QuorumNotMet);
         Assert.Equal((2, 0), (failed.Needed, failed.Had));
         Assert.StartsWith("0 of the 2 needed answered in time", failed.Reason, StringComparison.Ordinal);

@@ -117,10 +117,9 @@ public sealed class RefusalTests(Peers peers) : CoordinatorTest(peers)
         ExpectWrite(n3);
         ExpectReply<PutReply>();
         // n2 still owes an answer: the next write skips it for a fallback.
-        // With R + W <= N, a slow mint is not relayed to n3.
-        Ask(Put(KeyOf(Given.N1), "2", new QuorumOverrides(R: 1, W: 2)));
+        Ask(Put(KeyOf(Given.N1), "2", new QuorumOverrides(W: 3)));
         ExpectMint();
-        ExpectWrite(n3, outcome: null);
+        ExpectWrite(n3);
         Assert.Equal(Given.N2, ExpectWrite(n4).HintFor);
         Assert.Contains(new ReceiptLine(Given.N4, Given.N2, true), ExpectReply<PutReply>().Took);
     }

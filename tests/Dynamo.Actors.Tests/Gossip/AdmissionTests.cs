@@ -21,7 +21,7 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
     private readonly TestProbe _log;
 
     public AdmissionTests()
-        : base(Given.Remoting, NodePaths.SystemName)
+        : base(SkippingClock.Stopped.WithFallback(Given.Remoting), NodePaths.SystemName)
     {
         (_parent, _peer, _log) = (CreateTestProbe("parent"), CreateTestProbe("peer"), CreateTestProbe("log"));
         Sys.EventStream.Subscribe(_log, typeof(Warning));
@@ -63,7 +63,7 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
         gossiper.Tell(Syn(Given.Origin(Given.N2, protocol: (int)FeatureLevel.V050)), _peer);
         var refused = _peer.ExpectMsg<GossipRefused>(Given.Long);
         Assert.Equal(Refusal.Gone, refused.Kind);
-        Assert.Contains("feature level 0.7.0, but node n2 supports only 0.5.0", refused.Reason, StringComparison.Ordinal);
+        Assert.Contains("feature level 0.8.0, but node n2 supports only 0.5.0", refused.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -172,6 +172,7 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
 
         gossiper.Tell(new ReachRequest(Given.N3, peer.Address, 300), admin);
         _peer.Reply(new Pong(Given.Origin(Given.N2), _peer.FishForMessage<Ping>(_ => true, Given.Long).Number));
+        SkippingClock.Skip(Sys, TimeSpan.FromSeconds(1));
         Assert.False(admin.ExpectMsg<ReachReport>(Given.Long).IsReached);
     }
 

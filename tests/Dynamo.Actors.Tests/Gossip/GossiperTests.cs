@@ -26,7 +26,7 @@ public sealed class GossiperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
     private IActorRef _gossiper = ActorRefs.Nobody;
 
     public GossiperTests(Peers peers)
-        : base(Given.Remoting, NodePaths.SystemName)
+        : base(SkippingClock.Stopped.WithFallback(Given.Remoting), NodePaths.SystemName)
     {
         _peers = peers;
         peers.FallSilent();
@@ -100,7 +100,7 @@ public sealed class GossiperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
 
         // The former listener may hold a view of the former gossiper, which would not show that this one serves.
         _listener = CreateTestProbe("next-listener");
-        Start();
+        Start(waitsForPeers: true);
         _gossiper.Tell(new DirectoryRequest(0), _peer);
         var state = _peer.ExpectMsg<ClusterDirectory>(Given.Long).State;
         Assert.Equal((2, 3), (state.Members.Count, state.Buckets["logs"].Version));
@@ -318,10 +318,18 @@ public sealed class GossiperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
         Assert.Equal("bucket logs: r must be between 1 and 3 (got 4)", _peer.ExpectMsg<AdminRefused>(Given.Long).Reason);
     }
 
-    private void Start(string dynamo = "")
+    private void Start(string dynamo = "", bool waitsForPeers = false)
     {
         var settings = Given.Settings($"dynamo {{ gossip {{ interval = 60s, heartbeat-interval = 60s }}\n{dynamo} }}");
         _gossiper = Sys.ActorOf(Gossiper.Props(settings, Given.Member(Given.N1, Own), _engine, new Random(1), new PeerTraffic(), [_listener]));
+        if (waitsForPeers)
+        {
+            AwaitCondition(() =>
+            {
+                SkippingClock.Skip(Sys, TimeSpan.FromMilliseconds(200));
+                return _listener.HasMessages;
+            }, Given.Long, TimeSpan.FromMilliseconds(100));
+        }
         // One change at the start and, as in each round, one in the first round.
         NextChange();
     }

@@ -25,7 +25,7 @@ public sealed class MembershipTests : Akka.TestKit.Xunit2.TestKit
     private readonly TestProbe _peer;
 
     public MembershipTests()
-        : base(Given.Remoting, NodePaths.SystemName) => (_parent, _peer) = (CreateTestProbe("parent"), CreateTestProbe("peer"));
+        : base(SkippingClock.Stopped.WithFallback(Given.Remoting), NodePaths.SystemName) => (_parent, _peer) = (CreateTestProbe("parent"), CreateTestProbe("peer"));
 
     // ---- incarnations
 

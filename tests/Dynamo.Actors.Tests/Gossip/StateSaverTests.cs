@@ -19,7 +19,7 @@ public sealed class StateSaverTests : Akka.TestKit.Xunit2.TestKit
     private readonly HeldEngine _engine = new(new MemoryEngine(new StoreId(1)));
 
     public StateSaverTests()
-        : base(Given.Remoting, NodePaths.SystemName) => _engine.FailNamed(new StoreException("the disk is full"));
+        : base(SkippingClock.Stopped.WithFallback(Given.Remoting), NodePaths.SystemName) => _engine.FailNamed(new StoreException("the disk is full"));
 
     private bool IsSaved => _engine.GetMeta("cluster") is not null;
 

@@ -25,7 +25,7 @@ public sealed class HintBufferTests : Akka.TestKit.Xunit2.TestKit, IClassFixture
     private IActorRef _hints = ActorRefs.Nobody;
 
     public HintBufferTests(Peers peers)
-        : base(Given.Remoting, NodePaths.SystemName)
+        : base(SkippingClock.Patient.WithFallback(Given.Remoting), NodePaths.SystemName)
     {
         _peers = peers;
         peers.FallSilent();
@@ -190,8 +190,10 @@ public sealed class HintBufferTests : Akka.TestKit.Xunit2.TestKit, IClassFixture
         Keep(("a", Given.N2), ("b", Given.N2));
         Show();
         var first = n2.ExpectMsg<WriteBatch>(Given.Long).Items[0].Key;
+        SkippingClock.SkipAndExpireAsks(Sys, TimeSpan.FromSeconds(1));
         var second = n2.ExpectMsg<WriteBatch>(Given.Long).Items[0].Key;
         Assert.NotEqual(first, second);
+        SkippingClock.SkipAndExpireAsks(Sys, TimeSpan.FromSeconds(1));
         Assert.Equal(first, n2.ExpectMsg<WriteBatch>(Given.Long).Items[0].Key);
         Assert.Equal(2, _engine.Figures.Hints);
     }

@@ -18,7 +18,7 @@ public sealed class RemovedFounderTests : Akka.TestKit.Xunit2.TestKit, IClassFix
     private readonly Peers _peers;
 
     public RemovedFounderTests(Peers peers)
-        : base(Given.Remoting, NodePaths.SystemName)
+        : base(SkippingClock.Patient.WithFallback(Given.Remoting), NodePaths.SystemName)
     {
         _peers = peers;
         peers.FallSilent();

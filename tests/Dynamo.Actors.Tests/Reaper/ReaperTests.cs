@@ -28,7 +28,7 @@ public sealed class ReaperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pee
     private readonly TestProbe _n4;
 
     public ReaperTests(Peers peers)
-        : base(Given.Remoting, NodePaths.SystemName)
+        : base(SkippingClock.Patient.WithFallback(Given.Remoting), NodePaths.SystemName)
     {
         _peers = peers;
         peers.FallSilent();

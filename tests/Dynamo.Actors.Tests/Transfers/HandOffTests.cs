@@ -26,7 +26,7 @@ public sealed class HandOffTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pe
     private readonly NodeAddress _address;
 
     public HandOffTests(Peers peers)
-        : base(Given.Remoting, NodePaths.SystemName)
+        : base(SkippingClock.Patient.WithFallback(Given.Remoting), NodePaths.SystemName)
     {
         _peers = peers;
         peers.FallSilent();

@@ -47,10 +47,10 @@ public sealed class CodecTests
         var writer = new ByteWriter();
         Dot[] dots = [.. Enumerable.Range(1, Siblings).Select(i => new Dot(new Tenure(new StoreId((ulong)i), i), 1 + (i % 2)))];
         VersionCodec.Write(writer, new VersionSet(CausalContext.Of(dots.Where(d => d.Count == 1), dots.Where(d => d.Count == 2).Select(d => new DotRun(d.Tenure, 2, 3))), [.. dots.Select(d => new Sibling(d, default, true, 0, 0))]));
-        var start = System.Diagnostics.Stopwatch.GetTimestamp();
+        var start = Environment.CpuUsage.TotalTime;
         var reader = new ByteReader(writer.ToArray());
         Assert.Equal(Siblings, VersionCodec.ReadVersionSet(ref reader).Siblings.Length);
-        Assert.InRange(System.Diagnostics.Stopwatch.GetElapsedTime(start).TotalSeconds, 0, 120);
+        Assert.InRange((Environment.CpuUsage.TotalTime - start).TotalSeconds, 0, 120);
     }
 
     [Fact]

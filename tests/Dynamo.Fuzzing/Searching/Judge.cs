@@ -6,7 +6,7 @@ namespace Dynamo.Fuzzing.Searching;
 /// <summary>Runs a decoder on an input and says what is wrong with how it took it.</summary>
 internal static class Judge
 {
-    // Other processes may hold this one up, and the first run compiles: only the best of several runs counts.
+    // Other threads may hold this one up, and the first run compiles: only the best of several runs counts.
     private const int Attempts = 5;
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(200);
 
@@ -20,7 +20,7 @@ internal static class Judge
 
     private static Fault? FaultOnce(Target target, byte[] input)
     {
-        var start = Stopwatch.GetTimestamp();
+        var (start, cpuBefore) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
         var before = GC.GetAllocatedBytesForCurrentThread();
         try
         {
@@ -35,7 +35,9 @@ internal static class Judge
             return new Fault(e.ToString(), IsMeasured: false);
         }
         var time = Stopwatch.GetElapsedTime(start);
-        return time > Slow ? new Fault($"an input of {input.Length} bytes took {time.TotalMilliseconds:0} ms", IsMeasured: true) : null;
+        // The time that a busy machine gave to other processes does not count.
+        return time > Slow && Environment.CpuUsage.TotalTime - cpuBefore > Slow
+            ? new Fault($"an input of {input.Length} bytes took {time.TotalMilliseconds:0} ms", IsMeasured: true) : null;
     }
 
     private sealed record Fault(string Text, bool IsMeasured);
