@@ -44,8 +44,10 @@ internal sealed class FeedStart(DynamoWatch watch, FeedMembers members, TimeSpan
         for (var (deadline, isFirst) = (members.Now + timeout, true); ; isFirst = false)
         {
             var cluster = members.Directory;
-            NodeId[] asked = [.. cluster.State.Ring.Owners
-                .Where(node => !cluster.State.IsGone(node) && !(isFirst && cluster.Unreachable.Contains(node)))];
+            NodeId[] owners = [.. cluster.State.Ring.Owners.Where(node => !cluster.State.IsGone(node))];
+            NodeId[] up = [.. owners.Except(cluster.Unreachable)];
+            // A directory that has most nodes down may be that of a cut-off node, whose feed setting is old.
+            var asked = isFirst && 2 * up.Length > owners.Length ? up : owners;
             var responses = await Task.WhenAll(asked.Select(node => members.PollAsync(
                 new FeedPoll(node, watch.Bucket, watch.Prefix, null) { StartMs = FeedPoll.AtHead }))).ConfigureAwait(false);
             var refusal = responses.Select(RefusalIn).ToArray().LastOrDefault(reason => reason is not null);

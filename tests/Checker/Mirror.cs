@@ -135,8 +135,10 @@ public sealed class Mirror(
     {
         if (contacts() is not { Length: > 0 } nodes) return;
         if (retention is null) copy.OffOrders++;
-        await ((Task)admin.SetFeedAsync(nodes[random.Next(nodes.Length)], copy.Bucket, retention, AdminTimeout))
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        var order = admin.SetFeedAsync(nodes[random.Next(nodes.Length)], copy.Bucket, retention, AdminTimeout);
+        await ((Task)order).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        var hasReachedAll = order.IsCompletedSuccessfully && await order is [];
+        copy.IsOffSpreading = !hasReachedAll && (retention is null || copy.IsOffSpreading);
     }
 
     private Task PauseAsync(double maxSeconds) => workload.PauseAsync(TimeSpan.FromSeconds(maxSeconds * random.NextDouble()));

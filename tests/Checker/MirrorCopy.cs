@@ -32,6 +32,9 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
     /// <summary>Orders to turn the feed off that have not expired a cursor yet. Each may arrive at any later time.</summary>
     public int OffOrders { get; set; }
 
+    /// <summary>Some node may have missed the last of those orders, and still start cursors of the former feed.</summary>
+    public bool IsOffSpreading { get; set; }
+
     public IEnumerable<Violation> Violations => _found.Concat(history.Tally.Audit(MissedWrites)).Take(5);
 
     private bool MayHaveExpired => history.Now - _confirmedAt > retention.TotalSeconds - history.ClockError - 1;
@@ -57,7 +60,7 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
 
     public void CaughtUp(double roundStart)
     {
-        history.Tally.Judges(Rule.FeedCursors, OffOrders == 0 && !MayHaveExpired);
+        history.Tally.Judges(Rule.FeedCursors, OffOrders == 0 && !IsOffSpreading && !MayHaveExpired);
         _confirmedAt = roundStart;
         _marks.Add(new Mark(_since, roundStart, _seen, MayHaveLostMajority()));
     }
@@ -65,7 +68,8 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
     public void Expired(string message)
     {
         if (IsExcused(Rule.FeedCursors)) return;
-        if (history.Tally.Excuses(Rule.FeedCursors, Excuse.FeedTurnedOff, OffOrders > 0)) OffOrders--;
+        if (history.Tally.Excuses(Rule.FeedCursors, Excuse.FeedTurnedOff, OffOrders > 0 || IsOffSpreading))
+            OffOrders = Math.Max(0, OffOrders - 1);
         else _found.Add(new(Rule.FeedCursors, $"at {history.Now:0.000} s, caught up as of {_confirmedAt:0.000} s: {message}"));
     }
 

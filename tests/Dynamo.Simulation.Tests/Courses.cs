@@ -91,10 +91,11 @@ internal static class Courses
         run.Kill(run.Nodes[2]);
         foreach (var put in puts) run.Send(new Operation(Verb.Delete, put.Key) { Basis = put, Saw = [put.Number] });
         run.Pass(6);
-        // A read repairs only once the last replica has responded.
-        run.Cluster.World.Network.Cut(run.Nodes[0].Id.Name, run.Nodes[2].Id.Name);
         run.Start(run.Nodes[2]);
-        run.Send(Items.Select(item => new Operation(Verb.PutIfAbsent, item)));
+        Assert.DoesNotContain(Items, item => run.Nodes[2].Engine!.Read(new RecordKey(item.Stored)).Versions.IsDeleted);
+        // Slow reads ask a spare, and repair the stale replica only once that has responded too.
+        run.Cluster.World.Network.Faults = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(150));
+        foreach (var item in Items) run.Send(new Operation(Verb.PutIfAbsent, item));
         return run.Check();
     }
 

@@ -1,5 +1,7 @@
 using Akka.Actor;
+using Dynamo.Client;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -180,6 +182,21 @@ public sealed class RegressionTests
 
         AssertReached(asked > 2);
         Assert.NotEmpty(page.Keys);
+    });
+
+    [Fact]
+    public void A_new_consumer_does_not_take_the_feed_setting_of_a_cut_off_node() => FeedStage.Run(s =>
+    {
+        var (stale, network) = (s.Nodes[2], s.Cluster.World.Network);
+        Isolate(s, stale);
+        foreach (var node in s.Nodes[..2]) network.Cut("consumer", node.Id.Name);
+        s.Wait(20);
+        s.SetFeed(null);
+        AssertReached(Unreachable(s, stale).Length == 2 && stale.Engine!.Feeds.All.ContainsKey(FeedStage.Bucket));
+        foreach (var node in s.Nodes[..2]) network.Heal("consumer", node.Id.Name);
+        s.Wait(2);
+
+        Assert.Equal(FailureCodes.NoFeed, Assert.ThrowsAny<DynamoException>(() => s.CatchUp()).Code);
     });
 
     private static void Run(int nodes, int spares, Action<FeedStage> test) => FeedStage.Run(test, nodes, spares, retention: 0);
