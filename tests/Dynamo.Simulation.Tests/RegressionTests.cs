@@ -187,16 +187,22 @@ public sealed class RegressionTests
     [Fact]
     public void A_new_consumer_does_not_take_the_feed_setting_of_a_cut_off_node() => FeedStage.Run(s =>
     {
-        var (stale, network) = (s.Nodes[2], s.Cluster.World.Network);
+        var (stale, hasItsView) = (s.Nodes[2], false);
         Isolate(s, stale);
-        foreach (var node in s.Nodes[..2]) network.Cut("consumer", node.Id.Name);
         s.Wait(20);
         s.SetFeed(null);
-        AssertReached(Unreachable(s, stale).Length == 2 && stale.Engine!.Feeds.All.ContainsKey(FeedStage.Bucket));
-        foreach (var node in s.Nodes[..2]) network.Heal("consumer", node.Id.Name);
-        s.Wait(2);
+        s.Cluster.World.Arrived += (at, message) =>
+            hasItsView |= at.Name == "consumer" && message is ClusterDirectory directory && directory.Unreachable.Contains(s.Nodes[0].Id);
 
-        Assert.Equal(FailureCodes.NoFeed, Assert.ThrowsAny<DynamoException>(() => s.CatchUp()).Code);
+        // The responses to gets make the client ask their coordinators for a directory.
+        foreach (var key in FeedStage.Keys(40))
+        {
+            s.Cluster.Finish(s.Consumer.TryGetAsync(key, new(R: 1)));
+            s.Wait(0.5);
+            Assert.Equal(FailureCodes.NoFeed, Assert.ThrowsAny<DynamoException>(() => s.CatchUp()).Code);
+        }
+
+        AssertReached(hasItsView && stale.Engine!.Feeds.All.ContainsKey(FeedStage.Bucket));
     });
 
     private static void Run(int nodes, int spares, Action<FeedStage> test) => FeedStage.Run(test, nodes, spares, retention: 0);

@@ -301,7 +301,9 @@ public static class Simulation
                 : $"[{node.Id}: epoch {status.RingEpoch}, believes down: {string.Join(' ', status.Unreachable)}, state {status.StateHash:x}, {status.Keys} keys]";
         }
         foreach (var node in cluster.Nodes.Where(n => n.IsGone)) yield return $"[{node.Id} is gone: {node.LastWords}]";
-        var transfers = cluster.Run(admin.TransfersAsync(cluster.Members.First().Address, TimeSpan.FromSeconds(5)), TimeSpan.FromMinutes(1));
+        var transfers = cluster.Run(
+            NodeQuestions.MaybeAsync(() => admin.TransfersAsync(cluster.Members.First().Address, TimeSpan.FromSeconds(5))),
+            TimeSpan.FromMinutes(1)) ?? [];
         foreach (var line in transfers.SelectMany(t => (t.Receiving ?? []).Concat(t.HandingOff ?? []).Select(r => $"[{t.Node}: {r.From} → {r.To}: {r.Waiting}]")).Distinct())
             yield return line;
     }

@@ -42,6 +42,13 @@ public sealed class SkippingClock(Config config, ILoggingAdapter log) : ISchedul
     /// <param name="system">Made with <see cref="Config"/>.</param>
     public static void Skip(ActorSystem system, TimeSpan time) => Interlocked.Add(ref ((SkippingClock)system.Scheduler)._skippedTicks, time.Ticks);
 
+    /// <summary>One step of a wait for something that only time brings.</summary>
+    public static bool SkipUnless(ActorSystem system, bool isDone)
+    {
+        if (!isDone) Skip(system, TimeSpan.FromMilliseconds(200));
+        return isDone;
+    }
+
     /// <summary>As <see cref="Skip"/>, and asks that are due by then time out.</summary>
     public static void SkipAndExpireAsks(ActorSystem system, TimeSpan time)
     {

@@ -172,7 +172,7 @@ public sealed class AdmissionTests : Akka.TestKit.Xunit2.TestKit
 
         gossiper.Tell(new ReachRequest(Given.N3, peer.Address, 300), admin);
         _peer.Reply(new Pong(Given.Origin(Given.N2), _peer.FishForMessage<Ping>(_ => true, Given.Long).Number));
-        SkippingClock.Skip(Sys, TimeSpan.FromSeconds(1));
+        AwaitCondition(() => SkippingClock.SkipUnless(Sys, admin.HasMessages), Given.Long, TimeSpan.FromMilliseconds(100));
         Assert.False(admin.ExpectMsg<ReachReport>(Given.Long).IsReached);
     }
 

@@ -323,13 +323,7 @@ public sealed class GossiperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<P
         var settings = Given.Settings($"dynamo {{ gossip {{ interval = 60s, heartbeat-interval = 60s }}\n{dynamo} }}");
         _gossiper = Sys.ActorOf(Gossiper.Props(settings, Given.Member(Given.N1, Own), _engine, new Random(1), new PeerTraffic(), [_listener]));
         if (waitsForPeers)
-        {
-            AwaitCondition(() =>
-            {
-                SkippingClock.Skip(Sys, TimeSpan.FromMilliseconds(200));
-                return _listener.HasMessages;
-            }, Given.Long, TimeSpan.FromMilliseconds(100));
-        }
+            AwaitCondition(() => SkippingClock.SkipUnless(Sys, _listener.HasMessages), Given.Long, TimeSpan.FromMilliseconds(100));
         // One change at the start and, as in each round, one in the first round.
         NextChange();
     }

@@ -23,6 +23,7 @@ internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[]
     public async Task RunAsync(TimeSpan length)
     {
         foreach (var site in sites[1..]) await LinkAsync(site);
+        if (OperatedRun.NeedsCalm(world.Mutation)) return;
         var copied = sites[random.Next(sites.Length)];
         var copies = copied.Cluster.Nodes.Select(node => node.Disk.Copy()).ToArray();
         for (var left = random.Next(1, 3); left > 0 && !ledger.IsOver; left--)

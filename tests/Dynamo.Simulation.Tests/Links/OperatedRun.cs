@@ -36,8 +36,11 @@ internal sealed class OperatedRun
 
     private OperatedSite First => _sites[0];
 
-    // Faults start proofs of their own, which hide this mutation.
-    private bool HasFaults => _scenario.Wire != WireMutation.SyncsProveNothing;
+    private bool HasFaults => !NeedsCalm(_scenario.Wire);
+
+    /// <summary>Faults and unlinks hide these mutations: they start proofs of their own, or make the command fail.</summary>
+    public static bool NeedsCalm(WireMutation mutation) =>
+        mutation is WireMutation.SyncsProveNothing or WireMutation.ChangesSeemConfirmed or WireMutation.CleanStopsIgnored;
 
     public static SimulationRun Run(int seed, Scenario kind)
     {
