@@ -33,9 +33,12 @@ internal readonly record struct SiteSerial(long Number, RollStamp RaisedAt, long
 
     /// <summary>The operator accepts that deleted keys may come back. Numbers rise more slowly than the clock.</summary>
     public static ClusterState Merge(ClusterState state, string self, long nowMs) =>
-        state.Links.PeersOf(self).Aggregate(state, (merged, peer) => Of(state, self, peer) is { Number: > 0 } serial
-            ? (serial with { Number = serial.Number + nowMs, RaisedAt = new RollCalls(state).Stamp }).Into(merged, self, peer)
-            : merged);
+        state.Links.PeersOf(self).Aggregate(state, (merged, peer) =>
+        {
+            // A copy may predate the first number. Its peer may also be of an older release, so reaping must not wait for it.
+            var serial = Of(state, self, peer) is { Number: > 0 } known ? known : new() { ConfirmedCall = long.MaxValue };
+            return (serial with { Number = serial.Number + nowMs, RaisedAt = new RollCalls(state).Stamp }).Into(merged, self, peer);
+        });
 
     /// <summary>
     /// The buckets whose due tombstones may go: each site that shares them refuses every copy from before those tombstones.
