@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 using System.Text.Json;
 using Dynamo.Client;
 using Dynamo.Http.Answers;
@@ -15,7 +16,9 @@ namespace Dynamo.Http.Feed;
 /// One stream of changes. It holds one page at a time, so a slow reader slows only its own stream. To free its duplicate
 /// filter, it reopens the feed at its cursor, which can only repeat events.
 /// </summary>
-internal sealed class FeedResponse(HttpContext http, DynamoClient client, FeedShare share, RequestSettings settings)
+/// <param name="isEvents">Server-sent events; otherwise NDJSON.</param>
+internal sealed class FeedResponse(
+    HttpContext http, DynamoClient client, FeedShare share, RequestSettings settings, bool isEvents)
 {
     // Entries of the duplicate filter, and the size of one.
     private const int LargeFilter = 20_000;
@@ -57,7 +60,8 @@ internal sealed class FeedResponse(HttpContext http, DynamoClient client, FeedSh
         }
         catch (Exception e) when (ProblemOf(e, stopping) is { } problem)
         {
-            if (!http.Response.HasStarted) throw new ProblemException(problem);
+            // An EventSource shows neither the status nor the body of an error, and does not reconnect after one.
+            if (!http.Response.HasStarted && !isEvents) throw new ProblemException(problem);
             TryHold(0);
             await WriteAsync([new FeedLine(Problem: problem)]);
         }
@@ -124,13 +128,17 @@ internal sealed class FeedResponse(HttpContext http, DynamoClient client, FeedSh
 
     private Task WriteAsync(IEnumerable<FeedLine> lines)
     {
-        if (!http.Response.HasStarted)
-        {
-            http.Response.ContentType = MediaTypes.Lines;
-            http.Response.Headers.CacheControl = "no-store";
-        }
-        return KeyResults.WriteLinesAsync(
-            http, lines.Select(line => JsonSerializer.SerializeToUtf8Bytes(line, HttpJson.Plain.FeedLine)).ToAsyncEnumerable());
+        if (!http.Response.HasStarted) MediaTypes.BeginStream(http.Response, isEvents ? MediaTypes.Events : MediaTypes.Lines);
+        return KeyResults.WriteLinesAsync(http, lines.Select(Encode).ToAsyncEnumerable());
+    }
+
+    // Only the end of a page has an id, so a reader that reconnects gets the whole page again.
+    private byte[] Encode(FeedLine line)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(line, HttpJson.Plain.FeedLine);
+        if (!isEvents) return json;
+        var fields = line.Cursor is { } cursor ? $"event: cursor\nid: {cursor}\n" : line.Problem is null ? "" : "event: problem\n";
+        return [.. Encoding.UTF8.GetBytes(fields), .. "data: "u8, .. json, .. "\n"u8];
     }
 
     /// <returns>Null: the connection is gone, or this program has a fault.</returns>
@@ -140,7 +148,7 @@ internal sealed class FeedResponse(HttpContext http, DynamoClient client, FeedSh
         : Problems.Of(e);
 
     // The page, the write buffer, and the JSON of one change at a time. Base64 makes a value a third longer.
-    private static long BytesOf(FeedPage page)
+    private long BytesOf(FeedPage page)
     {
         var (keys, values, largest) = (0L, 0L, 0L);
         foreach (var (key, result) in page.Changes)
@@ -149,6 +157,8 @@ internal sealed class FeedResponse(HttpContext http, DynamoClient client, FeedSh
             keys += ChangeBytes + key.Bytes.Length + (key.Sort?.Bytes.Length ?? 0);
             (values, largest) = (values + bytes, Math.Max(largest, bytes));
         }
+        // An event is a copy of its JSON.
+        if (isEvents) largest *= 2;
         return ConsumerBytes + page.HeldBytes + keys + Math.Min(keys + values, WriteBufferBytes) + (largest / 2 * 3);
     }
 }

@@ -29,6 +29,9 @@ internal sealed class FeedRoutes(NodeAccess node, FeedShare share, CancellationT
             "How long the stream waits for a majority of replicas before it fails. Default: dynamo.request.timeout, 3s."),
     ];
 
+    private static readonly RouteParameter LastEventId = new(
+        "Last-Event-ID", ParameterPlace.Header, typeof(string), "With server-sent events: a cursor, which overrides `from`.");
+
     private static readonly string[] Known = RequestOptions.NamesOf(Options);
 
     public IEnumerable<Route> All =>
@@ -37,10 +40,10 @@ internal sealed class FeedRoutes(NodeAccess node, FeedShare share, CancellationT
         {
             Description = "A line with `key` is the current state of a key that has changed. A line with `cursor` follows "
                 + "each page, and comes at least every ten seconds. A line with `problem` ends the stream.",
-            Parameters = [Names.Bucket, .. Options],
+            Parameters = [Names.Bucket, .. Options, LastEventId],
             Answers =
             [
-                new(200, "One JSON object per line.", typeof(FeedLine), MediaTypes.Lines),
+                new(200, "One JSON object per line, or per event.", typeof(FeedLine), MediaTypes.Lines, MediaTypes.Events),
                 Failures.Problem(400, "No feed (no-feed), an invalid cursor (bad-cursor), or an invalid parameter."),
                 Failures.Problem(410, "The cursor has expired (cursor-expired). Start again at the beginning."),
                 .. Failures.Request.Where(answer => answer.Status != 400),
@@ -59,6 +62,8 @@ internal sealed class FeedRoutes(NodeAccess node, FeedShare share, CancellationT
                 : query.Text("from") ?? DynamoWatch.Beginning,
             UntilCaughtUp = query.Flag("until-caught-up"),
         };
-        await new FeedResponse(http, node.Client, share, RequestOptions.Of(query)).SendAsync(watch, stopping);
+        var isEvents = MediaTypes.Preferred(http.Request, MediaTypes.Lines, MediaTypes.Events) == MediaTypes.Events;
+        if (isEvents && http.Request.Headers[LastEventId.Name].ToString() is { Length: > 0 } cursor) watch = watch with { From = cursor };
+        await new FeedResponse(http, node.Client, share, RequestOptions.Of(query), isEvents).SendAsync(watch, stopping);
     }
 }

@@ -21,8 +21,7 @@ internal sealed class LiveRoutes(ClusterWatch watch, CancellationToken stopping)
     private async Task EventsAsync(HttpContext http)
     {
         _ = new QueryText(http.Request);
-        http.Response.ContentType = MediaTypes.Events;
-        http.Response.Headers.CacheControl = "no-store";
+        MediaTypes.BeginStream(http.Response, MediaTypes.Events);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
         try
         {

@@ -23,6 +23,14 @@ internal static class MediaTypes
         return offers.MaxBy(offer => QualityOf(offer, accepted))!;
     }
 
+    /// <summary>Sets the headers of a response that never ends, which no proxy may cache or buffer.</summary>
+    public static void BeginStream(HttpResponse response, string type)
+    {
+        response.ContentType = type;
+        response.Headers.CacheControl = "no-store";
+        response.Headers["X-Accel-Buffering"] = "no";
+    }
+
     // The most exact line that covers the offer decides.
     private static double QualityOf(string offer, IList<MediaTypeHeaderValue> accepted)
     {

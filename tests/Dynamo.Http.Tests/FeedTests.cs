@@ -1,3 +1,4 @@
+using System.Net.ServerSentEvents;
 using System.Text.Json;
 
 namespace Dynamo.Http.Tests;
@@ -66,6 +67,32 @@ public sealed class FeedTests(HttpNode node) : IClassFixture<HttpNode>
             var got = await node.GetAsync($"/buckets/bad/changes?{query}");
             HttpNode.AssertProblem(got, status, "");
             Assert.Equal(code, got.Json.GetProperty("code").GetString());
+        }
+    }
+
+    [Fact]
+    public async Task Server_sent_events_resume_at_the_last_id_and_carry_problems()
+    {
+        await FeedReader.SetAsync(node, "events", "1h");
+        await node.PutAsync("/buckets/events/keys/a", "apple\n\nid: forged");
+        var events = await EventsAsync("");
+        Assert.Equal("apple\n\nid: forged", Assert.Single(events, IsChange).Data.GetProperty("values")[0].GetString());
+        Assert.Equal(("cursor", events[^1].Data.GetProperty("cursor").GetString()), (events[^1].EventType, events[^1].EventId));
+
+        await node.PutAsync("/buckets/events/keys/b", "pear");
+        Assert.Equal("b", Assert.Single(await EventsAsync(events[^1].EventId!), IsChange).Data.GetProperty("key").GetString());
+        var problem = Assert.Single(await EventsAsync("damaged"));
+        Assert.Equal(("problem", "bad-cursor"), (problem.EventType, problem.Data.GetProperty("problem").GetProperty("code").GetString()));
+
+        static bool IsChange(SseItem<JsonElement> item) => item.EventType == "message";
+
+        async Task<List<SseItem<JsonElement>>> EventsAsync(string lastId)
+        {
+            using var http = new HttpClient { DefaultRequestHeaders = { { "Accept", "text/event-stream" }, { "Last-Event-ID", lastId } } };
+            using var response = await http.GetAsync($"{node.Address}/buckets/events/changes?from=beginning&until-caught-up=true");
+            Assert.Equal(["no"], response.EnsureSuccessStatusCode().Headers.GetValues("X-Accel-Buffering"));
+            return await SseParser.Create(await response.Content.ReadAsStreamAsync(), (_, data) => JsonElement.Parse(data))
+                .EnumerateAsync().ToListAsync();
         }
     }
 
