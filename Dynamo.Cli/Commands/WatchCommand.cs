@@ -27,6 +27,12 @@ internal sealed class WatchCommand
         Description = "Save the cursor in this file after each page is printed. If the file exists, it overrides --from.",
     };
 
+    private readonly Option<string?> _exec = new("--exec")
+    {
+        Description = "Run this shell command for each page of changes, with the lines on its stdin. The cursor moves only "
+            + "if it exits with 0; otherwise watch exits with 3.",
+    };
+
     private readonly Option<bool> _untilCaughtUp =
         CommandLine.Flag("--until-caught-up", "End once the changes made so far are printed. Default: run until Ctrl-C.");
 
@@ -41,7 +47,7 @@ internal sealed class WatchCommand
             + "fields: live or gone, the key, the sort key or nothing, and each sibling with control characters escaped. "
             + "--json prints exact values, contexts and cursors. See docs/feed.md.";
         _from.CompletionSources.Add(DynamoWatch.Beginning, DynamoWatch.Now);
-        var command = new Command("watch", description) { _bucket, _prefix, _from, _cursorFile, _untilCaughtUp };
+        var command = new Command("watch", description) { _bucket, _prefix, _from, _cursorFile, _exec, _untilCaughtUp };
         _cluster.AddTo(command).SetAction(RunAsync);
         return command;
     }
@@ -49,6 +55,10 @@ internal sealed class WatchCommand
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellation)
     {
         var watch = WatchOf(parsed);
+        var consumer = parsed.GetValue(_exec) is not { } shellText ? null
+            // An unset shell variable must not skip every page.
+            : string.IsNullOrWhiteSpace(shellText) ? throw new UsageException("--exec is empty: give a shell command")
+            : new PageCommand(shellText);
         var file = parsed.GetValue(_cursorFile) is { } path ? CursorFile.Open(path) : null;
         var isJson = _cluster.IsJson(parsed);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -74,12 +84,15 @@ internal sealed class WatchCommand
         return ExitCodes.Done;
 
         // A write to a full pipe cannot be cancelled, and must not hold up Ctrl-C.
-        Task PrintAsync(FeedPage page) => Task.Run(() => Print(page), ended.Token).WaitAsync(ended.Token);
+        Task PrintAsync(FeedPage page) => consumer is null ? Task.Run(() => Print(page), ended.Token).WaitAsync(ended.Token)
+            : page.Changes.Count > 0 ? consumer.RunAsync(LinesOf(page), ended.Token) : Task.CompletedTask;
+
+        IEnumerable<string> LinesOf(FeedPage page) => isJson ? FeedText.Json(page) : FeedText.Lines(page);
 
         void Print(FeedPage page)
         {
             using var turn = _writing.EnterScope();
-            foreach (var line in isJson ? FeedText.Json(page) : FeedText.Lines(page)) output.WriteLine(line);
+            foreach (var line in LinesOf(page)) output.WriteLine(line);
             output.Flush();
             // After a power failure, the saved cursor must not be ahead of the output.
             if (file is not null && page.Changes.Count > 0) StandardOutput.FlushToDisk();

@@ -19,6 +19,30 @@ public sealed class WatchTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    public async Task The_cursor_is_saved_only_after_the_command_of_a_page_has_succeeded()
+    {
+        // More than a pipe holds, and the command reads none of it.
+        var lines = Enumerable.Repeat(new string('x', 1000), 1000);
+        Assert.Contains("exited with 7", (await Assert.ThrowsAsync<FailedException>(() => FollowAsync("exit 7"))).Message);
+        Assert.Null(CursorFile.Open(Path).Cursor);
+
+        await FollowAsync("exit 0");
+        Assert.Equal("next", CursorFile.Open(Path).Cursor);
+
+        Task FollowAsync(string command) => new FeedFollower(
+            _ => AsyncEnumerable.Repeat(new FeedPage([], "next", IsCaughtUp: true), 1),
+            _ => new PageCommand(command).RunAsync(lines, default), Assert.Fail, CursorFile.Open(Path)).RunAsync(Shop, default);
+    }
+
+    [LinuxFact]
+    public async Task The_command_of_a_page_gets_its_lines_as_data()
+    {
+        await new PageCommand($"cat > '{Path}'").RunAsync(["live\t東京", "$(exit 1)"], default);
+
+        Assert.Equal("live\t東京\n$(exit 1)\n"u8.ToArray(), await File.ReadAllBytesAsync(Path));
+    }
+
+    [Fact]
     public async Task A_cursor_file_resumes_the_feed_and_each_error_names_its_remedy()
     {
         await using var cluster = await TestCluster.StartAsync(1);

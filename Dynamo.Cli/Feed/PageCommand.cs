@@ -1,0 +1,55 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Text;
+using Dynamo.Cli.Shared;
+
+namespace Dynamo.Cli.Feed;
+
+/// <summary>The shell command of `dynamo watch --exec`. It gets a page on stdin, and shares stdout and stderr.</summary>
+internal sealed class PageCommand(string command)
+{
+    /// <exception cref="FailedException">The command could not start, or did not exit with 0.</exception>
+    public async Task RunAsync(IEnumerable<string> lines, CancellationToken cancellation)
+    {
+        using var process = Start();
+        await using (cancellation.Register(() => process.Kill(entireProcessTree: true)))
+        {
+            await WriteAsync(process.StandardInput, lines);
+            await process.WaitForExitAsync(CancellationToken.None);
+        }
+        cancellation.ThrowIfCancellationRequested();
+        if (process.ExitCode != 0)
+            throw new FailedException($"the command of --exec exited with {process.ExitCode}, so the cursor stays before its page");
+    }
+
+    private static async Task WriteAsync(StreamWriter input, IEnumerable<string> lines)
+    {
+        try
+        {
+            await using (input)
+            {
+                foreach (var line in lines) await input.WriteLineAsync(line);
+            }
+        }
+        catch (IOException)
+        {
+            // A command need not read its input. Its exit status decides.
+        }
+    }
+
+    private Process Start()
+    {
+        var start = OperatingSystem.IsWindows()
+            ? new ProcessStartInfo(Path.Combine(Environment.SystemDirectory, "cmd.exe"), $"/d /s /c \"{command}\"")
+            : new ProcessStartInfo("/bin/sh", ["-c", command]);
+        (start.RedirectStandardInput, start.StandardInputEncoding) = (true, new UTF8Encoding(false));
+        try
+        {
+            return Process.Start(start)!;
+        }
+        catch (Win32Exception e)
+        {
+            throw new FailedException($"--exec cannot start a shell: {e.Message}");
+        }
+    }
+}
