@@ -14,6 +14,8 @@ internal sealed class FeedStart(DynamoWatch watch, FeedMembers members, TimeSpan
 {
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(250);
 
+    private static readonly TimeSpan SuspectWait = TimeSpan.FromMilliseconds(100);
+
     /// <summary>The reason of a refusal that another attempt may overcome; null: the response is no refusal.</summary>
     /// <exception cref="DynamoBadRequestException">Every member would refuse the request.</exception>
     public static string? RefusalIn(IWireMessage? response) => response switch
@@ -44,12 +46,14 @@ internal sealed class FeedStart(DynamoWatch watch, FeedMembers members, TimeSpan
         for (var (deadline, isFirst) = (members.Now + timeout, true); ; isFirst = false)
         {
             var cluster = members.Directory;
-            NodeId[] owners = [.. cluster.State.Ring.Owners.Where(node => !cluster.State.IsGone(node))];
-            NodeId[] up = [.. owners.Except(cluster.Unreachable)];
-            // A directory that has most nodes down may be that of a cut-off node, whose feed setting is old.
-            var asked = isFirst && 2 * up.Length > owners.Length ? up : owners;
-            var responses = await Task.WhenAll(asked.Select(node => members.PollAsync(
-                new FeedPoll(node, watch.Bucket, watch.Prefix, null) { StartMs = FeedPoll.AtHead }))).ConfigureAwait(false);
+            var polls = cluster.State.Ring.Owners.Where(node => !cluster.State.IsGone(node)).Distinct().ToDictionary(
+                node => node,
+                node => members.PollAsync(new FeedPoll(node, watch.Bucket, watch.Prefix, null) { StartMs = FeedPoll.AtHead }));
+            // A node that its peers believe down may still reach this client, with a setting that would expire the cursor.
+            if (isFirst && polls.Keys.Any(node => cluster.Unreachable.Contains(node)))
+                await members.PauseAsync(SuspectWait).ConfigureAwait(false);
+            NodeId[] asked = [.. polls.Keys.Where(node => !isFirst || !cluster.Unreachable.Contains(node) || polls[node].IsCompleted)];
+            var responses = await Task.WhenAll(asked.Select(node => polls[node])).ConfigureAwait(false);
             var refusal = responses.Select(RefusalIn).ToArray().LastOrDefault(reason => reason is not null);
             var reports = asked.Zip(responses).Where(pair => pair.Second is FeedPolled)
                 .ToDictionary(pair => pair.First, pair => ((FeedPolled)pair.Second!).Report);

@@ -185,24 +185,19 @@ public sealed class RegressionTests
     });
 
     [Fact]
-    public void A_new_consumer_does_not_take_the_feed_setting_of_a_cut_off_node() => FeedStage.Run(s =>
+    public void A_new_consumer_learns_that_a_cut_off_node_has_turned_the_feed_off() => FeedStage.Run(s =>
     {
-        var (stale, hasItsView) = (s.Nodes[2], false);
-        Isolate(s, stale);
+        var cutOff = s.Nodes[2];
+        Isolate(s, cutOff);
         s.Wait(20);
-        s.SetFeed(null);
-        s.Cluster.World.Arrived += (at, message) =>
-            hasItsView |= at.Name == "consumer" && message is ClusterDirectory directory && directory.Unreachable.Contains(s.Nodes[0].Id);
+        s.Cluster.Finish(s.Admin.SetFeedAsync(cutOff.Address, FeedStage.Bucket, null, Timeout));
+        s.Wait(5);
+        AssertReached(s.Nodes.All(node => node.Engine!.Feeds.All.ContainsKey(FeedStage.Bucket) == (node != cutOff)));
+        var fresh = s.Cluster.Client("fresh", resendsPuts: false, change: options => options with { Contacts = [s.Contact] });
 
-        // The responses to gets make the client ask their coordinators for a directory.
-        foreach (var key in FeedStage.Keys(40))
-        {
-            s.Cluster.Finish(s.Consumer.TryGetAsync(key, new(R: 1)));
-            s.Wait(0.5);
-            Assert.Equal(FailureCodes.NoFeed, Assert.ThrowsAny<DynamoException>(() => s.CatchUp()).Code);
-        }
+        var pages = fresh.WatchAsync(new(FeedStage.Bucket) { UntilCaughtUp = true }).CountAsync().AsTask();
 
-        AssertReached(hasItsView && stale.Engine!.Feeds.All.ContainsKey(FeedStage.Bucket));
+        Assert.Equal(FailureCodes.NoFeed, Assert.ThrowsAny<DynamoException>(() => s.Cluster.Finish(pages)).Code);
     });
 
     private static void Run(int nodes, int spares, Action<FeedStage> test) => FeedStage.Run(test, nodes, spares, retention: 0);
