@@ -199,6 +199,8 @@ public sealed class RingVersion : IEquatable<RingVersion>
             owners[p] = isMoved ? To.Owners[p] : From.Owners[p];
             isSettled &= isMoved;
         }
-        return isSettled ? To : new HashRing(To.Epoch, ImmutableCollectionsMarshal.AsImmutableArray(owners));
+        var table = ImmutableCollectionsMarshal.AsImmutableArray(owners);
+        // A walk would fill a short list up to N with a leaving node that never held the partition.
+        return isSettled ? To : To.Nodes.Count < From.Replicas ? HashRing.Shrinking(To, table) : new HashRing(To.Epoch, table);
     }
 }

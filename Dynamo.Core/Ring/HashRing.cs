@@ -128,6 +128,15 @@ public sealed class HashRing : IEquatable<HashRing>
 
     public override int GetHashCode() => HashCode.Combine(Epoch, Owners.Length);
 
+    /// <summary>A table in which the partitions that have moved to a ring of fewer than N nodes have no other nodes.</summary>
+    internal static HashRing Shrinking(HashRing to, ImmutableArray<ImmutableArray<NodeId>> owners)
+    {
+        var ring = new HashRing(to.Epoch, owners);
+        for (var p = 0; p < owners.Length; p++)
+            if (owners[p] == to.Owners[p]) ring._walks[p] = to.Walk(p);
+        return ring;
+    }
+
     private Dictionary<NodeId, int> CountOwned()
     {
         var owned = new Dictionary<NodeId, int>();
