@@ -146,8 +146,10 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             case StoreRenewed:
                 Context.Stop(Context.Unwatch(Sender));
                 StartActors();
+                Context.System.EventStream.Subscribe(Self, typeof(DeadLetter));
                 foreach (var child in _isDraining ? Context.GetChildren() : []) Brief(child);
                 break;
+            case DeadLetter letter: Redeliver(letter); break;
             case NodeFailed failed: Fail(failed.Words, null); break;
             case NodeGone gone: CoordinatedShutdown.Get(Context.System).Run(gone); break;
             case StatusRequest: Sender.Tell(Status()); break;
@@ -235,6 +237,14 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         foreach (var child in children) Context.Stop(Context.Unwatch(child));
         (_last, _coordinators, _warnings) = (null, [], []);
         Start("old-store", NearStore(OldStoreActor.Props(_settings, _engine, state, children)));
+    }
+
+    // Akka.Remote caches the actor of a path, and keeps delivering to a stopped child although it has a successor.
+    private void Redeliver(DeadLetter letter)
+    {
+        if (letter is { Message: IWireMessage, Recipient: ActorRefWithCell former } && Self.Path.Equals(former.Path.Parent)
+            && Context.Child(former.Path.Name) is var successor && !successor.Equals(former))
+            successor.Tell(letter.Message, letter.Sender);
     }
 
     // A single coordinator runs on the thread that receives its messages. Several run in parallel on the thread pool.

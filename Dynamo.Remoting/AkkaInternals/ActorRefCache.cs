@@ -44,6 +44,9 @@ internal sealed class ActorRefCache(ExtendedActorSystem system)
         if (slot is { } last && last.Path.AsSpan().SequenceEqual(path) && last.Actor.TryGetTarget(out var known) && known is not ActorRefWithCell { Underlying.IsTerminated: true })
             return known;
         var actor = system.Provider.ResolveActorRef(Encoding.UTF8.GetString(path));
+        // Akka.Remote's own cache keeps actors that have ended. A parsed path bypasses that cache.
+        if (actor is ActorRefWithCell { Underlying.IsTerminated: true })
+            actor = system.Provider.ResolveActorRef(ActorPath.Parse(Encoding.UTF8.GetString(path)));
         // There may be an actor at the path later.
         if (actor is not EmptyLocalActorRef) slot = new Entry(path.ToArray(), new WeakReference<IActorRef>(actor));
         return actor;

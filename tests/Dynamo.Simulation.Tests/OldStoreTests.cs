@@ -45,6 +45,19 @@ public sealed class OldStoreTests
     }, mutation);
 
     [Fact]
+    public void The_new_actors_of_a_renewed_store_get_the_messages_for_their_paths() => Run(stage =>
+    {
+        var (snapshot, admin) = (stage.Last.Disk.Copy(isMarked: false), stage.Cluster.Admin("asker"));
+        stage.DeleteAndReap();
+        stage.Restart(stage.Last, snapshot);
+        // Requests keep the gossiper's path in Akka.Remote's cache.
+        for (var i = 0; i < 200; i++, stage.Wait(0.05)) _ = admin.DirectoryAsync(stage.Last.Address, TimeSpan.FromSeconds(1));
+        Assert.Equal(2, stage.Last.Engine!.SetAside);
+
+        Assert.Equal(stage.Last.Id, stage.Cluster.Run(admin.DirectoryAsync(stage.Last.Address, TimeSpan.FromSeconds(1)), Limit).Node);
+    });
+
+    [Fact]
     public void A_hint_that_was_delivered_just_before_the_reaping_does_not_come_back() => Run(stage =>
     {
         var owner = stage.Cluster.PrimariesOf(Core.Ring.StorageKey.Of("deleted"))[2];
