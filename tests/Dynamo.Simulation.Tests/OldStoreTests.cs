@@ -51,7 +51,8 @@ public sealed class OldStoreTests
         stage.DeleteAndReap();
         stage.Restart(stage.Last, snapshot);
         // Requests keep the gossiper's path in Akka.Remote's cache.
-        for (var i = 0; i < 200; i++, stage.Wait(0.05)) _ = admin.DirectoryAsync(stage.Last.Address, TimeSpan.FromSeconds(1));
+        for (var i = 0; i < 200; i++, stage.Cluster.World.RunFor(TimeSpan.FromMilliseconds(50)))
+            _ = admin.DirectoryAsync(stage.Last.Address, TimeSpan.FromSeconds(1));
         Assert.Equal(2, stage.Last.Engine!.SetAside);
 
         Assert.Equal(stage.Last.Id, stage.Cluster.Run(admin.DirectoryAsync(stage.Last.Address, TimeSpan.FromSeconds(1)), Limit).Node);
