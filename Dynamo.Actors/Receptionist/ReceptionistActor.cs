@@ -36,6 +36,8 @@ public sealed class ReceptionistActor : UntypedActor
     {
         switch (message)
         {
+            // A rejected node that knows no other member has no directory, so the client must choose another contact.
+            case IClusterClientMessage when _view is { IsInDoubt: true, State.Members.Count: 1 }: break;
             case IClusterClientMessage client: OnClient(client); break;
             case Send send: Deliver(send.Path, send.Message); break;
             case SendToAll send: Deliver(send.Path, send.Message); break;

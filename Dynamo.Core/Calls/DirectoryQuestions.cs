@@ -64,7 +64,8 @@ public sealed class DirectoryQuestions(Random random, ImmutableArray<NodeAddress
 
     private bool IsTimeForAnother(Router router)
     {
-        if (!router.SeesMost) return true;
+        // A node without a ring may never get one, if its peers reject it.
+        if (!router.SeesMost || router.State is { Ring.To.IsNone: true }) return true;
         if (!_isUsed || ++_asked < Rarely) return false;
         (_isUsed, _asked) = (false, 0);
         return true;
