@@ -41,6 +41,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.FeedOrder, "refills+ReadsOfOthersEmpty" },
         { Rule.Available, "lasting+FeedsNeedTwoCertainPrimaries" },
         { Rule.OptionsHold, "sheds-load+OptionsNotAwaited" },
+        { Rule.OptionsHold, "sheds-load+RefusedPatchesApply" },
         { Rule.BackupHolds, "restores+SnapshotsLackAPartition" },
         { Rule.BackupEnds, "restores+BackupsNeedEveryNode" },
         { Rule.Sessions, "sessions+ReplacesUnseen" },
