@@ -21,6 +21,7 @@ using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Actors.Node;
 
@@ -242,7 +243,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     // Akka.Remote caches the actor of a path, and keeps delivering to a stopped child although it has a successor.
     private void Redeliver(DeadLetter letter)
     {
-        if (letter is { Message: IWireMessage, Recipient: ActorRefWithCell former } && Self.Path.Equals(former.Path.Parent)
+        if (letter is { Message: IWireMessage, Recipient: var former } && former.HasMailbox()
+            && Self.Path.Equals(former.Path.Parent)
             && Context.Child(former.Path.Name) is var successor && !successor.Equals(former))
             successor.Tell(letter.Message, letter.Sender);
     }

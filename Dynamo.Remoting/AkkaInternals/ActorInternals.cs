@@ -11,6 +11,9 @@ public static class ActorInternals
     /// <summary>Whether messages reach the actor without serialization.</summary>
     public static bool IsLocal(this IActorRef actor) => actor is IActorRefScope { IsLocal: true };
 
+    /// <summary>Whether the reference is that of a local actor, running or stopped, and not just a path.</summary>
+    public static bool HasMailbox(this IActorRef actor) => actor is ActorRefWithCell;
+
     /// <summary>The local actor system that created the reference, also for a reference to a remote actor.</summary>
     public static ActorSystem SystemOf(IActorRef actor) =>
         ((IInternalActorRef)actor).Provider.Guardian.Underlying.System;
