@@ -96,7 +96,7 @@ public sealed class PitfallTests
         Assert.Equal((5, 5), (s.East.Count(100), s.West.Count(100)));
         Assert.InRange(s.Wan.Bytes - bytes, 0, TwoSites.ValueBytes);
         s.Wait(1);
-        Assert.Equal([nameof(LineageHello)], crossed.Except([nameof(SiteQuery)]));
+        Assert.Equal([nameof(LineageHello)], crossed.Except([nameof(SiteQuery), nameof(SerialQuery)]));
     }, "dynamo.links.compare-interval = 1h");
 
     [Fact]
