@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Dynamo.Client.Proxy;
 using Dynamo.Core.Ring;
+using Dynamo.Protocol;
 
 namespace Dynamo.Client;
 
@@ -28,7 +29,7 @@ public sealed partial class DynamoClient
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         var timeout = TimeoutOf(settings ?? RequestSettings.Default);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
-        var members = new FeedMembers(_system, _completions, _options, _feedGates, stop.Token);
+        var members = MembersOfFirstSite(stop.Token);
         var pages = new FeedConsumer(watch, members, timeout).RunAsync().GetAsyncEnumerator(CancellationToken.None);
         try
         {
@@ -57,4 +58,32 @@ public sealed partial class DynamoClient
             }
         }
     }
+
+    /// <summary>The site whose feeds the client follows.</summary>
+    internal async ValueTask<ClusterDirectory> FirstSiteAsync(CancellationToken cancellation)
+    {
+        ObjectDisposedException.ThrowIf(_isDisposed, this);
+        if (_completions.Directory is null) await MembersOfFirstSite(cancellation).ConnectAsync(Timeout).ConfigureAwait(false);
+        return _completions.Directory!;
+    }
+
+    /// <summary>
+    /// Reads keys of one bucket as the feed reads its events. A majority of primaries holds each result, so every later
+    /// event of the key shows that state or a newer one.
+    /// </summary>
+    /// <exception cref="DynamoException">No primary of some key could read it.</exception>
+    internal async Task<List<GetResult>> ReadSettledAsync(IReadOnlyList<DynamoKey> keys, CancellationToken cancellation)
+    {
+        var (members, results) = (MembersOfFirstSite(cancellation), new List<GetResult>(keys.Count));
+        await members.ConnectAsync(Timeout).ConfigureAwait(false);
+        while (results.Count < keys.Count)
+        {
+            var states = await members.ReadAnywhereAsync(
+                [.. keys.Skip(results.Count).Take(FeedRead.MaxKeys).Select(Stored)], Timeout).ConfigureAwait(false);
+            results.AddRange(states.States.Select(state => ResultForm.Get.Of(state.Got)));
+        }
+        return results;
+    }
+
+    private FeedMembers MembersOfFirstSite(CancellationToken stop) => new(_system, _completions, _options, _feedGates, stop);
 }

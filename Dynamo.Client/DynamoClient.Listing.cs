@@ -53,14 +53,18 @@ public sealed partial class DynamoClient
         if (max is < 1 or > KeysPerPage) throw new DynamoBadRequestException($"the page size must be between 1 and {KeysPerPage} (got {max})");
         var (keys, began, mayBeStale) = (new List<DynamoKey>(), Now, false);
         ListPlace? place = PlaceOf(token);
+        var dead = 0;
         do
         {
             try
             {
                 // A node answers for one partition at a time.
-                var reply = await PageAsync(place.Value, bucket, prefix, max - keys.Count, settings, cancellation).ConfigureAwait(false);
-                keys.AddRange(reply.Keys.Select(DynamoKey.Of));
-                (place, mayBeStale) = (reply.Next, mayBeStale || reply.MayBeStale);
+                var (left, size) = (max - keys.Count, RequestSize(max - keys.Count, dead));
+                var reply = await PageAsync(place.Value, bucket, prefix, size, settings, cancellation).ConfigureAwait(false);
+                keys.AddRange(reply.Keys.Take(left).Select(DynamoKey.Of));
+                if (reply.Next?.After is not null) dead += size - reply.Keys.Length;
+                place = reply.Keys.Length > left ? place.Value with { After = reply.Keys[left - 1] } : reply.Next;
+                mayBeStale |= reply.MayBeStale;
             }
             catch (DynamoException) when (keys.Count > 0)
             {
@@ -104,6 +108,14 @@ public sealed partial class DynamoClient
             [.. reply.Keys.Select(DynamoKey.Of)], reply.Next is { } next
                 ? TokenOf(next) : null);
     }
+
+    /// <summary>
+    /// The keys to ask for next. A stale replica lists keys that prove to be deleted, and a small page would cross a run
+    /// of those a few keys per request.
+    /// </summary>
+    /// <param name="left">The keys that the page still lacks.</param>
+    /// <param name="dead">The keys that were asked for in vain so far.</param>
+    internal static int RequestSize(int left, int dead) => (int)Math.Min(KeysPerPage, left + (16L * dead));
 
     private Task<ListReply> PageAsync(ListPlace place, string bucket, ReadOnlyMemory<byte> prefix, int max, RequestSettings? settings, CancellationToken cancellation)
     {

@@ -57,9 +57,10 @@ public sealed partial class DynamoClient
         var least = Stored(query.Collection with { Sort = new DynamoSortKey(new byte[1]) });
         range = QueryToken.Resume(token, least, range);
         var (items, bytes, mayBeStale, began) = (new List<DynamoItem>(), 0L, false, Now);
-        while (true)
+        for (var dead = 0; ;)
         {
-            var request = new QueryRequest(0, least, range, max - items.Count, asked, 0) { Stale = asked.Stale };
+            var request = new QueryRequest(0, least, range, RequestSize(max - items.Count, dead), asked, 0)
+            { Stale = asked.Stale };
             var reply = await AskAsync(ResultForm.Query, request, asked, cancellation).ConfigureAwait(false);
             mayBeStale |= reply.MayBeStale;
             var gets = new Task<DynamoResult<GetResult>>?[reply.Items.Length];
@@ -70,14 +71,15 @@ public sealed partial class DynamoClient
                     : OrThrow(await gets[index]!.ConfigureAwait(false));
                 mayBeStale |= got.MayBeStale;
                 if (got.IsFound) items.Add(new(KeyOf(sortKey), reply.MayBeStale ? got with { MayBeStale = true } : got));
+                else dead++;
                 bytes += ResultSize.Of(got);
                 if (index < gets.Length - 1 && IsFull()) return PageTo(sortKey);
             }
-            if (reply.ScannedTo.IsEmpty || items.Count == max || IsFull()) return PageTo(reply.ScannedTo);
+            if (reply.ScannedTo.IsEmpty || IsFull()) return PageTo(reply.ScannedTo);
             range = range.Past(reply.ScannedTo.Span);
         }
 
-        bool IsFull() => bytes >= MaxPageBytes || (Now - began >= PageTime);
+        bool IsFull() => items.Count == max || bytes >= MaxPageBytes || (Now - began >= PageTime);
 
         DynamoKey KeyOf(ReadOnlyMemory<byte> sortKey) => query.Collection with { Sort = new DynamoSortKey(sortKey) };
 
@@ -88,7 +90,8 @@ public sealed partial class DynamoClient
         // Fallbacks must not outvote the replica that has listed an item.
         void StartGets(QueryReply reply, Task<DynamoResult<GetResult>>?[] gets, int first)
         {
-            var primaries = asked with { R = reply.R, PR = reply.R, IsQueried = PROf(least.Bucket, asked) == 0 };
+            var primaries =
+                asked with { R = reply.R, PR = reply.R, IsQueried = PROf(least.Bucket, asked) == 0, IsBulk = true };
             var disputed = Enumerable.Range(first, gets.Length - first).Where(i => reply.Items[i].Got is null);
             foreach (var index in disputed.Take(ItemGetsAtOnce))
                 gets[index] = TryGetAsync(KeyOf(reply.Items[index].SortKey), primaries, cancellation);

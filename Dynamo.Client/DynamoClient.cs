@@ -8,6 +8,7 @@ using Dynamo.Core.Errors;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Dynamo.Client;
 
@@ -107,6 +108,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         new(options.Checked(), ApplicationSystem.Checked(system), ownsSystem: false, random);
 
     internal TimeSpan Timeout => _options.Timeout;
+
+    internal ILoggerFactory Loggers => _options.Loggers;
 
     internal Task PauseAsync(TimeSpan time, CancellationToken cancellation) => _system.Pause(time, cancellation);
 
@@ -296,7 +299,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         // The nodes know the bucket's narrower rules; but a negative number cannot even be sent.
         if (asked.Validate() is { } bad) throw DynamoBadRequestException.Of(bad);
         var wait = request is PutRequest ? asked.WaitFor : DatacenterWait.None;
-        if (_choice is null && wait == DatacenterWait.None)
+        if ((_choice is null || asked.StaysInFirstSite) && wait == DatacenterWait.None)
             return SubmitAsync(_completions, form, request, timeout, cancellation);
         return Enum.IsDefined(wait) ? AskAcrossSitesAsync(form, request, wait, timeout, cancellation)
             : throw DynamoBadRequestException.Of(new($"WaitFor is {wait}: must be None, One or All", "wait-for"));

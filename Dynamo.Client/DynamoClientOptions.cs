@@ -169,6 +169,12 @@ public sealed record RequestSettings(
     /// <inheritdoc cref="Protocol.GetRequest.IsQueried"/>
     internal bool IsQueried { get; init; }
 
+    /// <summary>The get is a step of a long read, such as an export, and so waits while its response is arriving.</summary>
+    internal bool IsBulk { get; init; }
+
+    /// <summary>The request does not fail over, because it depends on a feed of the client's first site.</summary>
+    internal bool StaysInFirstSite { get; init; }
+
     internal StaleReads Stale => AllowStale switch
     {
         true => StaleReads.Allowed,

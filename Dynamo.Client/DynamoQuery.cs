@@ -29,6 +29,12 @@ public sealed record DynamoQuery(DynamoKey Collection)
     /// </summary>
     public int? Limit { get; init; }
 
+    /// <summary>
+    /// In a typed query, an item that cannot be decoded or resolved gets an <c>Error</c>, and the other items are
+    /// returned. By default such an item fails the query.
+    /// </summary>
+    public bool ErrorsPerItem { get; init; }
+
     /// <exception cref="DynamoBadRequestException">The query contradicts itself.</exception>
     internal SortRange ToRange()
     {

@@ -13,14 +13,19 @@ public static class Asking
     /// <summary>Sends a message with a temporary actor as its sender; the first answer to that completes the task.</summary>
     /// <param name="timeout">More than zero.</param>
     /// <returns>Fails with <see cref="AskTimeoutException"/> without an answer in time, with <see cref="ArgumentException"/> for one of another type.</returns>
-    public static Task<T> Ask<T>(this IActorRef target, object message, TimeSpan timeout, CancellationToken cancellation = default)
+    public static Task<T> Ask<T>(this IActorRef target, object message, TimeSpan timeout, CancellationToken cancellation = default) =>
+        target.AskWhile<T>(message, timeout, keepsWaiting: null, cancellation);
+
+    /// <summary>As <see cref="Ask"/>, but the timeout starts again for as long as a condition holds.</summary>
+    internal static Task<T> AskWhile<T>(
+        this IActorRef target, object message, TimeSpan timeout, Func<bool>? keepsWaiting, CancellationToken cancellation)
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout, TimeSpan.Zero);
         var answer = new TaskCompletionSource<T>();
         var system = ActorInternals.SystemOf(target);
         // The scheduler keeps a cancelled timer until it is due, so the timer must not keep the response alive.
         var open = answer;
-        var timer = StartTimer(system, timeout, () => open?.TrySetException(NoAnswer(target, timeout)), cancellation);
+        var timer = StartTimer(system, timeout, OnTimeout, cancellation);
         if (timer is null) return Task.FromCanceled<T>(cancellation);
         var canceling = cancellation.CanBeCanceled ? cancellation.Register(() => open?.TrySetCanceled(cancellation)) : default;
         answer.Task.ContinueWith(
@@ -34,16 +39,26 @@ public static class Asking
         if (message is StoreRequest request && StoreFence.Of(system).Stamp is { } stamp) message = request with { Stamp = stamp };
         ActorInternals.Request(target, message, ReplyAddresses.Of(system).NextPath(), answer);
         return answer.Task;
+
+        void OnTimeout()
+        {
+            if (open is not null && keepsWaiting?.Invoke() == true) StartTimer(system, timeout, OnTimeout, cancellation);
+            else open?.TrySetException(NoAnswer(target, timeout));
+        }
     }
 
     /// <summary>What an ask fails with when no answer came in time.</summary>
     public static AskTimeoutException NoAnswer(IActorRef target, TimeSpan timeout) => new($"no answer from {target.Path} within {timeout.TotalSeconds:0.###}s");
 
     /// <summary>As <see cref="Ask"/>, for code outside actors: it continues on the system's default dispatcher, where it may take its time.</summary>
-    public static Task<T> AskFromOutside<T>(this ActorSystem system, IActorRef target, object message, TimeSpan timeout, CancellationToken cancellation = default)
+    public static Task<T> AskFromOutside<T>(this ActorSystem system, IActorRef target, object message, TimeSpan timeout, CancellationToken cancellation = default) =>
+        system.Outside(target.Ask<T>(message, timeout, cancellation));
+
+    /// <summary>Moves the continuations of an ask to the system's default dispatcher.</summary>
+    internal static Task<T> Outside<T>(this ActorSystem system, Task<T> ask)
     {
         var outside = new TaskCompletionSource<T>();
-        target.Ask<T>(message, timeout, cancellation).ContinueWith(
+        ask.ContinueWith(
             answer => system.Dispatchers.DefaultGlobalDispatcher.Schedule(() => outside.SetFromTask(answer)),
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         return outside.Task;

@@ -70,6 +70,7 @@ internal sealed class FeedActor : UntypedActor, IWithTimers
                 LingerOnce();
                 break;
             case FeedPoll poll: Sender.Tell(Answer(poll)); break;
+            case FeedRenewal renewal: Sender.Tell(_polls.Answer(renewal, MonotonicMs)); break;
             case FeedRead read: _reads.Add(read, Sender); break;
             case FeedReadQueue.Ended ended: _reads.Take(ended); break;
             case Signal.Changed: LingerOnce(); break;

@@ -21,6 +21,7 @@ internal sealed class FeedKeeper(DynamoSettings settings, IStorageEngine engine,
     private const long MaxSaveIntervalMs = 60_000;
     private static readonly TimeSpan BackfillPause = TimeSpan.FromMilliseconds(5);
 
+    private readonly ExpiryClock _clock = new(Context.System.Scheduler);
     private ClusterState _state = ClusterState.Empty;
     private ImmutableDictionary<string, FeedAges>? _ages;
     private (ulong Index, StorageKey? After) _backfill;
@@ -36,13 +37,14 @@ internal sealed class FeedKeeper(DynamoSettings settings, IStorageEngine engine,
 
     protected override void OnReceive(object message)
     {
-        if (message is not ViewChanged { View.State: var state })
+        if (message is not ViewChanged { View.State: var state } changed)
         {
             base.OnReceive(message);
             return;
         }
         var isChanged = !state.Feeds().SequenceEqual(_state.Feeds());
         _state = state;
+        _clock.Use(changed);
         // Ages of an earlier term must not release a tombstone, even while a step waits for the disk.
         if (_ages?.Any(entry => entry.Value.Term != TermOf(entry.Key)) == true) Age();
         if (isChanged && _isResting) Continue(TimeSpan.FromMilliseconds(1));
@@ -60,10 +62,12 @@ internal sealed class FeedKeeper(DynamoSettings settings, IStorageEngine engine,
     private void Age()
     {
         var before = _ages ?? Load();
-        _ages = _state.Feeds().ToImmutableDictionary(
-            entry => entry.Bucket,
-            entry => before.GetValueOrDefault(entry.Bucket, FeedAges.None)
-                .Advance(TermOf(entry.Bucket), entry.Feed.RetentionMs, NowMs, engine.LastCommit));
+        _ages = _state.Feeds().ToImmutableDictionary(entry => entry.Bucket, entry =>
+        {
+            var ages = before.GetValueOrDefault(entry.Bucket, FeedAges.None)
+                .Advance(TermOf(entry.Bucket), entry.Feed.RetentionMs, NowMs, engine.LastCommit);
+            return ages with { BeganMs = ages.BeganMs ?? _clock.NowMs };
+        });
         if (before.IsEmpty && _ages.IsEmpty) return;
         foreach (var listener in listeners) listener.Tell(new FeedsAged(_ages));
     }
@@ -75,8 +79,9 @@ internal sealed class FeedKeeper(DynamoSettings settings, IStorageEngine engine,
             Await(engine.Feeds.StartAsync(missing), OnDone);
         else if (indexes.Keys.FirstOrDefault(bucket => !_state.FeedOf(bucket).IsOn) is { } surplus)
             Await(engine.Feeds.StopAsync(surplus), OnDone);
-        else if (feeds.Any(entry => NowMs - _savedAtMs >= Math.Min(MaxSaveIntervalMs, entry.Feed.RetentionMs / 4)))
-            Await(SaveAsync(), OnDone);
+        else if (feeds.Any(entry => NowMs - _savedAtMs >= Math.Min(MaxSaveIntervalMs, entry.Feed.RetentionMs / 4))
+            || _ages!.Values.Any(ages => ages.Reapable < ages.Released))
+            Save(_ages!);
         else if (indexes.FirstOrDefault(index => !index.Value.IsBuilt) is ({ } unbuilt, var index))
             Backfill(unbuilt, index.Id);
         else
@@ -97,24 +102,36 @@ internal sealed class FeedKeeper(DynamoSettings settings, IStorageEngine engine,
         Continue(pace.Stretch(BackfillPause));
     }
 
-    private Task SaveAsync()
+    private void Save(ImmutableDictionary<string, FeedAges> saved)
     {
-        var to = new ByteWriter();
+        var (to, hasBegins) = (new ByteWriter(), _state.Level >= FeatureLevel.V080);
         _savedAtMs = NowMs;
-        foreach (var (bucket, ages) in _ages!.OrderBy(entry => entry.Key, StringComparer.Ordinal))
+        // No bucket has an empty name. Below this level, 0.7.0 may have to read the ages.
+        if (hasBegins) to.Text("");
+        foreach (var (bucket, ages) in saved.OrderBy(entry => entry.Key, StringComparer.Ordinal))
         {
             to.Text(bucket);
             ages.Write(to, _savedAtMs);
+            if (hasBegins) to.Count(ages.BeganMs!.Value);
         }
-        return engine.SetMetaAsync(SavedAges, to.ToArray());
+        Await(engine.SetMetaAsync(SavedAges, to.ToArray()), () =>
+        {
+            // A new term may have replaced the ages meanwhile.
+            if (ReferenceEquals(saved, _ages))
+                _ages = saved.ToImmutableDictionary(entry => entry.Key, entry => entry.Value with { Reapable = entry.Value.Released });
+            OnDone();
+        });
     }
 
     // Ages that cannot be read start again, which only retains tombstones for longer.
     private ImmutableDictionary<string, FeedAges> Load()
     {
-        var ages = ImmutableDictionary<string, FeedAges>.Empty;
+        var (ages, hasBegins) = (ImmutableDictionary<string, FeedAges>.Empty, false);
         for (var from = new ByteReader(engine.TryGet(SavedAges, Log) ?? []); !from.AtEnd;)
-            ages = ages.SetItem(from.Text(), FeedAges.Read(ref from, NowMs));
+        {
+            if (from.Text() is not { Length: > 0 } bucket) hasBegins = true;
+            else ages = ages.SetItem(bucket, FeedAges.Read(ref from, NowMs) with { BeganMs = hasBegins ? from.Count() : null });
+        }
         return ages;
     }
 }

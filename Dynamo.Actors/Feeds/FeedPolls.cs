@@ -47,6 +47,26 @@ internal sealed class FeedPolls(
         }
     }
 
+    /// <summary>
+    /// The cursor's tombstones were safe until its deadline. Since then this node has vetoed their reaping, if its term is
+    /// that old and it has released nothing behind the cursor's position.
+    /// </summary>
+    public IWireMessage Answer(FeedRenewal renewal, long monotonicMs)
+    {
+        var (bucket, feed, nowMs) = (renewal.Bucket, view.State.FeedOf(renewal.Bucket), clock.NowMs);
+        if (FeedRules.WhyEnded(view.State, bucket, renewal.FeedId) is { } cause) return new FeedRefused(cause, IsFinal: true);
+        if (feed.Id != renewal.FeedId || retention.AgesOf(bucket) is not { } ages
+            || engine.Feeds.All.GetValueOrDefault(bucket) is not { } index)
+            return new FeedRefused($"node {view.Self} has not loaded the feed");
+        var remainingMs = renewal.From is { } from && from.Index == index.Id
+            && ages.Term == FeedLayout.TermOf(view.State, bucket, settings.Bucket)
+            && ages.BeganMs <= renewal.DeadlineMs
+                ? ages.Remaining(from.WholeCommit, feed.RetentionMs, monotonicMs) : 0;
+        var (layout, share) = ShareOf(bucket, engine.Gaps);
+        var untilMs = remainingMs > SkewMs ? nowMs + remainingMs - SkewMs : 0;
+        return new FeedPolled(new(feed, nowMs, untilMs, new([], default, IsEnd: false), share, index.IsBuilt), layout);
+    }
+
     private (FeedLayout Layout, FeedShare Share) ShareOf(string bucket, StoreGaps gaps)
     {
         if (!_shares.TryGetValue(bucket, out var known) || known.Gaps != gaps)

@@ -24,7 +24,7 @@ internal sealed class FeedRetention(IStorageEngine engine)
 
     /// <summary>The last commit whose tombstones may go; null: the bucket has no feed.</summary>
     public long? ReleasedUpTo(string bucket) =>
-        _state.FeedOf(bucket).IsOn || engine.Feeds.All.ContainsKey(bucket) ? AgesOf(bucket)?.Released ?? 0 : null;
+        _state.FeedOf(bucket).IsOn || engine.Feeds.All.ContainsKey(bucket) ? AgesOf(bucket)?.Reapable ?? 0 : null;
 
     /// <param name="key">The store has a record of it.</param>
     public bool Retains(StorageKey key)

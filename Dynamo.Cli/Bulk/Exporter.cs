@@ -12,19 +12,29 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
     // A value's size is unknown until it arrives, so each read is charged a decaying maximum of the recent ones.
     private long _expectedBytes = 1 << 20;
 
+    // Grows while reads are fast, so that none waits for its timeout behind the others on a slow link.
+    private int _concurrency = 1;
+
     public long Exported { get; private set; }
 
     /// <param name="bucket">Null: all buckets.</param>
     public async Task RunAsync(string? bucket, ReadOnlyMemory<byte> prefix, RecordWriter writer)
     {
-        var window = new RequestWindow<KeyRecord?>(inFlight, record =>
+        var window = new RequestWindow<(KeyRecord? Record, bool IsLate)>(_concurrency, read =>
         {
-            if (record is null) return;
+            _concurrency = Math.Clamp(_concurrency + (read.IsLate ? -1 : 1), 1, inFlight);
+            if (read.Record is not { } record) return;
             _expectedBytes = Math.Max(writer.Write(record), _expectedBytes * 15 / 16);
             Exported++;
         });
         await foreach (var page in PagesAsync(bucket, prefix))
-            foreach (var key in page.Keys) await window.AddAsync(ReadAsync(key), _expectedBytes);
+        {
+            foreach (var key in page.Keys)
+            {
+                window.MaxCount = _concurrency;
+                await window.AddAsync(TimedReadAsync(key), _expectedBytes);
+            }
+        }
         await window.DrainAsync();
     }
 
@@ -72,7 +82,14 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
             : dynamo.ListPageAsync(bucket, prefix, token, settings: StrictIn(bucket)));
 
     // With PR, a read during a change of N needs a majority of the former primaries.
-    private RequestSettings StrictIn(string bucket) => settings with { PR = Math.Max(1, dynamo.PROf(bucket, settings)) };
+    private RequestSettings StrictIn(string bucket) =>
+        settings with { PR = Math.Max(1, dynamo.PROf(bucket, settings)), IsBulk = true };
+
+    private async Task<(KeyRecord? Record, bool IsLate)> TimedReadAsync(DynamoKey key)
+    {
+        var began = dynamo.Now;
+        return (await ReadAsync(key), dynamo.Now - began > dynamo.Timeout / 10);
+    }
 
     private async Task<KeyRecord?> ReadAsync(DynamoKey key)
     {

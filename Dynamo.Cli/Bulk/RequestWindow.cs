@@ -7,13 +7,15 @@ internal sealed class RequestWindow<T>(int maxCount, Action<T> consume)
     private readonly Queue<(Task<T> Task, long Bytes)> _pending = new();
     private long _bytes;
 
+    public int MaxCount { get; set; } = maxCount;
+
     /// <summary>Adds a running operation, and waits until there is room for another.</summary>
     public async ValueTask AddAsync(Task<T> task, long bytes)
     {
         _pending.Enqueue((task, bytes));
         _bytes += bytes;
         while (_pending.TryPeek(out var oldest)
-            && (oldest.Task.IsCompleted || _pending.Count >= maxCount || _bytes >= MaxBytes))
+            && (oldest.Task.IsCompleted || _pending.Count >= MaxCount || _bytes >= MaxBytes))
             await ConsumeOldestAsync();
     }
 

@@ -72,6 +72,17 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
         return attempt;
     }
 
+    /// <summary>Whether a node that owes the call a response is sending over a slow link.</summary>
+    public bool IsArriving(Call call, SlowTransfers transfers)
+    {
+        for (var attempt = call.Open; attempt is not null; attempt = attempt.Before)
+        {
+            if (Open.ContainsKey(attempt.Id) && cluster.CoordinatorOf(attempt.Node) is { } node && transfers.IsReceivingFrom(node))
+                return true;
+        }
+        return false;
+    }
+
     public void Forget(Call call)
     {
         for (var attempt = call.Open; attempt is not null; attempt = attempt.Before) Open.Remove(attempt.Id);

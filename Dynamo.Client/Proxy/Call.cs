@@ -65,6 +65,10 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
         set => (field, _route) = (value, null);
     }
 
+    /// <summary>The steps of a long read time out only if no data arrives. Other requests keep their deadline.</summary>
+    public bool WaitsForSlowLinks(TimeSpan now) => now - Made < DynamoClient.LongestTimeout
+        && Request is QueryRequest or ListRequest or GetRequest { Quorum: RequestSettings { IsBulk: true } };
+
     /// <summary>The call has begun, and goes to a node that was chosen for it: see <see cref="Router.Sharing"/>.</summary>
     /// <returns>The node's time limit.</returns>
     public TimeSpan BeginAt(NodeId node)

@@ -252,7 +252,13 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         List<Call>? due = null;
         foreach (var call in _calls.All)
             if (call.Route.IsDue(now)) (due ??= []).Add(call);
-        foreach (var call in due ?? []) Do(call, call.Route.TimePassed(_router, now));
+        foreach (var call in due ?? [])
+        {
+            if (call.WaitsForSlowLinks(now) && _attempts.IsArriving(call, SlowTransfers.Of(Context.System)))
+                call.Route.Postpone(now);
+            else
+                Do(call, call.Route.TimePassed(_router, now));
+        }
         // A new cluster makes its ring within a second, and these wait for it.
         if (due is not null && _router.HasNoRing) _cluster.AskDirectory(now);
         _queue.Tick(now);

@@ -53,7 +53,7 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         FollowMembers();
         var isAvailable = _progress.IsAvailable;
         if (isAvailable) _availableAt = members.Now;
-        else if (members.Now - _availableAt >= timeout && _sources.Values.All(s => s.WasHeard)) throw Outage();
+        else if (members.Now - _availableAt >= timeout && _sources.Values.All(HasNothingToDeliver)) throw Outage();
         foreach (var source in _sources.Values.Where(source => source is { Poll: null, Report: null }))
         {
             var poll = new FeedPoll(source.Id, watch.Bucket, watch.Prefix, PositionOf(source))
@@ -61,7 +61,7 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
                 StartMs = _progress.Cursor.StartMs,
                 KnownLayout = _progress.LayoutOf(source.Id)?.Id ?? 0,
                 WaitMs = !source.IsIdle ? 0
-                    : isAvailable && source.IsBuilt && _progress.Round > 0 ? FeedPoll.MaxWaitMs
+                    : isAvailable && source is { IsBuilt: true, Ahead: null } && _progress.Round > 0 ? FeedPoll.MaxWaitMs
                     : (int)FeedStart.RetryPause.TotalMilliseconds,
             };
             (source.Round, source.PolledAt) = (_progress.Round, members.Now);
@@ -70,7 +70,10 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         if (_sources.Values.All(source => source.Report is null))
             await Task.WhenAny(_sources.Values.Select(source => source.Poll!)).ConfigureAwait(false);
         foreach (var source in _sources.Values)
-            if (source.Poll is { IsCompleted: true } poll) Accept(source, await poll.ConfigureAwait(false));
+            if (source.Poll is { IsCompleted: true } poll) await AcceptAsync(source, poll).ConfigureAwait(false);
+
+        static bool HasNothingToDeliver(FeedSource source) =>
+            source.WasHeard && (source.Ahead is null || source.IsIdle);
     }
 
     // A consumer that stops at its first caught-up page would otherwise get the minority's rows again when it resumes.
@@ -84,8 +87,16 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         return await members.PollAsync(poll).ConfigureAwait(false);
     }
 
-    private FeedPosition? PositionOf(FeedSource source) =>
-        _progress.Cursor.Positions.TryGetValue(source.Id, out var position) ? position : null;
+    private async Task<IWireMessage?> SendAsync(FeedRead read)
+    {
+        var (source, began) = (_sources[read.Member], members.Now);
+        var limit = members.ReadTimeout(timeout, source.Backoff);
+        var response = await members.ReadAsync(read, limit).ConfigureAwait(false);
+        source.Backoff += response is null ? 1 : members.Now - began < limit / 4 ? -1 : 0;
+        return response;
+    }
+
+    private FeedPosition? PositionOf(FeedSource source) => source.Ahead ?? _progress.Cursor.PositionAt(source.Id);
 
     // The directory may be older than the members' layouts.
     private void FollowMembers()
@@ -104,11 +115,18 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         if (_sources.Count == 0) throw new DynamoUnavailableException("the cluster has no ring yet");
     }
 
-    private void Accept(FeedSource source, IWireMessage? response)
+    private async Task AcceptAsync(FeedSource source, Task<IWireMessage?> poll)
     {
+        var response = await poll.ConfigureAwait(false);
         source.Poll = null;
         source.HasOlderFeed = response is FeedPolled older && older.Report.Feed.Id < _progress.Cursor.FeedId;
-        if (response is FeedPolled any && _progress.WhyExpired(any.Report) is { } reason) throw Expired(reason);
+        if (response is FeedPolled any && _progress.WhyExpired(any.Report) is not null)
+        {
+            var renewal = new CursorRenewal(watch.Bucket, members, _progress, timeout);
+            if (await renewal.WhyExpiredAsync(source.Id, any.Report, _sources.Keys).ConfigureAwait(false) is { } reason)
+                throw Expired(reason);
+            (_availableAt, _known.HasNewLayout) = (members.Now, true);
+        }
         if (response is not FeedPolled polled || source.HasOlderFeed)
         {
             Fail(source, response);
@@ -116,7 +134,8 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         }
         if (polled.Layout is { } layout) _progress.Use(source.Id, layout);
         _known.HasNewLayout |= polled.Layout is not null;
-        (source.Report, source.Unread) = (polled.Report, polled.Report.Page.Rows.RemoveAll(_recent.Has));
+        source.BeginPage(polled.Report);
+        source.Unread = source.Unread.RemoveAll(_recent.Has);
     }
 
     /// <summary>Reads from the members that were served longest ago.</summary>
@@ -125,17 +144,19 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
     {
         var (claimed, changes) = (new HashSet<StorageKey>(), new List<DynamoChange>());
         var reads = _sources.Values.Where(source => !source.Unread.IsEmpty).OrderBy(source => source.ServedAt)
-            .Select(source => new FeedRead(
-                source.Id, watch.Bucket, [.. source.Unread.Select(row => row.Key).Where(claimed.Add).Take(RowsPerRead)]))
+            .Select(source => new FeedRead(source.Id, watch.Bucket, [.. source.Unread.Select(row => row.Key)
+                .Where(claimed.Add).Take(Math.Max(1, RowsPerRead >> source.Backoff))]))
             .Where(read => !read.Keys.IsEmpty).Take(MaxReadsPerStep).ToArray();
-        var responses = await Task.WhenAll(reads.Select(read => members.ReadAsync(read, timeout))).ConfigureAwait(false);
+        var responses = await Task.WhenAll(reads.Select(SendAsync)).ConfigureAwait(false);
         foreach (var (read, response) in reads.Zip(responses))
         {
             var source = _sources[read.Member];
             source.ServedAt = members.Now;
             if (response is not FeedStates { States: var states })
             {
-                Fail(source, response);
+                // A read stops before a key that fails, so a refusal may concern only the first key.
+                if (FeedStart.RefusalIn(response) is not { } refusal || !source.TryDefer(read.Keys[0], refusal))
+                    Fail(source, response);
                 continue;
             }
             foreach (var (key, (state, got)) in read.Keys.Zip(states))
@@ -157,8 +178,8 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
             // Without progress, an immediate poll would only spin.
             (source.IsIdle, source.IsBuilt) = (report.Page.IsEnd || report.Page.To == PositionOf(source), report.IsBuilt);
             source.HasEnded |= source.IsIdle;
-            source.EndPage(failure: null);
-            _progress.Passed(source.Id, report, source.Round);
+            if (source.TryEndPage()) _progress.Passed(source.Id, report, source.Round);
+            else _progress.Failed(source.Id);
             hasPassed = true;
         }
         return hasPassed;
@@ -166,9 +187,8 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
 
     private void Fail(FeedSource source, IWireMessage? response)
     {
-        source.EndPage(
+        source.Fail(
             source.HasOlderFeed ? $"node {source.Id} has not heard of the feed" : FeedStart.RefusalIn(response) ?? "");
-        source.IsIdle = false;
         _progress.Failed(source.Id);
     }
 

@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Client.Proxy;
 
@@ -44,6 +46,18 @@ internal sealed class FeedMembers(
     /// <returns>Null: no node responded.</returns>
     public Task<IWireMessage?> PollAsync(FeedPoll poll) => AskAsync(poll, poll with { WaitMs = 0 }, options.AttemptTimeout);
 
+    /// <inheritdoc cref="PollAsync"/>
+    public Task<IWireMessage?> RenewAsync(FeedRenewal renewal) => AskAsync(renewal, renewal, options.AttemptTimeout);
+
+    /// <summary>
+    /// The time that a read may take before another member is tried. A long timeout is meant for outages, and must not
+    /// be spent on one member that has crashed.
+    /// </summary>
+    /// <param name="timeout">The caller's timeout.</param>
+    /// <param name="backoff">Each step doubles the time.</param>
+    public TimeSpan ReadTimeout(TimeSpan timeout, int backoff = 0) =>
+        TimeSpan.FromSeconds(Math.Min(timeout.TotalSeconds, options.AttemptTimeout.TotalSeconds * (3 << backoff)));
+
     /// <returns>The whole states of the first keys (at least one), or a refusal; null: no node responded.</returns>
     public async Task<IWireMessage?> ReadAsync(FeedRead read, TimeSpan timeout)
     {
@@ -61,6 +75,21 @@ internal sealed class FeedMembers(
 
         Task<IWireMessage?> ReadPartAsync(FeedRead part) =>
             gates.GetOrAdd(read.Member, _ => new()).RunAsync(() => AskAsync(part, retry: null, timeout), stop);
+    }
+
+    /// <summary>As <see cref="ReadAsync"/>, through each owner of the first key until one succeeds.</summary>
+    /// <exception cref="DynamoException">None has succeeded.</exception>
+    public async Task<FeedStates> ReadAnywhereAsync(ImmutableArray<StorageKey> keys, TimeSpan timeout)
+    {
+        var (cluster, refusal) = (Directory, default(string));
+        var ring = cluster.State.Ring.Serving;
+        foreach (var member in ring.Owners[ring.PartitionOf(keys[0].Token)].OrderBy(node => cluster.Unreachable.Contains(node)))
+        {
+            var response = await ReadAsync(new(member, keys[0].Bucket, keys), ReadTimeout(timeout)).ConfigureAwait(false);
+            if (response is FeedStates states) return states;
+            refusal = FeedStart.RefusalIn(response) ?? refusal;
+        }
+        throw refusal is null ? NoAnswer(timeout) : new DynamoUnavailableException(refusal);
     }
 
     // The retry is sent on the other route if the request gets no response.
@@ -91,7 +120,10 @@ internal sealed class FeedMembers(
         try
         {
             var target = NodePaths.Of(system, node, known.Address, NodePaths.Feeds);
-            var response = await system.AskFromOutside<IWireMessage>(target, request, timeout, stop).ConfigureAwait(false);
+            var limit = Now + DynamoClient.LongestTimeout;
+            var ask = target.AskWhile<IWireMessage>(
+                request, timeout, () => Now < limit && SlowTransfers.Of(system).IsReceivingFrom(target), stop);
+            var response = await system.Outside(ask).ConfigureAwait(false);
             _heardAt[node] = Now;
             return response;
         }

@@ -9,12 +9,24 @@ namespace Dynamo.Client.Proxy;
 /// <summary>A consumer's state of one member. It has an open poll, or a page to read, or its next poll is due.</summary>
 internal sealed class FeedSource(NodeId id)
 {
+    // More refusals within one page mean that the member is in trouble, and not single keys.
+    private const int MaxDeferred = 8;
+    private const int MaxBackoff = 8;
+
+    private ImmutableArray<FeedRow> _deferred = [];
+
     public NodeId Id => id;
+
+    /// <summary>Where the next poll continues, while deferred rows hold the cursor back; null: at the cursor.</summary>
+    public FeedPosition? Ahead { get; private set; }
+
+    /// <summary>Rises with each read that times out. The next reads are smaller, and may take longer.</summary>
+    public int Backoff { get; set => field = Math.Clamp(value, 0, MaxBackoff); }
 
     public Task<IWireMessage?>? Poll { get; set; }
 
     /// <summary>The response to the last poll, until its rows are read.</summary>
-    public FeedReport? Report { get; set; }
+    public FeedReport? Report { get; private set; }
 
     /// <summary>The rows of that response that may still be news.</summary>
     public ImmutableArray<FeedRow> Unread { get; set; } = [];
@@ -42,6 +54,33 @@ internal sealed class FeedSource(NodeId id)
     /// <summary>The reason of the last request's refusal; empty: no response came; null: it succeeded.</summary>
     public string? Failure { get; private set; }
 
+    /// <summary>The deferred rows are tried again after those of the page.</summary>
+    public void BeginPage(FeedReport report)
+    {
+        var rows = report.Page.Rows;
+        (Report, Unread, _deferred) = (report, rows.AddRange(_deferred.Where(old => rows.All(row => row.Key != old.Key))), []);
+    }
+
+    /// <summary>Skips a key whose read was refused, so that the keys behind it are delivered.</summary>
+    /// <returns>False: too many keys are skipped already.</returns>
+    public bool TryDefer(StorageKey key, string refusal)
+    {
+        if (_deferred.Length >= MaxDeferred) return false;
+        _deferred = _deferred.AddRange(Unread.Where(row => row.Key == key));
+        (Unread, Failure) = (Unread.RemoveAll(row => row.Key == key), refusal);
+        return true;
+    }
+
     /// <summary>Makes the next poll due.</summary>
-    public void EndPage(string? failure) => (Report, Unread, WasHeard, Failure) = (null, [], true, failure);
+    /// <returns>False: rows are deferred, so the cursor must not pass the page.</returns>
+    public bool TryEndPage()
+    {
+        Ahead = _deferred.IsEmpty ? null : Report!.Page.To;
+        (Report, WasHeard, Failure) = (null, true, _deferred.IsEmpty ? null : Failure);
+        return _deferred.IsEmpty;
+    }
+
+    /// <summary>Makes a poll from the cursor due.</summary>
+    public void Fail(string failure) =>
+        (Report, Unread, _deferred, Ahead, WasHeard, IsIdle, Failure) = (null, [], [], null, true, false, failure);
 }

@@ -14,7 +14,7 @@ internal sealed class MeasuredRequest
     private const string Name = "Dynamo.Client";
     private static readonly string? Version = typeof(MeasuredRequest).Assembly.GetName().Version?.ToString(3);
     private static readonly ActivitySource Source = new(Name, Version);
-    private static readonly Meter Meter = new(Name, Version);
+    public static readonly Meter Meter = new(Name, Version);
 
     private static readonly Histogram<double> Duration = Meter.CreateHistogram(
         "dynamo.client.request.duration", "s", "Client request latency, including retries.",

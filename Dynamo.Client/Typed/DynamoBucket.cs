@@ -27,6 +27,8 @@ public sealed class DynamoBucket<T>
     /// <summary>The bucket's name.</summary>
     public string Name { get; }
 
+    internal IDynamoClient Client => _client;
+
     /// <summary>The items of a key: values with sort keys, which a query reads in order.</summary>
     /// <param name="key">At least 1 byte of UTF-8.</param>
     public DynamoCollection<T> Collection(string key) => new(_client, this, key);
@@ -279,7 +281,7 @@ public sealed class DynamoBucket<T>
         settings?.ContentType is null && _codec.ContentType is { } type
             ? (settings ?? RequestSettings.Default) with { ContentType = type } : settings;
 
-    private T[] Decoded(string key, GetResult got)
+    internal T[] Decoded(string key, GetResult got)
     {
         try
         {

@@ -27,8 +27,11 @@ public sealed class DynamoCollection<T>
     /// <exception cref="DynamoException">See <see cref="DynamoClient.QueryAsync"/>.</exception>
     public IAsyncEnumerable<VersionedItem<T>> QueryAsync(
         Func<DynamoQuery, DynamoQuery>? select = null, RequestSettings? settings = null,
-        CancellationToken cancellation = default) =>
-        _client.QueryAsync(QueryOf(select), settings, cancellation).Select(Resolved);
+        CancellationToken cancellation = default)
+    {
+        var query = QueryOf(select);
+        return _client.QueryAsync(query, settings, cancellation).Select(item => Resolved(item, query));
+    }
 
     /// <summary>One page of <see cref="QueryAsync"/>. It may be short or empty before the end.</summary>
     /// <param name="select">As for <see cref="QueryAsync"/>. The limit is the page size, at most 1000.</param>
@@ -40,8 +43,9 @@ public sealed class DynamoCollection<T>
         Func<DynamoQuery, DynamoQuery>? select = null, string token = "", RequestSettings? settings = null,
         CancellationToken cancellation = default)
     {
-        var page = await _client.QueryPageAsync(QueryOf(select), token, settings, cancellation).ConfigureAwait(false);
-        return new([.. page.Items.Select(Resolved)], page.Next) { MayBeStale = page.MayBeStale };
+        var query = QueryOf(select);
+        var page = await _client.QueryPageAsync(query, token, settings, cancellation).ConfigureAwait(false);
+        return new([.. page.Items.Select(item => Resolved(item, query))], page.Next) { MayBeStale = page.MayBeStale };
     }
 
     /// <summary>Follows the changes of the items, in the order of the feed and not of their sort keys.</summary>
@@ -153,8 +157,14 @@ public sealed class DynamoCollection<T>
             : throw new ArgumentException($"the query must stay in the collection {all.Collection}", nameof(select));
     }
 
-    private VersionedItem<T> Resolved(DynamoItem item)
+    private VersionedItem<T> Resolved(DynamoItem item, DynamoQuery query)
     {
+        if (query.ErrorsPerItem)
+        {
+            var read = new VersionedChange<T>(_bucket, new(item.Key, item.Result));
+            return new(item.Sort, read.Error is null ? read.Value! : default!, read.Context, read.Siblings)
+            { Error = read.Error, MayBeStale = item.Result.MayBeStale };
+        }
         var got = _bucket.At(item.Sort).Resolved(Key, item.Result);
         return new(item.Sort, got.Value!, got.Context, got.Siblings) { MayBeStale = got.MayBeStale };
     }

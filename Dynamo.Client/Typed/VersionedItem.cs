@@ -1,3 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
+using System.Text.Json.Serialization;
+
 namespace Dynamo.Client.Typed;
 
 /// <summary>An item that a query of a typed bucket has found.</summary>
@@ -8,8 +12,25 @@ namespace Dynamo.Client.Typed;
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed record VersionedItem<T>(DynamoSortKey Sort, T Value, DynamoContext Context, int Siblings)
 {
+    /// <summary>The value, or what the resolver made of the siblings.</summary>
+    /// <exception cref="DynamoException">The <see cref="Error"/>, if there is one.</exception>
+    public T Value { get => Error is { } error ? throw error : field; init; } = Value;
+
+    /// <summary>Why the value cannot be read, with <see cref="DynamoQuery.ErrorsPerItem"/>; null: it can.</summary>
+    [JsonIgnore]
+    public DynamoException? Error { get; init; }
+
     /// <inheritdoc cref="GetResult.MayBeStale"/>
     public bool MayBeStale { get; init; }
+
+    // The generated method would throw the error.
+    [SuppressMessage("Style", "IDE0051", Justification = "The generated ToString calls it.")]
+    private bool PrintMembers(StringBuilder text)
+    {
+        text.Append($"Sort = {Sort}, {(Error is null ? $"Value = {Value}" : $"Error = {Error.Message}")}, ")
+            .Append($"Context = {Context}, Siblings = {Siblings}, MayBeStale = {MayBeStale}");
+        return true;
+    }
 }
 
 /// <inheritdoc cref="QueryPage"/>

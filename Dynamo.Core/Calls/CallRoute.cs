@@ -18,6 +18,7 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
     // Before the nodes are tried again when the request could be sent to none, or none serves yet. It doubles each time, up to half of the time that is left.
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
 
+    private TimeSpan _deadline = deadline;
     private TimeSpan? _attemptDeadline;
     private (RefusalKind Kind, string Reason)? _lastRefusal;
     private TimeSpan _pause = FirstPause;
@@ -45,7 +46,7 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
     public static TimeSpan TimeForNode(TimeSpan deadline, TimeSpan now) => new(Math.Max((deadline - now).Ticks * TenthsForNode / 10, MinForNode.Ticks));
 
     /// <summary>The deadline of the request, or of the newest attempt, has passed.</summary>
-    public bool IsDue(TimeSpan now) => now >= deadline || now >= _attemptDeadline;
+    public bool IsDue(TimeSpan now) => now >= _deadline || now >= _attemptDeadline;
 
     /// <summary>Sends the request to the first node, or to the next one after a failure.</summary>
     public CallStep Next(Router router, TimeSpan now)
@@ -53,8 +54,8 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
         if (router.Next(key, Tried, Steering, now) is not { } node)
         {
             // A node that was asked and is late may still answer.
-            if (_open == 0) return MayServeLater(router) && now + FirstPause < deadline ? Pause(now) : GiveUp(router);
-            _attemptDeadline = deadline;
+            if (_open == 0) return MayServeLater(router) && now + FirstPause < _deadline ? Pause(now) : GiveUp(router);
+            _attemptDeadline = _deadline;
             return CallStep.Wait.Instance;
         }
         return To(node, now);
@@ -65,7 +66,7 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
     {
         Tried = Tried.Add(node);
         _open++;
-        _attemptDeadline = now + attemptTimeout < deadline ? now + attemptTimeout : deadline;
+        _attemptDeadline = now + attemptTimeout < _deadline ? now + attemptTimeout : _deadline;
         return Send(node, now);
     }
 
@@ -105,13 +106,21 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
         if (_hedged is { } first) router.Reach.Failed(first, now);
         _hedged = null;
         if (Tried.Length > 0) router.Reach.Failed(Tried[^1], now);
-        if (now >= deadline) return GiveUp(router);
+        if (now >= _deadline) return GiveUp(router);
         if (!MayHaveTakenEffect || (isResent && router.Next(key, Tried, Steering, now) is not null)) return Next(router, now);
-        _attemptDeadline = deadline;
+        _attemptDeadline = _deadline;
         return CallStep.Wait.Instance;
     }
 
-    private CallStep.Send Send(NodeId node, TimeSpan now) => new(node, TimeForNode(deadline, now), IsAgain: isWrite && _open > 1);
+    /// <summary>Call in place of <see cref="TimePassed"/> while the response is arriving slowly.</summary>
+    internal void Postpone(TimeSpan now)
+    {
+        _attemptDeadline = now + attemptTimeout;
+        // Leaves time for another node, in case this one fails after all.
+        if (_deadline < now + (2 * attemptTimeout)) _deadline = now + (2 * attemptTimeout);
+    }
+
+    private CallStep.Send Send(NodeId node, TimeSpan now) => new(node, TimeForNode(_deadline, now), IsAgain: isWrite && _open > 1);
 
     // No node could be reached, or none of them serves yet: they have just started, say.
     private bool MayServeLater(Router router) => (Tried.Length > 0 || router.HasNoRing) && _lastRefusal is null or { Kind: RefusalKind.WrongNode };
@@ -119,7 +128,7 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
     // A client that was suspended, or cut off, finds all its connections closed, and Akka.Remote sends nothing for a moment after it has lost one.
     private CallStep.Wait Pause(TimeSpan now)
     {
-        var half = (deadline - now) / 2;
+        var half = (_deadline - now) / 2;
         (_isPaused, _attemptDeadline, _pause) = (true, now + (_pause < half ? _pause : half), _pause * 2);
         return CallStep.Wait.Instance;
     }
@@ -127,7 +136,7 @@ public sealed class CallRoute(StorageKey key, bool isWrite, bool isResent, TimeS
     private CallStep Resume(Router router, TimeSpan now)
     {
         _isPaused = false;
-        if (now >= deadline) return GiveUp(router);
+        if (now >= _deadline) return GiveUp(router);
         Tried = [];
         return Next(router, now);
     }

@@ -16,14 +16,24 @@ internal sealed record FeedAges(ulong? Term, long Released, ImmutableArray<(long
 
     private const int MarksPerRetention = 64;
 
+    /// <summary>
+    /// The <see cref="Released"/> that is on disk. Only these tombstones may go, so that a node that crashes never claims
+    /// to have retained a tombstone that it has let go.
+    /// </summary>
+    public long Reapable { get; init; } = Released;
+
+    /// <summary>A cluster time at which the term had begun on this node; null: not noted yet.</summary>
+    public long? BeganMs { get; init; }
+
     /// <param name="term">Null: nothing ages.</param>
     public FeedAges Advance(ulong? term, long retention, long now, long lastCommit)
     {
         if (term is null) return None;
-        var (_, released, marks) = term == Term ? this : None;
+        var before = term == Term ? this : None;
+        var (_, released, marks) = before;
         if (marks.IsEmpty || now - marks[^1].At >= retention / MarksPerRetention) marks = marks.Add((now, lastCommit));
         for (; !marks.IsEmpty && now - marks[0].At >= retention; marks = marks.RemoveAt(0)) released = marks[0].Commit;
-        return new(term, released, marks);
+        return before with { Term = term, Released = released, Marks = marks };
     }
 
     /// <summary>The time for which no commit after this one will be released.</summary>

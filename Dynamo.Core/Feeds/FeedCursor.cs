@@ -61,6 +61,8 @@ internal sealed record FeedCursor(
     public static FeedPosition ReadPosition(ref ByteReader from) =>
         new(from.Fixed64(), from.Count(), from.Bool() ? from.Fixed64() : ulong.MaxValue);
 
+    public FeedPosition? PositionAt(NodeId member) => Positions.TryGetValue(member, out var position) ? position : null;
+
     public FeedCursor At(NodeId member, FeedPosition position) =>
         this with { Positions = Positions.SetItem(member, position) };
 

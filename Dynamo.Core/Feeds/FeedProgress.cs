@@ -42,12 +42,17 @@ internal sealed class FeedProgress(FeedCursor cursor)
 
     /// <summary>Check each report before its rows are read.</summary>
     /// <returns>Null: the cursor is valid, as far as this member knows.</returns>
-    public string? WhyExpired(FeedReport report) =>
-        report.Feed.Id >= Cursor.FeedId && !report.Feed.IsOn ? "the feed was turned off"
-        : report.Feed.Id > Cursor.FeedId
-            ? "the feed was turned on again, its retention was shortened, or a majority of some replicas lost their data"
-        : report.NowMs > Cursor.DeadlineMs ? "the consumer fell behind by more than the feed's retention"
-        : null;
+    public string? WhyExpired(FeedReport report) => FeedRules.WhyEnded(report.Feed, Cursor.FeedId)
+        ?? (report.NowMs > Cursor.DeadlineMs ? "the consumer fell behind by more than the feed's retention" : null);
+
+    /// <summary>Extends a deadline that has passed, by the members' responses to a renewal.</summary>
+    /// <returns>False: too few members have responded to decide.</returns>
+    public bool TryRenew(IReadOnlyDictionary<NodeId, FeedReport> reports)
+    {
+        foreach (var (member, report) in reports) _retained[member] = (report.Share, report.RetainedUntilMs);
+        ExtendDeadline();
+        return Covers(reports.ToDictionary(entry => entry.Key, entry => entry.Value.Share));
+    }
 
     /// <summary>The events of all rows in the report have been delivered.</summary>
     /// <param name="round">The <see cref="Round"/> when the poll was sent.</param>

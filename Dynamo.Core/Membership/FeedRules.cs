@@ -40,10 +40,27 @@ internal static class FeedRules
         if (retentionMs == feed.RetentionMs) return (state, null);
         if (retentionMs != 0 && WhyNot(state, feed, retentionMs, maxSkew) is { } bad)
             return (state, $"bucket {bucket}: {bad}");
-        var keepsCursors = feed.IsOn && retentionMs > feed.RetentionMs;
-        var next = keepsCursors ? feed with { RetentionMs = retentionMs }
-            : FeedSetting.Of(Math.Max(feed.Generation + 1, nowMs), retentionMs);
-        return (state.With(bucket, next), null);
+        if (KeepsCursors(feed, retentionMs)) return (state.With(bucket, feed with { RetentionMs = retentionMs }), null);
+        var generation = Math.Max(SharedOf(state, bucket).Generation + 1, nowMs);
+        return (Replace(state, bucket, FeedSetting.Of(generation, retentionMs)), null);
+    }
+
+    /// <returns>Why the cursors with a feed id are no longer valid; null: no change of the feed has ended them.</returns>
+    public static string? WhyEnded(FeedSetting feed, long cursorId) =>
+        feed.Id >= cursorId && !feed.IsOn ? "the feed was turned off"
+        : feed.Id <= cursorId ? null
+        : feed.Generation == (feed with { Id = cursorId }).Generation ? "a majority of some partition's primaries lost data"
+        : "the feed was turned on again, or its retention was shortened";
+
+    /// <summary>As the other overload, but tells those two changes apart if they were made at feature level 0.8.0.</summary>
+    public static string? WhyEnded(ClusterState state, string bucket, long cursorId)
+    {
+        var (feed, since) = (state.FeedOf(bucket), new FeedSetting(cursorId, 0).Generation);
+        return Follows(EntryTag.FeedTurnedOn) ? "the feed was turned on again"
+            : Follows(EntryTag.FeedShortened) ? "the feed's retention was shortened"
+            : WhyEnded(feed, cursorId);
+
+        bool Follows(EntryTag change) => feed.IsOn && state.Entries[change, bucket].Version > since;
     }
 
     /// <summary>The feeds that a site tells a linked one.</summary>
@@ -51,7 +68,7 @@ internal static class FeedRules
     [
         .. from entry in state.AllFeeds()
            where state.Links.Shares(self, peer, entry.Bucket)
-           select (entry.Bucket, entry.Feed.Shared()),
+           select (entry.Bucket, SharedOf(state, entry.Bucket)),
     ];
 
     /// <summary>The feeds of a linked site that are news here, for <see cref="Adopt"/>.</summary>
@@ -61,23 +78,31 @@ internal static class FeedRules
         .. from entry in theirs.Take(MaxEntries)
            let own = state.FeedOf(entry.Bucket)
            where state.Level >= FeatureLevel.V070 && IsValid(entry.Bucket, entry.Feed)
-               && state.Links.Shares(self, peer, entry.Bucket)
-               && (entry.Feed.Generation, entry.Feed.RetentionMs).CompareTo((own.Generation, own.RetentionMs)) > 0
+               && state.Links.Shares(self, peer, entry.Bucket) && IsNews(state, entry.Bucket, entry.Feed)
            select (entry.Bucket, entry.Feed with { Id = Math.Max(entry.Feed.Shared().Id, own.Id) }),
     ];
 
-    public static ClusterState Adopt(ClusterState state, IEnumerable<(string Bucket, FeedSetting Feed)> feeds) =>
-        feeds.Aggregate(state, (all, entry) => all.With(entry.Bucket, entry.Feed));
+    /// <summary>A setting that retains at least as long keeps this site's feed id, and so its cursors.</summary>
+    public static ClusterState Adopt(ClusterState state, IEnumerable<(string Bucket, FeedSetting Feed)> feeds)
+    {
+        foreach (var (bucket, theirs) in feeds)
+        {
+            if (!IsNews(state, bucket, theirs)) continue;
+            var own = state.FeedOf(bucket);
+            state = state.Level >= FeatureLevel.V080 && KeepsCursors(own, theirs.RetentionMs)
+                ? Note(state.With(bucket, own with { RetentionMs = theirs.RetentionMs }), EntryTag.FeedAdopted, bucket, theirs)
+                : Replace(state, bucket, theirs);
+        }
+        return state;
+    }
 
     /// <summary>Expires the cursors of the buckets that have, or are moving from, one of these N.</summary>
     /// <remarks>The id rises by one, so that an operator's concurrent change wins.</remarks>
     public static ClusterState Renew(ClusterState state, IReadOnlyCollection<int> sizes, BucketOptions defaults) =>
-        Adopt(
-            state,
-            from entry in state.Feeds()
-            where sizes.Contains(state.OptionsOf(entry.Bucket, defaults).Quorum.N)
-                || state.OpenMoveOf(entry.Bucket)?.FormerNs.Overlaps(sizes) == true
-            select (entry.Bucket, entry.Feed with { Id = entry.Feed.Id + 1 }));
+        state.Feeds()
+            .Where(entry => sizes.Contains(state.OptionsOf(entry.Bucket, defaults).Quorum.N)
+                || state.OpenMoveOf(entry.Bucket)?.FormerNs.Overlaps(sizes) == true)
+            .Aggregate(state, (all, entry) => all.With(entry.Bucket, entry.Feed with { Id = entry.Feed.Id + 1 }));
 
     /// <summary>
     /// Renews the feeds for which a new plan removes a majority, or the rest of one beside this node's gaps. A ring that
@@ -92,6 +117,21 @@ internal static class FeedRules
             .SelectMany(partition => copies.MajorityLost(partition, ImmutableDictionary<NodeId, StoreGaps>.Empty));
         return Renew(state, [.. sizes.Distinct()], defaults);
     }
+
+    private static bool KeepsCursors(FeedSetting feed, long retentionMs) => feed.IsOn && retentionMs >= feed.RetentionMs;
+
+    private static FeedSetting SharedOf(ClusterState state, string bucket) => state.FeedOf(bucket).Shared()
+        .Merge(FeedSetting.Of(state.Entries[EntryTag.FeedAdopted, bucket].Version, state.FeedOf(bucket).RetentionMs));
+
+    private static bool IsNews(ClusterState state, string bucket, FeedSetting theirs) =>
+        SharedOf(state, bucket) is var own && own.Merge(theirs.Shared()) != own;
+
+    private static ClusterState Replace(ClusterState state, string bucket, FeedSetting next) =>
+        !next.IsOn || state.Level < FeatureLevel.V080 ? state.With(bucket, next)
+        : Note(state.With(bucket, next), state.FeedOf(bucket).IsOn ? EntryTag.FeedShortened : EntryTag.FeedTurnedOn, bucket, next);
+
+    private static ClusterState Note(ClusterState state, EntryTag tag, string bucket, FeedSetting feed) =>
+        state with { Entries = state.Entries.With(tag, bucket, new(feed.Generation)) };
 
     private static bool IsValid(string bucket, FeedSetting feed) => StorageKey.WhyNotBucket(bucket) is null
         && feed is { Id: < long.MaxValue / 2, RetentionMs: 0 or (>= MinRetentionMs and <= MaxRetentionMs) };

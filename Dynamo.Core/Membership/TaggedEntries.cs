@@ -18,6 +18,15 @@ internal enum EntryTag
 
     /// <summary>By pair of linked sites: the lowest serial number that this site accepts from the other.</summary>
     SiteFloor = 4,
+
+    /// <summary>By bucket: the generation of a linked site's feed setting that this site took without a new feed id.</summary>
+    FeedAdopted = 10,
+
+    /// <summary>By bucket: the last generation that turned the feed on.</summary>
+    FeedTurnedOn = 11,
+
+    /// <summary>By bucket: the last generation that shortened the feed's retention.</summary>
+    FeedShortened = 12,
 }
 
 /// <summary>A register: the higher version wins, then the greater bytes.</summary>

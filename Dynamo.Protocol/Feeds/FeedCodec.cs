@@ -28,6 +28,18 @@ internal static class FeedCodec
             WaitMs = from.Int(),
         };
 
+    public static void Write(ByteWriter to, FeedRenewal m)
+    {
+        to.Node(m.Member);
+        to.Text(m.Bucket);
+        to.Count(m.FeedId);
+        to.Count(m.DeadlineMs);
+        to.Optional(m.From, FeedCursor.Write);
+    }
+
+    public static FeedRenewal ReadRenewal(ref ByteReader from) =>
+        new(from.Node(), from.Text(), from.Count(), from.Count(), from.Optional(FeedCursor.ReadPosition));
+
     public static void Write(ByteWriter to, FeedPolled m)
     {
         var (feed, nowMs, retainedUntilMs, page, share, isBuilt) = m.Report;

@@ -5,7 +5,7 @@ using Dynamo.Core.Storage;
 
 namespace Dynamo.Protocol;
 
-// All messages of this file need feature level 0.7.0.
+// All messages of this file need feature level 0.7.0 or later.
 
 /// <summary>A consumer's request to one member. Any other node relays it.</summary>
 internal abstract record FeedRequest(NodeId Member, string Bucket) : IWireMessage;
@@ -29,6 +29,14 @@ internal sealed record FeedPoll(NodeId Member, string Bucket, ReadOnlyMemory<byt
     /// <summary>The member may wait this long for a row.</summary>
     public int WaitMs { get; init; }
 }
+
+/// <summary>
+/// Asks whether a cursor that seems to have expired is still valid. Needs feature level 0.8.0. Answered by a
+/// <see cref="FeedPolled"/> without rows, or by a final <see cref="FeedRefused"/> with the cause of the feed's end.
+/// </summary>
+/// <param name="From">Null: the cursor has no position at this member.</param>
+internal sealed record FeedRenewal(NodeId Member, string Bucket, long FeedId, long DeadlineMs, FeedPosition? From)
+    : FeedRequest(Member, Bucket);
 
 /// <param name="Layout">Null: the consumer knows it.</param>
 internal sealed record FeedPolled(FeedReport Report, FeedLayout? Layout) : IWireMessage;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics;
 using Google.Protobuf;
 
 namespace Dynamo.Remoting;
@@ -23,6 +24,12 @@ internal sealed class FrameReader(
     private int _end;
     private bool _isFirst = true;
 
+    // When the incomplete frame began to arrive, or was last reported; 0: no frame is incomplete.
+    private long _partialSince;
+
+    /// <summary>Called while the bytes of one frame keep arriving: see <see cref="SlowTransfers.Interval"/>.</summary>
+    public Action? SlowFrameProgressed { get; init; }
+
     /// <summary>On a client's connection, a large frame is read only once this lease has room for it.</summary>
     public InFlightBudget.Lease? Lease { get; set; }
 
@@ -44,6 +51,7 @@ internal sealed class FrameReader(
                 else
                 {
                     if (_start == _end) await WaitWithoutBuffer();
+                    else NotePartialFrame();
                     MakeRoom(needed);
                     var count = await wire.Receive(_buffer.AsMemory(_end));
                     if (count == 0) return _end - _start;
@@ -57,6 +65,16 @@ internal sealed class FrameReader(
             // Only here is it certain that no receive still writes into the buffer.
             ReturnBuffer();
         }
+    }
+
+    private void NotePartialFrame()
+    {
+        if (_partialSince != 0)
+        {
+            if (Stopwatch.GetElapsedTime(_partialSince) < SlowTransfers.Interval) return;
+            if (!_isFirst) SlowFrameProgressed?.Invoke();
+        }
+        _partialSince = Stopwatch.GetTimestamp();
     }
 
     // An idle connection holds no buffer, and busy ones reuse a pooled buffer that is still in the CPU cache.
@@ -89,6 +107,7 @@ internal sealed class FrameReader(
                 deliver(_buffer.AsSpan(_start + FrameFormat.HeaderSize, length), null);
                 _start += FrameFormat.HeaderSize + length;
                 frames++;
+                _partialSince = 0;
                 if (length > 0 || !isStranger) _isFirst = false;
             }
             return needed;
@@ -131,6 +150,7 @@ internal sealed class FrameReader(
                 payload.CopyTo(larger, 0);
                 payload = larger;
             }
+            NotePartialFrame();
             var count = await wire.Receive(payload.AsMemory(filled));
             if (count == 0) return length - filled;
             filled += count;
@@ -139,7 +159,7 @@ internal sealed class FrameReader(
         }
 
         metrics.Delivered(1);
-        _isFirst = false;
+        (_isFirst, _partialSince) = (false, 0);
         deliver(payload, UnsafeByteOperations.UnsafeWrap(payload));
         Lease?.Release(length);
         return 0;

@@ -9,7 +9,9 @@ internal static class Handshake
     // WireFormats.proto: AkkaProtocolMessage { payload = 1; instruction = 2 }; AkkaControlMessage { commandType = 1; handshakeInfo = 2 };
     // AkkaHandshakeInfo { origin = 1; fixed64 uid = 2 }; AddressData { system = 1; hostname = 2; port = 3; protocol = 4 }.
     private const int Payload = 1, Instruction = 2, CommandType = 1, Info = 2, Origin = 1, Uid = 2, SystemName = 1, Hostname = 2, Port = 3, Protocol = 4;
-    private const int AssociateCommand = 1, ShuttingDownCommand = 4;
+    private const int AssociateCommand = 1, HeartbeatCommand = 3, ShuttingDownCommand = 4;
+
+    public static readonly ByteString Heartbeat = ByteString.CopyFrom(Control(HeartbeatCommand, null));
 
     public static byte[] Associate(Address origin, ulong uid)
     {

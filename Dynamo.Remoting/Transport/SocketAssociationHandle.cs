@@ -42,7 +42,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     /// <param name="greet">Called with a <see cref="Guest"/>'s address before its handshake is passed on.</param>
     public SocketAssociationHandle(
         Address local, Address remote, bool isDialled, Wire wire, SocketTransportSettings settings, RemotingMetrics metrics, ILoggingAdapter log,
-        Action<Address> greet, DirectDelivery? direct, InFlightBudget budget)
+        Action<Address> greet, DirectDelivery? direct, InFlightBudget budget, SlowTransfers transfers)
         : base(local, remote)
     {
         _awaitsHandshake = !isDialled && settings.DialOnly.Count > 0;
@@ -54,7 +54,15 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         _direct = direct;
         _guard = settings.Tls is { } tls && wire.Certificate is { } certificate ? new CertificateGuard(tls, certificate, log) : null;
         _budget = budget;
-        _reader = new FrameReader(wire, settings, metrics, _awaitsHandshake);
+        _reader = new FrameReader(wire, settings, metrics, _awaitsHandshake)
+        {
+            SlowFrameProgressed = !isDialled ? null : () =>
+            {
+                transfers.Progressed(remote);
+                // The peer's own heartbeats wait behind the frame.
+                _listener?.Notify(new InboundPayload(Handshake.Heartbeat));
+            },
+        };
         _writer = new FrameWriter(wire, settings, metrics, SendFailed);
         // Receiving must not begin on the thread of the actor that sets the listener.
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -196,7 +196,8 @@ public sealed class SocketTransport : Transport
     {
         var local = Addresses.Of(SchemeIdentifier, System.Name, wire.LocalEndPoint, _settings.Hostname);
         var handle = new SocketAssociationHandle(
-            local, remote, isDialled, wire, _settings, _metrics, _log, Greet, _direct, InFlightBudget.Of(System));
+            local, remote, isDialled, wire, _settings, _metrics, _log, Greet, _direct, InFlightBudget.Of(System),
+            SlowTransfers.Of(System));
         _handles.TryAdd(handle, isDialled);
         handle.Closed.ContinueWith(
             (_, closed) => _handles.TryRemove((SocketAssociationHandle)closed!, out var _), handle,

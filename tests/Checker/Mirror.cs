@@ -16,11 +16,18 @@ public sealed class Mirror(
     private static readonly TimeSpan AdminTimeout = TimeSpan.FromSeconds(2);
 
     private string _cursor = DynamoWatch.Beginning;
+    private TimeSpan _retention = copy.Retention;
+
+    // An order that arrives late would shorten a retention that was raised meanwhile.
+    private bool _hasOpenOrder;
 
     public MirrorCopy Copy => copy;
 
     /// <summary>The longest time between a crash and the resumption, in seconds.</summary>
     public double MaxAbsence { get; init; } = 2;
+
+    /// <summary>Null: the client's.</summary>
+    public TimeSpan? Timeout { get; set; }
 
     private History History => workload.History;
 
@@ -38,7 +45,12 @@ public sealed class Mirror(
             crash.Cancel();
 #pragma warning restore CA1849, MA0042
             await following;
-            await PauseAsync(random.Next(2) == 0 ? MaxAbsence : 1);
+            var absence = PauseAsync(random.Next(2) == 0 ? MaxAbsence : 1);
+            await Task.WhenAny(absence, PauseAsync(MaxAbsence));
+            // In time to save the cursor, or too late.
+            if (random.Next(4) == 0 && !_hasOpenOrder && copy.OffOrders == 0 && _cursor != DynamoWatch.Beginning)
+                await SetFeedAsync(_retention = 2 * copy.Retention);
+            await absence;
         }
     }
 
@@ -96,7 +108,7 @@ public sealed class Mirror(
         try
         {
             var roundStart = History.Now;
-            await foreach (var page in client.WatchAsync(watch, cancellation: crash))
+            await foreach (var page in client.WatchAsync(watch, new(Timeout: Timeout), crash))
             {
                 operation.Ending = Ending.Ok;
                 var crashes = !untilCaughtUp && page.Changes.Count > 0 && random.Next(10) == 0;
@@ -122,7 +134,7 @@ public sealed class Mirror(
                 copy.Expired(e.Message);
                 _cursor = DynamoWatch.Beginning;
             }
-            if (e.Code == FailureCodes.NoFeed) await SetFeedAsync(copy.Retention);
+            if (e.Code == FailureCodes.NoFeed) await SetFeedAsync(_retention);
             return e;
         }
         finally
@@ -138,6 +150,7 @@ public sealed class Mirror(
         var order = admin.SetFeedAsync(nodes[random.Next(nodes.Length)], copy.Bucket, retention, AdminTimeout);
         await ((Task)order).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         var hasReachedAll = order.IsCompletedSuccessfully && await order is [];
+        _hasOpenOrder |= !hasReachedAll;
         copy.IsOffSpreading = !hasReachedAll && (retention is null || copy.IsOffSpreading);
     }
 

@@ -22,6 +22,7 @@ public enum Rule
     FeedOrder,
     FeedCaughtUp,
     FeedCursors,
+    TrueLookups,
     OptionsHold,
     DropHolds,
     BackupHolds,

@@ -69,6 +69,20 @@ public sealed partial class TypedCallsTests
     }
 
     [Fact]
+    public async Task With_errors_per_item_an_unreadable_item_spoils_no_other()
+    {
+        Script.Page = new([Item("1", "no JSON"), Item("2", "6", "7"), Item("3", "8")], null);
+        var numbers = _client.Bucket("shop", DynamoCodec.WebJson<int>()).Collection("c17");
+
+        var items = await numbers.QueryAsync(all => all with { ErrorsPerItem = true }).ToArrayAsync();
+
+        Assert.Same(Assert.IsType<DynamoFormatException>(items[0].Error), Assert.Throws<DynamoFormatException>(() => items[0].Value));
+        Assert.IsType<DynamoConflictException>(items[1].Error);
+        Assert.Contains("Error = ", $"{items[1]}", StringComparison.Ordinal);
+        Assert.Equal((8, null), (items[2].Value, items[2].Error));
+    }
+
+    [Fact]
     public async Task A_typed_query_names_the_item_that_it_cannot_resolve_or_decode()
     {
         Script.Page = new([Item("1", "5"), Item("2", "b", "c")], null);

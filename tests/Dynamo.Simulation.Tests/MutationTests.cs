@@ -39,6 +39,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.FeedMirrors, "feeds+CursorsNeverExpire" },
         { Rule.FeedCaughtUp, "refills+EarlyPagesSeemLast" },
         { Rule.FeedOrder, "refills+ReadsOfOthersEmpty" },
+        { Rule.TrueLookups, "indexes+EntryChecksFindNothing" },
         { Rule.Available, "lasting+FeedsNeedTwoCertainPrimaries" },
         { Rule.OptionsHold, "sheds-load+OptionsNotAwaited" },
         { Rule.OptionsHold, "sheds-load+RefusedPatchesApply" },

@@ -33,6 +33,7 @@ public sealed record Scenario
         ["exports"] = new() { Focus = Step.Export, ChangesN = true },
         ["queries"] = new() { Focus = Step.Query, ChangesRing = true, ChangesN = true },
         ["feeds"] = new() { HasAbsentConsumer = true, Reaps = true, Focus = Step.Delete },
+        ["indexes"] = new() { HasIndex = true },
         ["lasting"] = new() { HasLastingFaults = true },
         ["full-disks"] = new() { HasLastingFaults = true, Nodes = 4, Lasting = (Dead: 0, Full: 2), Faults = [Fault.SlowDisk] },
         ["dead-pairs"] =
@@ -106,13 +107,16 @@ public sealed record Scenario
 
     public bool HasSessions { get; init; }
 
+    /// <inheritdoc cref="IndexUser"/>
+    public bool HasIndex { get; init; }
+
     /// <inheritdoc cref="Backups.BackupWorkload"/>
     public bool BacksUp { get; init; }
 
     /// <summary>The feed's consumer is away for about its retention, so clocks must keep to dynamo.clock.max-skew.</summary>
     public bool HasAbsentConsumer { get; init; }
 
-    public int MaxSkewMs => Focus == Step.LastWrite ? 60_000 : HasAbsentConsumer || HasGoodClocks ? 100 : 5000;
+    public int MaxSkewMs => Focus == Step.LastWrite ? 60_000 : HasAbsentConsumer || HasIndex || HasGoodClocks ? 100 : 5000;
 
     /// <summary>Wrong clocks excuse an expiry that is seconds off, so half of the runs have none.</summary>
     public bool HasGoodClocks { get; init; }
@@ -163,6 +167,7 @@ public sealed record Scenario
     public Scenario Drawn(Random random) =>
         IsEverything ? this with { Reaps = random.Next(3) == 0, ChangesRing = random.Next(2) == 0, ChangesN = random.Next(2) == 0 }
         : HasAbsentConsumer ? this with { ChangesRing = random.Next(4) == 0, ChangesN = random.Next(4) == 0 }
+        : HasIndex ? this with { Reaps = random.Next(2) == 0, ChangesRing = random.Next(3) == 0 }
         : HasLastingFaults && Lasting is null ? this with
         {
             Nodes = random.Next(3, 6),
@@ -176,7 +181,7 @@ public sealed record Scenario
         : this;
 
     /// <summary>An idle cluster takes most of a run's CPU time, so more workers cost little, unless their steps are large.</summary>
-    public int Workers => Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
+    public int Workers => HasIndex || Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
 
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 

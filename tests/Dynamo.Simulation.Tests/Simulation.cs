@@ -125,6 +125,7 @@ public static class Simulation
         // The founders wait ten rounds for a missing one.
         world.RunFor(TimeSpan.FromSeconds(scenario.HasLateFounder ? 14 : 3));
         cluster.MakeBuckets();
+        var (index, indexing) = Indexes.IndexUsers.Start(cluster, workload, scenario, chaos);
 
         // Two that do not know of each other, so that their plans may conflict.
         RingOperator[] operators =
@@ -144,11 +145,12 @@ public static class Simulation
         var backups = scenario.BacksUp ? new Backups.BackupWorkload(cluster, workload) : null;
         if (backups is not null) operating = Task.WhenAll(operating, backups.RunAsync());
         var mirror = Feeds.Mirrors.Of(cluster, workload, scenario, chaos.MayHaveLostMajority);
-        operating = Task.WhenAll(operating, mirror.RunAsync());
+        operating = Task.WhenAll(operating, mirror.RunAsync(), indexing);
         var working = Task.WhenAll(Enumerable.Range(0, scenario.Workers)
             .Select(i => new Worker(workload, i, world.Stream($"worker {i}")).RunAsync()));
         FirstViolation.Watch(world, scenario, () => workload.IsOver ? null
-            : HistoryChecker.CheckSoFar(history).Concat(mirror.Copy.Violations).Concat(restarts?.UnsafeStops ?? []));
+            : HistoryChecker.CheckSoFar(history).Concat(mirror.Copy.Violations).Concat(restarts?.UnsafeStops ?? [])
+                .Concat(index?.Violations ?? []));
         world.RunFor(scenario.Length);
         workload.IsOver = true;
         chaos.Heal();
@@ -168,6 +170,8 @@ public static class Simulation
         }
 
         string[] faults = [.. refusals.Select(v => $"{v}"), .. Check(cluster, workload, mirror, scenario, volume)];
+        if (index is not null && faults.Length == 0) cluster.Finish(index.CheckAsync());
+        faults = [.. faults, .. index?.Violations.Select(violation => $"{violation}") ?? []];
         return Summary(world, history, backups?.Check(faults) ?? faults) with
         {
             RingChanges = operators.Sum(o => o.Commits),

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Dynamo.Cli.Output;
+using Dynamo.Cli.Shared;
 using Dynamo.Client.Admin;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -12,6 +13,11 @@ internal static class FeedStatus
         + $"{feed.RetainedTombstones} retained tombstone{(feed.RetainedTombstones == 1 ? "" : "s")}"
         + (feed.Indexing.Count > 0 ? $"; still indexing on {string.Join(", ", feed.Indexing)}" : "")
         + (feed.Unreached.Count > 0 ? $"; not reached: {string.Join(", ", feed.Unreached)}" : ""));
+
+    /// <summary>For a cluster whose disks are full: deletes and drops free no space while a feed retains their tombstones.</summary>
+    public static string RemedyFor(FeedInfo feed) => TerminalText.Line(
+        $"deleted keys of {feed.Bucket} hold disk space for the retention of its feed. To free the space, which expires the "
+        + $"cursors, run 'dynamo admin bucket {ShellQuoting.Quote(feed.Bucket)} --feed off'");
 
     public static void WriteFeeds(this Utf8JsonWriter json, IReadOnlyList<FeedInfo> feeds)
     {

@@ -55,6 +55,9 @@ internal static class StatusCommand
         if (Changes.All(picture.Cluster) is { Length: > 0 } staged) Console.Out.WriteLine($"staged: {staged}; {Changes.Next}");
         foreach (var member in shown)
             foreach (var trouble in Troubles(picture.Statuses[member.Id])) Console.Out.WriteLine($"{member.Id}: {trouble}");
+        var isFull = picture.Statuses.Values.Any(status => status is { StoreFailure.Length: > 0 });
+        foreach (var feed in (picture.Feeds ?? []).Where(feed => isFull && feed.RetainedTombstones > 0))
+            Console.Out.WriteLine(FeedStatus.RemedyFor(feed));
         foreach (var (text, by) in picture.Warnings) Console.Out.WriteLine($"warning: {TerminalText.Line(text)} (says {string.Join(", ", by)})");
         foreach (var gone in picture.Gone) Console.Out.WriteLine($"gone: {gone.Id} ({Word(gone.Status)})");
     }

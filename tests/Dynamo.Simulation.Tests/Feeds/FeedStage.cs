@@ -38,6 +38,8 @@ internal sealed class FeedStage
 
     public string Cursor { get; set; } = DynamoWatch.Beginning;
 
+    public RequestSettings? Settings { get; set; }
+
     /// <summary>The consumer's copy: the sorted values of each key, joined by commas.</summary>
     public SortedDictionary<string, string> Copy { get; } = new(StringComparer.Ordinal);
 
@@ -109,7 +111,7 @@ internal sealed class FeedStage
 
     public async Task FollowAsync(DynamoWatch watch, Action<FeedPage> applied, CancellationToken stop = default)
     {
-        await foreach (var page in Consumer.WatchAsync(watch, cancellation: stop))
+        await foreach (var page in Consumer.WatchAsync(watch, Settings, stop))
         {
             foreach (var change in page.Changes)
             {

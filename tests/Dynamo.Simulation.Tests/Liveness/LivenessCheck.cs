@@ -108,8 +108,13 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
     private void Follow()
     {
         var isOwed = _oracle.CanFollow(workload.Quorums[mirror.Copy.Bucket].N);
-        if (cluster.Run(mirror.CatchUpAsync(), MoveLimit) is { } failure && isOwed)
-            _found.Add(new(Rule.Available, $"the feed fails: {failure}"));
+        // A timeout that rides out outages must not delay the events that can be delivered.
+        if (isOwed && random.Next(2) == 0) (mirror.Timeout, cluster.World.LosesFeedRead) = (3 * DetectionTime, true);
+        var began = cluster.World.Now;
+        var (failure, delay) = (cluster.Run(mirror.CatchUpAsync(), MoveLimit), cluster.World.Now - began);
+        if (Tally.Judges(Rule.Available, isOwed) && (failure is not null || delay > DetectionTime))
+            _found.Add(new(Rule.Available, $"after {delay.TotalSeconds:0} s of the feed: {failure ?? "caught up"}"));
+        (mirror.Timeout, cluster.World.LosesFeedRead) = (null, false);
     }
 
     private void BackUp()

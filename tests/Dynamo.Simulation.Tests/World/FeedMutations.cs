@@ -10,7 +10,7 @@ namespace Dynamo.Simulation.Tests.World;
 
 /// <summary>Breaks the rules of feeds in the messages of one process.</summary>
 /// <param name="own">The process's node; null: it is a client, or has no store yet.</param>
-internal sealed class FeedMutations(SimWorld world, Func<SimNode?> own)
+internal sealed class FeedMutations(SimWorld world, string name, Func<SimNode?> own)
 {
     private string _bucket = "";
     private long _filledAt;
@@ -40,6 +40,11 @@ internal sealed class FeedMutations(SimWorld world, Func<SimNode?> own)
 
     public object Received(object message)
     {
+        if (message is FeedRead && world.LosesFeedRead)
+        {
+            world.LosesFeedRead = false;
+            return new FeedRefused("no actor handles this message");
+        }
         if (message is FeedPoll { Bucket: var bucket }) _bucket = bucket;
         if (world.Mutation == WireMutation.RefillsNotListed && own()?.Engine is { Gaps.IsEmpty: false } filling)
             _filledAt = filling.LastCommit + 1;
@@ -48,6 +53,11 @@ internal sealed class FeedMutations(SimWorld world, Func<SimNode?> own)
             (WireMutation.IndexesKeepTheirIds, FeedPoll { From: { } position } poll) when own() is { } node
                 && node.Id == poll.Member && node.Engine!.Feeds.All.GetValueOrDefault(poll.Bucket) is { } index =>
                 poll with { From = position with { Index = index.Id } },
+            (WireMutation.CursorsAlwaysRenewed, FeedRenewal { From: { } position } renewal) =>
+                renewal with { DeadlineMs = long.MaxValue / 2, From = position with { Commit = long.MaxValue } },
+            (WireMutation.CursorsNotExtended, FeedRenewal renewal) => renewal with { From = null },
+            (WireMutation.EntryChecksFindNothing, FeedStates states) when name == Indexes.IndexUsers.Sweeper =>
+                new FeedStates([.. states.States.Select(state => state with { Got = new GetReply(0, [], state.Got.Context, 2) })]),
             (_, FeedPolled polled) => Received(polled),
             _ => message,
         };

@@ -1,4 +1,5 @@
 using Akka.Remote.Transport;
+using Dynamo.Remoting;
 using Google.Protobuf;
 
 namespace Dynamo.Simulation.Tests.World;
@@ -96,7 +97,18 @@ internal sealed class SimHandle : AssociationHandle
         var arrival = _world.Now + _world.Network.Delay() + stall
             + _world.Network.Wan.Carry(Process, _peer.Process, frame?.Length ?? 0);
         _lastArrival = arrival > _lastArrival ? arrival : _lastArrival;
+        var begin = _lastArrival;
+        _lastArrival += TimeSpan.FromSeconds((frame?.Length ?? 0) / _peer.Process.Bandwidth);
+        for (var at = begin + SlowTransfers.Interval; at < _lastArrival; at += SlowTransfers.Interval)
+            _world.At(at - _world.Now, _peer.ReceivePart);
         _world.At(_lastArrival - _world.Now, () => Pass(frame));
+    }
+
+    private void ReceivePart()
+    {
+        if (!_isOpen || IsCut || _world.Mutation == WireMutation.SlowTransfersUnseen) return;
+        SlowTransfers.Of(Process.System!).Progressed(RemoteAddress);
+        Receive(Handshake.Heartbeat);
     }
 
     private void Pass(ByteString? frame)

@@ -35,6 +35,9 @@ public sealed class SimProcess(SimWorld world, string name, int port)
 
     public TimeSpan BusyUntil { get; set; }
 
+    /// <summary>The bytes per second that each connection delivers to this process.</summary>
+    public double Bandwidth { get; set; } = double.PositiveInfinity;
+
     public long FramesSent { get; set; }
 
     public long BytesSent { get; set; }

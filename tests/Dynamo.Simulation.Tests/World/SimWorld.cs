@@ -73,6 +73,9 @@ public sealed class SimWorld
     /// <summary>Gossip carries no differences, so nodes learn nothing new.</summary>
     public bool StallsGossip { get; set; }
 
+    /// <summary>The next read of a feed gets no response, as when its member crashes and is restarted.</summary>
+    public bool LosesFeedRead { get; set; }
+
     public TimeSpan Now { get; private set; }
 
     /// <summary>What a clock that is right shows, in milliseconds since 1970.</summary>

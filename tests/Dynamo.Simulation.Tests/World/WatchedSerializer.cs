@@ -26,7 +26,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
         _process = SimWorld.ProcessOf(system.Settings.Config);
         _world = _process.World;
         _backups = new BackupMutations(_process);
-        _feeds = new FeedMutations(_world, Own);
+        _feeds = new FeedMutations(_world, _process.Name, Own);
     }
 
     public override int Identifier => DynamoSerializer.SerializerId;

@@ -208,4 +208,13 @@ public enum WireMutation
 
     /// <summary>A stopping node's peers never learn that they have all its records.</summary>
     CleanStopsIgnored,
+
+    /// <summary>A client cannot tell a response that arrives slowly from one that is lost.</summary>
+    SlowTransfersUnseen,
+
+    /// <summary>Members renew every lapsed cursor.</summary>
+    CursorsAlwaysRenewed,
+
+    /// <summary>The read that precedes the deletion of an index entry misses the record.</summary>
+    EntryChecksFindNothing,
 }

@@ -1,0 +1,47 @@
+using Dynamo.Client.Typed;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Dynamo.Client.Indexes;
+
+/// <summary>Declares secondary indexes.</summary>
+public static class DynamoIndexes
+{
+    private const int MaxNameLength = 64;
+
+    /// <summary>Declares an index of a bucket's keys and items. The bucket needs a feed.</summary>
+    /// <param name="bucket">A bucket of a <see cref="DynamoClient"/>, and not of a session or a mock.</param>
+    /// <param name="name">Unique among the bucket's indexes: 1 to 64 characters.</param>
+    /// <param name="terms">The terms of a value. They must depend on the value alone. If it throws, the value is left out.</param>
+    /// <param name="options">The version, and the interval of sweeps.</param>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    /// <exception cref="ArgumentException">An argument is out of its range.</exception>
+    public static DynamoIndex<T> Index<T>(
+        this DynamoBucket<T> bucket, string name, Func<T, IEnumerable<IndexTerm>> terms, IndexOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(terms);
+        options ??= new();
+        if (name is not { Length: > 0 and <= MaxNameLength })
+            throw new ArgumentException($"the name of an index must have 1 to {MaxNameLength} characters", nameof(name));
+        if (options.SweepInterval is { TotalSeconds: < 1 } or { TotalDays: > 365 })
+            throw new ArgumentException("SweepInterval must be from 1 second to 365 days", nameof(options));
+        return bucket.Client is DynamoClient client ? new(client, new(bucket, name, terms, options))
+            : throw new ArgumentException($"an index needs a DynamoClient (got {bucket.Client.GetType().Name})", nameof(bucket));
+    }
+
+    /// <summary>
+    /// Adds an index of the program's <see cref="DynamoBucket{T}"/>, for <c>[FromKeyedServices(name)]</c>, and a hosted
+    /// service that keeps the index current.
+    /// </summary>
+    /// <inheritdoc cref="Index" path="/*[self::typeparam or self::param[@name!='bucket']]"/>
+    public static IServiceCollection AddDynamoIndex<T>(
+        this IServiceCollection services, string name, Func<T, IEnumerable<IndexTerm>> terms, IndexOptions? options = null) => services
+        .AddKeyedSingleton(name, (provider, _) => provider.GetRequiredService<DynamoBucket<T>>().Index(name, terms, options))
+        // AddHostedService would keep only the first index of each type.
+        .AddSingleton<IHostedService>(provider => new Service<T>(provider.GetRequiredKeyedService<DynamoIndex<T>>(name)));
+
+    private sealed class Service<T>(DynamoIndex<T> index) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => index.RunAsync(stoppingToken);
+    }
+}

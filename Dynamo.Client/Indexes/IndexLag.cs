@@ -1,0 +1,31 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using Dynamo.Client.Telemetry;
+
+namespace Dynamo.Client.Indexes;
+
+/// <summary>The time since a running follower was caught up. It is a metric until it is disposed.</summary>
+internal sealed class IndexLag : IDisposable
+{
+    private static readonly ConcurrentDictionary<IndexLag, KeyValuePair<string, object?>[]> Running = [];
+
+    private readonly DynamoClient _client;
+    private long _caughtUpTicks;
+
+    static IndexLag() => MeasuredRequest.Meter.CreateObservableGauge(
+        "dynamo.client.index.lag", () => Running.Select(lag => new Measurement<double>(lag.Key.Value.TotalSeconds, lag.Value)),
+        "s", "Time since this instance's follower of a secondary index was caught up.");
+
+    public IndexLag(DynamoClient client, string bucket, string index, int version)
+    {
+        _client = client;
+        Reset();
+        Running[this] = [new("bucket", bucket), new("index", index), new("version", version)];
+    }
+
+    public TimeSpan Value => _client.Now - new TimeSpan(Volatile.Read(ref _caughtUpTicks));
+
+    public void Reset() => Volatile.Write(ref _caughtUpTicks, _client.Now.Ticks);
+
+    public void Dispose() => Running.TryRemove(this, out _);
+}

@@ -1,0 +1,73 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Client.Indexes;
+
+/// <summary>The keys of one version of an index in one site. The layout is permanent (docs/indexes.md).</summary>
+internal sealed class IndexLayout(string site, string source, string name, int version)
+{
+    private const string BucketPrefix = "indexes.";
+    private const int MaxSortBytes = 512;
+    private const int HashBytes = 16;
+
+    // In a tuple, a part ends with a space, and a longer part continues with an exclamation mark or a higher byte.
+    private const byte AtPart = (byte)' ', PastPart = (byte)'!';
+
+    public string Bucket { get; } =
+        BucketPrefix + (BucketPrefix.Length + site.Length <= StorageKey.MaxBucketBytes ? site : HashOf(site));
+
+    /// <summary>Starts every key of the index.</summary>
+    public ReadOnlyMemory<byte> Prefix { get; } =
+        DynamoSortKey.PrefixOfParts(source, name, version.ToString(CultureInfo.InvariantCulture)).Bytes;
+
+    public DynamoKey Cursor => KeyOf("cursor");
+
+    /// <summary>Has a value for one interval after an instance has begun a sweep.</summary>
+    public DynamoKey SweepMarker => KeyOf("sweep");
+
+    /// <summary>The value of a record's entries.</summary>
+    public static DynamoSortKey ReferenceTo(DynamoKey record) => record.Sort is { } sort
+        ? DynamoSortKey.FromParts(new(record.Bytes), sort) : DynamoSortKey.FromParts(new DynamoSortKey(record.Bytes));
+
+    /// <summary>The reverse of <see cref="ReferenceTo"/>; null: the item is gone, or no index has written it.</summary>
+    public DynamoKey? RecordOf(DynamoItem entry)
+    {
+        if (entry.Result.Values is not [var value, ..] || new DynamoSortKey(value) is var reference
+            && !entry.Sort.Bytes.Span.EndsWith(DynamoSortKey.FromText(HashOf(reference)).Bytes.Span))
+            return null;
+        var parts = reference.ToParts();
+        return new DynamoKey(parts[0].Bytes, source) { Sort = parts is [_, var sort] ? sort : default(DynamoSortKey?) };
+    }
+
+    /// <exception cref="DynamoBadRequestException">The term is not valid Unicode, or its sort key is too long.</exception>
+    public DynamoKey EntryOf(DynamoKey record, string term, DynamoSortKey sort) =>
+        DynamoSortKey.FromParts(sort).Bytes.Length is > MaxSortBytes and var bytes
+            ? throw new DynamoBadRequestException($"the sort key of a term has {bytes} bytes; the limit is {MaxSortBytes}")
+            : KeyOf(HashOf(term)) with { Sort = DynamoSortKey.FromParts(sort, HashOf(ReferenceTo(record))) };
+
+    /// <summary>Turns the bounds on a term's sort keys into bounds on its entries.</summary>
+    /// <exception cref="DynamoBadRequestException">The selection contradicts itself.</exception>
+    public DynamoQuery QueryOf(string term, Func<DynamoQuery, DynamoQuery>? select)
+    {
+        var all = new DynamoQuery(KeyOf(HashOf(term)));
+        var asked = select?.Invoke(all) ?? all;
+        _ = asked.ToRange();
+        return all with
+        {
+            Prefix = Bound(asked.Prefix),
+            From = Bound(asked.From, AtPart) ?? Bound(asked.Above, asked.Above == asked.Below ? AtPart : PastPart),
+            Below = Bound(asked.Below, AtPart) ?? Bound(asked.To, PastPart),
+            Descending = asked.Descending,
+            Limit = asked.Limit,
+        };
+    }
+
+    private static DynamoSortKey? Bound(DynamoSortKey? sort, params ReadOnlySpan<byte> end) => sort is { } given
+        ? new DynamoSortKey((byte[])[.. DynamoSortKey.FromParts(given).Bytes.Span, .. end]) : default(DynamoSortKey?);
+
+    // Terms and keys of any length fit into an entry's key. Users choose both, so collisions must be hard to find.
+    private static string HashOf(DynamoSortKey bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes.Bytes.Span), 0, HashBytes);
+
+    private DynamoKey KeyOf(DynamoSortKey last) => new((byte[])[.. Prefix.Span, .. last.Bytes.Span], Bucket);
+}

@@ -1,0 +1,122 @@
+using Dynamo.Client;
+using Dynamo.Client.Indexes;
+using Dynamo.Client.Typed;
+
+namespace Dynamo.Tests.Checker;
+
+/// <summary>
+/// An application with a secondary index. A few records move back and forth between two terms, so that the deletion of
+/// an entry races with its return. Followers and sweeps run beside the lookups, and crash.
+/// </summary>
+public sealed class IndexUser(Workload workload, DynamoClient client, Random random, Func<bool> mayHaveLostMajority)
+{
+    public const string Bucket = "indexed";
+    private const int Records = 8;
+    private static readonly string[] Terms = ["a", "b"];
+    private static readonly RequestSettings Majority = new(PR: 2, PW: 2);
+
+    private readonly DynamoIndex<Tagged> _index = IndexOf(client);
+    private readonly List<Violation> _found = [];
+
+    // A record whose last write has an unknown outcome is missing here.
+    private readonly Dictionary<int, Tagged> _acknowledged = [];
+    private int _writes;
+
+    public IEnumerable<Violation> Violations => _found.Take(3);
+
+    public async Task RunAsync()
+    {
+        while (!workload.IsOver)
+        {
+            for (var i = random.Next(6); i >= 0; i--) await FailureOf(WriteAsync(random.Next(Records)));
+            await PauseAsync(0.3);
+            await FailureOf(LookUpAsync(isCaughtUp: random.Next(2) == 0));
+        }
+    }
+
+    /// <summary>Runs another instance of the application, which follows the feed or only sweeps.</summary>
+    public async Task RunInstanceAsync(DynamoClient own, bool follows)
+    {
+        while (!workload.IsOver)
+        {
+            using var crash = new CancellationTokenSource();
+            var running = FailureOf(follows ? IndexOf(own).RunAsync(crash.Token) : IndexOf(own).SweepAsync(crash.Token));
+            await Task.WhenAny(running, PauseAsync(8));
+#pragma warning disable CA1849, MA0042 // A simulation has one thread.
+            crash.Cancel();
+#pragma warning restore CA1849, MA0042
+            await running;
+            await PauseAsync(1);
+        }
+    }
+
+    /// <summary>Call once the replicas have converged.</summary>
+    public async Task CheckAsync()
+    {
+        if (await FailureOf(SweepAndLookUpAsync()) is { } failure)
+            _found.Add(new(Rule.Available, $"the index fails after all faults: {failure.Message}"));
+
+        async Task SweepAndLookUpAsync()
+        {
+            await _index.SweepAsync();
+            await LookUpAsync(isCaughtUp: true);
+        }
+    }
+
+    private static DynamoBucket<Tagged> BucketOf(DynamoClient client) =>
+        client.Bucket(Bucket, DynamoCodec.WebJson<Tagged>(), ConflictResolver.LastWriter((Tagged value) => value.Write));
+
+    private static DynamoIndex<Tagged> IndexOf(DynamoClient client) =>
+        BucketOf(client).Index("term", value => [value.Term], new() { SweepInterval = TimeSpan.FromSeconds(2) });
+
+    private static async Task<Exception?> FailureOf(Task call)
+    {
+        try
+        {
+            await call;
+            return null;
+        }
+        catch (Exception e) when (e is DynamoException or OperationCanceledException)
+        {
+            return e;
+        }
+    }
+
+    // Odd records are items.
+    private async Task WriteAsync(int id)
+    {
+        var (bucket, value) = (BucketOf(client), new Tagged(id, Terms[random.Next(Terms.Length)], ++_writes));
+        var items = bucket.Collection("items");
+        _acknowledged.Remove(id);
+        if (random.Next(8) == 0)
+        {
+            await (id % 2 == 0 ? bucket.RemoveAsync($"{id}", Majority) : items.RemoveAsync($"{id}", Majority));
+            return;
+        }
+        await (id % 2 == 0 ? bucket.OverwriteAsync($"{id}", value, Majority) : items.OverwriteAsync($"{id}", value, Majority));
+        _acknowledged[id] = value;
+    }
+
+    private async Task LookUpAsync(bool isCaughtUp)
+    {
+        var (history, tally) = (workload.History, workload.History.Tally);
+        if (isCaughtUp) await _index.CatchUpAsync();
+        foreach (var term in Terms)
+        {
+            var found = await _index.FindAsync(term).Select(match => match.Value).ToListAsync();
+            _found.AddRange(
+                from value in found
+                where tally.Judges(Rule.TrueLookups) && (value.Term != term || found.Count(other => other.Id == value.Id) > 1)
+                select new Violation(Rule.TrueLookups, $"at {history.Now:0.000} s, the lookup of {term} returns {value}"));
+            _found.AddRange(
+                from value in _acknowledged.Values
+                where tally.Judges(Rule.TrueLookups, isCaughtUp && value.Term == term) && !found.Exists(other => other.Id == value.Id)
+                    && !tally.Excuses(Rule.TrueLookups, Excuse.LostMajority, mayHaveLostMajority())
+                select new Violation(Rule.TrueLookups, $"at {history.Now:0.000} s, the lookup of {term} misses {value}"));
+        }
+    }
+
+    private Task PauseAsync(double maxSeconds) => workload.PauseAsync(TimeSpan.FromSeconds(maxSeconds * random.NextDouble()));
+
+    private sealed record Tagged(int Id, string Term, int Write);
+}
