@@ -19,7 +19,7 @@ internal sealed record CsvHeader(long Line, string Delimiter, string[] Names, bo
             .OrderBy(row => row.Line).ThenByDescending(row => row.Names.Length).ToArray();
         if (rows.Length == 0) throw new InvalidDataException("there is no header row");
         string[] needed = layout.IsExport ? [Fields.Key, Fields.Value]
-            : [.. layout.Key, .. new[] { layout.Sort?.Path, layout.Value }.OfType<string>()];
+            : [.. layout.Key, .. layout.Sort.Select(sort => sort.Path).Append(layout.Value).OfType<string>()];
         // A title may consist of the key column's name.
         var match = rows.Where(row => needed.All(row.Has)).MinBy(row => row.Names.Length == 1);
         var header = match is null ? rows.MaxBy(row => row.Names.Length)! : HeaderAbove(match, rows) ?? match;

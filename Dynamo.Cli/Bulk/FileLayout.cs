@@ -8,8 +8,8 @@ internal sealed record FileLayout(params string[] Key)
 
     public string KeySeparator { get; init; } = DefaultSeparator;
 
-    /// <summary>Null: the keys are plain, or the file is an export.</summary>
-    public SortField? Sort { get; init; }
+    /// <summary>Several make a tuple. None: the keys are plain, or the file is an export.</summary>
+    public SortField[] Sort { get; init; } = [];
 
     /// <summary>The column or JSON path of the value; null for the whole record as JSON.</summary>
     public string? Value { get; init; }

@@ -22,6 +22,7 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
 {
     private const string JsonType = "application/json";
     private const int MaxValueMiB = 8;
+    private readonly SortFieldReader[] _sorts = [.. layout.Sort.Select(sort => new SortFieldReader(sort, warn))];
     private bool _hasWarnedOfEscapes;
 
     // The record that is being read.
@@ -121,13 +122,20 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
     private DynamoKey KeyOf(JsonElement json, JsonElement? attributes)
     {
         var text = layout.JoinKey(path => JsonKey.Of(json, path));
-        if (layout.Sort is not { } sort) return new DynamoKey(text);
+        if (_sorts is []) return new DynamoKey(text);
         var key = layout.Key is [var only] && Descriptor(only) == "B"
             ? new DynamoKey(JsonValues.Base64(text, "the key")) : new DynamoKey(text);
-        return key with { Sort = sort.OfJson(json, Descriptor(sort.Path)) };
+        return key with { Sort = SortKeyOf(sort => sort.OfJson(json, Descriptor(sort.Path))) };
 
         string? Descriptor(string path) => attributes is { } typed ? DynamoDbItem.Descriptor(typed, path) : null;
     }
+
+    private DynamoSortKey? SortKeyOf(Func<SortFieldReader, DynamoSortKey> part) => _sorts switch
+    {
+        [] => default(DynamoSortKey?),
+        [var only] => part(only),
+        _ => DynamoSortKey.FromParts(_sorts.Select(part)),
+    };
 
     private KeyRecord FromFields(JsonElement json, JsonElement? attributes)
     {
@@ -160,7 +168,10 @@ internal sealed partial class RecordReader(TextInput input, FileLayout layout, A
     {
         var cells = header.CellsOf(row);
         if (layout.IsExport) return RecordCsv.Read(isComplete ? Cell : HandwrittenCell, hasSortColumn);
-        var key = new DynamoKey(layout.JoinKey(Cell)) { Sort = layout.Sort?.OfCell(Cell(layout.Sort.Path)) };
+        var key = new DynamoKey(layout.JoinKey(Cell))
+        {
+            Sort = SortKeyOf(sort => sort.OfCell(Cell(sort.Path), mayGroupByPoints: header.Delimiter != ",")),
+        };
         return layout.Value is null
             ? Plain(key, JsonValues.Serialize(json => header.WriteObject(json, cells)), isJson: true)
             : Plain(key, Encoding.UTF8.GetBytes(Cell(layout.Value)), isJson: false);

@@ -29,11 +29,7 @@ internal sealed class ImportCommand
         DefaultValueFactory = _ => FileLayout.DefaultSeparator,
     };
 
-    private readonly Option<string?> _sort =
-        Text("--sort", "With --key: the column or JSON path of the sort key, which makes each record an item.");
-
-    private readonly SortTypeOption _sortType =
-        new("How the --sort field is written: text, hex, number or time. Default: its JSON or DynamoDB type; text in CSV.");
+    private readonly ImportSortOptions _sort = new();
 
     private readonly Option<string?> _value =
         Text("--value", "With --key: the column or JSON path to store. Default: the whole row, as JSON.");
@@ -71,11 +67,13 @@ internal sealed class ImportCommand
     private Command Build()
     {
         const string description = "Stores JSON or CSV, replacing existing values. See docs/import-export.md.";
-        var command = new Command("import", description)
-        {
-            _files, _key, _keySeparator, _sort, _sortType, _value, _array, _bucket, _delimiter, _headerLine,
-            _encoding, _ttl, _maxErrors, _w,
-        };
+        var command = new Command("import", description) { _files };
+        Option[] options =
+        [
+            _key, _keySeparator, .. _sort.All, _value, _array, _bucket, _delimiter, _headerLine, _encoding, _ttl,
+            _maxErrors, _w,
+        ];
+        foreach (var option in options) command.Options.Add(option);
         _bulk.AddTo(command).SetAction(RunAsync);
         return command;
     }
@@ -121,7 +119,7 @@ internal sealed class ImportCommand
     private FileLayout Layout(ParseResult parsed) => new(parsed.GetValue(_key) ?? [])
     {
         KeySeparator = parsed.GetValue(_keySeparator)!,
-        Sort = parsed.GetValue(_sort) is { } path ? new SortField(path, _sortType.Of(parsed)) : null,
+        Sort = _sort.Of(parsed),
         Value = parsed.GetValue(_value),
         Array = parsed.GetValue(_array),
         Delimiter = parsed.GetValue(_delimiter),
@@ -136,9 +134,7 @@ internal sealed class ImportCommand
         if (parsed.GetValue(_array) is "") return "--array must not be empty";
         if (parsed.GetValue(_headerLine) is < 1 and var line) return $"--header-line must be at least 1 (got {line})";
         if (parsed.GetValue(_value) is not null && Layout(parsed).IsExport) return "--value requires --key";
-        if (parsed.GetValue(_sort) is "") return "--sort must not be empty";
-        if (parsed.GetValue(_sort) is not null && Layout(parsed).IsExport) return "--sort requires --key";
-        if (_sortType.Of(parsed) is not null && parsed.GetValue(_sort) is null) return "--sort-type requires --sort";
+        if (Layout(parsed) is { Sort: not [], IsExport: true }) return "--sort requires --key";
         if (parsed.GetValue(_delimiter) is not (null or [not ('"' or '\r' or '\n')]))
             return "--delimiter must be one character, and not a quote or line end";
         if (parsed.GetValue(_maxErrors) is < 1 and var max) return $"--max-errors must be at least 1 (got {max})";

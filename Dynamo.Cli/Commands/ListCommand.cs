@@ -23,10 +23,10 @@ internal static class ListCommand
         var items = CommandLine.Flag(
             "--items", "Also list items, as the key, a tab and the sort key. Without it, an item ends the listing with status 2.");
         var r = CommandLine.Number("--r", "Read quorum for each partition.");
-        var (stale, cluster) = (new StaleOption(), new ClusterOptions());
+        var (sortType, stale, cluster) = (SortTypeOption.ForOutput(), new StaleOption(), new ClusterOptions());
         var command = cluster.AddTo(new Command("list", "Lists the keys of a bucket, one per line, in hash order.")
         {
-            bucket, prefix, buckets, after, limit, hex, items, r, stale.Flag,
+            bucket, prefix, buckets, after, limit, hex, items, sortType, r, stale.Flag,
         });
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -47,7 +47,7 @@ internal static class ListCommand
             }
             var prefixBytes = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
             var left = parsed.GetValue(limit) ?? long.MaxValue;
-            var hasWarned = false;
+            var (types, hasWarned) = (parsed.GetValue(hex) ? [SortType.Hex] : sortType.Of(parsed), false);
             for (var token = parsed.GetValue(after) ?? ""; ;)
             {
                 var page = await dynamo.ListPageAsync(parsed.GetValue(bucket) ?? "default", prefixBytes, token, (int)Math.Min(left, 1000), settings, cancellation);
@@ -59,7 +59,7 @@ internal static class ListCommand
                         "the listing is incomplete, as the bucket has keys with a sort key: list them with --items");
                 foreach (var key in page.Keys)
                     output.WriteLine(
-                        cluster.IsJson(parsed) ? JsonLine.Of(j => Write(j, key)) : Format(key, parsed.GetValue(hex)));
+                        cluster.IsJson(parsed) ? JsonLine.Of(j => Write(j, key)) : Format(key, parsed.GetValue(hex), types));
                 left -= page.Keys.Count;
                 if (page.Next is not { } next) return ExitCodes.Done;
                 token = next;
@@ -73,8 +73,9 @@ internal static class ListCommand
     }
 
     // A key that contains a tab is printed as hex, so the tab only ever separates.
-    private static string Format(DynamoKey key, bool asHex) => KeySyntax.Format(key.Bytes.Span, asHex)
-        + (key.Sort is { } sort ? $"\t{KeySyntax.Format(sort.Bytes.Span, asHex)}" : "");
+    private static string Format(DynamoKey key, bool asHex, SortType[] types) =>
+        TerminalText.Field(KeySyntax.Format(key.Bytes.Span, asHex))
+        + (key.Sort is { } sort ? $"\t{TerminalText.Field(SortSyntax.Show(sort, types))}" : "");
 
     private static void Write(System.Text.Json.Utf8JsonWriter json, DynamoKey key)
     {

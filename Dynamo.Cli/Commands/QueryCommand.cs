@@ -22,7 +22,8 @@ internal sealed class QueryCommand
     private readonly SortKeyOption _below = new("--below", "Only lower sort keys; in place of --to.");
 
     private readonly SortTypeOption _type = new(
-        "How bounds are written and sort keys printed: text (default), hex, number or time. Others print as 0x and hex.");
+        "How bounds are written and sort keys printed: text (default), hex, number or time. Others print as 0x and hex. "
+        + "For tuples, repeat this option and each bound once per part.");
 
     private readonly Option<bool> _descending =
         CommandLine.Flag("--descending", "Start at the highest sort key. The bounds keep their meaning.");
@@ -54,6 +55,7 @@ internal sealed class QueryCommand
         {
             if (await PrintAsync(parsed, dynamo, query, cancellation) is { } token)
                 await Console.Error.WriteLineAsync($"dynamo: there may be more: --after {token}");
+            await WarnOfOtherTypeAsync(parsed, dynamo, query, cancellation);
         }
         catch (IOException e) when (StandardOutput.IsBrokenPipe(e))
         {
@@ -64,35 +66,51 @@ internal sealed class QueryCommand
 
     private DynamoQuery QueryOf(ParseResult parsed)
     {
-        var type = TypeOf(parsed);
+        var types = _type.Of(parsed);
         if (parsed.GetValue(_limit) is < 1 and var limit)
             throw new UsageException($"--limit must be at least 1 (got {limit})");
-        if (type == SortType.Number && parsed.GetValue(_prefix) is not null)
+        if (types.ElementAtOrDefault(_prefix.PartsOf(parsed).Length - 1) == SortType.Number)
             throw new UsageException("--prefix does not apply to numbers: use --from and --below");
         var query = new DynamoQuery(_key.Key(parsed))
         {
             // A time is stored as text in UTC, so 2030-01 selects a month.
-            Prefix = _prefix.Of(parsed, type == SortType.Time ? SortType.Text : type),
-            From = _from.Of(parsed, type),
-            Above = _above.Of(parsed, type),
-            To = _to.Of(parsed, type),
-            Below = _below.Of(parsed, type),
+            Prefix = _prefix.Of(parsed, [.. types.Select((type, i) => type == SortType.Time && IsLast(i) ? SortType.Text : type)]),
+            From = _from.Of(parsed, types),
+            Above = PastTuples(_above),
+            To = PastTuples(_to),
+            Below = _below.Of(parsed, types),
             Descending = parsed.GetValue(_descending),
             Limit = parsed.GetValue(_limit),
         };
         // Contradictory bounds are reported without a cluster.
         _ = query.ToRange();
         return query;
+
+        bool IsLast(int part) => part == _prefix.PartsOf(parsed).Length - 1;
+
+        // The first parts of a tuple stand for all tuples that begin with them. No key ends with the escape '!'.
+        DynamoSortKey? PastTuples(SortKeyOption bound) =>
+            bound.Of(parsed, types) is var key && key is { } start && bound.PartsOf(parsed).Length < types.Length
+                ? new DynamoSortKey((byte[])[.. start.Bytes.Span, (byte)'!']) : key;
     }
 
-    private SortType TypeOf(ParseResult parsed) => _type.Of(parsed) ?? SortType.Text;
+    private async Task WarnOfOtherTypeAsync(
+        ParseResult parsed, DynamoClient dynamo, DynamoQuery query, CancellationToken cancellation)
+    {
+        string[] bounds = [.. new[] { _from, _above, _to, _below }.SelectMany(bound => bound.PartsOf(parsed).Take(1))];
+        if (!SortMismatch.IsPossible(bounds, _type.Of(parsed))) return;
+        var first = await DynamoResult.OfAsync(
+            dynamo.QueryPageAsync(new(query.Collection) { Limit = 1 }, "", _key.Settings(parsed), cancellation));
+        if (first.Value?.Items is [var item] && SortMismatch.AdviceFor(bounds, _type.Of(parsed), item.Sort) is { } advice)
+            await Console.Error.WriteLineAsync($"dynamo: {TerminalText.Line(advice)}");
+    }
 
     /// <returns>The token of the next page; null: the query has ended.</returns>
     private async Task<string?> PrintAsync(
         ParseResult parsed, DynamoClient dynamo, DynamoQuery query, CancellationToken cancellation)
     {
         await using var output = new StreamWriter(StandardOutput.Open(), new UTF8Encoding(false), 64 << 10);
-        var (key, type, isJson) = (_key.KeyText(parsed), TypeOf(parsed), parsed.GetValue(_key.Json));
+        var (key, types, isJson) = (_key.KeyText(parsed), _type.Of(parsed), parsed.GetValue(_key.Json));
         var (left, hasWarned) = (query.Limit ?? long.MaxValue, false);
         string? token = parsed.GetValue(_after) ?? "";
         while (token is not null && left > 0)
@@ -100,7 +118,7 @@ internal sealed class QueryCommand
             var next = query with { Limit = (int)Math.Min(left, MaxPageItems) };
             var page = await dynamo.QueryPageAsync(next, token, _key.Settings(parsed), cancellation);
             StaleOption.Warn(page.MayBeStale && !hasWarned);
-            foreach (var line in page.Items.SelectMany(item => isJson ? [JsonOf(key, item, type)] : LinesOf(item, type)))
+            foreach (var line in page.Items.SelectMany(item => isJson ? [JsonOf(key, item, types)] : LinesOf(item, types)))
                 output.WriteLine(line);
             await output.FlushAsync(cancellation);
             (left, token, hasWarned) = (left - page.Items.Count, page.Next, hasWarned || page.MayBeStale);
@@ -108,22 +126,23 @@ internal sealed class QueryCommand
         return token;
     }
 
-    private static IEnumerable<string> LinesOf(DynamoItem item, SortType type)
+    private static IEnumerable<string> LinesOf(DynamoItem item, SortType[] types)
     {
-        var sort = SortSyntax.Format(item.Sort, type) ?? KeySyntax.Format(item.Sort.Bytes.Span, asHex: true);
+        var sort = TerminalText.Field(SortSyntax.Show(item.Sort, types));
         return item.Result.Values.Select(value => Encoding.UTF8.GetString(value.Span))
             .Concat(item.Result.Data.Select(DataText.OnOneLine))
-            .Select(value => $"{sort}\t{TerminalText.Line(value)}");
+            .Select(value => $"{sort}\t{TerminalText.Field(value)}");
     }
 
-    private static string JsonOf(KeyName key, DynamoItem item, SortType type) => JsonLine.Of(json =>
+    private static string JsonOf(KeyName key, DynamoItem item, SortType[] types) => JsonLine.Of(json =>
     {
         key.Write(json);
-        WriteSort(json, item.Sort, type);
+        WriteSort(json, item.Sort, types is [var only] ? only : SortType.Text);
+        if (types is not [] && SortSyntax.FormatParts(item.Sort, types) is [_, _, ..] parts) json.WriteStrings("sortParts", parts);
         DataText.WriteResult(json, item.Result);
     });
 
-    // A string can be passed to --sort with the same --sort-type.
+    // A string can be passed to --sort with that --sort-type.
     private static void WriteSort(Utf8JsonWriter json, DynamoSortKey sort, SortType type)
     {
         if (SortSyntax.Format(sort, type) is { } text)

@@ -36,6 +36,7 @@ internal sealed class WatchCommand
     private readonly Option<bool> _untilCaughtUp =
         CommandLine.Flag("--until-caught-up", "End once the changes made so far are printed. Default: run until Ctrl-C.");
 
+    private readonly SortTypeOption _sortType = SortTypeOption.ForOutput();
     private readonly ClusterOptions _cluster = new();
     private readonly Lock _writing = new();
 
@@ -47,7 +48,10 @@ internal sealed class WatchCommand
             + "fields: live or gone, the key, the sort key or nothing, and each sibling with control characters escaped. "
             + "--json prints exact values, contexts and cursors. See docs/feed.md.";
         _from.CompletionSources.Add(DynamoWatch.Beginning, DynamoWatch.Now);
-        var command = new Command("watch", description) { _bucket, _prefix, _from, _cursorFile, _exec, _untilCaughtUp };
+        var command = new Command("watch", description)
+        {
+            _bucket, _prefix, _from, _cursorFile, _exec, _untilCaughtUp, _sortType,
+        };
         _cluster.AddTo(command).SetAction(RunAsync);
         return command;
     }
@@ -60,7 +64,7 @@ internal sealed class WatchCommand
             : string.IsNullOrWhiteSpace(shellText) ? throw new UsageException("--exec is empty: give a shell command")
             : new PageCommand(shellText);
         var file = parsed.GetValue(_cursorFile) is { } path ? CursorFile.Open(path) : null;
-        var isJson = _cluster.IsJson(parsed);
+        var (isJson, types) = (_cluster.IsJson(parsed), _sortType.Of(parsed));
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         // An idle feed prints nothing, so no write would notice that a reader such as `head` has ended.
         await using var pipeCheck = new Timer(_ => EndIfUnread(ended), null, PipeCheckInterval, PipeCheckInterval);
@@ -87,7 +91,7 @@ internal sealed class WatchCommand
         Task PrintAsync(FeedPage page) => consumer is null ? Task.Run(() => Print(page), ended.Token).WaitAsync(ended.Token)
             : page.Changes.Count > 0 ? consumer.RunAsync(LinesOf(page), ended.Token) : Task.CompletedTask;
 
-        IEnumerable<string> LinesOf(FeedPage page) => isJson ? FeedText.Json(page) : FeedText.Lines(page);
+        IEnumerable<string> LinesOf(FeedPage page) => isJson ? FeedText.Json(page) : FeedText.Lines(page, types);
 
         void Print(FeedPage page)
         {

@@ -10,14 +10,16 @@ namespace Dynamo.Cli.Feed;
 internal static class FeedText
 {
     /// <summary>Tabs only separate: a key with one is printed as hex, and a value's are escaped.</summary>
-    public static IEnumerable<string> Lines(FeedPage page) => page.Changes.Select(change => string.Join('\t', (string[])
-    [
-        change.IsGone ? "gone" : "live",
-        KeySyntax.Format(change.Key.Bytes.Span),
-        change.Key.Sort is { } sort ? KeySyntax.Format(sort.Bytes.Span) : "",
-        .. change.Result.Values.Select(value => Encoding.UTF8.GetString(value.Span))
-            .Concat(change.Result.Data.Select(DataText.OnOneLine)).Select(TerminalText.Line),
-    ]));
+    public static IEnumerable<string> Lines(FeedPage page, params SortType[] types) =>
+        from change in page.Changes
+        let sort = change.Key.Sort is { } key ? SortSyntax.Show(key, types) : ""
+        let fields = (string[])
+        [
+            change.IsGone ? "gone" : "live", KeySyntax.Format(change.Key.Bytes.Span), sort,
+            .. change.Result.Values.Select(value => Encoding.UTF8.GetString(value.Span)),
+            .. change.Result.Data.Select(DataText.OnOneLine),
+        ]
+        select string.Join('\t', fields.Select(TerminalText.Field));
 
     /// <summary>The same lines as in the HTTP stream.</summary>
     public static IEnumerable<string> Json(FeedPage page) => page.Changes.Select(JsonOf).Append(JsonLine.Of(json =>

@@ -7,26 +7,25 @@ namespace Dynamo.Cli.Options;
 /// <summary>`--sort` and `--sort-type`, which make a command's key an item.</summary>
 internal sealed class SortOptions
 {
-    private readonly SortKeyOption _sort = new("--sort", "The sort key of an item. Default: the key is plain.");
+    private readonly SortKeyOption _sort =
+        new("--sort", "The sort key of an item; repeat it for the parts of a tuple. Default: the key is plain.");
 
     private readonly SortTypeOption _type =
-        new("How --sort is written: text (default), hex, number, or time (2030-01-31T09:30:00Z).");
+        new("How each --sort is written: text (default), hex, number, or time (2030-01-31T09:30:00Z).");
 
     public Option[] All => [_sort, _type];
 
-    public string? Text(ParseResult parsed) => parsed.GetValue(_sort);
+    public string? Text(ParseResult parsed) => _sort.PartsOf(parsed) is [_, ..] parts ? string.Join(' ', parts) : null;
 
     public bool MayNeedHex(ParseResult parsed) =>
-        _type.Of(parsed) is null && Text(parsed) is { } text && KeySyntax.LooksBinary(text);
+        _type.Of(parsed) is [] && Text(parsed) is { } text && KeySyntax.LooksBinary(text);
 
     /// <exception cref="UsageException">The sort key is empty, missing or not of its type.</exception>
-    public DynamoSortKey? Of(ParseResult parsed) => Text(parsed) is null && _type.Of(parsed) is not null
-        ? throw new UsageException("--sort-type requires --sort")
-        : _sort.Of(parsed, _type.Of(parsed) ?? SortType.Text);
+    public DynamoSortKey? Of(ParseResult parsed) => _sort.Of(parsed, _type.Of(parsed, _sort.PartsOf(parsed).Length));
 }
 
-/// <summary>An option whose value is a sort key.</summary>
-internal sealed class SortKeyOption : Option<string?>
+/// <summary>An option whose value is a sort key. It is repeated for each part of a tuple.</summary>
+internal sealed class SortKeyOption : Option<string[]>
 {
     public SortKeyOption(string name, string description)
         : base(name) => Description = description;
@@ -46,11 +45,20 @@ internal sealed class SortKeyOption : Option<string?>
         bool IsOption(string word) => options.Any(option => option.Name == word.Split('=')[0]);
     }
 
+    public string[] PartsOf(ParseResult parsed) => parsed.GetValue(this) ?? [];
+
+    /// <param name="types">Of each part; the others are text. Several types make even one part a tuple.</param>
     /// <returns>Null: the option is not given.</returns>
-    /// <exception cref="UsageException">The value is empty or not of the type.</exception>
-    public DynamoSortKey? Of(ParseResult parsed, SortType type)
+    /// <exception cref="UsageException">A part is empty or not of its type.</exception>
+    public DynamoSortKey? Of(ParseResult parsed, IReadOnlyList<SortType> types)
     {
-        if (parsed.GetValue(this) is not { } text) return null;
+        DynamoSortKey[] parts = [.. PartsOf(parsed).Select((text, i) => Parse(text, types.ElementAtOrDefault(i)))];
+        return parts is [] ? default(DynamoSortKey?)
+            : parts is [var only] && types.Count < 2 ? only : DynamoSortKey.FromParts(parts);
+    }
+
+    private DynamoSortKey Parse(string text, SortType type)
+    {
         var key = SortSyntax.Parse(text, type);
         return text.Length == 0 || key is { Bytes.IsEmpty: true }
             ? throw new UsageException($"{Name} is empty: a sort key has at least 1 byte")
@@ -58,8 +66,8 @@ internal sealed class SortKeyOption : Option<string?>
     }
 }
 
-/// <summary>`--sort-type`.</summary>
-internal sealed class SortTypeOption : Option<string?>
+/// <summary>`--sort-type`. It is repeated for each part of a tuple.</summary>
+internal sealed class SortTypeOption : Option<string[]>
 {
     public SortTypeOption(string description)
         : base("--sort-type")
@@ -68,7 +76,14 @@ internal sealed class SortTypeOption : Option<string?>
         this.AcceptOnlyFromAmong("text", "hex", "number", "time");
     }
 
-    /// <returns>Null: the option is not given.</returns>
-    public SortType? Of(ParseResult parsed) =>
-        parsed.GetValue(this) is { } name ? Enum.Parse<SortType>(name, ignoreCase: true) : null;
+    /// <summary>For the commands that only print sort keys.</summary>
+    public static SortTypeOption ForOutput() =>
+        new("Decode sort keys as this type; repeat it for the parts of a tuple. Not with --json.");
+
+    /// <param name="sorts">How often --sort is given, if the types belong to that option.</param>
+    /// <exception cref="UsageException">A type has no --sort.</exception>
+    public SortType[] Of(ParseResult parsed, int sorts = int.MaxValue) =>
+        (parsed.GetValue(this) ?? []) is var names && names.Length > sorts
+            ? throw new UsageException(sorts == 0 ? "--sort-type requires --sort" : "--sort-type is given more often than --sort")
+            : [.. names.Select(name => Enum.Parse<SortType>(name, ignoreCase: true))];
 }

@@ -15,31 +15,19 @@ internal enum SortType
 /// <summary>How sort keys are parsed and printed. The encodings are those of <see cref="DynamoSortKey"/>.</summary>
 internal static class SortSyntax
 {
-    // A time of day needs a zone, or the sort key would depend on the machine.
-    private static readonly string[] TimeFormats =
-    [
-        "yyyy-MM-dd",
-        .. from separator in (string[])["'T'", " "]
-           from time in (string[])["HH:mm", "HH:mm:ss.FFFFFFF"]
-           from zone in (string[])["'Z'", "zzz", "zz"]
-           select $"yyyy-MM-dd{separator}{time}{zone}",
-    ];
-
     /// <returns>Null: the text is not of the type; see <see cref="Expected"/>.</returns>
     public static DynamoSortKey? Parse(string text, SortType type) => type switch
     {
         SortType.Hex => KeySyntax.FromHex(text) is { } bytes ? new DynamoSortKey(bytes) : default(DynamoSortKey?),
         SortType.Number => ParseNumber(text.Trim()),
-        SortType.Time => DateTimeOffset.TryParseExact(
-            text.Trim(), TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-            ? DynamoSortKey.FromTime(time) : default(DynamoSortKey?),
+        SortType.Time => TimeSyntax.Default.Parse(text) is { } time ? DynamoSortKey.FromTime(time) : default(DynamoSortKey?),
         _ => DynamoSortKey.FromText(text),
     };
 
     public static string Expected(SortType type) => type switch
     {
         SortType.Number => "a number such as -12.5 or 1E+20, with an exponent within ±499",
-        SortType.Time => "a date or a time with a zone, such as 2030-01-31 or 2030-01-31T09:30:00Z",
+        SortType.Time => "a date or a time such as 2030-01-31 or 2030-01-31T09:30:00Z",
         _ => "hex",
     };
 
@@ -50,6 +38,27 @@ internal static class SortSyntax
         var text = type == SortType.Number ? FormatNumber(key) : KeySyntax.Format(key.Bytes.Span, type == SortType.Hex);
         return text is not null && Parse(text, type) == key ? text : null;
     }
+
+    /// <summary>Formats each part of a tuple. The parts beyond the types are text.</summary>
+    /// <returns>Null: some part is not of its type.</returns>
+    public static string[]? FormatParts(DynamoSortKey key, IReadOnlyList<SortType> types)
+    {
+        try
+        {
+            var parts = key.ToParts();
+            string[] texts = [.. parts.Select((part, i) => Format(part, types.ElementAtOrDefault(i))).OfType<string>()];
+            return texts.Length == parts.Count && DynamoSortKey.FromParts(parts) == key ? texts : null;
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The key for a line of text: decoded if it is of the types, and otherwise in hex.</summary>
+    public static string Show(DynamoSortKey key, IReadOnlyList<SortType> types) =>
+        (types.Count > 1 ? null : Format(key, types.ElementAtOrDefault(0)))
+        ?? (FormatParts(key, types) is { } parts ? string.Join(' ', parts) : KeySyntax.Format(key.Bytes.Span, asHex: true));
 
     private static DynamoSortKey? ParseNumber(string text)
     {

@@ -22,7 +22,7 @@ internal static class JsonLine
             write(json);
             json.WriteEndObject();
         }
-        return Encoding.UTF8.GetString(buffer.WrittenSpan);
+        return TerminalText.EscapeBidi(Encoding.UTF8.GetString(buffer.WrittenSpan));
     }
 
     public static void WriteNodes(this Utf8JsonWriter json, string name, IEnumerable<NodeId> nodes) =>

@@ -28,6 +28,7 @@ public sealed class CommandLineTextTests
     {
         const string stored = "ä\e[2J\u009b\r\t\r\n";
         Assert.Equal(@"ä\x1b[2J\x9b\x0d\x09\x0d\x0a", TerminalText.Line(stored));
+        Assert.Equal(@"a\u202egnp.exe", TerminalText.Line("a\u202egnp.exe"));
         Assert.Equal(@"ä\x1b[2J\x9b\x0d" + "\t\r\n", TerminalText.Escape(stored, keepsLayout: true));
     }
 

@@ -27,11 +27,11 @@ public sealed partial class ImportFileTests
     [InlineData("k,s,v\na,017 ,x", "Number", "a[p50117]=x")]
     [InlineData("k,s,v\na,,x", null, "2: the sort key is empty")]
     [InlineData("k;s;v\na;1,5;x", "Number", "2: the sort field \"s\" must be a number")]
-    [InlineData("k,s,v\na,2030-01-31 09:30,x", "Time", "2: the sort field \"s\" must be a date or a time with a zone")]
+    [InlineData("k,s,v\na,2030-01-31 09:30,x", "Time", "a[2030-01-31T09:30:00.0000000Z]=x")]
     public void A_field_becomes_the_sort_key(string text, string? type, string expected)
     {
         var sort = new SortField("s", type is null ? null : Enum.Parse<SortType>(type));
-        Assert.StartsWith(expected, Assert.Single(Read(text, new FileLayout("k") { Sort = sort, Value = "v" })));
+        Assert.StartsWith(expected, Assert.Single(Read(text, new FileLayout("k") { Sort = [sort], Value = "v" })));
     }
 
     [Theory]
@@ -41,7 +41,7 @@ public sealed partial class ImportFileTests
     {
         const string number = "-1234567890123456789012345678901234.5678";
         var item = $$$$"""{"Item":{"k":{"S":"a"},"s":{"N":"{{{{number}}}}"}}}""";
-        Assert.StartsWith($"a[{DynamoSortKey.ParseNumber(number)}]=", Read(item, new FileLayout(key) { Sort = new(sort) })[0]);
+        Assert.StartsWith($"a[{DynamoSortKey.ParseNumber(number)}]=", Read(item, new FileLayout(key) { Sort = [new(sort)] })[0]);
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed partial class ImportFileTests
     [Fact]
     public void A_missing_sort_column_is_named() =>
         Assert.StartsWith("there is no column 's'", Assert.Throws<InvalidDataException>(
-        () => Read("id,v\n1,a", ById with { Sort = new("s") })).Message);
+        () => Read("id,v\n1,a", ById with { Sort = [new("s")] })).Message);
 
     [Theory]
     [InlineData("key,sort,value\na,1,x\na,,y", "a[1]=x", "a=y")]

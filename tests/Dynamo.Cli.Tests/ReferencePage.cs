@@ -30,7 +30,7 @@ internal static class ReferencePage
         prints binary keys as `0x…`, for `get --hex`. For keys of any kind, use `list --hex` or `--json`.
 
         `--sort` makes a key an [item](queries.md), and `--sort-type` encodes a number or a time as the client's helpers do.
-        A date means its midnight in UTC.
+        A time without a zone is in UTC.
 
         ```sh
         dynamo put ann --sort 17 --sort-type number '3 apples'

@@ -109,6 +109,7 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
         [
             new { key = new { base64 = "Yf8=" }, sort = new { base64 = "AP8=" }, value = "binary" },
             new { key = "a<b>", sort = "<img>+", value = "markup" },
+            new { key = "n", sort = "n498874~ new!20york\u202e p5021", value = "tuple" },
             .. Enumerable.Range(0, 102).Select(i => new { key = "c/d", sort = $"{i:000}", value = $"order {i}" }),
         ];
         using var http = new HttpClient();
@@ -139,6 +140,10 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
         await Expect(value).ToHaveTextAsync("order 18");
         await QueryAsync("to", "0");
         await Expect(page.Locator("#keys .failed")).ToContainTextAsync("the lower bound is above the upper bound");
+        await page.GetByLabel("Decode numbers and tuples").CheckAsync();
+        foreach (var field in (string[])["prefix", "from", "to"]) await page.Locator($"#query [name={field}]").FillAsync("");
+        await QueryAsync("collection", "n");
+        await Expect(rows).ToHaveTextAsync(["-12.5 · new york\\u202e · 100"]);
         Assert.Empty(_errors);
 
         async Task QueryAsync(string field, string text)

@@ -2,6 +2,7 @@
 
 import { byId, el, table } from './dom.js';
 import { getJson } from './request.js';
+import { decode } from './sort-keys.js';
 import { bytes, count, duration, list, plural } from './words.js';
 
 const [MaxBuckets, PageSize] = [500, 100];
@@ -25,6 +26,7 @@ export function browse() {
     values(() => []);
     showItems(form.elements.bucket.value, collection === keyName(selected) ? selected : collection, options);
   });
+  byId('decode').addEventListener('change', () => queryForm.elements.collection.value && queryForm.requestSubmit());
   byId('reload').addEventListener('click', showBuckets);
   showBuckets();
 }
@@ -91,13 +93,15 @@ const showKeys = (bucket, prefix, after = '') => keys(async signal => {
 function keyRow(bucket, { key, sort }) {
   const open = () => showValues(bucket, { key, sort });
   if (sort === undefined) return el('li', {}, link(keyName(key), open));
-  return el('li', {}, link(keyName(key), () => selectCollection(bucket, key)), ' › ', link(keyName(sort), open));
+  return el('li', {}, link(keyName(key), () => selectCollection(bucket, key)), ' › ', link(sortName(sort), open));
 }
 
 function selectCollection(bucket, key) {
   selected = key;
   form.elements.bucket.value = bucket;
+  const decodes = byId('decode').checked;
   queryForm.reset();
+  byId('decode').checked = decodes;
   queryForm.elements.collection.value = keyName(key);
   queryForm.requestSubmit();
 }
@@ -116,7 +120,7 @@ const showItems = (bucket, key, options, after = '') => keys(async signal => {
   return [
     el('h3', {}, `${plural(items.length, 'item')} of ${keyName(key)}${after || next ? ' on this page' : ''}`),
     mayBeStale && note('This page missed its quorum, and may be stale.'),
-    el('ul', {}, items.map(({ sort }) => el('li', {}, link(keyName(sort), () => showValues(bucket, { key, sort }))))),
+    el('ul', {}, items.map(({ sort }) => el('li', {}, link(sortName(sort), () => showValues(bucket, { key, sort }))))),
     next && link('Next page', () => showItems(bucket, key, options, next)),
   ];
 });
@@ -154,9 +158,12 @@ const code = character => character.charCodeAt(0).toString(16).padStart(2, '0');
 
 const hex = (base64, prefix) => [...atob(base64)].map(byte => prefix + code(byte)).join('');
 
-const visible = (text, kept = '') => text.replace(/\p{Cc}/gu, c => kept.includes(c) ? c : `\\x${code(c)}`);
+const visible = (text, kept = '') => text.replace(/\p{Cc}/gu, c => kept.includes(c) ? c : `\\x${code(c)}`)
+  .replace(/\p{Bidi_Control}/gu, c => `\\u${code(c).padStart(4, '0')}`);
 
 const keyName = key => key.base64 ? `0x${hex(key.base64, '')}` : visible(key);
+
+const sortName = sort => byId('decode').checked && !sort.base64 ? visible(decode(sort)) : keyName(sort);
 
 const fullName = ({ key, sort }) => sort === undefined ? keyName(key) : `${keyName(key)} › ${keyName(sort)}`;
 

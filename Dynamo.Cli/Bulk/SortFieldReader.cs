@@ -1,0 +1,133 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Dynamo.Cli.Options;
+using Dynamo.Client;
+
+namespace Dynamo.Cli.Bulk;
+
+/// <summary>Reads one sort field of each record of a file, and reports once what it had to assume.</summary>
+internal sealed partial class SortFieldReader(SortField sort, Action<string> warn)
+{
+    private static readonly TimeSyntax MongoDates = new(Format: "unix-ms");
+
+    private readonly HashSet<string> _reported = [];
+    private SortType? _firstType;
+    private string? _firstText;
+    private string? _unixFormat;
+
+    public string Path => sort.Path;
+
+    /// <param name="mayGroupByPoints">The file's delimiter suggests a locale with decimal commas.</param>
+    /// <exception cref="BadRecordException">The cell is not of the type.</exception>
+    public DynamoSortKey OfCell(string cell, bool mayGroupByPoints)
+    {
+        if (sort is { Type: SortType.Number, DecimalSeparator: null } && mayGroupByPoints && Thousands().IsMatch(cell))
+            Report(cell, "is read as a fraction; if the point groups thousands, pass --decimal-separator ,");
+        return sort.Type is { } type ? Parse(cell, type) : Text(cell);
+    }
+
+    /// <param name="descriptor">The attribute's type if the record is a DynamoDB item, such as N.</param>
+    /// <exception cref="BadRecordException">The field is missing, or not of the type.</exception>
+    public DynamoSortKey OfJson(JsonElement record, string? descriptor)
+    {
+        var text = JsonKey.Of(record, Path);
+        var own = descriptor == "N" ? SortType.Number : TypeOf(FieldPath.Get(record, Path));
+        if (sort.Type is null && descriptor == "B") return new DynamoSortKey(JsonValues.Base64(text, "the sort key"));
+        if (sort.Type is null && own != (_firstType ??= own))
+            Report(text, "has another JSON type than in the first record, so it sorts apart; pass --sort-type");
+        return (own, sort.Type ?? own) switch
+        {
+            // MongoDB writes a date as ISO 8601, or as milliseconds since 1970.
+            (SortType.Time, SortType.Time) when MongoDates.Parse(text) is { } time => DynamoSortKey.FromTime(time),
+            (SortType.Number, SortType.Number) => Require(text, SortType.Number, SortSyntax.Parse(text, SortType.Number)),
+            (_, SortType.Text) when sort.Type is null && descriptor is null => Text(text),
+            (_, var type) => Parse(text, type),
+        };
+    }
+
+    private static SortType TypeOf(JsonElement json) => json.ValueKind switch
+    {
+        JsonValueKind.Number => SortType.Number,
+        JsonValueKind.Object => json.EnumerateObject().First().Name switch
+        {
+            "$numberInt" or "$numberLong" or "$numberDouble" or "$numberDecimal" => SortType.Number,
+            "$date" => SortType.Time,
+            _ => SortType.Text,
+        },
+        _ => SortType.Text,
+    };
+
+    private static string Shown(string text) => text.Length > 50 ? $"{text[..50]}…" : text;
+
+    // Numbers of one width, and times that begin with the year, are in order as text too.
+    private DynamoSortKey Text(string text)
+    {
+        if (_firstText is null && (TimeSyntax.HasOpenOrder(text) || TimeSyntax.Default.Parse(text) is { Year: var year }
+            && !text.StartsWith($"{year}", StringComparison.Ordinal)))
+            Report(text, "is sorted as text; to sort by time, pass --sort-type time");
+        if ((_firstText ??= text).Length != text.Length && _reported.Count == 0
+            && SortSyntax.Parse(_firstText, SortType.Number) is not null && SortSyntax.Parse(text, SortType.Number) is not null)
+            Report(text, "is sorted as text, so 10 comes before 9; to sort by value, pass --sort-type number");
+        return DynamoSortKey.FromText(text);
+    }
+
+    private DynamoSortKey Parse(string text, SortType type) => Require(text, type, type switch
+    {
+        SortType.Time => Time(text) is { } time ? DynamoSortKey.FromTime(time) : default(DynamoSortKey?),
+        SortType.Number => SortSyntax.Parse(WithoutGroups(text), type),
+        _ => SortSyntax.Parse(text, type),
+    });
+
+    private DynamoSortKey Require(string text, SortType type, DynamoSortKey? key) => key ?? throw new BadRecordException(
+        $"the sort field \"{Path}\" must be {SortSyntax.Expected(type)} (got '{Shown(text)}'){AdviceFor(text, type)}");
+
+    private string AdviceFor(string text, SortType type) => type switch
+    {
+        SortType.Number when sort.DecimalSeparator is null && text.Contains(',') => ": pass --decimal-separator , or .",
+        SortType.Time when sort.Times.ParseWritten(text) is not null => ": that time does not exist in --time-zone",
+        SortType.Time when sort.Times.Format is { } format => $": it does not fit --time-format {format}",
+        SortType.Time when TimeSyntax.HasOpenOrder(text) => ": pass --time-format dmy or mdy",
+        SortType.Time => ": for another notation, pass --time-format",
+        _ => "",
+    };
+
+    /// <returns>Empty if a separator is misplaced.</returns>
+    private string WithoutGroups(string number)
+    {
+        if (sort.DecimalSeparator is not { } point) return number;
+        var parts = number.Trim().Split(point);
+        if (Grouped().IsMatch(parts[0])) parts[0] = string.Concat(parts[0].Where(c => c == '-' || char.IsAsciiDigit(c)));
+        return parts.Any(part => part.Contains('.')) ? "" : string.Join('.', parts);
+    }
+
+    private DateTimeOffset? Time(string text)
+    {
+        var times = sort.Times;
+        if (times.ParseWritten(text) is not { } written)
+        {
+            // The first number decides the unit for the whole file.
+            if (times.Format is not null || TimeSyntax.UnixFormatOf(text) is not { } unit || unit != (_unixFormat ??= unit))
+                return null;
+            Report(text, $"is read as Unix time, as with --time-format {unit}");
+            return new TimeSyntax(Format: unit).Parse(text);
+        }
+        if (TimeSyntax.LosesDigits(text)) Report(text, "is cut to 7 digits of a second");
+        if (written is { Kind: DateTimeKind.Unspecified, TimeOfDay.Ticks: > 0 } && times.Zone is null)
+            Report(text, "has no zone and is read as UTC; for another zone, pass --time-zone");
+        if (written.Kind == DateTimeKind.Unspecified && times.Zone?.IsAmbiguousTime(written) is true)
+            Report(text, "occurs twice in --time-zone, and is read as standard time");
+        return times.Parse(text);
+    }
+
+    private void Report(string text, string assumption)
+    {
+        if (_reported.Add(assumption)) warn($"the sort field \"{Path}\", '{Shown(text)}', {assumption}");
+    }
+
+    // Both patterns take linear time, so they need no timeout.
+    [GeneratedRegex(@"\A\s*-?[1-9][0-9]{0,2}\.[0-9]{3}\s*\z", RegexOptions.None, Timeout.Infinite)]
+    private static partial Regex Thousands();
+
+    [GeneratedRegex(@"\A[+-]?[1-9][0-9]{0,2}([.,'’\s][0-9]{3})+\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex Grouped();
+}
