@@ -1,5 +1,6 @@
 using Dynamo.Caching;
 using Dynamo.Client;
+using Dynamo.Client.Indexes;
 using Dynamo.Client.Typed;
 using Microsoft.Extensions.Caching.Hybrid;
 using WebApp;
@@ -12,9 +13,7 @@ builder.Services.AddHybridCache();
 builder.Services.AddHostedService<PriceInvalidation>();
 builder.Services.AddSingleton(services => services.GetRequiredService<IDynamoClient>().Bucket(
     "customers", DynamoCodec.WebJson<Customer>(), ConflictResolver.LastWriter((Customer customer) => customer.Updated)));
-builder.Services.AddSingleton<EmailLookup>();
-if (builder.Configuration.GetValue<bool>("KeepsLookup"))
-    builder.Services.AddHostedService(services => services.GetRequiredService<EmailLookup>());
+builder.Services.AddDynamoIndex<Customer>("email", customer => [customer.Email]);
 
 var app = builder.Build();
 app.UseSession();
@@ -36,16 +35,16 @@ app.MapGet("/prices/{item}", (string item, HybridCache cache) =>
 // PriceInvalidation tells the other instances.
 app.MapPut("/prices/{item}", (string item, int price, HybridCache cache) => cache.SetAsync($"price:{item}", price));
 
-// Each request writes one key, and EmailLookup does the rest.
+// Each request writes one key, and the index follows.
 app.MapPut("/customers/{id:maxlength(64)}", async (string id, string email, DynamoBucket<Customer> customers) =>
 {
-    if (!Customer.IsEmail(email)) return Results.BadRequest("email is not an e-mail address");
+    if (!email.Contains('@')) return Results.BadRequest("email is not an e-mail address");
     await customers.OverwriteAsync(id, new Customer(email, DateTimeOffset.UtcNow));
     return Results.NoContent();
 });
 app.MapDelete("/customers/{id:maxlength(64)}", (string id, DynamoBucket<Customer> customers) => customers.RemoveAsync(id));
-app.MapGet("/customers", (string email, EmailLookup lookup) =>
-    Customer.IsEmail(email) ? Results.Ok(lookup.FindAsync(email)) : Results.BadRequest("email is not an e-mail address"));
+app.MapGet("/customers", (string email, [FromKeyedServices("email")] DynamoIndex<Customer> byEmail) =>
+    byEmail.FindAsync(email).Select(match => match.Key));
 
 // A customer's orders are one collection, sorted by time. The id keeps orders of the same instant apart.
 var orders = app.Services.GetRequiredService<IDynamoClient>().Bucket("orders", DynamoCodec.WebJson<Order>());

@@ -36,7 +36,10 @@ public sealed partial class TutorialTests : IDisposable
         Assert.Equal(Expected(shown[1]), await PasteAsync("dotnet run --no-build"));
 
         await File.WriteAllTextAsync(Path.Combine(_dynamo.Folder, "Program.cs"), string.Concat(Blocks(modelling, "csharp")));
-        await PasteAsync("dotnet build --no-restore -v q -warnaserror");
+        await PasteAsync($"""
+            clone/artifacts/tools/{Blocks(modelling, "sh").Single().TrimEnd()} --timeout 30s
+            dotnet build --no-restore -v q -warnaserror
+            """);
         Assert.Equal(string.Concat(Blocks(modelling, "text")), await PasteAsync("dotnet run --no-build"));
 
         async Task<string> PageAsync(string name)

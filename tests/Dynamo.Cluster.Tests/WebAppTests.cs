@@ -66,12 +66,12 @@ public sealed class WebAppTests : IDisposable
         await using var admin = DynamoAdmin.Open();
         foreach (var bucket in (string[])["cache", "customers"]) await SetFeedAsync(bucket, TimeSpan.FromHours(1));
         using var http = new HttpClient();
-        var (keeper, other) = (await StartAppAsync(contacts, "--KeepsLookup", "true"), await StartAppAsync(contacts));
+        var (first, other) = (await StartAppAsync(contacts), await StartAppAsync(contacts));
 
         // The first price may arrive because a consumer that starts clears the cache.
         foreach (var price in (string[])["1", "2", "3"])
         {
-            await PutAsync($"{keeper}/prices/apple?price={price}");
+            await PutAsync($"{first}/prices/apple?price={price}");
             await UntilAsync("prices/apple", price);
         }
 
@@ -80,19 +80,18 @@ public sealed class WebAppTests : IDisposable
         foreach (var name in (string[])["ann", "bob", "cy"]) await PutAsync($"{other}/customers/{name}?email={name}@x");
         foreach (var name in (string[])["ann", "bob", "cy"]) await UntilAsync($"customers?email={name}@x", $"[\"{name}\"]");
 
-        // Two customers swap addresses while the lookup's instance is down.
+        // Two customers swap addresses while one instance is down.
         _apps[0].Kill();
         await PutAsync($"{other}/customers/ann?email=bob@x");
         await PutAsync($"{other}/customers/bob?email=ann@x");
-        await StartAppAsync(contacts, "--KeepsLookup", "true");
+        Assert.DoesNotContain("ann", await http.GetStringAsync($"{other}/customers?email=ann@x"), StringComparison.Ordinal);
         await UntilAsync("customers?email=ann@x", "[\"bob\"]");
         await UntilAsync("customers?email=bob@x", "[\"ann\"]");
 
-        // Only a rebuild removes the entry of a customer of whom the feed knows nothing.
-        await client.PutAsync(new DynamoKey("ghost", "email-of-customer"), "cy@x"u8.ToArray(), default);
-        await client.PutAsync(new DynamoKey("cy@x", "customers-by-email") { Sort = "ghost" }, "ghost"u8.ToArray(), default);
+        // A shorter retention expires the cursor.
         await SetFeedAsync("customers", TimeSpan.FromMinutes(30));
-        await UntilAsync("customers?email=cy@x", "[\"cy\"]");
+        await PutAsync($"{other}/customers/di?email=di@x");
+        await UntilAsync("customers?email=di@x", "[\"di\"]");
         (await http.DeleteAsync($"{other}/customers/cy")).EnsureSuccessStatusCode();
         await UntilAsync("customers?email=cy@x", "[]");
 
@@ -118,10 +117,10 @@ public sealed class WebAppTests : IDisposable
 
     private static string Here([CallerFilePath] string path = "") => path;
 
-    private async Task<string> StartAppAsync(IEnumerable<string> contacts, params string[] options)
+    private async Task<string> StartAppAsync(IEnumerable<string> contacts)
     {
         var dll = Path.GetFullPath($"{Here()}/../../../samples/WebApp/bin/{Programs.Configuration}/net10.0/WebApp.dll");
-        var app = Process.Start(new ProcessStartInfo("dotnet", [dll, "--urls", "http://127.0.0.1:0", .. options])
+        var app = Process.Start(new ProcessStartInfo("dotnet", [dll, "--urls", "http://127.0.0.1:0"])
         {
             UseShellExecute = false,
             RedirectStandardOutput = true,

@@ -15,7 +15,7 @@ internal sealed record FeedSize(int Backlog, int Turn, int Rounds, TimeSpan Time
 /// <summary>`feed`: the latency, throughput and cost of change feeds on three durable nodes.</summary>
 internal static class FeedCommand
 {
-    private static readonly string[] Parts = ["writes", "latency", "idle", "backlog"];
+    private static readonly string[] Parts = ["writes", "latency", "idle", "backlog", "index"];
 
     public static Command Create()
     {
@@ -67,6 +67,7 @@ internal static class FeedCommand
         if (parts.Contains("latency")) await new FeedLatency(bench).RunAsync();
         if (parts.Contains("idle")) await new IdleConsumers(bench).RunAsync();
         if (parts.Contains("backlog")) await new FeedBacklog(bench).RunAsync();
+        if (parts.Contains("index")) await new IndexCosts(bench).RunAsync();
         Console.WriteLine($"{system.Retries} writes were retried.");
     }
 }
