@@ -104,8 +104,8 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         // The client may not have heard of the new level yet.
         await Waiting.UntilAsync(async () => (await dynamo.TryOverwriteAsync(item, new byte[1])).IsDone, Limit);
         Assert.Equal(item, Assert.Single((await dynamo.QueryPageAsync(new(item with { Sort = null }))).Items).Key);
-        var listed = await DoneAsync("list", "--bucket", "orders", "--timeout", "30s");
-        Assert.Contains("u17", listed, StringComparison.Ordinal);
+        var listed = await DoneAsync("list", "--bucket", "orders", "--items", "--timeout", "30s");
+        Assert.Equal("u17\t1\n", listed);
     }
 
     private async Task AssertOldNodeIsRefusedAsync()
