@@ -36,6 +36,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private readonly Queue<Asker> _askers = [];
     private Placement _owners;
     private OpenExchange? _open;
+    private Rested? _rest;
     private long _keysDiffering;
 
     public AntiEntropyActor(DynamoSettings settings, IStorageEngine engine, IActorRef replica, BackgroundPace pace)
@@ -100,7 +101,10 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case Answered { Message: Moved, To: ExchangeEffect.Move move } moved when moved.Of == _open: OnMoved(moved, move); break;
             case Answered answered when answered.Of == _open: OnAnswer(answered); break;
             case Rested rested when rested.After.Of == _open: OnAnswer(rested.After); break;
-            case Answered or Rested: break;
+            case MoveRateRaised when _rest is not null && Timers.IsTimerActive("rest"):
+                Timers.StartSingleTimer("rest", _rest, TimeSpan.Zero);
+                break;
+            case Answered or Rested or MoveRateRaised: break;
             default: Unhandled(message); break;
         }
     }
@@ -219,7 +223,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
         var sets = move.Here.AddRange(move.There);
         var rest = _pace.Charge(sets.Length, sets.Sum(held => (long)RecordSizes.Of(held.Key, held.Set)), Now);
         if (rest > TimeSpan.Zero && !_askers.Append(moved.Of.Asker).Any(asker => asker is { IsUrgent: true }))
-            Timers.StartSingleTimer("rest", new Rested(moved), rest);
+            Timers.StartSingleTimer("rest", _rest = new Rested(moved), rest);
         else OnAnswer(moved);
     }
 

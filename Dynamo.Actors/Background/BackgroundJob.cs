@@ -30,7 +30,8 @@ public abstract class BackgroundJob(string work) : UntypedActor, IWithTimers
     {
         try
         {
-            if (message is not Turn turn) Unhandled(message);
+            if (message is MoveRateRaised) EndPause();
+            else if (message is not Turn turn) Unhandled(message);
             // A turn from before a restart would start a second loop.
             else if (turn.Job == this) turn.Run();
         }
@@ -59,6 +60,13 @@ public abstract class BackgroundJob(string work) : UntypedActor, IWithTimers
 
     /// <summary>The next failure is logged even if its cause was logged before.</summary>
     protected void Succeeded() => Failures.Note(work, cause: null);
+
+    private void EndPause()
+    {
+        if (!Timers.IsTimerActive(nameof(Turn))) return;
+        Timers.Cancel(nameof(Turn));
+        Continue();
+    }
 
     private void Fail(Exception failure)
     {

@@ -164,7 +164,11 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             case ServesHttp serves: _http = serves.Address; break;
             case RenewFeeds: Context.Child(NodePaths.Gossiper).Forward(message); break;
             case PartitionReceived or HandedAllOff or BucketMoved: Context.Child(NodePaths.Gossiper).Tell(message); break;
-            case PartitionLags or MoveRateRaised: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
+            case PartitionLags: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
+            case MoveRateRaised:
+                foreach (var job in (string[])[NodePaths.Transfers, NodePaths.HandOff, NodePaths.Hints, NodePaths.AntiEntropy])
+                    Context.Child(Named(job)).Tell(message);
+                break;
             case DrainRequest drain: Drain(drain); break;
             case ReceptionistRestarted restarted: OnRestarted(Sender, restarted.Cause); break;
             case Terminated ended: Fail(_failures.Stopped(ended.ActorRef), null); break;

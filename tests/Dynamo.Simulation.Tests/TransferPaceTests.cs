@@ -41,6 +41,36 @@ public sealed class TransferPaceTests
         Assert.True(world.RunUntil(() => joining.Engine!.Figures.Keys > before + 2, TimeSpan.FromSeconds(3)));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_raised_rate_ends_the_pause_of_hints_and_of_repairs(bool byHints)
+    {
+        var world = new SimWorld(1, keepLog: false);
+        var options = new SimOptions(Nodes: byHints ? 4 : 3)
+        {
+            MoveRate = "64KiB",
+            LastOverrides = $"dynamo.anti-entropy.interval = {(byHints ? "60s" : "1s")}",
+        };
+        using var cluster = new SimCluster(world, options);
+        var (client, admin, away) = (cluster.Client("c1", resendsPuts: false), cluster.Admin("operator"), cluster.Nodes[2]);
+        world.RunFor(TimeSpan.FromSeconds(5));
+        cluster.Kill(away, losesTail: false);
+        world.RunFor(TimeSpan.FromSeconds(10));
+        for (var i = 0; i < 40; i++) cluster.Run(client.PutAsync($"key-{i}", new byte[1_000_000], DynamoContext.None), Limit);
+        cluster.Start(away);
+        Assert.True(world.RunUntil(() => away.Engine!.Figures.Keys > 0, Limit));
+        world.RunFor(TimeSpan.FromSeconds(4));
+        Assert.False(IsComplete());
+
+        foreach (var member in cluster.Run(admin.ClusterAsync(away.Address, Limit), Limit).Present)
+            cluster.Run(admin.MoveRateAsync(member, 100 << 20, Limit), Limit);
+
+        Assert.True(world.RunUntil(IsComplete, TimeSpan.FromSeconds(8)));
+
+        bool IsComplete() => cluster.Nodes.Sum(node => node.Engine!.Figures.Keys) == 3 * 40;
+    }
+
     private static double KeysPerSecond(double idle)
     {
         var world = new SimWorld(1, keepLog: false);
