@@ -53,16 +53,15 @@ public sealed partial class DynamoClient
         if (max is < 1 or > KeysPerPage) throw new DynamoBadRequestException($"the page size must be between 1 and {KeysPerPage} (got {max})");
         var (keys, began, mayBeStale) = (new List<DynamoKey>(), Now, false);
         ListPlace? place = PlaceOf(token);
-        var dead = 0;
+        var (dead, requests) = (0, RequestsOf(bucket, prefix, settings, cancellation));
         do
         {
             try
             {
-                // A node answers for one partition at a time.
                 var (left, size) = (max - keys.Count, RequestSize(max - keys.Count, dead));
-                var reply = await PageAsync(place.Value, bucket, prefix, size, settings, cancellation).ConfigureAwait(false);
+                var reply = await requests.ReadAsync(place.Value, size).ConfigureAwait(false);
                 keys.AddRange(reply.Keys.Take(left).Select(DynamoKey.Of));
-                if (reply.Next?.After is not null) dead += size - reply.Keys.Length;
+                if (reply.Next?.After is not null) dead += Math.Max(0, size - reply.Keys.Length);
                 place = reply.Keys.Length > left ? place.Value with { After = reply.Keys[left - 1] } : reply.Next;
                 mayBeStale |= reply.MayBeStale;
             }
@@ -83,10 +82,10 @@ public sealed partial class DynamoClient
     public async IAsyncEnumerable<string> ListBucketsAsync(RequestSettings? settings = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         var met = new HashSet<string>();
-        settings = RequestSettings.Unmarked(settings);
+        var requests = RequestsOf("", default, RequestSettings.Unmarked(settings), cancellation);
         for (ListPlace? place = ListPlace.Start; place is { } at;)
         {
-            var reply = await PageAsync(at, "", default, KeysPerPage, settings, cancellation).ConfigureAwait(false);
+            var reply = await requests.ReadAsync(at, KeysPerPage).ConfigureAwait(false);
             foreach (var key in reply.Keys)
                 if (met.Add(key.Bucket)) yield return key.Bucket;
             place = reply.Next;
@@ -117,11 +116,11 @@ public sealed partial class DynamoClient
     /// <param name="dead">The keys that were asked for in vain so far.</param>
     internal static int RequestSize(int left, int dead) => (int)Math.Min(KeysPerPage, left + (16L * dead));
 
-    private Task<ListReply> PageAsync(ListPlace place, string bucket, ReadOnlyMemory<byte> prefix, int max, RequestSettings? settings, CancellationToken cancellation)
+    private ListAhead RequestsOf(string bucket, ReadOnlyMemory<byte> prefix, RequestSettings? settings, CancellationToken cancellation)
     {
         var asked = settings ?? RequestSettings.Default;
-        return AskAsync(
-            ResultForm.List, new ListRequest(0, place, bucket, prefix, max, asked, 0) { Stale = asked.Stale }, asked, cancellation);
+        return new(Site?.Directory?.State.Ring.Serving, (place, max) => AskAsync(
+            ResultForm.List, new ListRequest(0, place, bucket, prefix, max, asked, 0) { Stale = asked.Stale }, asked, cancellation));
     }
 
     internal static string TokenOf(ListPlace place)

@@ -45,6 +45,24 @@ public sealed partial class DynamoAdmin
         return new(obstacles, isLeased: obstacles.Length == 0);
     }
 
+    /// <summary>Like <see cref="StopObstaclesAsync"/>, for all members of a zone at once.</summary>
+    /// <param name="contact">The node to ask for the members.</param>
+    /// <param name="zone">The zone that is to stop.</param>
+    /// <param name="timeout">How long to wait for each node. A node that takes longer counts as down.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <exception cref="DynamoBadRequestException">No member is in the zone.</exception>
+    /// <exception cref="DynamoUnavailableException">The contact did not answer in time, or has no ring.</exception>
+    public async Task<IReadOnlyList<string>> ZoneStopObstaclesAsync(
+        NodeAddress contact, string zone, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var directory = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var zones = directory.State.Present.Where(member => member.Zone.Length > 0).ToLookup(m => m.Zone, m => m.Id);
+        if (zones.Contains(zone))
+            return (await CheckStopAsync(directory, [.. zones[zone]], timeout, cancellation).ConfigureAwait(false)).Obstacles;
+        throw new DynamoBadRequestException($"no member is in the zone '{zone}': "
+            + (zones.Count == 0 ? "none has a zone" : $"the zones are {string.Join(", ", zones.Select(z => z.Key))}"));
+    }
+
     /// <returns>No vote if the node needs no lease, or the cluster grants none.</returns>
     private async Task<(string[] Obstacles, StopLeaseVote? Vote)> CheckStopAsync(
         NodeAddress contact, NodeId node, TimeSpan timeout, CancellationToken cancellation)
@@ -56,17 +74,24 @@ public sealed partial class DynamoAdmin
                 || await PeerKnowsOfLeaveAsync(directory, timeout, cancellation).ConfigureAwait(false);
             return (isKnown ? [] : [$"no other member knows yet that {node} has left"], null);
         }
+        return await CheckStopAsync(directory, [node], timeout, cancellation).ConfigureAwait(false);
+    }
+
+    /// <returns>The vote is for the first node.</returns>
+    private async Task<(string[] Obstacles, StopLeaseVote? Vote)> CheckStopAsync(
+        ClusterDirectory directory, NodeId[] nodes, TimeSpan timeout, CancellationToken cancellation)
+    {
         var (members, statuses) = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
         var running = members.Zip(statuses).Where(member => member.Second is not null).ToDictionary(m => m.First.Id, m => m.Second!);
         var vote = directory.State.Level < FeatureLevel.V080 ? null
-            : new StopLeaseVote(_nodes, directory.State, [.. running.Keys], node, timeout, cancellation);
+            : new StopLeaseVote(_nodes, directory.State, [.. running.Keys], nodes[0], timeout, cancellation);
         var rivals = vote is null ? [] : await vote.RivalsAsync().ConfigureAwait(false);
-        running.Remove(node, out var own);
+        var own = nodes.ToDictionary(node => node, node => running.Remove(node, out var status) ? status : null);
         var health = await Task.WhenAll(running.Values.Select(HealthAsync)).ConfigureAwait(false);
         var rule = new StopRule(directory.State, directory.Defaults, running.Keys.Zip(health).ToDictionary());
         // A node that does not respond may only be slow, so it is judged like a running one.
-        var isVolatile = (own ?? running.Values.FirstOrDefault())?.Engine == "memory";
-        return ([.. rule.Obstacles(node, isVolatile, own?.HintsHeld ?? 0), .. rivals], vote);
+        var isVolatile = own.Values.Concat(running.Values).FirstOrDefault(status => status is not null)?.Engine == "memory";
+        return ([.. rule.Obstacles(own.ToDictionary(n => n.Key, n => n.Value?.HintsHeld ?? 0), isVolatile), .. rivals], vote);
 
         async Task<ReplicaHealth> HealthAsync(Wire.NodeStatus status)
         {

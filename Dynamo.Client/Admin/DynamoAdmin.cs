@@ -46,6 +46,14 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     public async Task<NodeStatus?> StatusOfAsync(MemberInfo member, TimeSpan timeout, CancellationToken cancellation = default) =>
         await _nodes.StatusOfAsync(member.Id, member.Address, timeout, cancellation).ConfigureAwait(false) is { } status ? NodeStatus.Of(status) : null;
 
+    /// <inheritdoc cref="NodeQuestions.StatusesAsync"/>
+    internal async Task<Dictionary<NodeId, NodeStatus?>> StatusesAsync(
+        ClusterInfo cluster, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var (members, statuses) = await _nodes.StatusesAsync(cluster.Directory, timeout, cancellation).ConfigureAwait(false);
+        return members.Zip(statuses).ToDictionary(m => m.First.Id, m => m.Second is { } status ? NodeStatus.Of(status) : null);
+    }
+
     /// <summary>Gets the cluster's members, ring and buckets as the node sees them.</summary>
     /// <inheritdoc cref="StatusAsync"/>
     public async Task<ClusterInfo> ClusterAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default) =>

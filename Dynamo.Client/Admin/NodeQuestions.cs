@@ -13,6 +13,8 @@ namespace Dynamo.Client.Admin;
 /// </summary>
 internal sealed class NodeQuestions(ActorSystem system)
 {
+    private static readonly TimeSpan DownGrace = TimeSpan.FromMilliseconds(300);
+
     public TimeSpan Now => system.Scheduler.MonotonicClock;
 
     /// <summary>Asks the node's root actor.</summary>
@@ -74,11 +76,21 @@ internal sealed class NodeQuestions(ActorSystem system)
     public Task<Wire.NodeStatus> StatusAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
         AskRootAsync<Wire.NodeStatus>(node, StatusRequest.Instance, timeout, cancellation);
 
-    /// <summary>The members that are there, and the status of each; null: it did not answer, or another node has its address now.</summary>
+    /// <summary>
+    /// The members that are there, and the status of each; null: it did not answer, or another node has its address now.
+    /// A member that is known to be down does not cost the timeout.
+    /// </summary>
     public async Task<(Member[] Members, Wire.NodeStatus?[] Statuses)> StatusesAsync(ClusterDirectory directory, TimeSpan timeout, CancellationToken cancellation)
     {
         var members = directory.State.Present.ToArray();
-        return (members, await Task.WhenAll(members.Select(m => StatusOfAsync(m.Id, m.Address, timeout, cancellation))).ConfigureAwait(false));
+        var (began, asks) = (Now, members.Select(m => StatusOfAsync(m.Id, m.Address, timeout, cancellation)).ToArray());
+        await Task.WhenAll(asks.Where((_, i) => !directory.Unreachable.Contains(members[i].Id))).ConfigureAwait(false);
+        // A member that the contact believes down may only be cut off from it, so it gets twice the time of the others.
+        if (!asks.All(ask => ask.IsCompleted))
+            await Task.WhenAny(Task.WhenAll(asks), Pause(Now - began + DownGrace, cancellation)).ConfigureAwait(false);
+        cancellation.ThrowIfCancellationRequested();
+        return (members, await Task.WhenAll(asks.Select(ask => ask.IsCompleted ? ask : Task.FromResult<Wire.NodeStatus?>(null)))
+            .ConfigureAwait(false));
     }
 
     /// <returns>Null: the member did not answer, or another node has its address now.</returns>

@@ -13,7 +13,8 @@ internal sealed class ClusterReadings(NodeAccess node)
     public async Task<(ClusterInfo Cluster, NodeStatus?[] Statuses)> StatusesAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         var cluster = await ClusterAsync(timeout, cancellation);
-        return (cluster, await Task.WhenAll(cluster.Present.Select(m => node.Admin.StatusOfAsync(m, timeout, cancellation))));
+        var statuses = await node.Admin.StatusesAsync(cluster, timeout, cancellation);
+        return (cluster, [.. cluster.Present.Select(member => statuses[member.Id])]);
     }
 
     /// <exception cref="DynamoUnavailableException">This node itself did not answer in time.</exception>

@@ -28,11 +28,24 @@ internal static class CanStopCommand
             Description = "If the node may stop, let no other node stop until it has restarted, for at most this long: 10m.",
             CustomParser = argument => CommandLine.ParseDuration(argument, "--lease"),
         };
+        var zone = new Option<string?>("--zone") { Description = "Ask for all nodes of this zone at once. Takes no lease." };
         var command = new Command("can-stop", "Says whether a node may stop now without costing a quorum or data. Exits 3 if not.");
         command.Add(node);
         command.Add(limit);
         command.Add(lease);
-        return AdminCall.Make(command, call => RunAsync(call, call.Get(node), call.Get(limit), call.Get(lease)));
+        command.Add(zone);
+        return AdminCall.Make(command, call =>
+            call.Get(zone) is not { } name ? RunAsync(call, call.Get(node), call.Get(limit), call.Get(lease))
+            : call.Get(node) is null && call.Get(lease) is null ? RunForZoneAsync(call, name, call.Get(limit))
+            : throw new UsageException("--zone cannot be combined with a node or --lease"));
+    }
+
+    private static async Task<int> RunForZoneAsync(AdminCall call, string zone, TimeSpan? limit)
+    {
+        var obstacles = await new ClusterPoll(call).UntilAsync(
+            (contact, _) => call.Admin.ZoneStopObstaclesAsync(contact, zone, call.Timeout, call.Cancellation),
+            found => found.Count == 0, limit ?? TimeSpan.Zero);
+        return Print(call, "zone", zone, new(obstacles, isLeased: false));
     }
 
     private static async Task<int> RunAsync(AdminCall call, string? name, TimeSpan? limit, TimeSpan? lease)
@@ -42,10 +55,7 @@ internal static class CanStopCommand
         var mayStop = permission.Obstacles.Count == 0;
         if (mayStop && lease is not null && !permission.IsLeased && !isLeaver)
             Console.Error.WriteLine("dynamo: warning: no lease was taken, because leases need feature level 0.8.0");
-        if (call.IsJson) PrintJson($"{id}", permission);
-        else if (mayStop) Console.Out.WriteLine($"{id} may stop{(permission.IsLeased ? ", and holds the stop lease" : "")}");
-        else Console.Out.WriteLine(TerminalText.Line($"{id} must not stop yet: {string.Join("; ", permission.Obstacles)}"));
-        return mayStop ? ExitCodes.Done : ExitCodes.Failed;
+        return Print(call, "node", $"{id}", permission);
 
         async Task<StopPermission> AskAsync(NodeAddress contact, ClusterInfo cluster)
         {
@@ -65,11 +75,27 @@ internal static class CanStopCommand
         return (cluster.Find(new NodeId(name)) ?? AdminCall.Members(cluster, [name])[0]).Id;
     }
 
-    private static void PrintJson(string node, StopPermission permission) => JsonLine.Print(json =>
+    /// <param name="kind">"node" or "zone".</param>
+    /// <returns>The exit status.</returns>
+    private static int Print(AdminCall call, string kind, string name, StopPermission permission)
     {
-        json.WriteString("node", node);
-        json.WriteBoolean("canStop", permission.Obstacles.Count == 0);
-        json.WriteStrings("obstacles", permission.Obstacles);
-        json.WriteBoolean("leased", permission.IsLeased);
-    });
+        var (mayStop, subject) = (permission.Obstacles.Count == 0, kind == "zone" ? $"zone {name}" : name);
+        if (call.IsJson)
+        {
+            JsonLine.Print(json =>
+            {
+                json.WriteString(kind, name);
+                json.WriteBoolean("canStop", mayStop);
+                json.WriteStrings("obstacles", permission.Obstacles);
+                json.WriteBoolean("leased", permission.IsLeased);
+            });
+        }
+        else
+        {
+            Console.Out.WriteLine(TerminalText.Line(mayStop
+                ? $"{subject} may stop{(permission.IsLeased ? ", and holds the stop lease" : "")}"
+                : $"{subject} must not stop yet: {string.Join("; ", permission.Obstacles)}"));
+        }
+        return mayStop ? ExitCodes.Done : ExitCodes.Failed;
+    }
 }

@@ -20,15 +20,26 @@ public sealed class StopRuleTests
     [InlineData(1, 1, true, "up refilling", "n3 is refilling")]
     [InlineData(1, 1, true, "", "n1 holds the only copy of some keys in memory")]
     public void The_others_must_make_the_quorums(int r, int w, bool isVolatile, string others, string obstacles) =>
-        Assert.Equal(obstacles, string.Join("; ", RuleOf(r, w, others).Obstacles(new NodeId("n1"), isVolatile, hints: 0)));
+        Assert.Equal(obstacles, string.Join("; ", RuleOf(r, w, others).Obstacles(Stopping(hints: 0, "n1"), isVolatile)));
+
+    [Theory]
+    [InlineData(2, 2, "up up", "n1 and n2 hold replicas of the same partition")]
+    [InlineData(1, 1, "up up", "")]
+    [InlineData(3, 3, "up up up up", "")]
+    [InlineData(3, 3, "up up up down", "n5 is down")]
+    public void Nodes_that_stop_together_count_for_none_of_each_other(int r, int w, string others, string obstacles) =>
+        Assert.Equal(obstacles, string.Join("; ", RuleOf(r, w, others).Obstacles(Stopping(0, "n1", "n2"), isVolatile: false)));
 
     [Fact]
     public void Hints_keep_only_a_node_that_would_lose_them()
     {
         var rule = RuleOf(2, 2, "up up");
-        Assert.Empty(rule.Obstacles(new NodeId("n1"), isVolatile: false, hints: 3));
-        Assert.Equal(["n1 holds 3 hints in memory"], rule.Obstacles(new NodeId("n1"), isVolatile: true, hints: 3));
+        Assert.Empty(rule.Obstacles(Stopping(hints: 3, "n1"), isVolatile: false));
+        Assert.Equal(["n1 holds 3 hints in memory"], rule.Obstacles(Stopping(hints: 3, "n1"), isVolatile: true));
     }
+
+    private static Dictionary<NodeId, long> Stopping(long hints, params string[] nodes) =>
+        nodes.ToDictionary(name => new NodeId(name), _ => hints);
 
     private static StopRule RuleOf(int r, int w, string others)
     {

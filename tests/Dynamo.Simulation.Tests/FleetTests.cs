@@ -1,0 +1,56 @@
+using Dynamo.Client;
+using Dynamo.Simulation.Tests.World;
+
+namespace Dynamo.Simulation.Tests;
+
+/// <summary>Commands whose time must not grow with the partitions, or with the nodes that are down.</summary>
+public sealed class FleetTests
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+
+    [Fact]
+    public void A_listing_of_few_keys_takes_a_tenth_of_a_round_trip_per_partition_and_keeps_its_order()
+    {
+        var world = new SimWorld(1, keepLog: false);
+        using var cluster = new SimCluster(world, new SimOptions(Nodes: 3, Partitions: 256) { MoveRate = "16MiB" });
+        var client = cluster.Client("c1", resendsPuts: false);
+        world.RunFor(TimeSpan.FromSeconds(15));
+        DynamoKey[] keys = [.. Enumerable.Range(0, 100).Select(i => new DynamoKey($"key-{i}"))];
+        foreach (var key in keys) cluster.Run(client.PutAsync(key, new byte[1], DynamoContext.None), Limit);
+        var (ring, began) = (cluster.State.Ring.Serving, world.Now);
+        foreach (var key in keys)
+        {
+            var token = DynamoClient.TokenOf(new(ring.Tokens(ring.PartitionOf(key.ToStorageKey().Token)).First, null));
+            cluster.Run(client.ListPageAsync("default", default, token, max: 1), Limit);
+        }
+        var serial = (world.Now - began) / keys.Length * ring.PartitionCount;
+
+        began = world.Now;
+        var listed = cluster.Run(client.ListAsync("default").ToArrayAsync().AsTask(), Limit);
+
+        Assert.InRange(world.Now - began, TimeSpan.Zero, serial / 10);
+        Assert.Equal(keys.OrderBy(key => key.ToStorageKey().Token.Value), listed);
+        var paged = new List<DynamoKey>();
+        for (var token = ""; token is not null;)
+        {
+            (var page, token) = cluster.Run(client.ListPageAsync("default", default, token, max: 7), Limit);
+            paged.AddRange(page);
+        }
+        Assert.Equal(listed, paged);
+    }
+
+    [Fact]
+    public void Can_stop_waits_no_timeout_for_a_node_that_is_known_to_be_down()
+    {
+        var world = new SimWorld(1, keepLog: false);
+        using var cluster = new SimCluster(world, new SimOptions(Nodes: 3));
+        var admin = cluster.Admin("operator");
+        world.RunFor(TimeSpan.FromSeconds(5));
+        cluster.Kill(cluster.Nodes[2], losesTail: false);
+        world.RunFor(TimeSpan.FromSeconds(15));
+
+        var obstacles = admin.StopObstaclesAsync(cluster.Nodes[0].Address, cluster.Nodes[1].Id, TimeSpan.FromSeconds(30));
+
+        Assert.Equal([$"{cluster.Nodes[2].Id} is down"], cluster.Run(obstacles, TimeSpan.FromSeconds(2)));
+    }
+}
