@@ -16,8 +16,27 @@ public sealed class BackupCatalog(IBackupTarget target)
     /// <summary>When a lifecycle rule deletes the first file of the backup that this catalog wrote last.</summary>
     internal DateTimeOffset? Expires { get; private set; }
 
-    /// <summary>The names of all backups, oldest first.</summary>
+    /// <summary>The names of the backups, oldest first. Those with <see cref="Manifest.Doubts"/> are left out.</summary>
     public async Task<IReadOnlyList<string>> NamesAsync(CancellationToken cancellation)
+    {
+        var names = new List<string>();
+        foreach (var name in await NamesWithDoubtsAsync(cancellation))
+        {
+            try
+            {
+                if ((await ReadAsync(name, cancellation)).IsInDoubt) continue;
+            }
+            catch (BackupException)
+            {
+                // Reading this backup reports the cause.
+            }
+            names.Add(name);
+        }
+        return names;
+    }
+
+    /// <summary>As <see cref="NamesAsync"/>, with what failed backups have stored.</summary>
+    public async Task<IReadOnlyList<string>> NamesWithDoubtsAsync(CancellationToken cancellation)
     {
         var index = await BackupIndex.ReadAsync(target, cancellation);
         var listed = (await target.ListAsync(Manifests, cancellation)).ToDictionary();
@@ -43,18 +62,27 @@ public sealed class BackupCatalog(IBackupTarget target)
     /// <returns>Those that are missing, archived or damaged, with the reason.</returns>
     public async Task<IReadOnlyList<(ManifestPart Part, string Reason)>> CheckAsync(Manifest backup, IProgress<BackupProgress>? progress, CancellationToken cancellation)
     {
-        var (bad, done) = (new List<(ManifestPart, string)>(), 0L);
+        var (bad, done, total) = (new List<(ManifestPart, string)>(), 0L, (double)backup.Parts.Sum(p => p.Bytes));
         foreach (var part in backup.Parts.DistinctBy(p => p.Hash))
         {
             if (await WhyNotAsync(part, cancellation) is { } reason) bad.Add((part, reason));
             done += part.Bytes;
-            progress?.Report(new BackupProgress("checking the backup", (double)done / backup.Bytes, done));
+            progress?.Report(new BackupProgress("checking the backup", done / total, done));
         }
         return bad;
     }
 
+    /// <returns>Null: no backup fits.</returns>
+    /// <exception cref="BackupException">A backup that is newer than the result cannot be read.</exception>
+    internal async Task<(string Name, Manifest Backup)?> NewestAsync(Func<Manifest, bool> fits, CancellationToken cancellation)
+    {
+        foreach (var name in (await NamesWithDoubtsAsync(cancellation)).Reverse())
+            if (await ReadAsync(name, cancellation) is var backup && fits(backup)) return (name, backup);
+        return null;
+    }
+
     /// <summary>
-    /// As <see cref="NamesAsync"/>, for pruning, which must not miss a backup. The listing must show a new probe file
+    /// As <see cref="NamesWithDoubtsAsync"/>, for pruning, which must not miss a backup. The listing must show a new probe file
     /// that sorts last, and agree with lookups by name of every manifest that it or the index names.
     /// </summary>
     /// <exception cref="BackupException">The listing may be incomplete.</exception>
@@ -98,7 +126,7 @@ public sealed class BackupCatalog(IBackupTarget target)
             throw new BackupException($"{gone} parts were removed or archived during the backup: run it again");
         var (name, content) = backup.Write();
         // The index comes first, so that an interruption leaves no manifest that only a listing can find.
-        var names = (await NamesAsync(cancellation)).Union([name], StringComparer.Ordinal);
+        var names = (await NamesWithDoubtsAsync(cancellation)).Union([name], StringComparer.Ordinal);
         await BackupIndex.WriteAsync(target, names.Select(n => n + Ending), cancellation);
         await target.WriteAsync(Manifests, name + Ending, content, cancellation);
         files.Add(await target.InspectAsync(Manifests, name + Ending, cancellation));

@@ -2,10 +2,12 @@ using System.Collections.Concurrent;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Nodes;
 using Dynamo.Backup.Targets;
+using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Protocol;
 
 namespace Dynamo.Backup;
 
@@ -31,23 +33,45 @@ public sealed record BackupReport(
 public sealed class ClusterBackup(
     DynamoAdmin admin, NodeAddress contact, IBackupTarget target, TimeSpan timeout, bool isPartial, IProgress<BackupProgress>? progress, CancellationToken cancellation)
 {
-    /// <summary>Reuses parts of the target without reading them back, so a damaged part stays damaged.</summary>
+    private const string Advice = "See 'dynamo admin status', or accept that with --partial";
+
+    /// <summary>Reuses the parts of unchanged partitions without reading them back, so a damaged part stays damaged.</summary>
     public bool TrustsParts { get; init; }
 
-    /// <exception cref="BackupException">The target cannot be used, or too many replicas are missing or incomplete.</exception>
+    /// <exception cref="BackupException">
+    /// The target cannot be used, or too many replicas are missing or incomplete. In that case, from feature level 0.8.0 on,
+    /// <see cref="BackupException.StoredBackup"/> has what could be read, and older backups of that kind are pruned to three.
+    /// </exception>
     public async Task<BackupReport> RunAsync()
     {
-        await using var use = await TargetUse.BeginAsync(target, cancellation);
-        var parts = await PartStore.OfAsync(target, TrustsParts, cancellation);
+        var (report, failure) = await SaveAsync();
+        if (failure is null) return report;
+        await ((Task)new OldBackups(target, cancellation) { SparesOrphans = true }
+            .RemoveAsync(report.Backup.Cluster, keep: int.MaxValue, report.Name))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        throw new BackupException(
+            $"no complete backup was made: {failure} What could be read is in the backup {report.Name}, which is restored only "
+            + $"by name, and may lack {Shortfall.TextOf(report.Backup.Doubts)}. {Advice}")
+        { StoredBackup = report.Name };
+    }
+
+    private static bool HasNewFormat(ClusterDirectory cluster) => cluster.State.Level >= FeatureLevel.V080;
+
+    /// <returns>The backup, and the reason if it is in doubt.</returns>
+    private async Task<(BackupReport Report, string? Failure)> SaveAsync()
+    {
+        await using var use = await TargetUse.BeginAsync(target, cancellation, progress);
         var cluster = await admin.DirectoryAsync(contact, timeout, cancellation);
         if (cluster.State.Ring.Serving.IsNone)
             throw new BackupException($"no backup was made: node {cluster.Node} has no ring yet");
         var site = await admin.Nodes.SiteAsync(contact, timeout, cancellation);
-        if (site.WhySeeding is { } seeding && (site.IsSeeding || !isPartial))
+        var needsAll = !isPartial && !HasNewFormat(cluster);
+        if (site.WhySeeding is { } seeding && (site.IsSeeding || needsAll))
             throw new BackupException($"no backup was made: {seeding}. Wait, or back up another data centre");
-        if (site.WhyLost is { } lost && !isPartial) throw new BackupException($"no backup was made: {lost}, or use --partial");
-        var isSiteIncomplete = (site.WhySeeding ?? site.WhyLost) is not null;
-        var began = TimeProvider.System.GetUtcNow();
+        if (site.WhyLost is { } lost && needsAll) throw new BackupException($"no backup was made: {lost}, or use --partial");
+        var siteLack = site.WhySeeding ?? site.WhyLost;
+        var parts = await PartStore.OfAsync(target, TrustsParts, cancellation, cluster.ClusterName, HasNewFormat(cluster));
+        var (began, startedAt) = (TimeProvider.System.GetUtcNow(), admin.Nodes.Now);
         using var stores = new ClusterStores(admin.Nodes, cluster, timeout, cancellation);
 
         progress?.Report(new BackupProgress("reading hints", 0, 0));
@@ -58,25 +82,46 @@ public sealed class ClusterBackup(
         var saved = await partitions.SaveAsync();
         CheckCoverage(stores);
 
-        var form = hintParts.HasItems || copies.Any(copy => copy.State.HasItems) ? Manifest.ItemsForm : Manifest.CurrentForm;
+        var doubts = Shortfall.DoubtsOf(stores, siteLack);
+        var isInDoubt = doubts.Length > 0 && !isPartial;
+        var form = isInDoubt || saved.Any(chain => chain.Layers.Length > 1) ? Manifest.DeltasForm
+            : hintParts.HasItems || copies.Any(copy => copy.State.HasItems) ? Manifest.ItemsForm : Manifest.CurrentForm;
         var backup = new Manifest(
             form, cluster.ClusterName, began, stores.Ring.PartitionCount, cluster.Defaults,
             cluster.State.Buckets.ToDictionary(b => b.Key, b => b.Value.Options),
             [.. copies.Where(c => !stores.IsLost(c.Node)).Select(c => new ManifestNode(c.Node.Name, $"{c.State.Store}"))],
             [.. stores.Lost.Keys.Order().Select(n => n.Name)],
-            MayLackWrites: isSiteIncomplete || stores.Coverage.Uncovered.Any(),
-            [.. hints.Concat(saved).OrderBy(p => p.Partition).ThenBy(p => p.Hash, StringComparer.Ordinal)])
+            MayLackWrites: doubts.Length > 0,
+            [.. hints.Concat(saved).OrderBy(chain => chain.Top.Partition).ThenBy(chain => chain.Top.Hash, StringComparer.Ordinal)
+                .SelectMany(chain => chain.Layers)])
         {
+            Doubts = isInDoubt ? doubts : [],
             BucketDatacenters = BucketScopes.Of(site.Links),
             AllowStale = [.. cluster.State.StaleBuckets()],
             FeedRetentionsMs = cluster.State.Feeds().ToDictionary(entry => entry.Bucket, entry => entry.Feed.RetentionMs),
         };
         var catalog = new BackupCatalog(target);
         var name = await catalog.WriteAsync(backup, cancellation);
-        return new BackupReport(name, backup, parts.Written, partitions.BytesRead, stores.Lost, copies.Sum(c => c.State.Unreadable))
+        List<string> warnings = [.. LifecycleWarnings.Of(catalog.Expires, parts.Archived, await target.ArchiveRulesAsync(cancellation))];
+        if (!backup.MayLackWrites && HasNewFormat(cluster) && !await TryAnnounceAsync(stores, admin.Nodes.Now - startedAt))
+            warnings.Add("no node has confirmed this backup, so status may show the age of an older one");
+        var report = new BackupReport(name, backup, parts.Written, partitions.BytesRead, stores.Lost, copies.Sum(c => c.State.Unreadable))
         {
-            Warnings = [.. LifecycleWarnings.Of(catalog.Expires, parts.Archived, await target.ArchiveRulesAsync(cancellation))],
+            Warnings = warnings,
         };
+        return (report, isInDoubt ? Shortfall.CauseOf(stores) ?? $"{siteLack}." : null);
+    }
+
+    private async Task<bool> TryAnnounceAsync(ClusterStores stores, TimeSpan age)
+    {
+        var announcement = new LastBackup((long)age.TotalMilliseconds);
+        foreach (var node in stores.Cluster.State.Present.Where(member => !stores.IsLost(member.Id)))
+        {
+            var response = await DynamoResult.OfAsync(
+                admin.Nodes.AskGossiperAsync<LastBackup>(node.Address, announcement, timeout, cancellation));
+            if (response.IsDone) return true;
+        }
+        return false;
     }
 
     private async Task<IReadOnlyList<StoreCopy>> TakeSnapshotsAsync(ClusterStores stores)
@@ -98,18 +143,10 @@ public sealed class ClusterBackup(
         return copies;
     }
 
+    // The formats before 0.8.0 cannot keep a restore from taking an incomplete backup by default.
     private void CheckCoverage(ClusterStores stores)
     {
-        var coverage = stores.Coverage;
-        if (isPartial || coverage.Uncovered.ToArray() is not { Length: > 0 } uncovered) return;
-        var causes = stores.Lost.OrderBy(l => l.Key).Select(l => $"{l.Key} is missing ({l.Value})")
-            .Concat(uncovered.SelectMany(coverage.Incomplete).Distinct().Order().Select(n => $"{n} is damaged or refilling"))
-            .Concat(coverage.NodesWithLosses.Order().Select(
-                n => $"{n} has lost data (restore it, then run 'dynamo admin accept-losses')"))
-            .DefaultIfEmpty("their owners changed");
-        var single = coverage.MinCopies == 1 ? " With W = 1 or during a change of N, every replica is needed." : "";
-        throw new BackupException(
-            $"no backup was made: {uncovered.Length} partitions may lack acknowledged writes, because "
-            + $"{string.Join(", ", causes)}.{single} See 'dynamo admin status', or accept that with --partial");
+        if (isPartial || (HasNewFormat(stores.Cluster) && stores.IsAnyLeft)) return;
+        if (Shortfall.CauseOf(stores) is { } cause) throw new BackupException($"no backup was made: {cause} {Advice}");
     }
 }

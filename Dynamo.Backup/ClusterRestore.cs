@@ -73,7 +73,8 @@ public sealed class ClusterRestore(
         await using var use = await MarkAsync();
         var backup = await new BackupCatalog(target).ReadAsync(name, cancellation);
         var cluster = await CheckClusterAsync(options);
-        var survey = await SurveyAsync(name, backup, options, cluster.Limits);
+        using var spool = options.Bucket is null ? null : new RecordSpool();
+        var survey = await SurveyAsync(name, backup, options, cluster.Limits, spool);
 
         // The cluster is inspected after the survey, which may take long.
         await CheckDatacenterAsync(survey.Buckets.Select(bucket => options.Into ?? bucket), survey.HasItems);
@@ -101,7 +102,9 @@ public sealed class ClusterRestore(
         };
         var writer = new ReplicaWriter(admin.Nodes, tracker, contents.Down, resume, timeout, cancellation);
         var restorer = new RecordRestorer(options, survey, reader, writer, Random.NextInt64(1, 1L << 56));
-        await RestoreAsync(name, backup, options, restorer, tracker);
+        var step = options.IsDryRun ? "comparing" : "restoring";
+        var records = spool?.Complete((share, done) => progress?.Report(new BackupProgress(step, share, done)));
+        await RestoreAsync(name, records ?? RecordsAsync(backup, options, step), restorer, tracker);
         if (!options.IsDryRun) await HoldRecoveryPointsAsync(resume);
         return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
         {
@@ -135,7 +138,7 @@ public sealed class ClusterRestore(
     {
         try
         {
-            return await TargetUse.BeginAsync(target, cancellation);
+            return await TargetUse.BeginAsync(target, cancellation, progress);
         }
         catch (BackupException)
         {
@@ -183,12 +186,17 @@ public sealed class ClusterRestore(
             $"the keys are restored, but no node has confirmed that linked data centres will get them. {resume}");
     }
 
-    private async Task<BackupSurvey> SurveyAsync(string name, Manifest backup, RestoreOptions options, RequestLimits limits)
+    private async Task<BackupSurvey> SurveyAsync(
+        string name, Manifest backup, RestoreOptions options, RequestLimits limits, RecordSpool? spool)
     {
         var survey = new BackupSurvey(limits, TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
         try
         {
-            await foreach (var item in RecordsAsync(backup, options, "checking the backup")) survey.Add(item);
+            await foreach (var item in RecordsAsync(backup, options, "checking the backup"))
+            {
+                survey.Add(item);
+                spool?.Add(item);
+            }
         }
         catch (MalformedBytesException e)
         {
@@ -201,12 +209,12 @@ public sealed class ClusterRestore(
             + $"{options.Bucket}: check the spelling, or choose an older backup with --backup");
     }
 
-    private async Task RestoreAsync(string name, Manifest backup, RestoreOptions options, RecordRestorer restorer, ClusterTracker tracker)
+    private async Task RestoreAsync(string name, IAsyncEnumerable<BackupItem> records, RecordRestorer restorer, ClusterTracker tracker)
     {
         try
         {
             await Concurrently.ForEachAsync(
-                Batches.OfAsync(RecordsAsync(backup, options, options.IsDryRun ? "comparing" : "restoring")), BatchesAtOnce,
+                Batches.OfAsync(records), BatchesAtOnce,
                 async batch => await restorer.RestoreAsync(await tracker.RefreshAsync(), batch), cancellation);
         }
         catch (MalformedBytesException e)

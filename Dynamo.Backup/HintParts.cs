@@ -9,9 +9,9 @@ internal sealed class HintParts(ClusterStores stores, PartStore parts, Cancellat
 {
     public bool HasItems { get; private set; }
 
-    public async Task<IReadOnlyList<ManifestPart>> SaveAsync()
+    public async Task<IReadOnlyList<PartChain>> SaveAsync()
     {
-        var saved = new List<ManifestPart>();
+        var saved = new List<PartChain>();
         await stores.WithoutLostAsync(async () =>
         {
             saved.Clear();
@@ -21,7 +21,7 @@ internal sealed class HintParts(ClusterStores stores, PartStore parts, Cancellat
         return saved;
     }
 
-    private async Task SaveAsync(IAsyncEnumerable<BackupItem> hints, List<ManifestPart> saved)
+    private async Task SaveAsync(IAsyncEnumerable<BackupItem> hints, List<PartChain> saved)
     {
         await using var hint = hints.GetAsyncEnumerator(cancellation);
         var isThere = await hint.MoveNextAsync();

@@ -6,12 +6,22 @@ namespace Dynamo.Backup;
 /// <summary>What was removed from a target.</summary>
 /// <param name="Backups">Their names.</param>
 /// <param name="Parts">Files that no other backup names.</param>
-public sealed record Removal(IReadOnlyList<string> Backups, int Parts);
+public sealed record Removal(IReadOnlyList<string> Backups, int Parts)
+{
+    /// <summary>Files that no backup names, and that were left for an interrupted backup to resume with.</summary>
+    internal int Orphans { get; init; }
+}
 
 /// <summary>Removes old backups. A backup's list goes before its parts, so one that is still listed is whole, also after an interruption.</summary>
 public sealed class OldBackups(IBackupTarget target, CancellationToken cancellation)
 {
     private const int RemovalsAtOnce = 8;
+
+    // Not only the newest, which may have met a worse outage than the one before.
+    private const int MaxInDoubt = 3;
+
+    /// <summary>Removes only the parts of the backups that it removes.</summary>
+    internal bool SparesOrphans { get; init; }
 
     /// <summary>Keeps the newest backups of a cluster, all of other clusters, and the parts that these name.</summary>
     /// <returns>Null: nothing was removed, for a backup or a restore is using the target.</returns>
@@ -20,7 +30,11 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
 
     /// <inheritdoc cref="RemoveAsync(string, int)"/>
     /// <param name="spared">A backup that stays in any case: the one just made looks old if a clock was wrong.</param>
-    public async Task<Removal?> RemoveAsync(string cluster, int keep, string? spared)
+    public Task<Removal?> RemoveAsync(string cluster, int keep, string? spared) => RemoveAsync(_ => cluster, keep, spared);
+
+    /// <inheritdoc cref="RemoveAsync(string, int, string)"/>
+    /// <param name="choose">Picks the cluster, given those that have backups in the target.</param>
+    internal async Task<Removal?> RemoveAsync(Func<string[], string> choose, int keep, string? spared)
     {
         await using var use = await BeforeRemovalAsync(TargetUse.TryBeginRemovalAsync(target, cancellation));
         if (use is null) return null;
@@ -29,10 +43,13 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
         foreach (var name in await BeforeRemovalAsync(catalog.AllNamesAsync(spared, cancellation)))
             all.Add((name, await BeforeRemovalAsync(catalog.ReadAsync(name, cancellation))));
         var own = all.Where(b => TargetLayout.BackupName.IsMatch(b.Name)).OrderBy(b => b.Backup.Taken).ToArray();
+        var cluster = choose([.. own.Select(b => b.Backup.Cluster).Distinct().Order(StringComparer.Ordinal)]);
         var old = Surplus(own, cluster, keep).Where(name => name != spared).ToArray();
         var needed = all.Where(b => !old.Contains(b.Name)).SelectMany(b => b.Backup.Parts).Select(p => p.Hash).ToHashSet();
-        var parts = (await target.ListAsync(BackupCatalog.Parts, cancellation)).Keys
+        var unneeded = (await target.ListAsync(BackupCatalog.Parts, cancellation)).Keys
             .Where(p => TargetLayout.PartFile.IsMatch(p) && !needed.Contains(p)).ToArray();
+        string[] parts = SparesOrphans
+            ? [.. unneeded.Intersect(all.SelectMany(b => b.Backup.Parts).Select(p => p.Hash), StringComparer.Ordinal)] : unneeded;
 
         foreach (var name in old) await catalog.RemoveAsync(name, cancellation);
         await Concurrently.ForEachAsync(parts, RemovalsAtOnce, async part =>
@@ -40,7 +57,7 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
             use.ThrowIfLapsed();
             await target.RemoveAsync(BackupCatalog.Parts, part, cancellation);
         }, cancellation);
-        return new Removal(old, parts.Length);
+        return new Removal(old, parts.Length) { Orphans = unneeded.Length - parts.Length };
     }
 
     private static async Task<T> BeforeRemovalAsync<T>(Task<T> step)
@@ -61,6 +78,8 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
     {
         var own = all.Where(b => b.Backup.Cluster == cluster).ToArray();
         var whole = own.Where(b => !b.Backup.MayLackWrites).TakeLast(keep).ToArray();
-        return whole.Length < keep ? [] : [.. own.TakeWhile(b => b.Name != whole[0].Name).Select(b => b.Name)];
+        var displaced = whole.Length < keep ? [] : own.TakeWhile(b => b.Name != whole[0].Name);
+        var wantedInDoubt = own.Reverse().TakeWhile(b => b.Backup.MayLackWrites).Where(b => b.Backup.IsInDoubt).Take(MaxInDoubt);
+        return [.. displaced.Union(own.Where(b => b.Backup.IsInDoubt).Except(wantedInDoubt)).Select(b => b.Name)];
     }
 }

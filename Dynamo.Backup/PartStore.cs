@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Wire;
 
 namespace Dynamo.Backup;
 
@@ -18,14 +19,14 @@ internal sealed class PartStore
     // By hash; true once this run has written or accepted the file. A part that the listing omits is written again.
     private readonly ConcurrentDictionary<string, bool> _files;
     private readonly ConcurrentDictionary<string, bool> _archived = [];
-    private readonly Dictionary<string, ManifestPart> _merged;
+    private readonly ILookup<int, PartChain> _last;
     private int _written;
 
-    private PartStore(IBackupTarget target, IEnumerable<string> files, IEnumerable<ManifestPart> last, bool trustsFiles)
+    private PartStore(IBackupTarget target, IEnumerable<string> files, IEnumerable<PartChain> last, bool trustsFiles)
     {
         (_target, _trustsFiles) = (target, trustsFiles);
         _files = new ConcurrentDictionary<string, bool>(files.Select(name => KeyValuePair.Create(name, false)));
-        _merged = last.Where(p => p.Sources.Count > 1 && _files.ContainsKey(p.Hash)).ToDictionary(p => NameOf(p.Sources));
+        _last = last.Where(chain => chain.Top.Sources.Count > 0).ToLookup(chain => chain.Top.Partition);
     }
 
     /// <summary>How many parts were written.</summary>
@@ -34,79 +35,66 @@ internal sealed class PartStore
     /// <summary>How many parts could not be reused because they were archived.</summary>
     public int Archived => _archived.Count;
 
-    public static async Task<PartStore> OfAsync(IBackupTarget target, bool trustsFiles, CancellationToken cancellation)
+    private bool WritesDeltas { get; init; }
+
+    /// <param name="cluster">The cluster whose newest backup the new one builds on.</param>
+    /// <param name="writesDeltas">False: the parts are those of the formats before 0.8.0.</param>
+    public static async Task<PartStore> OfAsync(
+        IBackupTarget target, bool trustsFiles, CancellationToken cancellation, string cluster = "", bool writesDeltas = false)
     {
-        var catalog = new BackupCatalog(target);
         var files = await target.ListAsync(BackupCatalog.Parts, cancellation);
-        return new PartStore(target, files.Keys, await LastAsync(catalog, cancellation), trustsFiles);
+        var last = PartChain.Of(await LastAsync(new BackupCatalog(target), cluster, cancellation))
+            .Where(chain => writesDeltas || chain.Layers.Length == 1);
+        return new PartStore(target, files.Keys, last, trustsFiles) { WritesDeltas = writesDeltas };
     }
 
-    /// <summary>The part that the target has of these copies of a partition; null: it has none.</summary>
+    /// <summary>The parts that the target has of these copies of a partition; null: it has none.</summary>
     /// <param name="copies">The replicas' distinct copies, by hash.</param>
-    public async Task<ManifestPart?> FindAsync(IReadOnlyList<PartDigest> copies, CancellationToken cancellation)
+    public async Task<PartChain?> FindAsync(IReadOnlyList<PartDigest> copies, CancellationToken cancellation)
     {
-        var part = copies is [var copy]
-            ? new ManifestPart(copy.Partition, copy.Hash, copy.Records, copy.Bytes, [copy.Hash])
-            : _merged.GetValueOrDefault(NameOf(copies.Select(c => c.Hash)));
-        return part is not null && await IsIntactAsync(part.Hash, cancellation) ? part : null;
+        string[] sources = [.. copies.Select(copy => copy.Hash)];
+        var chains = _last[copies[0].Partition]
+            .Where(chain => sources is [var only] ? chain.Content.Hash == only : chain.Top.Sources.SequenceEqual(sources));
+        if (copies is [var (partition, hash, records, bytes)])
+            chains = chains.Prepend(new PartChain(new ManifestPart(partition, hash, records, bytes, sources)));
+        foreach (var chain in chains.DistinctBy(chain => chain.Top.Hash))
+            if (await AllAsync(chain, layer => IsIntactAsync(layer, cancellation))) return chain.From(sources);
+        return null;
     }
 
-    /// <param name="sources">See <see cref="ManifestPart"/>.</param>
+    /// <summary>Saves a whole part, or a delta over the previous backup's parts of the partition.</summary>
+    /// <param name="sources">See <see cref="ManifestPart"/>. Hints have none, and are always saved whole.</param>
     /// <param name="fill">Writes the records, in the order of the store.</param>
-    public async Task<ManifestPart> SaveAsync(int partition, IReadOnlyList<string> sources, Func<PartWriter, Task> fill, CancellationToken cancellation)
+    public Task<PartChain> SaveAsync(
+        int partition, IReadOnlyList<string> sources, Func<PartWriter, Task> fill, CancellationToken cancellation) =>
+        _target.WithNewFileAsync("a part", async file =>
+        {
+            var whole = await WriteAsync(file, partition, fill);
+            if (await IsIntactAsync(whole.Hash, cancellation)) return new PartChain(whole).From(sources);
+            if (WritesDeltas && sources.Count > 0 && _last[partition].FirstOrDefault() is { } last
+                && await TrySaveDeltaAsync(last, whole, file, cancellation) is { } chain)
+                return chain.From(sources);
+            await StoreAsync(whole, file, cancellation);
+            return new PartChain(whole).From(sources);
+        });
+
+    private static async Task<ManifestPart> WriteAsync(string file, int partition, Func<PartWriter, Task> fill)
     {
-        var file = _target.NewFile();
-        try
-        {
-            ManifestPart saved;
-            using (var part = new PartWriter(file))
-            {
-                await fill(part);
-                saved = new ManifestPart(partition, part.Complete(), part.Records, part.Bytes, sources);
-            }
-            if (await IsIntactAsync(saved.Hash, cancellation)) return saved;
-            await _target.StoreAsync(BackupCatalog.Parts, saved.Hash, file, cancellation);
-            _files[saved.Hash] = true;
-            Interlocked.Increment(ref _written);
-            return saved;
-        }
-        catch (IOException e)
-        {
-            throw new BackupException($"a part cannot be written: {e.Message}", e);
-        }
-        finally
-        {
-            File.Delete(file);
-        }
+        using var part = new PartWriter(file);
+        await fill(part);
+        return new ManifestPart(partition, part.Complete(), part.Records, part.Bytes, []);
     }
 
-    private async Task<bool> IsIntactAsync(string hash, CancellationToken cancellation)
-    {
-        if (!_files.TryGetValue(hash, out var isVerified)) return false;
-        if (isVerified) return true;
-        try
-        {
-            var stored = await _target.InspectAsync(BackupCatalog.Parts, hash, cancellation);
-            if (stored is { IsArchived: true }) _archived[hash] = true;
-            // A reused part keeps its age, and would expire before the backup that names it.
-            if (stored is not { IsArchived: false, Expires: null }) return false;
-            if (_trustsFiles) return _files[hash] = true;
-            await using var file = await _target.OpenAsync(BackupCatalog.Parts, hash, cancellation);
-            return _files[hash] = await PartReader.WhyNotAsync(file, hash, cancellation) is null;
-        }
-        catch (Exception e) when (e is BackupException or IOException)
-        {
-            // An unreadable part is written again. If the whole target is failing, that write reports it.
-            return false;
-        }
-    }
+    private static async Task<bool> AllAsync(PartChain chain, Func<string, Task<bool>> holds) =>
+        (await Task.WhenAll(chain.Layers.Select(layer => holds(layer.Hash)))).All(isTrue => isTrue);
 
-    // Only saves work: one that cannot be read is no obstacle to the next.
-    private static async Task<IReadOnlyList<ManifestPart>> LastAsync(BackupCatalog catalog, CancellationToken cancellation)
+    // Only saves work: a backup that cannot be read is no obstacle to the next.
+    private static async Task<IReadOnlyList<ManifestPart>> LastAsync(
+        BackupCatalog catalog, string cluster, CancellationToken cancellation)
     {
         try
         {
-            return await catalog.NamesAsync(cancellation) is [.., var last] ? (await catalog.ReadAsync(last, cancellation)).Parts : [];
+            return (await catalog.NewestAsync(backup => backup.Cluster == cluster, cancellation))?.Backup.Parts ?? [];
         }
         catch (BackupException)
         {
@@ -114,5 +102,77 @@ internal sealed class PartStore
         }
     }
 
-    private static string NameOf(IEnumerable<string> sources) => string.Join(' ', sources);
+    /// <returns>Null: the earlier parts are unusable, or a new base is due.</returns>
+    private async Task<PartChain?> TrySaveDeltaAsync(
+        PartChain last, ManifestPart whole, string wholeFile, CancellationToken cancellation)
+    {
+        var beneath = new PartChain(last.Layers[..Layering.Kept([.. last.Layers.Select(layer => layer.Bytes)])]);
+        if (!PaysOff(delta: 0) || !await AllAsync(beneath, layer => IsReusableAsync(layer, cancellation))) return null;
+        return await _target.WithNewFileAsync<PartChain?>("a part", async file =>
+        {
+            ManifestPart delta;
+            try
+            {
+                delta = await WriteAsync(file, whole.Partition, AddChangesAsync);
+            }
+            catch (Exception e) when (e is MalformedBytesException or BackupException or IOException)
+            {
+                // If the whole target is failing, the write of the new base reports it.
+                return null;
+            }
+            if (delta.Records == 0) return beneath;
+            if (!PaysOff(delta.Bytes)) return null;
+            if (!await IsIntactAsync(delta.Hash, cancellation)) await StoreAsync(delta, file, cancellation);
+            return new PartChain(
+                [.. beneath.From([]).Layers, delta with { Result = new(whole.Hash, whole.Records, whole.Bytes) }]);
+        });
+
+        bool PaysOff(long delta) => Layering.PaysOff(whole.Partition, beneath.Layers.Sum(l => l.Bytes), delta, whole.Bytes);
+
+        // Reading the earlier parts to their ends verifies them.
+        async Task AddChangesAsync(PartWriter delta)
+        {
+            await using var now = PrivateFile.OpenRead(wholeFile);
+            var changes = Deltas.Between(
+                _target.RecordsAsync(beneath, cancellation), PartReader.RecordsAsync(now, whole.Hash, cancellation));
+            await foreach (var record in changes.WithCancellation(cancellation)) delta.Add(record);
+        }
+    }
+
+    private async Task StoreAsync(ManifestPart part, string file, CancellationToken cancellation)
+    {
+        await _target.StoreAsync(BackupCatalog.Parts, part.Hash, file, cancellation);
+        _files[part.Hash] = true;
+        Interlocked.Increment(ref _written);
+    }
+
+    private async Task<bool> IsIntactAsync(string hash, CancellationToken cancellation) =>
+        _files.GetValueOrDefault(hash) || (await IsReusableAsync(hash, cancellation) && await OrFalseAsync(async () =>
+        {
+            if (_trustsFiles) return _files[hash] = true;
+            await using var file = await _target.OpenAsync(BackupCatalog.Parts, hash, cancellation);
+            return _files[hash] = await PartReader.WhyNotAsync(file, hash, cancellation) is null;
+        }));
+
+    private async Task<bool> IsReusableAsync(string hash, CancellationToken cancellation) =>
+        _files.ContainsKey(hash) && await OrFalseAsync(async () =>
+        {
+            var stored = await _target.InspectAsync(BackupCatalog.Parts, hash, cancellation);
+            if (stored is { IsArchived: true }) _archived[hash] = true;
+            // A reused part keeps its age, and would expire before the backup that names it.
+            return stored is { IsArchived: false, Expires: null };
+        });
+
+    // An unreadable part is written again. If the whole target is failing, that write reports it.
+    private static async Task<bool> OrFalseAsync(Func<Task<bool>> test)
+    {
+        try
+        {
+            return await test();
+        }
+        catch (Exception e) when (e is BackupException or IOException)
+        {
+            return false;
+        }
+    }
 }

@@ -6,18 +6,18 @@ using Dynamo.Core.Backup;
 
 namespace Dynamo.Backup;
 
-/// <summary>Saves each partition as one part: the copy that all its holders share, or what their different copies say together.</summary>
+/// <summary>Saves each partition: the copy that all its holders share, or what their different copies say together.</summary>
 internal sealed class PartitionParts(ClusterStores stores, IReadOnlyList<StoreCopy> copies, PartStore parts, IProgress<BackupProgress>? progress, CancellationToken cancellation)
 {
     private const int PartitionsAtOnce = 4;
     private const string Mismatch = "its records do not match the announced digest";
-    private readonly ConcurrentBag<ManifestPart> _saved = [];
+    private readonly ConcurrentBag<PartChain> _saved = [];
     private long _bytesRead;
 
     /// <summary>Bytes of records that came from the nodes.</summary>
     public long BytesRead => Interlocked.Read(ref _bytesRead);
 
-    public async Task<IReadOnlyCollection<ManifestPart>> SaveAsync()
+    public async Task<IReadOnlyCollection<PartChain>> SaveAsync()
     {
         var (count, done) = (stores.Ring.PartitionCount, 0);
         await Concurrently.ForEachAsync(Enumerable.Range(0, count), PartitionsAtOnce, async partition =>
@@ -39,7 +39,7 @@ internal sealed class PartitionParts(ClusterStores stores, IReadOnlyList<StoreCo
         if (await parts.FindAsync(digests, cancellation) is not { } part)
         {
             part = await parts.SaveAsync(partition, [.. digests.Select(d => d.Hash)], to => distinct is [var only] ? CopyAsync(only, to) : MergeAsync(distinct, to), cancellation);
-            if (distinct is [var sender] && part.Hash != digests[0].Hash) throw new NodeLostException(sender.Node, Mismatch);
+            if (distinct is [var sender] && part.Content.Hash != digests[0].Hash) throw new NodeLostException(sender.Node, Mismatch);
         }
         _saved.Add(part);
 

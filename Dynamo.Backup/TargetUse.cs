@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
 
@@ -13,6 +14,9 @@ internal sealed class TargetUse : IAsyncDisposable
     private const string Removal = ".removal";
     private static readonly TimeSpan RenewEvery = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Silence = TimeSpan.FromMinutes(10);
+
+    // The marks that this process has failed to remove. A backup must not wait for the pruning that it has just ended.
+    private static readonly ConcurrentDictionary<string, bool> Abandoned = [];
     private readonly IBackupTarget _target;
     private readonly string _mark;
     private readonly Lock _gate = new();
@@ -23,14 +27,18 @@ internal sealed class TargetUse : IAsyncDisposable
     private TargetUse(IBackupTarget target, string ending) => (_target, _mark) = (target, Guid.NewGuid().ToString("n") + ending);
 
     /// <summary>For a backup or a restore. Waits while old backups are being removed.</summary>
-    public static async Task<TargetUse> BeginAsync(IBackupTarget target, CancellationToken cancellation)
+    public static async Task<TargetUse> BeginAsync(
+        IBackupTarget target, CancellationToken cancellation, IProgress<BackupProgress>? progress = null)
     {
         var use = new TargetUse(target, "");
         await use.MarkAsync(cancellation);
         try
         {
             while ((await use.OthersAsync(cancellation)).Any(mark => mark.EndsWith(Removal, StringComparison.Ordinal)))
+            {
+                progress?.Report(new BackupProgress("waiting for another command's pruning of the target", 0, 0));
                 await target.PauseAsync(cancellation);
+            }
             return use;
         }
         catch
@@ -44,10 +52,10 @@ internal sealed class TargetUse : IAsyncDisposable
     public static async Task<TargetUse?> TryBeginRemovalAsync(IBackupTarget target, CancellationToken cancellation)
     {
         var use = new TargetUse(target, Removal);
-        await use.MarkAsync(cancellation);
         var isAlone = false;
         try
         {
+            await use.MarkAsync(cancellation);
             isAlone = (await use.OthersAsync(cancellation)).Count == 0;
             return isAlone ? use : null;
         }
@@ -72,7 +80,7 @@ internal sealed class TargetUse : IAsyncDisposable
             _timer = null;
         }
         await _renewal;
-        await _target.TryRemoveAsync(Marks, _mark);
+        if (!await _target.TryRemoveAsync(Marks, _mark)) Abandoned[_mark] = true;
     }
 
     private async Task MarkAsync(CancellationToken cancellation)
@@ -111,6 +119,6 @@ internal sealed class TargetUse : IAsyncDisposable
     {
         var marks = await _target.SettledAsync(Marks, _mark, whyStale: null, cancellation);
         var now = marks[_mark];
-        return [.. marks.Where(m => m.Key != _mark && now - m.Value < Silence).Select(m => m.Key)];
+        return [.. marks.Where(m => m.Key != _mark && !Abandoned.ContainsKey(m.Key) && now - m.Value < Silence).Select(m => m.Key)];
     }
 }

@@ -13,8 +13,9 @@ internal sealed class KnownParts
 {
     private readonly Dictionary<(Token First, Token Last), (long Commit, HashedPart Part)> _parts = [];
 
+    // A later snapshot may have hashed the range first.
     public HashedPart? Find((Token First, Token Last) range, IStoreSnapshot records) =>
-        _parts.TryGetValue(range, out var known) && !records.Gaps.Overlaps(range.First, range.Last)
+        _parts.TryGetValue(range, out var known) && known.Commit <= records.Commit && !records.Gaps.Overlaps(range.First, range.Last)
         && !records.MayDifferFrom(known.Commit, range.First, range.Last) ? known.Part : null;
 
     public void Add((Token, Token) range, IStoreSnapshot records, HashedPart part) =>

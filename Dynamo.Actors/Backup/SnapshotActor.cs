@@ -14,25 +14,25 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Backup;
 
 /// <summary>
-/// Lets a backup read the node's store as it was at one moment. There is one snapshot at a time. The work yields to the foreground, and a snapshot that nobody has
-/// asked for in a while is removed.
+/// Lets a backup read the node's store as it was at one moment. Each backup has its own snapshot. The work yields to the
+/// foreground, and a snapshot that nobody has asked for in a while is removed.
 /// </summary>
 internal sealed class SnapshotActor(
     NodeId self, BucketOptions defaults, IStorageEngine engine, LossRecord losses, BackgroundPace pace, int pageBytes)
     : UntypedActor, IWithTimers
 {
+    // Backups that were killed leave theirs behind, so the one that was read longest ago gives way.
+    private const int MaxSnapshots = 8;
     private static readonly TimeSpan MaxIdle = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
     private readonly ILoggingAdapter _log = Context.GetLogger();
-
-    // By owner, from the latest scan. A backup scans the hints before it takes its snapshot.
-    private readonly Dictionary<NodeId, DamagedRecords> _hintScans = [];
+    private readonly HintScans _hints = new(engine, Context.Parent, pageBytes);
     private readonly KnownParts _known = new();
+
+    // The one that was read last is at the end.
+    private readonly List<Open> _open = [];
     private ClusterView _view = new(self, ClusterState.Empty, []);
-    private Snapshot? _snapshot;
-    private int _damagedHints;
-    private bool _knowsItems;
-    private string _end = "the node was restarted";
+    private (ulong Id, string Reason)? _lastEnd;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -46,81 +46,74 @@ internal sealed class SnapshotActor(
         switch (message)
         {
             case TakeSnapshot asked: Sender.Tell(Try(() => Take(asked))); break;
-            case SnapshotQuery asked: Sender.Tell(Try(() => StateOf(Find(asked.Id)))); break;
+            case SnapshotQuery asked: Sender.Tell(Try(() => Find(asked.Id).State)); break;
             case CoverageQuery asked:
-                Sender.Tell(Try(() => new SnapshotCoverage(Find(asked.Id).Coverage with { Lost = losses.Partitions })));
+                Sender.Tell(Try(() => new SnapshotCoverage(Find(asked.Id).Snapshot.Coverage with { Lost = losses.Partitions })));
                 break;
-            case SnapshotRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(Find(asked.Id).Page(asked.Partition, asked.At)))); break;
-            case HintRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(HintsOf(asked)))); break;
-            case DropSnapshot drop:
-                if (drop.Id == _snapshot?.Id) End("its backup has ended");
-                break;
+            case SnapshotRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(Find(asked.Id).Snapshot.Page(asked.Partition, asked.At)))); break;
+            case HintRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(_hints.Page(asked.Owner, asked.At)))); break;
+            case DropSnapshot drop: End(drop.Id, "its backup has ended"); break;
             case ViewChanged changed: _view = changed.View; break;
             case Step: Advance(); break;
-            case Idle: End($"nobody has read it for {MaxIdle.TotalMinutes:0} minutes"); break;
+            case Idle idle: End(idle.Id, $"nobody has read it for {MaxIdle.TotalMinutes:0} minutes"); break;
             default: Unhandled(message); break;
         }
     }
 
-    protected override void PostStop() => _snapshot?.Dispose();
+    protected override void PostStop() => _open.ForEach(open => open.Snapshot.Dispose());
 
     private SnapshotState Take(TakeSnapshot asked)
     {
-        if (_snapshot?.Id == asked.Id) return StateOf(_snapshot);
-        End("another backup has begun");
-        _knowsItems = asked.KnowsItems;
-        _damagedHints = engine.HintCounts().Sum(hints => _hintScans.GetValueOrDefault(hints.Owner)?.Count ?? 0);
-        var coverage = ReplicaCoverage.Of(_view, defaults) with { HasDamagedHints = _damagedHints > 0 };
+        if (_open.Exists(open => open.Snapshot.Id == asked.Id)) return Find(asked.Id).State;
         var parts = HashRing.Founding([_view.Self], asked.Partitions, replicas: 1);
-        _snapshot = new Snapshot(asked.Id, engine.Store, engine.TakeSnapshot(), parts, new DamagedRecords(Context.Parent),
+        if (_open.Count == MaxSnapshots) End(_open[0].Snapshot.Id, $"{MaxSnapshots} other backups are reading the node");
+        var coverage = ReplicaCoverage.Of(_view, defaults) with { HasDamagedHints = _hints.Damaged > 0 };
+        var snapshot = new Snapshot(asked.Id, engine.Store, engine.TakeSnapshot(), parts, new DamagedRecords(Context.Parent),
             coverage, pageBytes, _known);
+        _open.Add(new(snapshot, asked.KnowsItems, _hints.Damaged));
         _log.Info("a backup reads the store");
-        Timers.StartSingleTimer("idle", Idle.Instance, MaxIdle);
         StepSoon();
-        return StateOf(_snapshot);
+        return Find(asked.Id).State;
     }
 
-    private SnapshotState StateOf(Snapshot snapshot) => snapshot.State is var state && (_knowsItems || !state.HasItems)
-        ? state with { Unreadable = state.Unreadable + _damagedHints }
-        : throw new StoreException("it has keys with a sort key, whose backup needs a program of 0.7.0 or later");
-
-    private Snapshot Find(ulong id)
+    private Open Find(ulong id)
     {
-        if (_snapshot?.Id != id) throw new StoreException($"it no longer has the snapshot of this backup: {_end}");
-        Timers.StartSingleTimer("idle", Idle.Instance, MaxIdle);
-        return _snapshot;
+        if (_open.Find(open => open.Snapshot.Id == id) is not { } found)
+        {
+            var reason = _lastEnd?.Id == id ? _lastEnd.Value.Reason : "the node was restarted";
+            throw new StoreException($"it no longer has the snapshot of this backup: {reason}");
+        }
+        _open.Remove(found);
+        _open.Add(found);
+        Timers.StartSingleTimer(id, new Idle(id), MaxIdle);
+        return found;
     }
 
+    // One snapshot per step, and that of a backup which is still asking.
     private void Advance()
     {
-        if (_snapshot is null) return;
+        if (_open.FindLast(open => !open.Snapshot.IsComplete)?.Snapshot is not { } snapshot) return;
         try
         {
-            _snapshot.Step();
-            if (!_snapshot.IsComplete) StepSoon();
+            snapshot.Step();
         }
         catch (Exception e)
         {
-            End(Words(e));
-            _log.Warning("a backup cannot read the store: {0}", _end);
+            End(snapshot.Id, Words(e));
+            _log.Warning("a backup cannot read the store: {0}", Words(e));
         }
+        if (_open.Exists(open => !open.Snapshot.IsComplete)) StepSoon();
     }
 
     private void StepSoon() => Timers.StartSingleTimer("step", Step.Instance, pace.Stretch(Pause));
 
-    private void End(string reason)
+    private void End(ulong id, string reason)
     {
-        Timers.CancelAll();
-        _end = reason;
-        _snapshot?.Dispose();
-        _snapshot = null;
-    }
-
-    private BackupPage HintsOf(HintRecordsRequest asked)
-    {
-        if (asked.At == default || !_hintScans.TryGetValue(asked.Owner, out var scan))
-            _hintScans[asked.Owner] = scan = new DamagedRecords(Context.Parent);
-        return BackupPage.From(asked.At, pageBytes, (after, max) => scan.ScanHints(engine, asked.Owner, after, max));
+        if (_open.Find(open => open.Snapshot.Id == id) is not { } ended) return;
+        Timers.Cancel(id);
+        _lastEnd = (id, reason);
+        _open.Remove(ended);
+        ended.Snapshot.Dispose();
     }
 
     // Whatever fails, the asker is told: it must not fail the actor, and in the end the node.
@@ -150,8 +143,13 @@ internal sealed class SnapshotActor(
         public static readonly Step Instance = new();
     }
 
-    private sealed record Idle
+    private sealed record Idle(ulong Id);
+
+    /// <param name="KnowsItems">See <see cref="TakeSnapshot"/>.</param>
+    private sealed record Open(Snapshot Snapshot, bool KnowsItems, int DamagedHints)
     {
-        public static readonly Idle Instance = new();
+        public SnapshotState State => Snapshot.State is var state && (KnowsItems || !state.HasItems)
+            ? state with { Unreadable = state.Unreadable + DamagedHints }
+            : throw new StoreException("it has keys with a sort key, whose backup needs a program of 0.7.0 or later");
     }
 }

@@ -163,7 +163,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
             case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or SetFeed or RenewFeeds
-                or PatchBucket or BucketStatesRequest or LinksChanged when !_life.IsServing:
+                or PatchBucket or BucketStatesRequest or LinksChanged or LastBackup when !_life.IsServing:
             case DirectoryRequest when !_life.ShowsDirectory:
                 break;
             case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or SetFeed or PatchBucket:
@@ -182,6 +182,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
                 if (!changed.Entries.IsEmpty) Publish();
                 Sender.Tell(changed);
                 break;
+            case LastBackup backup: OnLastBackup(backup); break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
             case BucketStatesRequest request: Sender.Tell(Directories.Answer(request, _settings, _view.State)); break;
             case DirectoryRequest request: Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _isDraining)); break;
@@ -387,6 +388,13 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         Change(state);
         Sender.Tell(answer);
         ChangeLog.Add(Context.System, _log, Sender, change, answer);
+    }
+
+    private void OnLastBackup(LastBackup backup)
+    {
+        var nowMs = Context.System.Scheduler.Now.ToUnixTimeMilliseconds();
+        if (backup.AgeMs is { } ageMs) Change(BackupAge.Note(_view.State, ageMs, nowMs));
+        Sender.Tell(new LastBackup(BackupAge.Of(_view.State, nowMs)));
     }
 
     private void PublishOpinions()

@@ -12,4 +12,10 @@ public sealed class BackupException : Exception
         : base(message, cause)
     {
     }
+
+    /// <summary>The name of the backup that holds what could be read, if a failed backup has stored one.</summary>
+    public string? StoredBackup { get; internal init; }
+
+    /// <summary>A file could not be written, so the target may be full.</summary>
+    internal bool IsOfWrite { get; set; }
 }

@@ -14,7 +14,22 @@ public sealed record ManifestNode(string Name, string Store);
 /// <param name="Hash">SHA-256 of its content, and its name.</param>
 /// <param name="Bytes">Of its content, before compression.</param>
 /// <param name="Sources">The hashes of the replicas' copies that were merged into it; those of hints have none.</param>
-public sealed record ManifestPart(int Partition, string Hash, long Records, long Bytes, IReadOnlyList<string> Sources);
+public sealed record ManifestPart(int Partition, string Hash, long Records, long Bytes, IReadOnlyList<string> Sources)
+{
+    /// <summary>Set if the part is a delta: the partition's content once it is applied to the parts before it.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal PartContent? Result { get; init; }
+}
+
+/// <summary>The records of a partition, as one whole part would have them.</summary>
+internal sealed record PartContent(string Hash, long Records, long Bytes);
+
+/// <summary>Acknowledged writes that a backup may lack.</summary>
+/// <param name="Text">The doubt in words.</param>
+/// <param name="Nodes">Only the writes that no other node held are in doubt. None: every record is.</param>
+/// <param name="Partitions">The partitions that the doubt concerns.</param>
+public sealed record ManifestDoubt(string Text, IReadOnlyList<string> Nodes, IReadOnlyList<int> Partitions);
 
 /// <summary>A backup. It is written last: parts without a manifest are no backup.</summary>
 /// <param name="Taken">When it began: every write that was acknowledged before is in it.</param>
@@ -30,6 +45,9 @@ public sealed record Manifest(
 
     /// <summary>The format of a backup with items, which programs before 0.7.0 refuse.</summary>
     internal const int ItemsForm = 2;
+
+    /// <summary>The format of a backup with deltas or doubts, which programs before 0.8.0 refuse.</summary>
+    internal const int DeltasForm = 3;
 
     internal const int HashDigits = 16;
 
@@ -51,11 +69,16 @@ public sealed record Manifest(
     /// <summary>The buckets that have a change feed, with its retention in milliseconds.</summary>
     public IReadOnlyDictionary<string, long> FeedRetentionsMs { get; init; } = ImmutableDictionary<string, long>.Empty;
 
-    [JsonIgnore]
-    public long Records => Parts.Sum(p => p.Records);
+    /// <summary>Not empty if the backup failed, and holds only what could be read. It is then restored only by name.</summary>
+    public IReadOnlyList<ManifestDoubt> Doubts { get; init; } = [];
 
     [JsonIgnore]
-    public long Bytes => Parts.Sum(p => p.Bytes);
+    public long Records => PartChain.Of(Parts).Sum(chain => chain.Content.Records);
+
+    [JsonIgnore]
+    public long Bytes => PartChain.Of(Parts).Sum(chain => chain.Content.Bytes);
+
+    internal bool IsInDoubt => Doubts.Count > 0;
 
     /// <returns>The content, and the backup's name: its time, and the start of the content's hash.</returns>
     public (string Name, byte[] Content) Write()
@@ -73,9 +96,9 @@ public sealed record Manifest(
             using (var json = JsonDocument.Parse(content))
             {
                 var form = json.RootElement.GetProperty("form").GetInt32();
-                if (form > ItemsForm)
+                if (form > DeltasForm)
                     throw new BackupException(
-                        $"the backup {name} has format {form}, newer than this program's {ItemsForm}: use a newer program");
+                        $"the backup {name} has format {form}, newer than this program's {DeltasForm}: use a newer program");
             }
             return JsonSerializer.Deserialize<Manifest>(content, Json)!;
         }

@@ -29,20 +29,29 @@ internal static class PartReader
         }
     }
 
-    /// <param name="hash">Verified after the last item, if given.</param>
     /// <exception cref="MalformedBytesException">The file is damaged.</exception>
-    public static async IAsyncEnumerable<BackupItem> ItemsAsync(
+    public static IAsyncEnumerable<BackupItem> ItemsAsync(Stream file) => RecordsAsync(file).SelectMany(record => record.Items());
+
+    /// <summary>Each key once, with all its slices.</summary>
+    /// <param name="hash">Verified after the last record, if given.</param>
+    /// <exception cref="MalformedBytesException">The file is damaged.</exception>
+    public static async IAsyncEnumerable<PartRecord> RecordsAsync(
         Stream file, string? hash = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         using var found = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var pipe = PipeReader.Create(Open(file), new StreamPipeReaderOptions(bufferSize: 64 << 10));
+        var slices = new List<PartRecord>();
         try
         {
             while (true)
             {
                 var read = await ReadAsync(pipe, cancellation);
                 var left = read.Buffer;
-                while (TryTake(ref left) is { } item) yield return BackupItem.Read(item);
+                while (TryTake(ref left) is { } item)
+                {
+                    if (slices is [var first, ..] && first.Key != item.Key) yield return Join(slices);
+                    slices.Add(item);
+                }
                 foreach (var taken in read.Buffer.Slice(0, left.Start)) found.AppendData(taken.Span);
                 if (read.IsCompleted && !left.IsEmpty) throw new MalformedBytesException("the part is truncated");
                 if (read.IsCompleted) break;
@@ -50,11 +59,26 @@ internal static class PartReader
             }
             if (hash is not null && Convert.ToHexStringLower(found.GetHashAndReset()) != hash)
                 throw new MalformedBytesException("checksum mismatch");
+            if (slices.Count > 0) yield return Join(slices);
         }
         finally
         {
             await pipe.CompleteAsync();
         }
+    }
+
+    /// <summary>Empties the list.</summary>
+    private static PartRecord Join(List<PartRecord> slices)
+    {
+        var record = slices[0];
+        if (slices.Count > 1)
+        {
+            var content = new ByteWriter(slices.Sum(slice => slice.Content.Length));
+            foreach (var slice in slices) content.Append(slice.Content.Span);
+            record = record with { Content = content.ToArray() };
+        }
+        slices.Clear();
+        return record;
     }
 
     private static async ValueTask<ReadResult> ReadAsync(PipeReader pipe, CancellationToken cancellation)
@@ -77,8 +101,8 @@ internal static class PartReader
         var form => throw new MalformedBytesException($"unknown format {form}"),
     };
 
-    /// <returns>The next item without its length; null: it is not all there yet.</returns>
-    private static byte[]? TryTake(ref ReadOnlySequence<byte> from)
+    /// <returns>The next item; null: it is not all there yet.</returns>
+    private static PartRecord? TryTake(ref ReadOnlySequence<byte> from)
     {
         var reader = new SequenceReader<byte>(from);
         var length = 0L;
@@ -90,8 +114,8 @@ internal static class PartReader
             if (next < 0x80) break;
         }
         if (reader.Remaining < length) return null;
-        var item = reader.UnreadSequence.Slice(0, length).ToArray();
-        from = reader.UnreadSequence.Slice(length);
-        return item;
+        var item = from.Slice(0, reader.Consumed + length).ToArray();
+        from = from.Slice(item.Length);
+        return PartRecord.Of(item);
     }
 }

@@ -33,12 +33,9 @@ internal sealed class PartWriter(string file) : IDisposable
     }
 
     /// <summary>Adds items as a node sent them.</summary>
-    public void Add(BackupPage page)
-    {
-        _buffer.Append(page.Content.Span);
-        Records += page.Records;
-        if (_buffer.Length >= BufferBytes) Flush();
-    }
+    public void Add(BackupPage page) => Add(page.Content.Span, page.Records);
+
+    public void Add(PartRecord record) => Add(record.Content.Span, records: 1);
 
     /// <summary>Completes the file.</summary>
     /// <returns>The hash of the content.</returns>
@@ -53,6 +50,13 @@ internal sealed class PartWriter(string file) : IDisposable
     {
         _file.Dispose();
         _hash.Dispose();
+    }
+
+    private void Add(ReadOnlySpan<byte> items, int records)
+    {
+        _buffer.Append(items);
+        Records += records;
+        if (_buffer.Length >= BufferBytes) Flush();
     }
 
     private void Flush()

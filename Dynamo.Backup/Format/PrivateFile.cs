@@ -15,4 +15,13 @@ internal static class PrivateFile
         using var file = Create(path);
         file.Write(content);
     }
+
+    /// <summary>Opens a file whose reads stay on the caller's thread, as the writes do, so the simulation can replay them.</summary>
+    public static Stream OpenRead(string path) => new BlockingFile(path);
+
+    private sealed class BlockingFile(string path) : FileStream(path, FileMode.Open, FileAccess.Read)
+    {
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<int>(cancellationToken) : new(Read(buffer.Span));
+    }
 }

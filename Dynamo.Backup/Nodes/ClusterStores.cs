@@ -40,6 +40,8 @@ internal sealed class ClusterStores : IDisposable
 
     public Coverage Coverage => new(Cluster.State, Cluster.Defaults, _replicas.Where(r => !IsLost(r.Key)).ToDictionary());
 
+    public bool IsAnyLeft => _stores.Any(store => !IsLost(store.Node));
+
     public bool IsLost(NodeId node) => _lost.ContainsKey(node);
 
     /// <summary>Waits for a store's snapshot, and enters the node's account of it into <see cref="Coverage"/>.</summary>

@@ -20,48 +20,29 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
         Action<long> progress, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var done = 0L;
-        foreach (var partition in backup.Parts.GroupBy(p => p.Partition))
+        foreach (var partition in PartChain.Of(backup.Parts).GroupBy(chain => chain.Top.Partition))
         {
             // Hints and records are merged first, or a tombstone could be restored and reaped before its value arrives.
-            var copies = partition.DistinctBy(p => p.Hash).Select(p => ItemsAsync(p, cancellation)).ToArray();
+            var copies = partition.DistinctBy(chain => chain.Content.Hash).Select(chain => target
+                .RecordsAsync(chain, cancellation).Where(record => _selected.Matches(record.Key))
+                .SelectMany(record => ItemsOf(record, chain))).ToArray();
             await foreach (var item in ReplicaMerge.Of(copies, ModeOf).WithCancellation(cancellation)) yield return item;
-            progress(done += partition.Sum(p => p.Bytes));
+            progress(done += partition.Sum(chain => chain.Content.Bytes));
+        }
+    }
+
+    // Damage can show here before the part's checksum does.
+    private static List<BackupItem> ItemsOf(PartRecord record, PartChain chain)
+    {
+        try
+        {
+            return record.Items();
+        }
+        catch (MalformedBytesException e)
+        {
+            throw ChainReader.Damage(chain.Top, chain.Layers.Length > 1 ? $"{e.Message}, in it or a part beneath" : e.Message);
         }
     }
 
     private ConflictMode ModeOf(StorageKey key) => backup.Buckets.GetValueOrDefault(key.Bucket, backup.Defaults).Conflicts;
-
-    private async IAsyncEnumerable<BackupItem> ItemsAsync(
-        ManifestPart part, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        await using var file = await OpenAsync(part, cancellation);
-        await using var items = PartReader.ItemsAsync(file, part.Hash, cancellation).GetAsyncEnumerator(cancellation);
-        while (true)
-        {
-            try
-            {
-                if (!await items.MoveNextAsync()) yield break;
-            }
-            catch (MalformedBytesException e)
-            {
-                throw Damage(part, e.Message);
-            }
-            if (_selected.Matches(items.Current.Key)) yield return items.Current;
-        }
-    }
-
-    private async Task<Stream> OpenAsync(ManifestPart part, CancellationToken cancellation)
-    {
-        try
-        {
-            return await target.OpenPartAsync(part.Hash, cancellation);
-        }
-        catch (MalformedBytesException e)
-        {
-            throw Damage(part, e.Message);
-        }
-    }
-
-    private static MalformedBytesException Damage(ManifestPart part, string reason) =>
-        new($"the part {part.Hash} of partition {part.Partition}: {reason}");
 }

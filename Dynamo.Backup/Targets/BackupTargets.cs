@@ -40,31 +40,47 @@ public static class BackupTargets
     }
 
     /// <summary>Removes a file that does no harm if it stays, also after the command was cancelled.</summary>
-    internal static async Task TryRemoveAsync(this IBackupTarget target, string folder, string name)
+    internal static async Task<bool> TryRemoveAsync(this IBackupTarget target, string folder, string name)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(15));
         try
         {
             await target.RemoveAsync(folder, name, limit.Token);
+            return true;
         }
         catch (Exception e) when (e is BackupException or OperationCanceledException)
         {
             // A marker expires, and the next pruning removes a probe.
+            return false;
         }
     }
 
     /// <summary>Writes a small file.</summary>
-    internal static async Task WriteAsync(this IBackupTarget target, string folder, string name, byte[] content, CancellationToken cancellation)
+    internal static Task WriteAsync(this IBackupTarget target, string folder, string name, byte[] content, CancellationToken cancellation) =>
+        target.WithNewFileAsync("the target", async file =>
+        {
+            PrivateFile.Write(file, content);
+            await target.StoreAsync(folder, name, file, cancellation);
+            return true;
+        });
+
+    /// <summary>Lends a temporary file, which the action may store.</summary>
+    /// <param name="subject">Names the file in an error.</param>
+    internal static async Task<T> WithNewFileAsync<T>(this IBackupTarget target, string subject, Func<string, Task<T>> write)
     {
         var file = target.NewFile();
         try
         {
-            PrivateFile.Write(file, content);
-            await target.StoreAsync(folder, name, file, cancellation);
+            return await write(file);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new BackupException($"the target cannot be written: {e.Message}", e);
+            throw new BackupException($"{subject} cannot be written: {e.Message}", e) { IsOfWrite = true };
+        }
+        catch (BackupException e)
+        {
+            e.IsOfWrite = true;
+            throw;
         }
         finally
         {

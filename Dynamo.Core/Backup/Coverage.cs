@@ -12,7 +12,7 @@ namespace Dynamo.Core.Backup;
 /// <param name="read">The nodes that were read. All other <see cref="Holders"/> are missing.</param>
 public sealed class Coverage(ClusterState state, BucketOptions defaults, IReadOnlyDictionary<NodeId, ReplicaCoverage> read)
 {
-    private readonly int _missing = Holders(state).Count(node => !read.ContainsKey(node));
+    private readonly NodeId[] _missing = [.. Holders(state).Where(node => !read.ContainsKey(node))];
     private readonly int _maxN = state.MaxReplicas(defaults);
 
     /// <inheritdoc cref="ReplicaCoverage.MinCopies"/>
@@ -36,12 +36,19 @@ public sealed class Coverage(ClusterState state, BucketOptions defaults, IReadOn
     /// <summary>The nodes to copy. An incomplete replica may hold deleted values, so it is only a last resort.</summary>
     public IEnumerable<NodeId> Sources(int partition) => Covers(partition) ? Complete(partition) : read.Keys;
 
+    /// <summary>The nodes that may be the only holders of a write to an uncovered partition.</summary>
+    /// <returns>None: any record may be missing, since no complete replica was read.</returns>
+    internal NodeId[] Suspects(int partition) =>
+        HasCompleteReplica(partition) ? [.. _missing.Concat(Incomplete(partition)).Order()] : [];
+
     internal static int MinW(ClusterState state, BucketOptions defaults) =>
         state.Buckets.Values.Select(bucket => bucket.Options.Quorum.W).Append(defaults.Quorum.W).Min();
 
     private IEnumerable<NodeId> Complete(int partition) => read.Keys.Except(Incomplete(partition));
 
-    private bool Covers(int partition) => _missing + Incomplete(partition).Count() < MinCopies
-        && !read.Values.Any(node => node.Lost.Contains(partition))
+    private bool Covers(int partition) =>
+        _missing.Length + Incomplete(partition).Count() < MinCopies && HasCompleteReplica(partition);
+
+    private bool HasCompleteReplica(int partition) => !read.Values.Any(node => node.Lost.Contains(partition))
         && Complete(partition).Any(node => read[node].Owned.Contains(partition));
 }

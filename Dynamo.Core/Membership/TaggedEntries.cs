@@ -27,6 +27,9 @@ internal enum EntryTag
 
     /// <summary>By bucket: the last generation that shortened the feed's retention.</summary>
     FeedShortened = 12,
+
+    /// <summary>Without a name: see <see cref="BackupAge"/>.</summary>
+    LastBackup = 13,
 }
 
 /// <summary>A register: the higher version wins, then the greater bytes.</summary>

@@ -6,8 +6,8 @@ using Dynamo.Core.Versioning;
 namespace Dynamo.Protocol;
 
 /// <summary>
-/// Asks a node to fix what its store holds now; answered by <see cref="SnapshotState"/>, or <see cref="AdminRefused"/>. A node has one snapshot: it takes the place
-/// of the one before.
+/// Asks a node to fix what its store holds now; answered by <see cref="SnapshotState"/>, or <see cref="AdminRefused"/>. A node keeps up to eight
+/// snapshots, and before 0.8.0 only the last.
 /// </summary>
 /// <param name="Id">Chosen by the asker.</param>
 /// <param name="Partitions">The snapshot is read in this many equal parts of the key space.</param>
@@ -55,3 +55,10 @@ public sealed record RecordsPage(BackupPage Page) : IWireMessage;
 
 /// <summary>The snapshot is no longer needed. There is no answer.</summary>
 public sealed record DropSnapshot(ulong Id) : IWireMessage;
+
+/// <summary>
+/// To a gossiper, from feature level 0.8.0 on: announces a complete backup that began so long ago. The response is the
+/// same message, with the age of the last backup that the node knows.
+/// </summary>
+/// <param name="AgeMs">Null: the request only asks, or the node knows of no backup.</param>
+internal sealed record LastBackup(long? AgeMs) : IWireMessage;

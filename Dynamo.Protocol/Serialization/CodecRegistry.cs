@@ -108,6 +108,9 @@ internal static class CodecRegistry
         Form.Of<DropSnapshot>("B7.1", BackupCodec.Write, BackupCodec.ReadDrop),
         Form.Of<CoverageQuery>("B8.1", BackupCodec.Write, BackupCodec.ReadCoverageQuery),
         Form.Of<SnapshotCoverage>("B9.1", BackupCodec.Write, BackupCodec.ReadCoverage),
+        Form.Of<LastBackup>(
+            "B10.1", (to, m) => to.Optional(m.AgeMs, static (age, ms) => age.Count(ms)),
+            (ref from) => new(from.Optional(static (ref age) => age.Count()))),
 
         Form.Of<LinkRequest>("L1.1", LinkCodec.Write, LinkCodec.ReadRequest),
         Form.Of<LinkResponse>("L2.1", (to, m) => to.Bytes(m.Body.Span), (ref from) => new(from.Bytes())),

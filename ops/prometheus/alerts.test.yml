@@ -35,6 +35,7 @@ tests:
       - { series: 'dynamo_link_lag_seconds{node="n1",datacenter="west"}', values: "1x60" }
       - { series: 'dynamo_datacenter_incomplete{node="n1",condition="seeding"}', values: "1x60" }
       - { series: 'dynamo_transfers_received_total{node="n1"}', values: "0x60" }
+      - { series: 'dynamo_backup_age_seconds{node="n1"}', values: "86400+60x60" }
     promql_expr_test:
       - { expr: "count(ALERTS) or vector(0)", eval_time: 60m, exp_samples: [{ labels: "{}", value: 0 }] }
 
@@ -71,11 +72,13 @@ tests:
       - { series: 'dynamo_link_lag_seconds{node="n1",datacenter="west"}', values: "0+60x90" }
       - { series: 'dynamo_datacenter_incomplete{node="n1",condition="given-up"}', values: "1x90" }
       - { series: 'dynamo_transfers_received_total{node="n1"}', values: "12x90" }
+      - { series: 'dynamo_backup_age_seconds{node="n1"}', values: "108000+60x90" }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 80m
         exp_samples:
           - { labels: '{alertname="DynamoCertificateExpires"}', value: 1 }
+          - { labels: '{alertname="DynamoBackupOld"}', value: 1 }
           - { labels: '{alertname="DynamoClockOff"}', value: 1 }
           - { labels: '{alertname="DynamoHintsPileUp"}', value: 1 }
           - { labels: '{alertname="DynamoHttpsCertificateExpires"}', value: 1 }

@@ -136,3 +136,10 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "the data centre of {{ $labels.node }} is {{ $labels.condition }}: see 'dynamo admin status'" }
+
+      # For a nightly job. A cluster that has never had a backup has no such series.
+      - alert: DynamoBackupOld
+        expr: min by (job) (dynamo_backup_age_seconds) > 30 * 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "the last complete backup began {{ $value | humanizeDuration }} ago: see the backup job's log" }

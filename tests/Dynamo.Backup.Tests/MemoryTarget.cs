@@ -17,6 +17,13 @@ internal sealed class MemoryTarget : IBackupTarget
     /// <summary>Delays each read of a folder's file.</summary>
     public Func<string, Task> OnOpen { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>Only empty files are stored past this size.</summary>
+    public long Capacity { get; set; } = long.MaxValue;
+
+    public long Bytes => _files.Values.Sum(file => (long)file.Content.Length);
+
+    public byte[] Get(string folder, string name) => _files[(folder, name)].Content;
+
     /// <summary>An independent copy of the present state.</summary>
     public MemoryTarget Copy() => new() { _files = _files, _seconds = _seconds };
 
@@ -40,7 +47,10 @@ internal sealed class MemoryTarget : IBackupTarget
 
     public Task StoreAsync(string folder, string name, string file, CancellationToken cancellation)
     {
-        Put(folder, name, File.ReadAllBytes(file));
+        var content = File.ReadAllBytes(file);
+        if (Capacity < long.MaxValue && content.Length > 0 && Bytes + content.Length > Capacity)
+            throw new BackupException("the target is full");
+        Put(folder, name, content);
         File.Delete(file);
         return Task.CompletedTask;
     }

@@ -20,11 +20,15 @@ public sealed class OldBackupsTests : IDisposable
     [InlineData("1 2 3-partial 4-partial", 1, "1")]
     [InlineData("1-partial 2 3-partial 4", 2, "1-partial")]
     [InlineData("1-partial 2-partial", 1, "")]
+    [InlineData("1 2-failed 3-failed 4-failed 5-failed", 1, "2-failed")]
+    [InlineData("1 2-failed 3 4-failed", 9, "2-failed")]
     [InlineData("1-other 2 3-other 4", 1, "2")]
     public void The_newest_backups_of_the_cluster_that_lack_nothing_are_kept(string all, int keep, string removed)
     {
         var backups = all.Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            .Select((name, at) => (name, Backup(at, name.EndsWith("other", StringComparison.Ordinal) ? "other" : "dynamo", name.EndsWith("partial", StringComparison.Ordinal)))).ToArray();
+            .Select((name, at) => (name, Backup(at, name.EndsWith("other", StringComparison.Ordinal) ? "other" : "dynamo", name.EndsWith("partial", StringComparison.Ordinal))))
+            .Select(b => b.name.EndsWith("failed", StringComparison.Ordinal)
+                ? (b.name, b.Item2 with { MayLackWrites = true, Doubts = [new("any record", [], [0])] }) : b).ToArray();
         Assert.Equal(removed.Split(' ', StringSplitOptions.RemoveEmptyEntries), OldBackups.Surplus(backups, "dynamo", keep));
     }
 

@@ -38,7 +38,7 @@ internal static class TargetContract
             Assert.Equal(part.Records, await PartReader.ItemsAsync(file).CountAsync());
         }
         var again = await PartStore.OfAsync(files, trustsFiles: false, default);
-        Assert.Equal(saved[0].Hash, (await again.FindAsync([new(0, saved[0].Hash, 1, 1)], default))?.Hash);
+        Assert.Equal(saved[0].Hash, (await again.FindAsync([new(0, saved[0].Hash, 1, 1)], default))?.Top.Hash);
 
         // A newer backup that needs only the second part, and a part of none.
         var newer = await catalog.WriteAsync(backup with { Taken = backup.Taken.AddDays(1), Parts = [saved[1]] }, default);
@@ -51,7 +51,7 @@ internal static class TargetContract
         await Assert.ThrowsAsync<BackupException>(() => catalog.WriteAsync(backup, default));
     }
 
-    public static Task<ManifestPart> SaveAsync(PartStore parts, int partition, bool isRandom) => parts.SaveAsync(partition, [], part =>
+    public static async Task<ManifestPart> SaveAsync(PartStore parts, int partition, bool isRandom) => (await parts.SaveAsync(partition, [], part =>
     {
         var random = new Random(partition);
         var (value, dot) = (new byte[1000], new Dot(new Tenure(new StoreId(1), 1), 1));
@@ -61,5 +61,5 @@ internal static class TargetContract
             part.Add(StorageKey.Of($"key-{i}"), VersionSet.Empty.Put(new Write(CausalContext.Empty, value.ToArray(), IsTombstone: false, 0, 0), dot));
         }
         return Task.CompletedTask;
-    }, default);
+    }, default)).Top;
 }

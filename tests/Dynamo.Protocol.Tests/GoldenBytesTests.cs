@@ -234,6 +234,7 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         feed states | C8.1 | 0105000000000000000400020163010176
         feeds report | A25.1 | 01016201ac02
         feeds request | A24.1 |
+        last backup | B10.1 | 0164
         feed renewal | C10.1 | 026e31016203640107000000000000000900
         set feed | A23.1 | 0162e0d403
         """;

@@ -339,6 +339,7 @@ internal static class Samples
         ["feed read"] = new FeedRead(N1, "default", [Cart, Item], Part: 1),
         ["feed states"] = new FeedStates([new(5, new GetReply(0, [Bytes("v")], Bytes("c"), 2, HasMore: true))]),
         ["feed refused"] = new FeedRefused("no", IsFinal: true),
+        ["last backup"] = new LastBackup(100),
         ["feed renewal"] = new FeedRenewal(N1, "b", 3, 100, new FeedPosition(7, 9)),
         ["set feed"] = new SetFeed("b", 60_000),
         ["feeds request"] = FeedsRequest.Instance,

@@ -59,10 +59,6 @@ internal sealed class AdminCall(
     /// <exception cref="DynamoUnavailableException">No contact answered, or this one did not answer the question.</exception>
     public async Task<T> AnyAsync<T>(Func<NodeAddress, Task<T>> ask) => await ask((await FindAsync()).Contact);
 
-    /// <summary>Gets the status of each member, in order; null for a member that does not answer.</summary>
-    public Task<NodeStatus?[]> StatusesAsync(IEnumerable<MemberInfo> members) =>
-        Task.WhenAll(members.Select(m => Admin.StatusOfAsync(m, Timeout, Cancellation)));
-
     /// <summary>The named members; without names, all that are not gone.</summary>
     /// <exception cref="UsageException">A name is not that of a present member.</exception>
     public static MemberInfo[] Members(ClusterInfo cluster, IReadOnlyCollection<string> names)

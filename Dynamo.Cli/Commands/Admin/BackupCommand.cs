@@ -11,8 +11,6 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin backup`.</summary>
 internal static class BackupCommand
 {
-    public const string Incomplete = "the backup is incomplete: it may lack acknowledged writes";
-
     public static Argument<string> Target() => new("target") { Description = "A directory or s3://bucket/prefix. S3 uses AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID and the other AWS settings." };
 
     public static Option<string?> Name(string description) => new("--backup") { Description = description };
@@ -25,15 +23,19 @@ internal static class BackupCommand
         var list = CommandLine.Flag("--list", "List the backups in the target.");
         var verify = CommandLine.Flag("--verify", "Check a backup's integrity; exits 1 if it is corrupt.");
         var name = Name("With --verify: the backup's name. Default: the newest.");
-        var keep = CommandLine.Number("--keep", "Keep this many of the newest backups; delete older ones and unreferenced files.");
+        var keep = CommandLine.Number("--keep", "Keep this many of the newest backups; delete older ones and unreferenced files, before and after the backup.");
+        var prune = CommandLine.Flag("--prune", "Only delete unreferenced files, and with --keep older backups. Needs no cluster.");
+        var cluster = new Option<string?>("--cluster") { Description = "With --prune --keep: whose backups, if the target has those of several clusters." };
         keep.Validators.Add(result =>
         {
             if (result.Tokens is [var word] && !(int.TryParse(word.Value, out var count) && count > 0)) result.AddError($"--keep {word.Value}: expected a positive integer.");
         });
-        var command = new Command("backup", "Backs up the cluster while it serves. Parts already in the target are verified and reused.") { target, partial, trust, keep, list, verify, name };
+        var command = new Command("backup", "Backs up the cluster while it serves. Parts already in the target are verified and reused.") { target, partial, trust, keep, prune, cluster, list, verify, name };
         command.Validators.Add(result =>
         {
             if (result.GetValue(list) && result.GetValue(verify)) result.AddError("--list and --verify cannot be combined.");
+            if (result.GetValue(prune) && (result.GetValue(list) || result.GetValue(verify))) result.AddError("--prune cannot be combined with --list or --verify.");
+            if (result.GetValue(cluster) is not null && !result.GetValue(prune)) result.AddError("--cluster requires --prune.");
             if (result.GetValue(name) is not null && !result.GetValue(verify)) result.AddError("--backup requires --verify.");
             if (result.GetResult(keep) is not null && (result.GetValue(list) || result.GetValue(verify))) result.AddError("--keep cannot be combined with --list or --verify.");
         });
@@ -43,41 +45,62 @@ internal static class BackupCommand
             var catalog = new BackupCatalog(files);
             if (call.Get(list)) return await ListAsync(call, catalog);
             if (call.Get(verify)) return await VerifyAsync(call, catalog, await FindAsync(call, catalog, call.Get(name)));
-            var (contact, _) = await call.FindAsync();
-            BackupReport report;
-            using (var progress = new ProgressLines())
+            if (call.Get(prune)) return await PruneAsync(call, files, call.Get(keep), call.Get(cluster));
+            var (contact, info) = await call.FindAsync();
+            var pruned = call.Get(keep) is { } count ? new PrunedBackup(files, info.Name, count, call.Cancellation) : null;
+            var report = await (pruned?.RunAsync(BackUpAsync) ?? BackUpAsync());
+            if (call.IsJson) PrintJson(report);
+            else Print(report);
+            foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
+            if (pruned is not null && await pruned.PruneAsync(report.Name) is var (removed, isInUse)) Print(call, removed, isInUse);
+            return ExitCodes.Done;
+
+            async Task<BackupReport> BackUpAsync()
             {
-                report = await new ClusterBackup(call.Admin, contact, files, call.Timeout, call.Get(partial), progress, call.Cancellation)
+                using var progress = new ProgressLines();
+                return await new ClusterBackup(call.Admin, contact, files, call.Timeout, call.Get(partial), progress, call.Cancellation)
                 {
                     TrustsParts = call.Get(trust),
                 }.RunAsync();
             }
-            if (call.IsJson) PrintJson(report);
-            else Print(report);
-            foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
-            if (call.Get(keep) is { } count)
-            {
-                var old = new OldBackups(files, call.Cancellation);
-                Print(call, await old.RemoveAsync(report.Backup.Cluster, count, spared: report.Name));
-            }
-            return ExitCodes.Done;
         });
     }
 
-    /// <summary>The named backup, or the newest.</summary>
+    /// <summary>The named backup, or else the newest that has not failed.</summary>
     /// <exception cref="FailedException">There is none.</exception>
     public static async Task<string> FindAsync(AdminCall call, BackupCatalog catalog, string? name)
     {
-        var names = await catalog.NamesAsync(call.Cancellation);
+        var names = await catalog.NamesWithDoubtsAsync(call.Cancellation);
         if (name is not null && (names.Contains(name) || await catalog.HasAsync(name, call.Cancellation))) return name;
         if (names.Count == 0) throw new FailedException("there is no backup in the target");
-        return name is null ? names[^1] : throw new UsageException($"no backup {name} is in the target: see --list");
+        if (name is not null) throw new UsageException($"no backup {name} is in the target: see --list");
+        return (await catalog.NewestAsync(backup => !backup.IsInDoubt, call.Cancellation))?.Name ?? throw new FailedException(
+            $"every backup in the target has failed, and may lack writes: to use the newest anyway, pass --backup {names[^1]}");
+    }
+
+    /// <summary>The line for a backup that may lack writes.</summary>
+    public static string Incomplete(Manifest backup) =>
+        $"the backup is incomplete: it may lack {(backup.IsInDoubt ? Shortfall.TextOf(backup.Doubts) : "acknowledged writes")}";
+
+    private static async Task<int> PruneAsync(AdminCall call, IBackupTarget target, int? keep, string? cluster)
+    {
+        // A mistyped path must not pass for a pruned target.
+        if (await new BackupCatalog(target).NamesWithDoubtsAsync(call.Cancellation) is []
+            && (await target.ListAsync(BackupCatalog.Parts, call.Cancellation)).Count == 0)
+            throw new FailedException("there is no backup in the target");
+        var removal = await new OldBackups(target, call.Cancellation).RemoveAsync(Choose, keep ?? int.MaxValue, spared: null);
+        Print(call, removal ?? new([], 0), isInUse: removal is null);
+        return removal is null ? ExitCodes.Failed : ExitCodes.Done;
+
+        string Choose(string[] all) => cluster is not null && all.Contains(cluster) ? cluster
+            : cluster is null && (keep is null || all.Length < 2) ? (all is [var only] ? only : "")
+            : throw new UsageException($"the target has backups of the clusters {string.Join(", ", all)}: name one with --cluster");
     }
 
     private static async Task<int> ListAsync(AdminCall call, BackupCatalog catalog)
     {
         var (all, bad) = (new List<(string Name, Manifest Backup)>(), 0);
-        foreach (var name in await catalog.NamesAsync(call.Cancellation))
+        foreach (var name in await catalog.NamesWithDoubtsAsync(call.Cancellation))
         {
             try
             {
@@ -103,7 +126,7 @@ internal static class BackupCommand
         }
         var table = Tables.New(("backup", false), ("cluster", false), ("taken", false), ("records", true), ("bytes", true), ("missing nodes", false), ("state", false));
         foreach (var (name, backup) in all)
-            table.Add(name, backup.Cluster, $"{backup.Taken:yyyy-MM-dd HH:mm:ss}Z", $"{backup.Records}", Human.Bytes(backup.Bytes), string.Join(", ", backup.Missing), backup.MayLackWrites ? "incomplete" : "complete");
+            table.Add(name, backup.Cluster, $"{backup.Taken:yyyy-MM-dd HH:mm:ss}Z", $"{backup.Records}", Human.Bytes(backup.Bytes), string.Join(", ", backup.Missing), backup.IsInDoubt ? "failed" : backup.MayLackWrites ? "incomplete" : "complete");
         Tables.Print(table);
         return status;
     }
@@ -126,7 +149,7 @@ internal static class BackupCommand
         else
         {
             foreach (var (part, reason) in bad) Console.Out.WriteLine($"part {part.Hash} of partition {part.Partition}: {reason}");
-            if (backup.MayLackWrites) Console.Out.WriteLine(Incomplete);
+            if (backup.MayLackWrites) Console.Out.WriteLine(TerminalText.Line(Incomplete(backup)));
             Console.Out.WriteLine(bad.Count == 0 ? $"backup {name} is undamaged: {backup.Records} records, {Human.Bytes(backup.Bytes)}" : $"backup {name} is damaged: make a new backup");
         }
         return bad.Count == 0 ? ExitCodes.Done : 1;
@@ -136,26 +159,27 @@ internal static class BackupCommand
     {
         var backup = report.Backup;
         foreach (var (node, reason) in report.Lost.OrderBy(l => l.Key)) Console.Out.WriteLine($"without node {node}: {reason}");
-        if (backup.MayLackWrites) Console.Out.WriteLine(Incomplete);
+        if (backup.MayLackWrites) Console.Out.WriteLine(Incomplete(backup));
         if (report.Unreadable > 0) Console.Out.WriteLine($"{report.Unreadable} damaged records were skipped; 'dynamo admin verify' compares the replicas");
         Console.Out.WriteLine($"backup {report.Name}: {backup.Records} records, {Human.Bytes(backup.Bytes)} in {backup.Parts.Count} parts, of which {report.NewParts} are new");
     }
 
-    private static void Print(AdminCall call, Removal? removal)
+    private static void Print(AdminCall call, Removal removal, bool isInUse)
     {
         if (call.IsJson)
         {
             JsonLine.Print(json =>
             {
-                json.WriteStrings("removed", removal?.Backups ?? []);
-                json.WriteBoolean("targetInUse", removal is null);
+                json.WriteStrings("removed", removal.Backups);
+                json.WriteBoolean("targetInUse", isInUse);
             });
         }
         else
         {
-            Console.Out.WriteLine(removal is null
-                ? "older backups stay for now: another backup or restore is using the target, or was killed in the last ten minutes"
-                : $"removed {removal.Backups.Count} older backups and {removal.Parts} unreferenced files");
+            if (!isInUse || removal.Backups.Count + removal.Parts > 0)
+                Console.Out.WriteLine($"removed {removal.Backups.Count} older backups and {removal.Parts} unreferenced files");
+            if (isInUse)
+                Console.Out.WriteLine("older backups stay for now: another backup or restore is using the target, or was killed in the last ten minutes");
         }
     }
 
@@ -178,5 +202,6 @@ internal static class BackupCommand
         json.WriteNumber("parts", backup.Parts.Count);
         json.WriteStrings("missing", backup.Missing);
         json.WriteBoolean("mayLackWrites", backup.MayLackWrites);
+        json.WriteStrings("doubts", backup.Doubts.Select(doubt => doubt.Text));
     }
 }

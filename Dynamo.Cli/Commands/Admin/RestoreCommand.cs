@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Dynamo.Backup;
+using Dynamo.Backup.Format;
 using Dynamo.Backup.Restore;
 using Dynamo.Backup.Targets;
 using Dynamo.Cli.Options;
@@ -26,7 +27,7 @@ internal static class RestoreCommand
     public static Command Create()
     {
         var target = BackupCommand.Target();
-        var name = BackupCommand.Name("The backup's name. Default: the newest.");
+        var name = BackupCommand.Name("The backup's name. Default: the newest of this cluster, or else of any.");
         var merge = CommandLine.Flag("--merge", "Merge into a non-empty cluster. Keys deleted since the backup may reappear.");
         var bucket = new Option<string?>("--bucket") { Description = "Bring back this bucket's deleted keys. Live keys stay." };
         var prefix = new Option<string?>("--prefix") { Description = "With --bucket: only keys that begin with this text." };
@@ -49,8 +50,10 @@ internal static class RestoreCommand
             if (options.WhyInvalid() is { } invalid) throw new UsageException(invalid);
             if (call.Get(merge) && options.Bucket is not null) throw new UsageException("--bucket and --merge cannot be combined");
             using var files = BackupTargets.Open(call.Get(target)!);
-            var backup = await BackupCommand.FindAsync(call, new BackupCatalog(files), call.Get(name));
+            var catalog = new BackupCatalog(files);
+            var backup = await BackupCommand.FindAsync(call, catalog, call.Get(name));
             var (contact, cluster) = await call.FindAsync();
+            if (call.Get(name) is null) backup = await NewestOwnAsync(catalog, cluster.Name, call.Cancellation) ?? backup;
             options = options with
             {
                 Approve = adopted => confirm.Require(
@@ -69,6 +72,28 @@ internal static class RestoreCommand
         });
     }
 
+    /// <returns>Null: the cluster has no backup in the target.</returns>
+    /// <exception cref="FailedException">It has only failed ones, which another cluster's backup must not replace unasked.</exception>
+    private static async Task<string?> NewestOwnAsync(BackupCatalog catalog, string cluster, CancellationToken cancellation)
+    {
+        string? failed = null;
+        foreach (var name in (await catalog.NamesWithDoubtsAsync(cancellation)).Reverse())
+        {
+            try
+            {
+                var backup = await catalog.ReadAsync(name, cancellation);
+                if (backup.Cluster == cluster && !backup.IsInDoubt) return name;
+                if (backup.Cluster == cluster) failed ??= name;
+            }
+            catch (BackupException e)
+            {
+                LiveLine.Warn($"warning: {e.Message}");
+            }
+        }
+        return failed is null ? null : throw new FailedException(
+            $"every backup of the cluster {cluster} has failed, and may lack writes: to use the newest, pass --backup {failed}");
+    }
+
     private static void Print(RestoreReport report, bool isDryRun)
     {
         Line($"{(isDryRun ? "would restore" : "restored")} {report.Outcomes[RestoreOutcome.Restored]} keys of the "
@@ -79,7 +104,7 @@ internal static class RestoreCommand
         foreach (var bucket in report.OptionsKept) Line($"the bucket '{bucket}' keeps its options; the backup's differ");
         foreach (var (bucket, sites) in report.DatacentersSet) Line($"the bucket '{bucket}' stays in {string.Join(", ", sites)}");
         if (report.Behind.Count > 0) Line($"incomplete on {string.Join(", ", report.Behind)}; anti-entropy will repair them");
-        if (report.Backup.MayLackWrites) Line(BackupCommand.Incomplete);
+        if (report.Backup.MayLackWrites) Line(BackupCommand.Incomplete(report.Backup));
 
         static void Line(string text) => Console.Out.WriteLine(TerminalText.Line(text));
     }

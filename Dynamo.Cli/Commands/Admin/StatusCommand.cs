@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Dynamo.Cli.Output;
+using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -28,14 +29,27 @@ internal static class StatusCommand
         var (contact, cluster) = await call.FindAsync();
         var links = LinksAsync(call, contact);
         var feeds = NodeQuestions.MaybeAsync(() => call.Admin.FeedsAsync(contact, call.Timeout, call.Cancellation));
-        var members = AdminCall.Members(cluster, []);
-        var statuses = members.Select(m => m.Id).Zip(await call.StatusesAsync(members)).ToDictionary();
-        return new Picture(cluster, statuses, await links, await feeds);
+        var backupAge = BackupAgeAsync(call, contact);
+        var statuses = await call.Admin.StatusesAsync(cluster, call.Timeout, call.Cancellation);
+        return new Picture(cluster, statuses, await links, await feeds, await backupAge);
     }
 
     // The link actor shares threads with the store, and a stalled disk must not fail the whole status.
     private static Task<DatacenterInfo?> LinksAsync(AdminCall call, NodeAddress contact) =>
         NodeQuestions.MaybeAsync(() => call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation));
+
+    private static async Task<TimeSpan?> BackupAgeAsync(AdminCall call, NodeAddress contact)
+    {
+        try
+        {
+            return await call.Admin.BackupAgeAsync(contact, call.Timeout, call.Cancellation);
+        }
+        catch (DynamoException)
+        {
+            // The other lines of the status are still of use.
+            return null;
+        }
+    }
 
     private static void PrintTable(Picture picture, MemberInfo[] shown)
     {
@@ -51,6 +65,7 @@ internal static class StatusCommand
         Tables.Print(table);
         if (picture.Links is { } links) LinkText.Print(links);
         foreach (var feed in picture.Feeds ?? []) Console.Out.WriteLine(FeedStatus.Of(feed));
+        if (picture.BackupAge is { } age) Console.Out.WriteLine($"last complete backup: {Human.Duration(age)} ago");
         if (ring.PartitionCount == 0) Console.Out.WriteLine("no ring yet: waiting for the founders or a seed");
         if (Changes.All(picture.Cluster) is { Length: > 0 } staged) Console.Out.WriteLine($"staged: {staged}; {Changes.Next}");
         foreach (var member in shown)
@@ -113,6 +128,7 @@ internal static class StatusCommand
         json.WriteString("featureLevel", picture.Cluster.FeatureLevel);
         if (picture.Links is { } links) json.WriteLinks(links);
         if (picture.Feeds is { } feeds) json.WriteFeeds(feeds);
+        if (picture.BackupAge is { } age) json.WriteNumber("backupAgeMs", (long)age.TotalMilliseconds);
     });
 
     private static void WriteNode(Utf8JsonWriter json, Picture picture, MemberInfo member)
@@ -169,7 +185,7 @@ internal static class StatusCommand
     /// <summary>One node's view of the cluster, and every node's own status.</summary>
     private sealed record Picture(
         ClusterInfo Cluster, IReadOnlyDictionary<NodeId, NodeStatus?> Statuses, DatacenterInfo? Links,
-        IReadOnlyList<FeedInfo>? Feeds)
+        IReadOnlyList<FeedInfo>? Feeds, TimeSpan? BackupAge)
     {
         private const int MaxNamed = 3;
 

@@ -45,11 +45,16 @@ public sealed class SnapshotActorTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void The_latest_backup_has_the_snapshot_and_the_one_before_is_told()
+    public void Each_backup_has_its_own_snapshot_and_the_one_that_was_read_longest_ago_gives_way()
     {
+        Write(10, "first");
         Ask<SnapshotState>(new TakeSnapshot(7, 4));
+        Write(20, "second");
         Ask<SnapshotState>(new TakeSnapshot(8, 4));
-        Assert.Contains("another backup has begun", Ask<AdminRefused>(new SnapshotQuery(7)).Reason);
+        Assert.Equal((20, 10), (Ready(8).Parts.Sum(p => p.Records), Ready(7).Parts.Sum(p => p.Records)));
+        Ready(8);
+        for (var id = 10ul; id < 17; id++) Ask<SnapshotState>(new TakeSnapshot(id, 4));
+        Assert.Contains("8 other backups", Ask<AdminRefused>(new SnapshotQuery(7)).Reason);
         _snapshots.Tell(new DropSnapshot(7), TestActor);
         Ready(8);
         _snapshots.Tell(new DropSnapshot(8), TestActor);
@@ -75,6 +80,16 @@ public sealed class SnapshotActorTests : Akka.TestKit.Xunit2.TestKit
         Pages(at => new HintRecordsRequest(Given.N2, at));
         Assert.Equal(1, Ask<SnapshotState>(new TakeSnapshot(7, 4)).Unreadable);
         Assert.True(Ask<SnapshotCoverage>(new CoverageQuery(7)).Coverage.HasDamagedHints);
+    }
+
+    [Fact]
+    public void Another_backups_scan_of_the_hints_hides_no_damage()
+    {
+        Write(600, "for n2", Given.N2);
+        _engine.Damage(_engine.ScanHints(Given.N2, null, 600)[^1].Key);
+        Pages(at => new HintRecordsRequest(Given.N2, at));
+        Ask<RecordsPage>(new HintRecordsRequest(Given.N2, default));
+        Assert.Equal(1, Ask<SnapshotState>(new TakeSnapshot(7, 4)).Unreadable);
     }
 
     private SnapshotState Ready(ulong id)

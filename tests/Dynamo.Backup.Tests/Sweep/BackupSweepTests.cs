@@ -37,7 +37,12 @@ public sealed class BackupSweepTests
         Assert.Empty(await run.RunAsync(target, isRivalBlind: false));
         Assert.Equal(0, run.Failures);
         Assert.Equal(3, (await files.ListAsync(TargetLayout.Manifests, default)).Count);
-        Assert.Equal(6, (await files.ListAsync(TargetLayout.Parts, default)).Count);
+        var catalog = new BackupCatalog(files);
+        var kept = await Task.WhenAll((await catalog.NamesAsync(default)).Select(name => catalog.ReadAsync(name, default)));
+        Assert.Contains(kept[^1].Parts, part => part.Result is not null);
+        Assert.Equal(
+            kept.SelectMany(backup => backup.Parts).Select(part => part.Hash).ToHashSet(),
+            (await files.ListAsync(TargetLayout.Parts, default)).Keys.ToHashSet());
     }
 
     private static async Task<string?> FirstViolationAsync(TargetFault fault, bool lasts, TargetMutation mutation)

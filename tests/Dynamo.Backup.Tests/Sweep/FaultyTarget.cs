@@ -22,7 +22,7 @@ internal sealed class FaultyTarget(MemoryTarget files, TargetFault fault, int fa
 
     public Func<Task> WhileLate { get; set; } = () => Task.CompletedTask;
 
-    public Func<Task> OnPause { get; init; } = () => Task.CompletedTask;
+    public Func<Task> OnPause { get; set; } = () => Task.CompletedTask;
 
     public async Task<IReadOnlyDictionary<string, DateTimeOffset>> ListAsync(string folder, CancellationToken cancellation)
     {
@@ -50,7 +50,9 @@ internal sealed class FaultyTarget(MemoryTarget files, TargetFault fault, int fa
     }
 
     public async Task<Stream> OpenAsync(string folder, string name, CancellationToken cancellation) =>
-        (await CallAsync(() => files.OpenAsync(folder, name, cancellation))).Result;
+        mutation == TargetMutation.DamageUnseen && folder == TargetLayout.Parts
+            ? await StaleState.OpenAsync(folder, name, cancellation)
+            : (await CallAsync(() => files.OpenAsync(folder, name, cancellation))).Result;
 
     public Task RemoveAsync(string folder, string name, CancellationToken cancellation) =>
         ChangeAsync(() => files.RemoveAsync(folder, name, cancellation));

@@ -1,9 +1,5 @@
 using Dynamo.Backup.Format;
-using Dynamo.Backup.Restore;
 using Dynamo.Backup.Targets;
-using Dynamo.Core.Buckets;
-using Dynamo.Core.Ring;
-using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Backup.Tests.Sweep;
@@ -30,7 +26,7 @@ internal sealed class SweepRun(MemoryTarget files, TargetMutation mutation)
         var files = new MemoryTarget();
         foreach (var (number, prefix) in new[] { (0, Pinned), (1, "") })
         {
-            var (name, content) = (await SavePartsAsync(files, number, trustsParts: false)).Write();
+            var (name, content) = (await Records.SavePartsAsync(files, number, PartitionsOf(number), writesDeltas: false)).Write();
             files.Put(TargetLayout.Manifests, $"{prefix}{name}.json", content);
         }
         return files;
@@ -41,6 +37,12 @@ internal sealed class SweepRun(MemoryTarget files, TargetMutation mutation)
     {
         _reported.AddRange((await files.ListAsync(TargetLayout.Manifests, default)).Keys.Select(file => file[..^5]));
         target.WhileLate = () => StartRivalAsync(isRivalBlind);
+        // If both processes wait, the other one goes on.
+        target.OnPause = () =>
+        {
+            if (!_rival.IsCompleted) _commandEnded.TrySetResult();
+            return _rival;
+        };
         Func<Task>[] commands =
         [
             () => BackUpAndPruneAsync(target, 2, trustsParts: false),
@@ -53,7 +55,7 @@ internal sealed class SweepRun(MemoryTarget files, TargetMutation mutation)
         {
             (target.StaleState, before, _commandEnded) = (before, files.Copy(), new());
             await TryAsync(command);
-            _commandEnded.SetResult();
+            _commandEnded.TrySetResult();
             await _rival;
             await CheckAsync();
             // Markers that a failed command left behind expire.
@@ -66,41 +68,25 @@ internal sealed class SweepRun(MemoryTarget files, TargetMutation mutation)
 
     private static int NumberOf(string name) => name[^18] - '0';
 
-    private static string KeyOf(int partition, int version) => $"key-{partition}-{version}";
+    // Most keys stay, so that each later version of a partition is a delta, with one key removed and one added.
+    private static IEnumerable<Dictionary<string, string>> PartitionsOf(int number) => Versions[number].Select(
+        (version, partition) => Enumerable.Range(10, 12).Append(version).ToDictionary(i => $"key-{partition}-{i}", _ => "v"));
 
-    private static async Task<Manifest> SavePartsAsync(IBackupTarget target, int number, bool trustsParts)
-    {
-        var (store, parts) = (await PartStore.OfAsync(target, trustsParts, default), new List<ManifestPart>());
-        var set = VersionSet.Empty.Put(
-            new Write(CausalContext.Empty, "v"u8.ToArray(), IsTombstone: false, 0, 0), new Dot(new Tenure(new StoreId(1), 1), 1));
-        foreach (var (partition, version) in Versions[number].Index())
-        {
-            parts.Add(await store.SaveAsync(partition, [], part =>
-            {
-                part.Add(StorageKey.Of(KeyOf(partition, version)), set);
-                return Task.CompletedTask;
-            }, default));
-        }
-        return new Manifest(
-            Manifest.CurrentForm, "dynamo", DateTimeOffset.UnixEpoch.AddSeconds(number), parts.Count, BucketOptions.Default,
-            new Dictionary<string, BucketOptions>(), [], [], MayLackWrites: false, parts);
-    }
-
-    private static async Task<bool> RestoresWholeAsync(IBackupTarget target, string name)
-    {
-        var records = new BackupRecords(target, await ReadAsync(target, name), new RestoreOptions());
-        var keys = await records.ReadAsync(_ => { }, default).Select(item => item.Key).ToListAsync();
-        return keys.SequenceEqual(Versions[NumberOf(name)].Select((version, p) => StorageKey.Of(KeyOf(p, version))));
-    }
+    private static Task<bool> RestoresWholeAsync(IBackupTarget target, string name) =>
+        Records.RestoresAsync(target, name, PartitionsOf(NumberOf(name)));
 
     private async Task BackUpAndPruneAsync(FaultyTarget target, int number, bool trustsParts)
     {
-        string name;
-        await using (await TargetUse.BeginAsync(target, default))
-            name = await new BackupCatalog(target).WriteAsync(await SavePartsAsync(target, number, trustsParts), default);
+        var pruned = new PrunedBackup(target, Records.Cluster, Keep, default);
+        var name = await pruned.RunAsync(async () =>
+        {
+            await using var use = await TargetUse.BeginAsync(target, default);
+            var backup = await Records.SavePartsAsync(target, number, PartitionsOf(number), trustsParts);
+            return await new BackupCatalog(target).WriteAsync(backup, default);
+        });
         target.HiddenBackup ??= name;
         _reported.Add(name);
-        await new OldBackups(target, default).RemoveAsync("dynamo", Keep, name);
+        await pruned.PruneAsync(name);
     }
 
     private async Task VerifyAndRestoreAsync(IBackupTarget target)

@@ -27,11 +27,14 @@ public enum TargetFault
     Hole,
 }
 
-/// <summary>Deliberate bugs, each of which disables one of pruning's safeguards.</summary>
+/// <summary>Deliberate bugs, each of which disables one safeguard.</summary>
 public enum TargetMutation
 {
     None,
     IndexNotStored,
     ProbesAlwaysListed,
     OwnMarkerAlwaysListed,
+
+    /// <summary>A backup reads earlier parts as they once were, as if it did not verify them.</summary>
+    DamageUnseen,
 }

@@ -22,7 +22,7 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private readonly DynamoAdmin _admin = cluster.Admin(BackupMutations.BackupProcess);
     private readonly MemoryTarget _target = new();
-    private readonly List<(string Name, double Start, double End, Dictionary<StorageKey, VersionSet> Records)> _complete = [];
+    private readonly List<Made> _made = [];
 
     public async Task RunAsync()
     {
@@ -55,7 +55,7 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
         return failure is null ? [] : [new(Rule.BackupEnds, $"{minW - 1} of {members.Length} nodes are down: {failure}")];
     }
 
-    /// <summary>A complete backup counts as a read of every key that must see all earlier acknowledged writes.</summary>
+    /// <summary>A backup counts as a read that must see all earlier acknowledged writes, of every key that is not in doubt.</summary>
     public IEnumerable<Violation> CheckContents()
     {
         var history = workload.History;
@@ -65,7 +65,7 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
         foreach (var key in history.Keys.Where(key => key.Kind != KeyKind.Flag))
         {
             var model = new KeyModel(key, [.. byKey[key], .. byKey[new Key(key.Bucket, "")]], buckets[key.Bucket], history.ClockError);
-            foreach (var (name, start, end, records) in _complete)
+            foreach (var (name, start, end, records, _) in _made.Where(made => !made.Doubts(key.Stored)))
             {
                 var read = new Operation(Verb.Get, key) { IsFinal = true, Ending = Ending.Ok, Start = start, End = end };
                 var found = new Outcome.Found(records.GetValueOrDefault(key.Stored, VersionSet.Empty), 1);
@@ -81,7 +81,7 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
     private bool IsDeparting(SimNode node) =>
         cluster.State.Members.GetValueOrDefault(node.Id)?.Status is not (MemberStatus.Up or MemberStatus.Joining);
 
-    /// <returns>The reason why no backup was made, or null.</returns>
+    /// <returns>The reason why no complete backup was made, or null.</returns>
     public async Task<string?> TryBackUpAsync(IEnumerable<SimNode> contacts)
     {
         if (contacts.Where(node => node.Process.IsAlive).ToArray() is not { Length: > 0 } alive) return "no node runs";
@@ -89,18 +89,29 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
         try
         {
             var report = await new ClusterBackup(_admin, contact, _target, Timeout, isPartial: false, null, default).RunAsync();
-            var records = new Dictionary<StorageKey, VersionSet>();
-            await foreach (var (key, set) in new BackupRecords(_target, report.Backup, new RestoreOptions()).ReadAsync(_ => { }, default))
-                records[key] = records.GetValueOrDefault(key, VersionSet.Empty).Merge(set);
-            _complete.Add(($"{_complete.Count + 1} without [{string.Join(' ', report.Backup.Missing)}]",
-                start, workload.History.Now, records));
-            cluster.World.Note($"backup {_complete[^1].Name}");
+            await KeepAsync(report.Backup, start);
             return null;
         }
         catch (Exception e) when (e is BackupException or DynamoException)
         {
             cluster.World.Note($"backup: {e.Message}");
+            if (e is BackupException { StoredBackup: { } name })
+                await KeepAsync(await new BackupCatalog(_target).ReadAsync(name, default), start);
             return e.Message;
         }
     }
+
+    private async Task KeepAsync(Manifest backup, double start)
+    {
+        var records = new Dictionary<StorageKey, VersionSet>();
+        await foreach (var (key, set) in new BackupRecords(_target, backup, new RestoreOptions()).ReadAsync(_ => { }, default))
+            records[key] = records.GetValueOrDefault(key, VersionSet.Empty).Merge(set);
+        var ring = HashRing.Founding([new NodeId("any")], backup.Partitions, replicas: 1);
+        _made.Add(new($"{_made.Count + 1} without [{string.Join(' ', backup.Missing)}]", start, workload.History.Now, records,
+            key => backup.Doubts.Any(doubt => doubt.Partitions.Contains(ring.PartitionOf(key.Token)))));
+        cluster.World.Note($"backup {_made[^1].Name}");
+    }
+
+    private sealed record Made(
+        string Name, double Start, double End, Dictionary<StorageKey, VersionSet> Records, Func<StorageKey, bool> Doubts);
 }

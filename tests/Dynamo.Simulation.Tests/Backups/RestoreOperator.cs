@@ -148,6 +148,6 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
         }, default);
         return await new BackupCatalog(target).WriteAsync(new Manifest(
             Manifest.CurrentForm, "other", default, 1, defaults, new Dictionary<string, BucketOptions>(), [], [],
-            MayLackWrites: false, [part]), default);
+            MayLackWrites: false, part.Layers), default);
     }
 }

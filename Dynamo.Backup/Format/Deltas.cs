@@ -1,0 +1,66 @@
+using Dynamo.Core.Ring;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Backup.Format;
+
+/// <summary>Makes and applies deltas. All streams are in the order of the store, so one record of each is in memory.</summary>
+internal static class Deltas
+{
+    /// <summary>The records that differ, and a removal for each key that is gone.</summary>
+    /// <exception cref="MalformedBytesException">A stream is damaged or out of order.</exception>
+    public static async IAsyncEnumerable<PartRecord> Between(
+        IAsyncEnumerable<PartRecord> before, IAsyncEnumerable<PartRecord> after)
+    {
+        await foreach (var records in ByKeyAsync([before, after]))
+        {
+            if (records[1] is not { } now) yield return PartRecord.RemovalOf(records[0]!.Value.Key);
+            else if (records[0] is not { } old || !old.Content.Span.SequenceEqual(now.Content.Span)) yield return now;
+        }
+    }
+
+    /// <summary>A later layer replaces a key's record whole. A merge would bring back values whose tombstones are reaped.</summary>
+    /// <param name="layers">The base first.</param>
+    /// <inheritdoc cref="Between" path="/exception"/>
+    public static async IAsyncEnumerable<PartRecord> Apply(IReadOnlyList<IAsyncEnumerable<PartRecord>> layers)
+    {
+        await foreach (var records in ByKeyAsync(layers))
+            if (Array.FindLast(records, record => record is not null) is { IsRemoval: false } top) yield return top;
+    }
+
+    /// <returns>For each key, its record in each stream. The array is reused.</returns>
+    private static async IAsyncEnumerable<PartRecord?[]> ByKeyAsync(IReadOnlyList<IAsyncEnumerable<PartRecord>> streams)
+    {
+        var readers = streams.Select(stream => stream.GetAsyncEnumerator()).ToArray();
+        var (heads, records) = (new PartRecord?[readers.Length], new PartRecord?[readers.Length]);
+        try
+        {
+            for (var i = 0; i < readers.Length; i++) heads[i] = await NextAsync(readers[i], after: null);
+            while (LeastKey(heads) is { } key)
+            {
+                for (var i = 0; i < readers.Length; i++)
+                {
+                    records[i] = heads[i]?.Key == key ? heads[i] : null;
+                    if (records[i] is not null) heads[i] = await NextAsync(readers[i], key);
+                }
+                yield return records;
+            }
+        }
+        finally
+        {
+            foreach (var reader in readers) await reader.DisposeAsync();
+        }
+    }
+
+    private static async ValueTask<PartRecord?> NextAsync(IAsyncEnumerator<PartRecord> reader, StorageKey? after) =>
+        !await reader.MoveNextAsync() ? null
+        : after is { } last && StorageKey.Compare(reader.Current.Key, last) <= 0
+            ? throw new MalformedBytesException("a part's records are out of order") : reader.Current;
+
+    private static StorageKey? LeastKey(PartRecord?[] heads)
+    {
+        StorageKey? least = null;
+        foreach (var head in heads)
+            if (head is { Key: var key } && (least is null || StorageKey.Compare(key, least.Value) < 0)) least = key;
+        return least;
+    }
+}

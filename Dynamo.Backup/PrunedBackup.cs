@@ -1,0 +1,53 @@
+using Dynamo.Backup.Format;
+using Dynamo.Backup.Targets;
+
+namespace Dynamo.Backup;
+
+/// <summary>A backup that keeps a number of backups. It also prunes beforehand, or a full target would stay full.</summary>
+internal sealed class PrunedBackup(IBackupTarget target, string cluster, int keep, CancellationToken cancellation)
+{
+    private Removal _removed = new([], 0);
+
+    /// <summary>Makes room and runs the backup. The target has as many complete backups as are to be kept throughout.</summary>
+    public async Task<T> RunAsync<T>(Func<Task<T>> backUp)
+    {
+        var orphans = (await TryMakeRoomAsync(sparesOrphans: true))?.Orphans;
+        try
+        {
+            return await backUp();
+        }
+        catch (BackupException e) when (e.IsOfWrite && orphans > 0)
+        {
+            if (await TryMakeRoomAsync(sparesOrphans: false) is null) throw;
+            return await backUp();
+        }
+    }
+
+    /// <param name="made">The name of the new backup.</param>
+    /// <returns>All that was removed, and whether the target was in use so that older backups stay.</returns>
+    /// <inheritdoc cref="OldBackups.RemoveAsync(string, int)" path="/exception"/>
+    public async Task<(Removal Removed, bool IsInUse)> PruneAsync(string made)
+    {
+        var removal = Add(await new OldBackups(target, cancellation).RemoveAsync(cluster, keep, made));
+        return (_removed, removal is null);
+    }
+
+    private async Task<Removal?> TryMakeRoomAsync(bool sparesOrphans)
+    {
+        try
+        {
+            return Add(await new OldBackups(target, cancellation) { SparesOrphans = sparesOrphans }.RemoveAsync(cluster, keep));
+        }
+        catch (BackupException)
+        {
+            // The backup may fit anyway, and the pruning after it reports the cause.
+            return null;
+        }
+    }
+
+    private Removal? Add(Removal? removal)
+    {
+        if (removal is not null) _removed = new([.. _removed.Backups, .. removal.Backups], _removed.Parts + removal.Parts);
+        return removal;
+    }
+}
