@@ -15,7 +15,10 @@ internal sealed class SweepRun(MemoryTarget files, TargetMutation mutation)
     private readonly List<string> _reported = [];
     private readonly List<string> _violations = [];
     private Task _rival = Task.CompletedTask;
-    private TaskCompletionSource _commandEnded = new();
+
+    // The two processes take turns: each runs until it pauses.
+    private TaskCompletionSource _rivalPaused = new();
+    private TaskCompletionSource _rivalResumed = new();
 
     /// <summary>Commands that ended with an error.</summary>
     public int Failures { get; private set; }
@@ -37,12 +40,7 @@ internal sealed class SweepRun(MemoryTarget files, TargetMutation mutation)
     {
         _reported.AddRange((await files.ListAsync(TargetLayout.Manifests, default)).Keys.Select(file => file[..^5]));
         target.WhileLate = () => StartRivalAsync(isRivalBlind);
-        // If both processes wait, the other one goes on.
-        target.OnPause = () =>
-        {
-            if (!_rival.IsCompleted) _commandEnded.TrySetResult();
-            return _rival;
-        };
+        target.OnPause = ResumeRivalAsync;
         Func<Task>[] commands =
         [
             () => BackUpAndPruneAsync(target, 2, trustsParts: false),
@@ -53,9 +51,9 @@ internal sealed class SweepRun(MemoryTarget files, TargetMutation mutation)
         var before = files.Copy();
         foreach (var command in commands)
         {
-            (target.StaleState, before, _commandEnded) = (before, files.Copy(), new());
+            (target.StaleState, before) = (before, files.Copy());
             await TryAsync(command);
-            _commandEnded.TrySetResult();
+            while (!_rival.IsCompleted) await ResumeRivalAsync();
             await _rival;
             await CheckAsync();
             // Markers that a failed command left behind expire.
@@ -107,18 +105,26 @@ internal sealed class SweepRun(MemoryTarget files, TargetMutation mutation)
     /// <summary>Completes when the other process has ended, or has to wait for this one.</summary>
     private async Task StartRivalAsync(bool isBlind)
     {
-        var waits = new TaskCompletionSource();
+        var paused = _rivalPaused = new();
         using var target = new FaultyTarget(files, TargetFault.Empty, isBlind ? 1 : int.MaxValue, lasts: true, mutation)
         {
             Folder = "in-use",
             OnPause = () =>
             {
-                waits.TrySetResult();
-                return _commandEnded.Task;
+                var resumed = _rivalResumed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                _rivalPaused.SetResult();
+                return resumed.Task;
             },
         };
         _rival = TryAsync(() => BackUpAndPruneAsync(target, Versions.Length - 1, trustsParts: false));
-        await Task.WhenAny(_rival, waits.Task);
+        await Task.WhenAny(_rival, paused.Task);
+    }
+
+    private async Task ResumeRivalAsync()
+    {
+        var paused = _rivalPaused = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _rivalResumed.TrySetResult();
+        await Task.WhenAny(_rival, paused.Task);
     }
 
     private async Task TryAsync(Func<Task> command)
