@@ -11,7 +11,7 @@ internal sealed class LoadShedding(Random random)
     /// <returns>Null: the call may be queued.</returns>
     public DynamoException? Shed(TimeSpan now)
     {
-        if (_calls.Admits(random.NextDouble())) return null;
+        if (_calls.Admits(random.NextDouble(), now)) return null;
         _calls.Ended(isOverload: true, now);
         return Failures.Throttled(_cause);
     }
@@ -33,6 +33,6 @@ internal sealed class LoadShedding(Random random)
     {
         if (call.IsRefused) _retries.Ended(isOverload: true, now);
         call.IsRefused = true;
-        return _retries.Admits(random.NextDouble());
+        return _retries.Admits(random.NextDouble(), now);
     }
 }

@@ -20,19 +20,26 @@ public sealed class Throttle
 
     /// <summary>Whether to send the next request.</summary>
     /// <param name="chance">From 0 to 1, drawn for this request.</param>
-    public bool Admits(double chance) => chance >= (_ended - (SentPerTaken * _taken)) / (_ended + Few);
+    public bool Admits(double chance, TimeSpan now)
+    {
+        Age(now);
+        return chance >= (_ended - (SentPerTaken * _taken)) / (_ended + Few);
+    }
 
     /// <summary>Notes the end of a request.</summary>
     /// <param name="isOverload">The nodes refused it for want of capacity, or it was not sent because they would have.</param>
     public void Ended(bool isOverload, TimeSpan now)
     {
-        // Not for each request: the power costs more than the rest.
-        if (now - _agedAt > HalfLife / 20)
-        {
-            var left = Math.Pow(0.5, (now - _agedAt) / HalfLife);
-            (_ended, _taken, _agedAt) = (_ended * left, _taken * left, now);
-        }
+        Age(now);
         _ended++;
         if (!isOverload) _taken++;
+    }
+
+    private void Age(TimeSpan now)
+    {
+        // Not for each request: the power costs more than the rest.
+        if (now - _agedAt <= HalfLife / 20) return;
+        var left = Math.Pow(0.5, (now - _agedAt) / HalfLife);
+        (_ended, _taken, _agedAt) = (_ended * left, _taken * left, now);
     }
 }

@@ -27,6 +27,14 @@ public sealed class ThrottleTests
         Assert.Equal(300, RunSecond(asked: 300, capacity: 500));
     }
 
+    [Fact]
+    public void The_first_request_after_an_idle_time_is_sent()
+    {
+        RunSecond(asked: 5000, capacity: 0);
+        Assert.False(_throttle.Admits(chance: 0.5, _now));
+        Assert.True(_throttle.Admits(chance: 0.001, _now + TimeSpan.FromSeconds(10)));
+    }
+
     // The requests come at equal intervals, and the nodes take the first ones of each hundredth of a second.
     private int RunSecond(int asked, int capacity)
     {
@@ -37,7 +45,7 @@ public sealed class ThrottleTests
             for (var i = 0; i < asked / 100; i++)
             {
                 _now += TimeSpan.FromSeconds(1.0 / asked);
-                var isSent = _throttle.Admits(_random.NextDouble());
+                var isSent = _throttle.Admits(_random.NextDouble(), _now);
                 if (isSent) sent++;
                 _throttle.Ended(isOverload: !isSent || taken++ >= capacity / 100, _now);
             }
