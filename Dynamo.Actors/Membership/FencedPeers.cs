@@ -19,13 +19,8 @@ internal sealed class FencedPeers
 
     public void Use(MismatchedPeers peers) => _mismatched = peers.Addresses;
 
-    // A removed node still counts while its plan could lose to another one, or is still moving the node's partitions.
     public void Use(ClusterState state) => _addresses =
-    [
-        .. state.Members.Values
-            .Where(m => m.Status == MemberStatus.Removed && state.IsGoneForGood(m.Id) && state.Ring.Serving.PartitionsOwnedBy(m.Id) == 0)
-            .Select(m => m.Address).Except(state.Present.Select(m => m.Address)),
-    ];
+        [.. state.Members.Values.Where(state.IsFenced).Select(m => m.Address).Except(state.Present.Select(m => m.Address))];
 
     public bool Has(IActorRef sender) =>
         _addresses.Count + _mismatched.Count > 0 && sender.Path.Address is { Host: { } host, Port: { } port }

@@ -26,7 +26,8 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
                 if (attempt > 0 && (wanted is null || (wanted == bucket.Options && bucket.Entry.Version > 0)))
                 {
                     var excluded = holders.Where(peer => !here.State.Links.Holds(peer, patch.Bucket));
-                    return new ChangedBucket(bucket, [.. spread.Unreached, .. await UnawareAsync(here, excluded).ConfigureAwait(false)]);
+                    var unaware = await UnawareAsync(here, excluded).ConfigureAwait(false);
+                    return new ChangedBucket(bucket, [.. spread.Unreached, .. StillWriting(here.State), .. unaware]);
                 }
                 if (attempt == MaxAttempts)
                     throw new DynamoUnavailableException($"other commands keep changing the options of bucket {patch.Bucket}: try again");
@@ -48,6 +49,10 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
         return patch.ApplyTo(here.State, context).Refused is { } reason
             ? throw new DynamoBadRequestException(reason) : Task.CompletedTask;
     }
+
+    // A removed node may still run, unaware of its removal, and coordinate writes under the former options.
+    private static IEnumerable<NodeId> StillWriting(ClusterState state) =>
+        state.Members.Values.Where(m => m.Status == MemberStatus.Removed && !state.IsFenced(m)).Select(m => m.Id);
 
     // A site that is left out takes the bucket's writes until all its nodes know. It is named like an unreached node.
     private async Task<List<NodeId>> UnawareAsync(ClusterDirectory here, IEnumerable<string> sites)

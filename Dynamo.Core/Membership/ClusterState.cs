@@ -98,6 +98,13 @@ public sealed record ClusterState(
     public bool IsGoneForGood(NodeId node) =>
         Members.TryGetValue(node, out var member) && member.IsGone && (member.Status == MemberStatus.Left || !UnawareOfChange.Any());
 
+    /// <summary>
+    /// Replicas refuse the writes of a removed node, but not while its plan could lose to another one, or is still moving
+    /// the node's partitions.
+    /// </summary>
+    internal bool IsFenced(Member member) =>
+        member.Status == MemberStatus.Removed && IsGoneForGood(member.Id) && Ring.Serving.PartitionsOwnedBy(member.Id) == 0;
+
     public ClusterState With(ClusterHeader header) => this with { Header = Header.Merge(header) };
 
     internal ClusterState With(LinkState links) => links.IsEmpty ? this : this with { Links = Links.Merge(links) };

@@ -45,6 +45,25 @@ public sealed class RegressionTests
     });
 
     [Fact]
+    public void A_change_of_options_names_a_removed_node_whose_writes_still_count() => Run(nodes: 5, spares: 0, s =>
+    {
+        var (contact, removed) = (s.Nodes[0], s.Nodes[4]);
+        Isolate(s, removed);
+        s.Cluster.World.StallsRepair = true;
+        s.Cluster.Finish(s.Admin.StageAsync(contact.Address, removed.Id, ChangeKind.ForceRemove, null, Timeout));
+        s.Cluster.Finish(s.Admin.SubmitAsync(contact.Address, s.Cluster.Run(s.Admin.PlanAsync(contact.Address, Timeout), Limit), Timeout));
+
+        Assert.Equal([removed.Id], Unreached(ttlMs: 1000));
+        AssertReached(!contact.State.Ring.IsSettled);
+        s.Cluster.World.StallsRepair = false;
+        s.Await(() => contact.State.Ring.IsSettled);
+        Assert.Empty(Unreached(ttlMs: 2000));
+
+        IReadOnlyList<NodeId> Unreached(long ttlMs) => s.Cluster.Run(
+            s.Admin.ChangeBucketAsync(contact.Address, "b", options => options with { TtlMs = ttlMs }, Timeout), Limit).Unreached;
+    });
+
+    [Fact]
     public void The_history_has_the_ring_change_that_a_larger_N_starts() => OwnThread.Run(() =>
     {
         var (world, wide) = (new SimWorld(1), BucketOptions.Default with { Quorum = new(4, 2, 2) });
