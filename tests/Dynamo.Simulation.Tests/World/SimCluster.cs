@@ -186,7 +186,7 @@ public sealed class SimCluster : IDisposable
         }
     }
 
-    /// <summary>Creates the shape's buckets, and gives a change of N time to end.</summary>
+    /// <summary>Creates the shape's buckets, and awaits the end of their changes of N, which no history records.</summary>
     public void MakeBuckets()
     {
         if (Shape.Buckets.IsEmpty) return;
@@ -194,7 +194,10 @@ public sealed class SimCluster : IDisposable
         foreach (var (name, options) in Shape.Buckets)
             Run(admin.SetBucketAsync(Members.First().Address, name, options, TimeSpan.FromSeconds(5)), TimeSpan.FromSeconds(10));
         World.Network.Process(NameOf("clerk")).Kill();
-        World.RunFor(TimeSpan.FromSeconds(Shape.Buckets.Values.All(bucket => bucket.Quorum.N == Shape.Default.Quorum.N) ? 1 : 5));
+        World.RunFor(TimeSpan.FromSeconds(1));
+        // A change of N cannot end without a founder that has not started.
+        for (var left = _options.HasLateFounder ? 4 : 60; left > 0 && Members.Any(node => node.IsChangingN); left--)
+            World.RunFor(TimeSpan.FromSeconds(1));
     }
 
     /// <summary>An administrator on a machine of its own.</summary>
@@ -297,6 +300,17 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
             var saved = Engine!.GetMeta("cluster");
             if (!saved.AsSpan().SequenceEqual(_state.Saved)) _state = (saved, Read(saved));
             return _state.Read;
+        }
+    }
+
+    /// <summary>By the saved moves, which <see cref="State"/> lacks.</summary>
+    public bool IsChangingN
+    {
+        get
+        {
+            if (Engine!.GetMeta("moves") is not { } saved) return false;
+            var from = new ByteReader(saved);
+            return MoveCodec.ReadInto(State, ref from).OpenMoves.Any();
         }
     }
 
