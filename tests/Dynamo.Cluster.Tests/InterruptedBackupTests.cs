@@ -34,6 +34,8 @@ public sealed class InterruptedBackupTests : IDisposable
                 using var other = BackupTargets.Open(_host.At("other"));
                 Assert.Equal(Keys, (await BackUpAsync(other)).Backup.Records);
                 _host.LimitFiles(null);
+                // The node could not save the time of that backup, and reopens its store.
+                await Waiting.UntilAsync(async () => (await dynamo.TryOverwriteAsync("key-0", new byte[2000])).IsDone, Timeout);
             }
         }
 

@@ -42,6 +42,8 @@ public sealed partial class PrometheusTests : IDisposable
         Assert.True(up.Status == 0, up.Errors);
         var prometheus = await StartAsync(http);
         await using var client = await Cli.ConnectAsync(await _dynamo.AddressesAsync());
+        var backup = await _dynamo.RunAsync("admin", "backup", "backups", "--timeout", "30s");
+        Assert.True(backup.Status == 0, backup.Errors);
         foreach (var expression in (string[])[.. DashboardExpressions(), .. AlertMetrics()])
         {
             // This cluster has no links.
