@@ -11,6 +11,10 @@ namespace Dynamo.Backup.Restore;
 /// <summary>Reads the selected records of a backup, each key once, and verifies each part at its end.</summary>
 internal sealed class BackupRecords(IBackupTarget target, Manifest backup, RestoreOptions options)
 {
+    // From an object store, each part is a download into the temporary directory. Small partitions overlap theirs.
+    private const int MaxOpenPartitions = 4;
+    private const long MaxOpenBytes = 64 << 20;
+
     private readonly KeyPrefix _selected =
         new(options.Bucket is { } bucket ? StorageKey.EncodedStart(bucket, options.Prefix.Span) : []);
 
@@ -19,17 +23,34 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
     public async IAsyncEnumerable<BackupItem> ReadAsync(
         Action<long> progress, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var done = 0L;
-        foreach (var partition in PartChain.Of(backup.Parts).GroupBy(chain => chain.Top.Partition))
+        var waiting = new Queue<PartChain[]>(PartChain.Of(backup.Parts).GroupBy(chain => chain.Top.Partition)
+            .Select(partition => partition.DistinctBy(chain => chain.Content.Hash).ToArray()));
+        var open = new Queue<ChainReader[]>();
+        try
         {
-            // Hints and records are merged first, or a tombstone could be restored and reaped before its value arrives.
-            var copies = partition.DistinctBy(chain => chain.Content.Hash).Select(chain => target
-                .RecordsAsync(chain, cancellation).Where(record => _selected.Matches(record.Key))
-                .SelectMany(record => ItemsOf(record, chain))).ToArray();
-            await foreach (var item in ReplicaMerge.Of(copies, ModeOf).WithCancellation(cancellation)) yield return item;
-            progress(done += partition.Sum(chain => chain.Content.Bytes));
+            for (var done = 0L; waiting.Count + open.Count > 0; progress(done))
+            {
+                while (waiting.TryPeek(out var next) && HasRoom(open, next))
+                    open.Enqueue([.. waiting.Dequeue().Select(chain => new ChainReader(target, chain, cancellation))]);
+                // Hints and records are merged first, or a tombstone could be restored and reaped before its value arrives.
+                var copies = open.Peek().Select(reader => reader.RecordsAsync().Where(record => _selected.Matches(record.Key))
+                    .SelectMany(record => ItemsOf(record, reader.Chain))).ToArray();
+                await foreach (var item in ReplicaMerge.Of(copies, ModeOf).WithCancellation(cancellation)) yield return item;
+                foreach (var reader in open.Dequeue())
+                {
+                    done += reader.Chain.Content.Bytes;
+                    await reader.DisposeAsync();
+                }
+            }
+        }
+        finally
+        {
+            foreach (var reader in open.SelectMany(readers => readers)) await reader.DisposeAsync();
         }
     }
+
+    private static bool HasRoom(Queue<ChainReader[]> open, PartChain[] next) => open.Count == 0 || (open.Count < MaxOpenPartitions
+        && open.SelectMany(readers => readers).Select(reader => reader.Chain).Concat(next).Sum(c => c.Content.Bytes) <= MaxOpenBytes);
 
     // Damage can show here before the part's checksum does.
     private static List<BackupItem> ItemsOf(PartRecord record, PartChain chain)

@@ -5,31 +5,32 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Backup.Targets;
 
-/// <summary>Reads a partition's records from its base and deltas in a target.</summary>
-internal static class ChainReader
+/// <summary>Reads a partition's records from its base and deltas, once. All parts begin to open at construction.</summary>
+internal sealed class ChainReader(IBackupTarget target, PartChain chain, CancellationToken cancellation) : IAsyncDisposable
 {
-    /// <summary>Each part, and the result, is verified at its end.</summary>
-    /// <exception cref="MalformedBytesException">A part is missing or damaged.</exception>
-    public static async IAsyncEnumerable<PartRecord> RecordsAsync(
-        this IBackupTarget target, PartChain chain, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        // All at once, since each is a download from an object store.
-        Task<Stream>[] files = [.. chain.Layers.Select(part => OpenAsync(target, part, cancellation))];
-        try
-        {
-            var layers = chain.Layers.Zip(await Task.WhenAll(files), (part, file) => RecordsAsync(part, file, cancellation));
-            var records = chain.Top.Result is { } result ? VerifiedAsync(Deltas.Apply([.. layers]), chain.Top, result)
-                : layers.Single();
-            await foreach (var record in records.WithCancellation(cancellation)) yield return record;
-        }
-        finally
-        {
-            foreach (var file in files.Where(file => file.IsCompletedSuccessfully)) await (await file).DisposeAsync();
-        }
-    }
+    private readonly Task<Stream>[] _files = [.. chain.Layers.Select(part => OpenAsync(target, part, cancellation))];
+
+    public PartChain Chain => chain;
 
     public static MalformedBytesException Damage(ManifestPart part, string reason) =>
         new($"the part {part.Hash} of partition {part.Partition}: {reason}");
+
+    /// <summary>Each part, and the result, is verified at its end.</summary>
+    /// <exception cref="MalformedBytesException">A part is missing or damaged.</exception>
+    public async IAsyncEnumerable<PartRecord> RecordsAsync()
+    {
+        var layers = chain.Layers.Zip(await Task.WhenAll(_files), (part, file) => RecordsAsync(part, file, cancellation));
+        var records = chain.Top.Result is { } result ? VerifiedAsync(Deltas.Apply([.. layers]), chain.Top, result)
+            : layers.Single();
+        await foreach (var record in records.WithCancellation(cancellation)) yield return record;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await ((Task)Task.WhenAll(_files))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        foreach (var file in _files.Where(file => file.IsCompletedSuccessfully)) await (await file).DisposeAsync();
+    }
 
     private static async Task<Stream> OpenAsync(IBackupTarget target, ManifestPart part, CancellationToken cancellation)
     {
