@@ -71,4 +71,24 @@ public sealed partial class DataCommandsTests
         Assert.Equal((4, 0), ((int)summary["imported"]!, (int)summary["repeatedKeys"]!));
         Assert.EndsWith("\n-2.5\tv-2.5\n9\tv9\n10\tv1E+1\nplain\n", ran.Output);
     }
+
+    [Fact]
+    public async Task Tuples_are_written_bounded_and_listed_by_their_parts()
+    {
+        const string types = "--sort-type time --sort-type number";
+        string[] script =
+        [
+            $"put cy a --sort 2030-01-31 --sort 10 {types}", $"put cy b --sort 2030-02-01 --sort 9 {types}",
+            $"query cy --to 2030-01-31 {types}", $"query cy --above 2030-01-31 {types} --json", $"list --items {types}",
+            "query cy --to 2030-01-31",
+        ];
+        var ran = await nodes.Cli.RunOnAsync(script, "shell", "--bucket", "tuples", "--timeout", "30s");
+        Assert.True(ran.Status == 0, ran.Errors);
+        var lines = ran.Output.TrimEnd().Split('\n')[^4..];
+        Assert.Equal("2030-01-31T00:00:00.0000000Z 10\ta", lines[0]);
+        Assert.Contains("\"sortParts\":[\"2030-02-01T00:00:00.0000000Z\",\"9\"]", lines[1], StringComparison.Ordinal);
+        Assert.Equal(["cy\t2030-01-31T00:00:00.0000000Z 10", "cy\t2030-02-01T00:00:00.0000000Z 9"],
+            lines[2..].Order(StringComparer.Ordinal));
+        Assert.Contains("add --sort-type time", ran.Errors, StringComparison.Ordinal);
+    }
 }
