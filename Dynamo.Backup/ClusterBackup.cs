@@ -102,10 +102,12 @@ public sealed class ClusterBackup(
         };
         var catalog = new BackupCatalog(target);
         var name = await catalog.WriteAsync(backup, cancellation);
-        List<string> warnings = [.. LifecycleWarnings.Of(catalog.Expires, parts.Archived, await target.ArchiveRulesAsync(cancellation))];
+        List<string> warnings =
+            [.. LifecycleWarnings.Of(catalog.Expires, parts.Archived, await target.ArchiveRulesAsync(cancellation))];
         if (!backup.MayLackWrites && HasNewFormat(cluster) && !await TryAnnounceAsync(stores, admin.Nodes.Now - startedAt))
             warnings.Add("no node has confirmed this backup, so status may show the age of an older one");
-        var report = new BackupReport(name, backup, parts.Written, partitions.BytesRead, stores.Lost, copies.Sum(c => c.State.Unreadable))
+        var report = new BackupReport(
+            name, backup, parts.Written, partitions.BytesRead, stores.Lost, copies.Sum(c => c.State.Unreadable))
         {
             Warnings = warnings,
         };

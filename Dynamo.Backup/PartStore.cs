@@ -133,8 +133,8 @@ internal sealed class PartStore
         async Task AddChangesAsync(PartWriter delta)
         {
             await using var now = PrivateFile.OpenRead(wholeFile);
-            var changes = Deltas.Between(
-                _target.RecordsAsync(beneath, cancellation), PartReader.RecordsAsync(now, whole.Hash, cancellation));
+            await using var before = new ChainReader(_target, beneath, cancellation);
+            var changes = Deltas.Between(before.RecordsAsync(), PartReader.RecordsAsync(now, whole.Hash, cancellation));
             await foreach (var record in changes.WithCancellation(cancellation)) delta.Add(record);
         }
     }

@@ -51,7 +51,8 @@ public static class Asking
     public static AskTimeoutException NoAnswer(IActorRef target, TimeSpan timeout) => new($"no answer from {target.Path} within {timeout.TotalSeconds:0.###}s");
 
     /// <summary>As <see cref="Ask"/>, for code outside actors: it continues on the system's default dispatcher, where it may take its time.</summary>
-    public static Task<T> AskFromOutside<T>(this ActorSystem system, IActorRef target, object message, TimeSpan timeout, CancellationToken cancellation = default) =>
+    public static Task<T> AskFromOutside<T>(
+        this ActorSystem system, IActorRef target, object message, TimeSpan timeout, CancellationToken cancellation = default) =>
         system.Outside(target.Ask<T>(message, timeout, cancellation));
 
     /// <summary>Moves the continuations of an ask to the system's default dispatcher.</summary>

@@ -16,7 +16,8 @@ internal sealed class HintScans(IStorageEngine engine, IActorRef node, int pageB
 
     public BackupPage Page(NodeId owner, BackupPlace at)
     {
-        if (!_latest.TryGetValue(owner, out var scan) || at == default) scan = new(new(node), default(BackupPlace), scan?.Damaged ?? 0);
+        if (!_latest.TryGetValue(owner, out var scan) || at == default)
+            scan = new(new(node), default(BackupPlace), scan?.Damaged ?? 0);
         var page = BackupPage.From(at, pageBytes, (after, max) => scan.Records.ScanHints(engine, owner, after, max));
         _latest[owner] = at == scan.Next ? scan with { Next = page.Next } : scan;
         return page;

@@ -50,7 +50,9 @@ internal sealed class SnapshotActor(
             case CoverageQuery asked:
                 Sender.Tell(Try(() => new SnapshotCoverage(Find(asked.Id).Snapshot.Coverage with { Lost = losses.Partitions })));
                 break;
-            case SnapshotRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(Find(asked.Id).Snapshot.Page(asked.Partition, asked.At)))); break;
+            case SnapshotRecordsRequest asked:
+                TellAtPace(Try(() => new RecordsPage(Find(asked.Id).Snapshot.Page(asked.Partition, asked.At))));
+                break;
             case HintRecordsRequest asked: TellAtPace(Try(() => new RecordsPage(_hints.Page(asked.Owner, asked.At)))); break;
             case DropSnapshot drop: End(drop.Id, "its backup has ended"); break;
             case ViewChanged changed: _view = changed.View; break;

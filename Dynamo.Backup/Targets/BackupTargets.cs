@@ -56,7 +56,8 @@ public static class BackupTargets
     }
 
     /// <summary>Writes a small file.</summary>
-    internal static Task WriteAsync(this IBackupTarget target, string folder, string name, byte[] content, CancellationToken cancellation) =>
+    internal static Task WriteAsync(
+        this IBackupTarget target, string folder, string name, byte[] content, CancellationToken cancellation) =>
         target.WithNewFileAsync("the target", async file =>
         {
             PrivateFile.Write(file, content);

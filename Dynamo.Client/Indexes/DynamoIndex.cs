@@ -127,7 +127,8 @@ public sealed class DynamoIndex<T>
         var settled = await store.SettleRecordsAsync(doubted.Select(i => read[i].Entry)).ConfigureAwait(false);
         foreach (var (i, pair) in doubted.Zip(settled)) read[i] = pair;
         _ = TidyAsync(store.DeleteAsync([.. settled.Where(pair => pair.Record.Disproves(pair.Entry)).Select(pair => pair.Entry)]));
-        return new([.. from pair in read where pair.Record.Matches(pair.Entry) select new IndexMatch<T>(pair.Record.Record)], page.Next);
+        return new(
+            [.. from pair in read where pair.Record.Matches(pair.Entry) select new IndexMatch<T>(pair.Record.Record)], page.Next);
 
         // The result does not depend on the deletes, and a later lookup or sweep repeats those that fail.
         static async Task TidyAsync(Task deletes) => await deletes.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -51,7 +51,8 @@ public sealed class RegressionTests
         Isolate(s, removed);
         s.Cluster.World.StallsRepair = true;
         s.Cluster.Finish(s.Admin.StageAsync(contact.Address, removed.Id, ChangeKind.ForceRemove, null, Timeout));
-        s.Cluster.Finish(s.Admin.SubmitAsync(contact.Address, s.Cluster.Run(s.Admin.PlanAsync(contact.Address, Timeout), Limit), Timeout));
+        var plan = s.Cluster.Run(s.Admin.PlanAsync(contact.Address, Timeout), Limit);
+        s.Cluster.Finish(s.Admin.SubmitAsync(contact.Address, plan, Timeout));
 
         Assert.Equal([removed.Id], Unreached(ttlMs: 1000));
         AssertReached(!contact.State.Ring.IsSettled);

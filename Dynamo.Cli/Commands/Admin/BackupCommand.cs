@@ -23,18 +23,26 @@ internal static class BackupCommand
         var list = CommandLine.Flag("--list", "List the backups in the target.");
         var verify = CommandLine.Flag("--verify", "Check a backup's integrity; exits 1 if it is corrupt.");
         var name = Name("With --verify: the backup's name. Default: the newest.");
-        var keep = CommandLine.Number("--keep", "Keep this many of the newest backups; delete older ones and unreferenced files, before and after the backup.");
+        var keep = CommandLine.Number(
+            "--keep", "Keep this many of the newest backups; delete older ones and unreferenced files, before and after the backup.");
         var prune = CommandLine.Flag("--prune", "Only delete unreferenced files, and with --keep older backups. Needs no cluster.");
-        var cluster = new Option<string?>("--cluster") { Description = "With --prune --keep: whose backups, if the target has those of several clusters." };
+        var cluster = new Option<string?>("--cluster")
+        {
+            Description = "With --prune --keep: whose backups, if the target has those of several clusters.",
+        };
         keep.Validators.Add(result =>
         {
             if (result.Tokens is [var word] && !(int.TryParse(word.Value, out var count) && count > 0)) result.AddError($"--keep {word.Value}: expected a positive integer.");
         });
-        var command = new Command("backup", "Backs up the cluster while it serves. Parts already in the target are verified and reused.") { target, partial, trust, keep, prune, cluster, list, verify, name };
+        var command = new Command("backup", "Backs up the cluster while it serves. Parts already in the target are verified and reused.")
+        {
+            target, partial, trust, keep, prune, cluster, list, verify, name,
+        };
         command.Validators.Add(result =>
         {
             if (result.GetValue(list) && result.GetValue(verify)) result.AddError("--list and --verify cannot be combined.");
-            if (result.GetValue(prune) && (result.GetValue(list) || result.GetValue(verify))) result.AddError("--prune cannot be combined with --list or --verify.");
+            if (result.GetValue(prune) && (result.GetValue(list) || result.GetValue(verify)))
+                result.AddError("--prune cannot be combined with --list or --verify.");
             if (result.GetValue(cluster) is not null && !result.GetValue(prune)) result.AddError("--cluster requires --prune.");
             if (result.GetValue(name) is not null && !result.GetValue(verify)) result.AddError("--backup requires --verify.");
             if (result.GetResult(keep) is not null && (result.GetValue(list) || result.GetValue(verify))) result.AddError("--keep cannot be combined with --list or --verify.");
@@ -45,20 +53,22 @@ internal static class BackupCommand
             var catalog = new BackupCatalog(files);
             if (call.Get(list)) return await ListAsync(call, catalog);
             if (call.Get(verify)) return await VerifyAsync(call, catalog, await FindAsync(call, catalog, call.Get(name)));
-            if (call.Get(prune)) return await PruneAsync(call, files, call.Get(keep), call.Get(cluster));
+            if (call.Get(prune)) return await BackupPruning.RunAsync(call, files, call.Get(keep), call.Get(cluster));
             var (contact, info) = await call.FindAsync();
             var pruned = call.Get(keep) is { } count ? new PrunedBackup(files, info.Name, count, call.Cancellation) : null;
             var report = await (pruned?.RunAsync(BackUpAsync) ?? BackUpAsync());
             if (call.IsJson) PrintJson(report);
             else Print(report);
             foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
-            if (pruned is not null && await pruned.PruneAsync(report.Name) is var (removed, isInUse)) Print(call, removed, isInUse);
+            if (pruned is not null && await pruned.PruneAsync(report.Name) is var (removed, isInUse))
+                BackupPruning.Print(call, removed, isInUse);
             return ExitCodes.Done;
 
             async Task<BackupReport> BackUpAsync()
             {
                 using var progress = new ProgressLines();
-                return await new ClusterBackup(call.Admin, contact, files, call.Timeout, call.Get(partial), progress, call.Cancellation)
+                return await new ClusterBackup(
+                    call.Admin, contact, files, call.Timeout, call.Get(partial), progress, call.Cancellation)
                 {
                     TrustsParts = call.Get(trust),
                 }.RunAsync();
@@ -81,21 +91,6 @@ internal static class BackupCommand
     /// <summary>The line for a backup that may lack writes.</summary>
     public static string Incomplete(Manifest backup) =>
         $"the backup is incomplete: it may lack {(backup.IsInDoubt ? Shortfall.TextOf(backup.Doubts) : "acknowledged writes")}";
-
-    private static async Task<int> PruneAsync(AdminCall call, IBackupTarget target, int? keep, string? cluster)
-    {
-        // A mistyped path must not pass for a pruned target.
-        if (await new BackupCatalog(target).NamesWithDoubtsAsync(call.Cancellation) is []
-            && (await target.ListAsync(BackupCatalog.Parts, call.Cancellation)).Count == 0)
-            throw new FailedException("there is no backup in the target");
-        var removal = await new OldBackups(target, call.Cancellation).RemoveAsync(Choose, keep ?? int.MaxValue, spared: null);
-        Print(call, removal ?? new([], 0), isInUse: removal is null);
-        return removal is null ? ExitCodes.Failed : ExitCodes.Done;
-
-        string Choose(string[] all) => cluster is not null && all.Contains(cluster) ? cluster
-            : cluster is null && (keep is null || all.Length < 2) ? (all is [var only] ? only : "")
-            : throw new UsageException($"the target has backups of the clusters {string.Join(", ", all)}: name one with --cluster");
-    }
 
     private static async Task<int> ListAsync(AdminCall call, BackupCatalog catalog)
     {
@@ -162,25 +157,6 @@ internal static class BackupCommand
         if (backup.MayLackWrites) Console.Out.WriteLine(Incomplete(backup));
         if (report.Unreadable > 0) Console.Out.WriteLine($"{report.Unreadable} damaged records were skipped; 'dynamo admin verify' compares the replicas");
         Console.Out.WriteLine($"backup {report.Name}: {backup.Records} records, {Human.Bytes(backup.Bytes)} in {backup.Parts.Count} parts, of which {report.NewParts} are new");
-    }
-
-    private static void Print(AdminCall call, Removal removal, bool isInUse)
-    {
-        if (call.IsJson)
-        {
-            JsonLine.Print(json =>
-            {
-                json.WriteStrings("removed", removal.Backups);
-                json.WriteBoolean("targetInUse", isInUse);
-            });
-        }
-        else
-        {
-            if (!isInUse || removal.Backups.Count + removal.Parts > 0)
-                Console.Out.WriteLine($"removed {removal.Backups.Count} older backups and {removal.Parts} unreferenced files");
-            if (isInUse)
-                Console.Out.WriteLine("older backups stay for now: another backup or restore is using the target, or was killed in the last ten minutes");
-        }
     }
 
     private static void PrintJson(BackupReport report) => JsonLine.Print(json =>
