@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Dynamo.Remoting.Tests.Support;
 
 namespace Dynamo.Remoting.Tests;
@@ -42,6 +44,28 @@ public class StreamTests : TransportTest
         {
             for (var i = 0; i < 20 * sizes.Length; i++) AssertNumbered(i, sizes[i * 7 % sizes.Length], await inbox.Next());
         }
+    }
+
+    [Theory]
+    [InlineData(10_000)]
+    [InlineData(100_000)]
+    public async Task A_frame_that_arrives_slowly_counts_as_heartbeats_of_the_dialled_peer(int size)
+    {
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        var node = await Start();
+        var handle = await node.Transport.Associate(node.Address.WithPort(((IPEndPoint)server.LocalEndpoint).Port));
+        var inbox = Node.Listen(handle);
+        using var peer = await server.AcceptSocketAsync();
+        peer.NoDelay = true;
+        await Send(peer, [.. Header(8), .. Numbered(1, 8), .. Header(size)]);
+
+        var (frame, sent) = (Numbered(2, size).ToByteArray(), 0);
+        Until(() => peer.Send(frame.AsSpan(sent++, 1)) == 1 && inbox.Heartbeats >= 2);
+        await Send(peer, frame[sent..]);
+
+        AssertNumbered(1, 8, await inbox.Next());
+        AssertNumbered(2, size, await inbox.Next());
     }
 
     [Fact]

@@ -10,9 +10,13 @@ internal sealed class Inbox : IHandleEventListener
     private readonly Channel<ByteString> _payloads = Channel.CreateUnbounded<ByteString>();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _endings;
+    private int _heartbeats;
 
     /// <summary>Number of notifications of the association's end.</summary>
     public int Endings => Volatile.Read(ref _endings);
+
+    /// <summary>Heartbeats that the transport made up while a frame arrived slowly. As in Akka.Remote, they are no payloads.</summary>
+    public int Heartbeats => Volatile.Read(ref _heartbeats);
 
     public bool IsEmpty => !_payloads.Reader.TryPeek(out _);
 
@@ -22,6 +26,9 @@ internal sealed class Inbox : IHandleEventListener
     {
         switch (ev)
         {
+            case InboundPayload beat when ReferenceEquals(beat.Payload, Handshake.Heartbeat):
+                Interlocked.Increment(ref _heartbeats);
+                break;
             case InboundPayload payload:
                 Assert.True(_payloads.Writer.TryWrite(payload.Payload), "a payload came after the end");
                 break;
