@@ -45,7 +45,8 @@ public sealed class FeedPitfallTests
 
     [Theory]
     [InlineData(18, false, false)]
-    [InlineData(19.7, false, true)]
+    [InlineData(19.7, false, false)] // Past the cursor's deadline, but the nodes still retain the tombstone, and renew it.
+    [InlineData(21.5, false, true)]
     [InlineData(30, false, true)]
     [InlineData(0, true, false)]
     [InlineData(90, true, true)]
@@ -58,7 +59,7 @@ public sealed class FeedPitfallTests
             s.Remove("doomed");
             if (replacesAllNodes) s.ChangeRing([.. s.Cluster.Nodes.Take(3).Zip(s.Cluster.Nodes.Skip(3))]);
             s.Wait(away);
-            Assert.Equal(away >= 30 ? 0 : 3, s.CopiesOf("doomed"));
+            Assert.Equal(isExpired ? 0 : 3, s.CopiesOf("doomed"));
             if (isExpired)
             {
                 Assert.Equal("cursor-expired", Assert.Throws<DynamoCursorExpiredException>(() => s.CatchUp()).Code);
