@@ -177,6 +177,7 @@ internal sealed class QuorumPut : QuorumRequest
         void OnAssigned(Applied applied)
         {
             if (!Resume(span: null, isFailed: false)) return;
+            if (again is null) NoteEarlierAttempt(applied);
             Hold(applied.Versions.ValueBytes);
             Coordination.Named(applied, item.MaySpreadEarly, Bucket, Effects);
             RunEffects();
@@ -186,11 +187,19 @@ internal sealed class QuorumPut : QuorumRequest
         {
             if (!Resume(span, applied is null)) return;
             CheckOwnGaps();
+            if (again is null && applied is not null) NoteEarlierAttempt(applied);
             var mayHaveCommitted = failure?.GetBaseException() is StoreException { MayHaveCommitted: true };
             if (applied is not null) Coordination.Minted(applied, isSynced, Bucket, Effects);
             else Coordination.NotMinted(failure!.Message, failure is AskTimeoutException, Effects, mayHaveCommitted);
             RunEffects();
         }
+    }
+
+    // A resent put that finds its earlier attempt skips the check, and that attempt may have gone to any replica.
+    private void NoteEarlierAttempt(Applied applied)
+    {
+        if (_check is not null && (!applied.IsChange || _observed.Holding(_write.WriteId) is not null))
+            _check = _check with { IsFirst = false };
     }
 
     // Before and after the commit: a gap may close or open meanwhile.

@@ -32,9 +32,10 @@ public sealed class ResentConditionTests(Peers peers) : CoordinatorTest(peers)
         ExpectRead(n2, held.Read(new RecordKey(key)).Versions);
         ExpectMint();
         Assert.Equal("apple", Given.Text(ExpectMerge(n2, held).Set));
-        var context = ExpectReply<PutReply>().Context;
+        var reply = ExpectReply<PutReply>();
+        Assert.False(reply.Check!.IsFirst);
         Assert.Equal("apple", Given.Text(held.Read(new RecordKey(key)).Versions));
         using var contexts = NewContexts();
-        Assert.True(contexts.Open(context, key).Covers(deleted.Clock));
+        Assert.True(contexts.Open(reply.Context, key).Covers(deleted.Clock));
     }
 }
