@@ -98,6 +98,8 @@ internal sealed class Detection
 
     public void RoundAnswered() => _detector.RoundAnswered();
 
+    public void Reconnect(NodeAddress peer) => TransportCommands.Reconnect(_system, NodePaths.AddressOf(_system, peer));
+
     /// <summary>Carries out the pending effects.</summary>
     /// <param name="sender">Sender of the message that caused them.</param>
     public void Settle(IActorRef sender)
@@ -120,9 +122,7 @@ internal sealed class Detection
             case FailureEffect.Spread(var to, var suspicions): Tell(to, new SpreadSuspicions(origin, suspicions)); break;
             case FailureEffect.RefuteSelf(var incarnation): _node.Refute(incarnation); break;
             case FailureEffect.TellSender(var of): sender.Tell(new GossipDelta(origin, ClusterState.Empty.With(_node.State.Members[of]), null)); break;
-            case FailureEffect.Reconnect(var peer):
-                TransportCommands.Reconnect(_system, NodePaths.AddressOf(_system, peer.Address));
-                break;
+            case FailureEffect.Reconnect(var peer): Reconnect(peer.Address); break;
             default: Log(effect); break;
         }
     }

@@ -249,6 +249,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         Change(_founding.Found(_view.State, _self.Id));
         if (_life.IsServing) Change(Rebalancing.Apply(_view, _settings.Bucket));
         _detection.RoundEnded(_rounds.TakeUnanswered(_detection.NowMs), Sender);
+        foreach (var seed in _rounds.TakeSilentSeeds(_view.State, _detection.NowMs)) _detection.Reconnect(seed);
         var syn = Syn();
         foreach (var peer in _rounds.Next(_detection.Peers, _detection.Opinions.IsUnreachable, _view.State, _self.Address, _detection.NowMs)) GossiperAt(peer).Tell(syn);
     }

@@ -6,6 +6,8 @@ namespace Dynamo.Core.Membership;
 /// <summary>Chooses the peers of each gossip round (section 4.8 of the paper), and notes which did not answer.</summary>
 public sealed class GossipRounds(TimeSpan interval, ImmutableArray<NodeAddress> seeds, Random random)
 {
+    private const long SilenceMs = 10_000;
+    private readonly Dictionary<NodeAddress, long> _seedsAskedAtMs = [];
     private (NodeId Peer, long AtMs)? _asked;
 
     /// <summary>The peer of the last round, if it has not answered within half an interval. Reported once.</summary>
@@ -33,7 +35,20 @@ public sealed class GossipRounds(TimeSpan interval, ImmutableArray<NodeAddress> 
         // A node without a ring serves nobody, so it asks all at once.
         var asked = state.Ring.Serving.IsNone ? seeds : PeerChoice.Seed(seeds, isAlone, random) is { } seed ? [seed] : [];
         to.AddRange(asked.Where(s => s != self && !to.Contains(s)));
+        foreach (var stranger in to.Where(address => isAlone && !IsOfMember(address, state)))
+            _seedsAskedAtMs.TryAdd(stranger, nowMs);
         return to.ToImmutable();
+    }
+
+    /// <summary>
+    /// The seeds that have been asked for a while and are still unknown. Their connections need renewing, and the failure
+    /// detector does that only for members.
+    /// </summary>
+    internal NodeAddress[] TakeSilentSeeds(ClusterState state, long nowMs)
+    {
+        NodeAddress[] due = [.. _seedsAskedAtMs.Where(seed => nowMs - seed.Value >= SilenceMs).Select(seed => seed.Key)];
+        foreach (var seed in due) _seedsAskedAtMs.Remove(seed);
+        return Array.FindAll(due, seed => !IsOfMember(seed, state));
     }
 
     /// <returns>Whether the node is the peer of the open round.</returns>
@@ -43,4 +58,7 @@ public sealed class GossipRounds(TimeSpan interval, ImmutableArray<NodeAddress> 
         _asked = null;
         return true;
     }
+
+    private static bool IsOfMember(NodeAddress address, ClusterState state) =>
+        state.Members.Values.Any(member => member.Address == address);
 }

@@ -18,7 +18,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     private readonly SocketTransportSettings _settings;
     private readonly RemotingMetrics _metrics;
     private readonly ILoggingAdapter _log;
-    private readonly Action<Address> _greet;
+    private readonly Greetings _greetings;
     private readonly DirectDelivery? _direct;
     private readonly InFlightBudget _budget;
     private readonly FrameReader _reader;
@@ -29,6 +29,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     private volatile IHandleEventListener? _listener;
     private volatile bool _leaving;
     private volatile Address? _guest;
+    private volatile bool _awaitsGreeting;
     private bool _awaitsHandshake;
     private int _slowPathFrames;
     private volatile bool _hasWritten;
@@ -39,10 +40,9 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     /// <param name="isDialled">False: the other end connected itself, and its handshake comes first.</param>
     /// <param name="direct">The fast path. Null: every message goes through Akka.Remote.</param>
     /// <param name="budget">Counts the unsent responses and unfinished requests of a <see cref="Guest"/>.</param>
-    /// <param name="greet">Called with a <see cref="Guest"/>'s address before its handshake is passed on.</param>
     public SocketAssociationHandle(
         Address local, Address remote, bool isDialled, Wire wire, SocketTransportSettings settings, RemotingMetrics metrics, ILoggingAdapter log,
-        Action<Address> greet, DirectDelivery? direct, InFlightBudget budget, SlowTransfers transfers)
+        Greetings greetings, DirectDelivery? direct, InFlightBudget budget, SlowTransfers transfers)
         : base(local, remote)
     {
         _awaitsHandshake = !isDialled && settings.DialOnly.Count > 0;
@@ -50,7 +50,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         _settings = settings;
         _metrics = metrics;
         _log = log;
-        _greet = greet;
+        _greetings = greetings;
         _direct = direct;
         _guard = settings.Tls is { } tls && wire.Certificate is { } certificate ? new CertificateGuard(tls, certificate, log) : null;
         _budget = budget;
@@ -190,25 +190,30 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         if (_awaitsHandshake)
         {
             _awaitsHandshake = false;
-            if (Handshake.OriginOf(payload) is { } origin) Receive(origin);
-            else _guard?.DemandNode(system: null);
+            if (Handshake.OriginOf(payload) is not { } origin) _guard?.DemandNode(system: null);
+            else if (_settings.DialOnly.Contains(origin.System)) _guard?.MeetsNode(origin);
+            else
+            {
+                Greet(origin, kept ?? ByteString.CopyFrom(payload));
+                return;
+            }
         }
-        if (_leaving || (IsSettled() && _direct?.TryDeliver(payload, kept) == true)) return;
+        // Only heartbeats can follow a handshake that has no response yet.
+        if (_leaving || _awaitsGreeting || (IsSettled() && _direct?.TryDeliver(payload, kept) == true)) return;
         _slowPathFrames++;
         _listener?.Notify(new InboundPayload(kept ?? ByteString.CopyFrom(payload)));
     }
 
-    private void Receive(Address origin)
+    private void Greet(Address guest, ByteString handshake)
     {
-        if (_settings.DialOnly.Contains(origin.System))
-        {
-            _guard?.MeetsNode(origin);
-            return;
-        }
-        _guest = origin;
+        (_guest, _awaitsGreeting) = (guest, true);
         (_reader.Lease, _writer.Lease) = (_budget.Open(), _budget.Open());
-        _guard?.Knows(origin);
-        _greet(origin);
+        _guard?.Knows(guest);
+        _greetings.Greet(guest, () => IsOpen, () =>
+        {
+            _awaitsGreeting = false;
+            _listener?.Notify(new InboundPayload(handshake));
+        });
     }
 
     // A response to the first request could reach Akka.Remote before it has registered this connection, and make it

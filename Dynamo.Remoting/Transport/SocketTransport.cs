@@ -18,6 +18,7 @@ public sealed class SocketTransport : Transport
     private readonly SocketTransportSettings _settings;
     private readonly DirectDelivery? _direct;
     private readonly Connector _connector;
+    private readonly Greetings _greetings;
     private readonly RemotingMetrics _metrics;
     private readonly ILoggingAdapter _log;
     private readonly TaskCompletionSource<IAssociationEventListener> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -39,6 +40,7 @@ public sealed class SocketTransport : Transport
         var hasAdapters = config.GetStringList("applied-adapters", []).Count > 0;
         _direct = hasAdapters ? null : new DirectDelivery((ExtendedActorSystem)system);
         _connector = new Connector(_settings, PortForwards.Of(system), _log);
+        _greetings = new Greetings(system);
         _metrics = new RemotingMetrics(system.Name, _settings.Tls?.Chain);
     }
 
@@ -186,17 +188,13 @@ public sealed class SocketTransport : Transport
         return new InvalidAssociationException($"Cannot associate with {remote}: only systems named {string.Join(", ", _settings.DialOnly)} are dialled (dial-only)");
     }
 
-    // When a client reconnects, Akka.Remote may keep the writer of the old connection and only read from the new one.
-    // Dropping the endpoint before the handshake arrives makes it write to the new connection.
-    private void Greet(Address guest) => TransportCommands.DropEndpoint(System, guest);
-
     private static (string Host, int? Port) Key(Address address) => (address.Host, address.Port);
 
     private SocketAssociationHandle Open(Wire wire, Address remote, bool isDialled)
     {
         var local = Addresses.Of(SchemeIdentifier, System.Name, wire.LocalEndPoint, _settings.Hostname);
         var handle = new SocketAssociationHandle(
-            local, remote, isDialled, wire, _settings, _metrics, _log, Greet, _direct, InFlightBudget.Of(System),
+            local, remote, isDialled, wire, _settings, _metrics, _log, _greetings, _direct, InFlightBudget.Of(System),
             SlowTransfers.Of(System));
         _handles.TryAdd(handle, isDialled);
         handle.Closed.ContinueWith(

@@ -16,6 +16,7 @@ internal sealed class SimHandle : AssociationHandle
     private readonly DisassociateInfo _end;
     private readonly SimTransport _transport;
     private bool _awaitsGuest;
+    private bool _awaitsGreeting;
 
     // Frames that did not get through; null is the end of the stream.
     private readonly Queue<ByteString?> _held = new();
@@ -159,11 +160,18 @@ internal sealed class SimHandle : AssociationHandle
             _world.Note("came", _peer.Process, Process, frame.Length);
             if (_awaitsGuest)
             {
-                _awaitsGuest = false;
-                _transport.Greet(RemoteAddress);
+                (_awaitsGuest, _awaitsGreeting) = (false, true);
+                // A paused process reads a handshake before it finds that the connection is closed.
+                _transport.Greetings.Greet(RemoteAddress, () => true, Deliver);
             }
-            WhenRead(listener => listener.Notify(new InboundPayload(frame)));
+            else if (!_awaitsGreeting) Deliver();
         });
+
+        void Deliver()
+        {
+            _awaitsGreeting = false;
+            WhenRead(listener => listener.Notify(new InboundPayload(frame)));
+        }
     }
 
     private void Lost()

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Remote;
 using Akka.Remote.Transport;
 using Dynamo.Remoting;
 
@@ -20,6 +19,7 @@ public sealed class SimTransport : Transport
         Config = config;
         _dialOnly = system.Settings.Config.GetStringList("akka.remote.dot-netty.tcp.dial-only", []);
         Process = SimWorld.ProcessOf(system.Settings.Config);
+        Greetings = new Greetings(system);
         SchemeIdentifier = "sim";
         MaximumPayloadBytes = 16 << 20;
         Address = new Address("sim", system.Name, Process.Name, Process.Port);
@@ -29,6 +29,8 @@ public sealed class SimTransport : Transport
 
     internal Address Address { get; }
 
+    internal Greetings Greetings { get; }
+
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
         Process.World.Network.Listen(this);
@@ -37,10 +39,6 @@ public sealed class SimTransport : Transport
 
     /// <summary>The system is not dialled (dial-only), as in the product's transport.</summary>
     internal bool IsGuest(Address remote) => _dialOnly.Count > 0 && !_dialOnly.Contains(remote.System);
-
-    /// <summary>A guest connects: its earlier connection, if any, is forgotten, as in the product's transport.</summary>
-    internal void Greet(Address guest) =>
-        ((IRemoteActorRefProvider)((ExtendedActorSystem)System).Provider).Transport.Quarantine(guest.WithProtocol($"akka.{guest.Protocol}"), uid: null);
 
     public override bool IsResponsibleFor(Address remote) => true;
 
