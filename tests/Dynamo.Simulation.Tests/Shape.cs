@@ -42,16 +42,16 @@ public sealed record Shape(int Nodes, int Spares, int Partitions, BucketOptions 
     }
 
     /// <summary>Quorum numbers that keep the promise: no W below the one that <see cref="MaxLosses"/> counts on.</summary>
-    public QuorumRules AnotherQuorum(Random random) => Quorum(random, MaxLosses + 1);
+    public QuorumRules AnotherQuorum(Random random) => Quorum(random, MaxLosses + 1, Math.Min(Nodes, 4));
 
-    private static BucketOptions Options(Random random, int minW) => BucketOptions.Default with { Quorum = Quorum(random, minW) };
+    private static BucketOptions Options(Random random, int minW) => BucketOptions.Default with { Quorum = Quorum(random, minW, maxR: 4) };
 
-    private static QuorumRules Quorum(Random random, int minW)
+    private static QuorumRules Quorum(Random random, int minW, int maxR)
     {
         // A ring may have four nodes, which is fewer than N and must still make a quorum.
         var n = random.Next(minW, 6);
         if (random.Next(2) == 0 && (n / 2) + 1 is var majority && majority >= minW) return new(n, majority, majority);
-        return new QuorumRules(n, random.Next(1, Math.Min(n, 4) + 1), random.Next(minW, Math.Min(n, 3) + 1));
+        return new QuorumRules(n, random.Next(1, Math.Min(n, maxR) + 1), random.Next(minW, Math.Min(n, 3) + 1));
     }
 
     public override string ToString() =>

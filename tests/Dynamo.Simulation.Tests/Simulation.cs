@@ -80,7 +80,7 @@ public static class Simulation
         catch (Exception e)
         {
             // A search goes on with the next seed.
-            return new SimulationRun(seed, [$"the run broke: {e}"]);
+            return new SimulationRun(seed, [$"the run broke: {e}"]) { Log = SimWorld.Current?.Log ?? "" };
         }
     });
 
