@@ -67,9 +67,11 @@ public sealed record PutResult(DynamoContext Context, int W, IReadOnlyList<Write
 /// <param name="By">The node that checked it and coordinated the put.</param>
 /// <param name="IsFirst">
 /// True when the node believes itself the first replica of the key that is up. Conditional puts of a key exclude each other while all nodes agree on that one.
-/// False also for a resent put that found its earlier attempt, which another node may have checked.
 /// </param>
-/// <param name="Answered">How many replicas had said what the key holds.</param>
+/// <param name="Answered">
+/// How many replicas had said what the key holds. 0, and never the first: the put was resent, and another node had
+/// checked its earlier attempt.
+/// </param>
 public sealed record ConditionReceipt(NodeId By, bool IsFirst, int Answered);
 
 /// <summary>A node that took a write, and its role.</summary>

@@ -177,7 +177,7 @@ internal sealed class QuorumPut : QuorumRequest
         void OnAssigned(Applied applied)
         {
             if (!Resume(span: null, isFailed: false)) return;
-            if (again is null) NoteEarlierAttempt(applied);
+            NoteEarlierAttempt(applied);
             Hold(applied.Versions.ValueBytes);
             Coordination.Named(applied, item.MaySpreadEarly, Bucket, Effects);
             RunEffects();
@@ -187,7 +187,7 @@ internal sealed class QuorumPut : QuorumRequest
         {
             if (!Resume(span, applied is null)) return;
             CheckOwnGaps();
-            if (again is null && applied is not null) NoteEarlierAttempt(applied);
+            NoteEarlierAttempt(applied);
             var mayHaveCommitted = failure?.GetBaseException() is StoreException { MayHaveCommitted: true };
             if (applied is not null) Coordination.Minted(applied, isSynced, Bucket, Effects);
             else Coordination.NotMinted(failure!.Message, failure is AskTimeoutException, Effects, mayHaveCommitted);
@@ -195,11 +195,10 @@ internal sealed class QuorumPut : QuorumRequest
         }
     }
 
-    // A resent put that finds its earlier attempt skips the check, and that attempt may have gone to any replica.
-    private void NoteEarlierAttempt(Applied applied)
+    // A resent put that finds its earlier attempt skips the check.
+    private void NoteEarlierAttempt(Applied? applied)
     {
-        if (_check is not null && (!applied.IsChange || _observed.Holding(_write.WriteId) is not null))
-            _check = _check with { IsFirst = false };
+        if (_check is not null && applied is { WasMintedElsewhere: true }) _check = new(_check.By, IsFirst: false, Answered: 0);
     }
 
     // Before and after the commit: a gap may close or open meanwhile.

@@ -40,10 +40,11 @@ internal static class Receipt
         });
     }
 
-    private static string InWords(ConditionReceipt condition) =>
-        $"checked by {condition.By} against {condition.Answered} replica{(condition.Answered == 1 ? "" : "s")}; "
+    private static string InWords(ConditionReceipt condition) => condition.Answered == 0
+        ? $"{condition.By} found an attempt that another node had checked, so a competing put may also have succeeded"
+        : $"checked by {condition.By} against {condition.Answered} replica{(condition.Answered == 1 ? "" : "s")}; "
         + (condition.IsFirst ? "it is the key's first live replica, which serializes conditional puts"
-            : "it is not the key's first live replica or found an earlier attempt, so a competing put may also have succeeded");
+            : "it is not the key's first live replica, so a competing put may also have succeeded");
 
     private static string Role(WriteReceipt line) => line.FallbackFor is { } primary ? $"fallback for {primary}" : "primary";
 

@@ -81,6 +81,9 @@ public sealed record Applied
     /// <summary>The record's clock covered the write that lost: it had lost here before, or the kept write has seen it.</summary>
     public bool WasCovered { get; init; }
 
+    /// <summary>The write is a resent one, and another store has coordinated its earlier attempt.</summary>
+    internal bool WasMintedElsewhere { get; init; }
+
     /// <summary>The context of the writer from now on, for a write that got a dot. Almost always it has just made the whole set: then its writer has seen all of it, and no more.</summary>
     /// <param name="context">That of the write.</param>
     public CausalContext SeenBy(CausalContext context) => IsChange && Versions.LoneDot == _minted ? Versions.Clock : Versions.SeenBy(context, _minted);
@@ -184,7 +187,10 @@ public sealed record Mint(
         var after = held.Put(LaterThan(held, long.MinValue), store.Store, store.NextSequence, out var dot);
         var last = Conflicts == ConflictMode.LastWriteWins ? after.Versions.LastWriteOnly() : after.Versions;
         if (last.Bytes > MaxBytes && last.Bytes > held.Versions.Bytes && last.Siblings.Length > 1) return new Applied(Key, current, current);
-        return new Applied(Key, current, ReferenceEquals(last, after.Versions) ? after : after with { Versions = last }, dot);
+        return new Applied(Key, current, ReferenceEquals(last, after.Versions) ? after : after with { Versions = last }, dot)
+        {
+            WasMintedElsewhere = dot.Tenure.Store != store.Store,
+        };
     }
 
     // The value that the operation makes of all siblings replaces them.

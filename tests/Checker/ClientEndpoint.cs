@@ -104,8 +104,7 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
     {
         (o.Primaries, o.Reached, o.Context) =
             (receipt.Took.Count(took => took.FallbackFor is null), receipt.Datacenters, $"{receipt.Context}");
-        // The receipt of a resent put vouches for the node that checked it only if that was the first replica.
-        if (receipt.Condition is { By: var by } check && (check.IsFirst || !o.MayRepeat)
+        if (receipt.Condition is { By: var by, Answered: > 0 }
             && receipt.Took.Any(took => took.Node == by && took.FallbackFor is null))
             o.CheckedBy = by;
     }

@@ -33,7 +33,7 @@ public sealed class ResentConditionTests(Peers peers) : CoordinatorTest(peers)
         ExpectMint();
         Assert.Equal("apple", Given.Text(ExpectMerge(n2, held).Set));
         var reply = ExpectReply<PutReply>();
-        Assert.False(reply.Check!.IsFirst);
+        Assert.Equal(new ConditionCheck(Given.N1, IsFirst: false, Answered: 0), reply.Check);
         Assert.Equal("apple", Given.Text(held.Read(new RecordKey(key)).Versions));
         using var contexts = NewContexts();
         Assert.True(contexts.Open(reply.Context, key).Covers(deleted.Clock));
