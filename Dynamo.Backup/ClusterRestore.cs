@@ -73,7 +73,7 @@ public sealed class ClusterRestore(
         await using var use = await MarkAsync();
         var backup = await new BackupCatalog(target).ReadAsync(name, cancellation);
         var cluster = await CheckClusterAsync(options);
-        using var spool = options.Bucket is null ? null : new RecordSpool();
+        using var spool = options.Bucket is not null || backup.Parts.Any(part => part.Result is not null) ? new RecordSpool() : null;
         var survey = await SurveyAsync(name, backup, options, cluster.Limits, spool);
 
         // The cluster is inspected after the survey, which may take long.

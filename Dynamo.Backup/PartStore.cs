@@ -106,7 +106,7 @@ internal sealed class PartStore
     private async Task<PartChain?> TrySaveDeltaAsync(
         PartChain last, ManifestPart whole, string wholeFile, CancellationToken cancellation)
     {
-        var beneath = new PartChain(last.Layers[..Layering.Kept([.. last.Layers.Select(layer => layer.Bytes)])]);
+        var beneath = new PartChain(last.Layers[..Layering.Kept(whole.Partition, [.. last.Layers.Select(layer => layer.Bytes)])]);
         if (!PaysOff(delta: 0) || !await AllAsync(beneath, layer => IsReusableAsync(layer, cancellation))) return null;
         return await _target.WithNewFileAsync<PartChain?>("a part", async file =>
         {

@@ -59,6 +59,8 @@ public sealed record Manifest(
         RespectRequiredConstructorParameters = true,
     };
 
+    private static readonly JsonSerializerOptions CompactJson = new(Json) { WriteIndented = false };
+
     /// <summary>The buckets that stay in chosen data centres, with their names. Empty in backups of 0.6.0 and earlier.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>> BucketDatacenters { get; init; } =
         ImmutableDictionary<string, IReadOnlyList<string>>.Empty;
@@ -83,7 +85,8 @@ public sealed record Manifest(
     /// <returns>The content, and the backup's name: its time, and the start of the content's hash.</returns>
     public (string Name, byte[] Content) Write()
     {
-        var content = JsonSerializer.SerializeToUtf8Bytes(this, Json);
+        // With deltas it names thousands of parts, and would be a large share of a night.
+        var content = JsonSerializer.SerializeToUtf8Bytes(this, Form == DeltasForm ? CompactJson : Json);
         return ($"{Taken.UtcDateTime:yyyyMMdd-HHmmss}-{HashOf(content)}", content);
     }
 

@@ -5,7 +5,7 @@ namespace Dynamo.Backup.Restore;
 
 /// <summary>
 /// Keeps the records of a restore's first pass in a temporary file, so that the second pass need not search the whole
-/// backup again. Without room for them it gives up, and that only costs time.
+/// backup or fetch its deltas again. Without room for them it gives up, and that only costs time.
 /// </summary>
 internal sealed class RecordSpool : IDisposable
 {

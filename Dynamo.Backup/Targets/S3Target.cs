@@ -13,6 +13,7 @@ namespace Dynamo.Backup.Targets;
 internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBackupTarget
 {
     // S3 takes no more in one piece.
+    private const int MaxBytesInMemory = 64 << 10;
     private const long MaxPutBytes = 5_000_000_000;
     private const int Attempts = 3;
     private readonly Lazy<DirectoryInfo> _files = new(() => Directory.CreateTempSubdirectory("dynamo-backup-"));
@@ -183,13 +184,15 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
         return true;
     }
 
-    // Into a temporary file, so that a cut download can start again and a slow reader holds no connection.
+    // Into memory or a temporary file, so that a cut download can start again and a slow reader holds no connection.
     private async Task<Stream> DownloadAsync(string key, Action progress, CancellationToken stop)
     {
         using var response = await GetAsync(key, "bytes=0-", stop);
         if (response is null) return Stream.Null;
-        var buffer = new byte[64 << 10];
-        var copy = PrivateFile.Create(NewFile(), FileOptions.DeleteOnClose);
+        var isSmall = response.ContentLength is > 0 and <= MaxBytesInMemory;
+        var buffer = new byte[isSmall ? response.ContentLength : MaxBytesInMemory];
+        Stream copy = isSmall ? new MemoryStream((int)response.ContentLength)
+            : PrivateFile.Create(NewFile(), FileOptions.DeleteOnClose);
         try
         {
             for (int read; (read = await response.ResponseStream.ReadAsync(buffer, stop)) > 0; progress())

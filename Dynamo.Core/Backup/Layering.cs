@@ -8,12 +8,16 @@ internal static class Layering
 {
     public const int MaxDeltas = 8;
 
+    // Partitions differ in their longest chain, so that they do not all merge their deltas in the same night.
+    private const int Staggers = 5;
+
     // A restore reads at most this much more than a full backup has.
     private const double MinOverhead = 0.25, MaxOverhead = 0.5;
 
     /// <summary>The number of layers that stay beneath a new delta, which takes in the changes of the others.</summary>
     /// <param name="layers">The previous backup's, base first.</param>
-    public static int Kept(IReadOnlyList<long> layers) => layers.Count <= MaxDeltas ? layers.Count
+    public static int Kept(int partition, IReadOnlyList<long> layers) =>
+        layers.Count <= MaxDeltas - (partition % Staggers) ? layers.Count
         // Merging deltas of like size rewrites each change only a few times.
         : Enumerable.Range(1, layers.Count - 2)
             .FirstOrDefault(delta => layers[delta] <= layers.Skip(delta + 1).Sum(), layers.Count - 2);
