@@ -52,7 +52,7 @@ public sealed partial class DynamoClient
         if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new DynamoBadRequestException(reason);
         if (max is < 1 or > KeysPerPage) throw new DynamoBadRequestException($"the page size must be between 1 and {KeysPerPage} (got {max})");
         var (keys, began, mayBeStale) = (new List<DynamoKey>(), Now, false);
-        ListPlace? place = PlaceOf(token);
+        ListPlace? start = PlaceOf(token), place = start;
         var (dead, requests) = (0, RequestsOf(bucket, prefix, settings, cancellation));
         do
         {
@@ -65,9 +65,9 @@ public sealed partial class DynamoClient
                 place = reply.Keys.Length > left ? place.Value with { After = reply.Keys[left - 1] } : reply.Next;
                 mayBeStale |= reply.MayBeStale;
             }
-            catch (DynamoException) when (keys.Count > 0)
+            catch (DynamoException) when (keys.Count > 0 || place != start)
             {
-                // The caller gets these keys now, and the failure with the next page.
+                // The caller gets these keys now, and the failure with the next page, whose token names the partition.
                 break;
             }
         }
@@ -96,6 +96,8 @@ public sealed partial class DynamoClient
     internal int PROf(string bucket, RequestSettings settings) =>
         settings.PR ?? (Site?.Directory is { } cluster ? cluster.State.OptionsOf(bucket, cluster.Defaults).Quorum.PR : 0);
 
+    internal HashRing Ring => Site?.Directory?.State.Ring.Serving ?? HashRing.None;
+
     internal bool CanListAll => Level >= FeatureLevel.V060;
 
     /// <summary>One page of the keys of all buckets. It may include deleted keys. Needs <see cref="CanListAll"/>.</summary>
@@ -119,7 +121,7 @@ public sealed partial class DynamoClient
     private ListAhead RequestsOf(string bucket, ReadOnlyMemory<byte> prefix, RequestSettings? settings, CancellationToken cancellation)
     {
         var asked = settings ?? RequestSettings.Default;
-        return new(Site?.Directory?.State.Ring.Serving, (place, max) => AskAsync(
+        return new(Ring, (place, max) => AskAsync(
             ResultForm.List, new ListRequest(0, place, bucket, prefix, max, asked, 0) { Stale = asked.Stale }, asked, cancellation));
     }
 

@@ -8,9 +8,9 @@ namespace Dynamo.Client;
 /// Sends the requests of a listing, which a node answers for one partition at a time. While partitions have few keys, it
 /// asks for the following ones at once. The caller still gets the responses in order.
 /// </summary>
-/// <param name="ring">Only a guess at the partitions; null: nothing is asked ahead.</param>
+/// <param name="ring">Only a guess at the partitions; without any, nothing is asked ahead.</param>
 /// <param name="send">Asks for at most so many keys from a place.</param>
-internal sealed class ListAhead(HashRing? ring, Func<ListPlace, int, Task<ListReply>> send)
+internal sealed class ListAhead(HashRing ring, Func<ListPlace, int, Task<ListReply>> send)
 {
     // Together they bound the keys in memory to about two pages.
     private const int MaxAhead = 32, MaxKeysAhead = 64;
@@ -45,9 +45,9 @@ internal sealed class ListAhead(HashRing? ring, Func<ListPlace, int, Task<ListRe
     // As many partitions as the page will probably need, by the keys per partition so far.
     private void AskAhead(ListPlace place, int max)
     {
-        if (ring is null || ring.IsNone || _keys > _partitions * MaxKeysAhead / 2) return;
+        if (ring.IsNone || _keys > _partitions * MaxKeysAhead / 2) return;
         var count = Math.Min(Math.Min(MaxAhead, Growth * _partitions), (long)max * _partitions / (_keys + 1));
-        var first = ring.PartitionOf(place.From) + 1;
+        var first = ring.PartitionOf(place.Token) + 1;
         for (var partition = first; partition < Math.Min(first + count, ring.PartitionCount); partition++)
         {
             var start = new ListPlace(ring.Tokens(partition).First, null);

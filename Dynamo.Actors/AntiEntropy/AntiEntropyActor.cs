@@ -54,6 +54,10 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 
     private ClusterView View => _owners.View;
 
+    /// <summary>Null: the ring has the configured number of partitions.</summary>
+    private int? SplitCount => View.Level >= FeatureLevel.V080 && _trees.Forest.PartitionCount != _settings.Partitions
+        ? _trees.Forest.PartitionCount : null;
+
     private TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
     public static Props Props(DynamoSettings settings, IStorageEngine engine, IActorRef replica, BackgroundPace pace) =>
@@ -91,12 +95,11 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
             case ViewChanged changed: OnView(changed.View); break;
             case Due.Round: OnRound(); break;
             case Reconcile question: OnReconcile(question); break;
-            case TreeRoots roots: Sender.Tell(Compare(roots)); break;
-            case TreeNodes nodes: Sender.Tell(HashesOf(nodes)); break;
+            case TreeRoots or TreeNodes or LeafKeys: Sender.Tell(Answer(message, partitions: null)); break;
+            case SplitTreeRequest split: Sender.Tell(Answer(split.Request, split.Partitions)); break;
             case LinkTree(var peer, var (partition, level, indexes)):
                 Sender.Tell(new TreeHashes(TreeAnswers.Hashes(partition, level, indexes, _trees.SentTo(peer))));
                 break;
-            case LeafKeys leaves: Sender.Tell(_trees.Answer(leaves)); break;
             case ExchangeQuery: Sender.Tell(new ExchangeReport(_open?.Exchange.Peer, !_trees.Forest.IsBuilt, _keysDiffering)); break;
             case Answered { Message: Moved, To: ExchangeEffect.Move move } moved when moved.Of == _open: OnMoved(moved, move); break;
             case Answered answered when answered.Of == _open: OnAnswer(answered); break;
@@ -116,9 +119,22 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
 
     private void OnView(ClusterView view)
     {
+        var isSplit = !View.Ring.IsNone && view.Ring.PartitionCount != View.Ring.PartitionCount;
         _owners = new Placement(view, _settings.Bucket);
         _trees.Reshape(view.State);
+        if (!isSplit) return;
+        while (_askers.TryDequeue(out var asker))
+            asker.By.Tell(new Reconciled(asker.Question, Comparison.Failed, "the ring was split"));
+        if (_open is not null) Close(_open, "was interrupted by a split of the ring");
     }
+
+    private IWireMessage Answer(object request, int? partitions) => request switch
+    {
+        _ when partitions != SplitCount => new AdminRefused("the rings have different partition counts"),
+        TreeRoots roots => Compare(roots),
+        TreeNodes nodes => HashesOf(nodes),
+        _ => _trees.Answer((LeafKeys)request),
+    };
 
     // A new owner takes the comparison as proof that it has all acknowledged writes, which an incomplete store cannot give.
     private TreeDifferences Compare(TreeRoots roots) =>
@@ -271,7 +287,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
     private static LeafKeys LeavesOf(ExchangeEffect.AskKeys ask) => new(ask.Partition, ask.Leaves) { After = ask.After };
 
     private void Ask(OpenExchange open, IActorRef peer, ExchangeEffect to, IWireMessage question) =>
-        peer.Ask<object>(question, _settings.Request.Timeout)
+        peer.Ask<object>(SplitCount is { } count ? new SplitTreeRequest(count, question) : question, _settings.Request.Timeout)
             .PipeTo(Self, success: answer => new Answered(open, to, answer), failure: _ => new Answered(open, to, null));
 
     private void Move(OpenExchange open, ExchangeEffect.Move move)

@@ -32,6 +32,8 @@ internal sealed class Snapshot(
 
     public ulong Id => id;
 
+    public int PartitionCount => partitions.PartitionCount;
+
     /// <summary>Final once <see cref="IsComplete"/>: hashing adds the incomplete partitions.</summary>
     public ReplicaCoverage Coverage { get; private set; } = coverage;
 

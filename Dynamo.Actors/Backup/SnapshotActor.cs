@@ -48,7 +48,7 @@ internal sealed class SnapshotActor(
             case TakeSnapshot asked: Sender.Tell(Try(() => Take(asked))); break;
             case SnapshotQuery asked: Sender.Tell(Try(() => Find(asked.Id).State)); break;
             case CoverageQuery asked:
-                Sender.Tell(Try(() => new SnapshotCoverage(Find(asked.Id).Snapshot.Coverage with { Lost = losses.Partitions })));
+                Sender.Tell(Try(() => CoverageOf(Find(asked.Id).Snapshot)));
                 break;
             case SnapshotRecordsRequest asked:
                 TellAtPace(Try(() => new RecordsPage(Find(asked.Id).Snapshot.Page(asked.Partition, asked.At))));
@@ -64,9 +64,14 @@ internal sealed class SnapshotActor(
 
     protected override void PostStop() => _open.ForEach(open => open.Snapshot.Dispose());
 
+    private SnapshotCoverage CoverageOf(Snapshot snapshot) =>
+        new(snapshot.Coverage with { Lost = losses.PartitionsOf(snapshot.PartitionCount) });
+
     private SnapshotState Take(TakeSnapshot asked)
     {
         if (_open.Exists(open => open.Snapshot.Id == asked.Id)) return Find(asked.Id).State;
+        if (!_view.Ring.IsNone && _view.Ring.PartitionCount != asked.Partitions)
+            throw new StoreException("the ring was split as the backup started: run it again");
         var parts = HashRing.Founding([_view.Self], asked.Partitions, replicas: 1);
         if (_open.Count == MaxSnapshots) End(_open[0].Snapshot.Id, $"{MaxSnapshots} other backups are reading the node");
         var coverage = ReplicaCoverage.Of(_view, defaults) with { HasDamagedHints = _hints.Damaged > 0 };

@@ -22,14 +22,15 @@ internal sealed class Listing(
 
     public static Task<ClientReply> StartAsync(RequestContext context, ListRequest request)
     {
-        var partition = context.View.Ring.PartitionOf(request.Place.From);
+        var partition = context.View.Ring.PartitionOf(request.Place.Token);
+        var (first, last) = context.View.Ring.Tokens(partition);
         var quorum = new PageQuorum<KeysPage>(
             context, request, request.Bucket, partition,
             BucketsOf(context, request).Select(bucket => (bucket, RulesOf(context, request, bucket))),
             request.SpansBuckets ? ReadPurpose.Export : ReadPurpose.Page);
         var conflicts = context.OptionsOf(request.Bucket).Conflicts;
         return new Listing(request, quorum, conflicts, context.Settings.Request.ReplicaTimeout, context.Clock.NowMs)
-            .PageAsync(request.Place.From, context.View.Ring.Tokens(partition).Last);
+            .PageAsync(new Token(Math.Max(first.Value, request.Place.From.Value)), last);
     }
 
     // One bucket for each quorum that the listing must meet. The empty name has the default options.

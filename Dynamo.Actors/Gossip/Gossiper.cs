@@ -90,7 +90,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals, _mismatches);
         _isUnmarkedCopy = engine.IsCopy && saved.Links.PeersOf(settings.Cluster.Name).Any();
         _newStore = new NewStore(engine, isRestart: past is not null);
-        _rollCalls = new RollCaller(this, settings, engine, Self, isNew: past is null);
+        _rollCalls = new RollCaller(this, settings, engine, Context, isNew: past is null);
         _clocks = new Clocks(self.Id, settings.Clock, Context.System.Scheduler, Context.Parent, _log);
         _names.Start(past);
     }
@@ -162,12 +162,12 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case RefusalQuery query: Sender.Tell(new RefusalReport(_refusals.Between(query.Node, query.At))); break;
             case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
-            case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or SetFeed or RenewFeeds
-                or PatchBucket or BucketStatesRequest or LinksChanged or LastBackup when !_life.IsServing:
+            case RenewFeeds or BucketStatesRequest or LinksChanged or LastBackup when !_life.IsServing:
             case DirectoryRequest when !_life.ShowsDirectory:
                 break;
-            case StageChange or ClearChanges or CommitPlan or SetBucket or SetStaleReads or SetFeed or PatchBucket:
-                OnChange((IWireMessage)message);
+            case StageChange or StageSplit or ClearChanges or CommitPlan or CommitWhenPossible
+                or SetBucket or SetStaleReads or SetFeed or PatchBucket:
+                if (_life.IsServing) OnChange((IWireMessage)message);
                 break;
             case RenewFeeds renew:
                 Change(FeedRules.Renew(_view.State, renew.Sizes, _settings.Bucket));
@@ -226,6 +226,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _names.Tick();
         _life.On(new LifeEvent.Tick());
         _reach.Tick(_detection.NowMs);
+        if (_life.IsServing) _rollCalls.Tick();
         _warnings.Tick(_detection.NowMs);
         if (wasSilent && !IsSilent) Begin();
         if (_life.State.ToAsk is { } member) GossiperAt(member.Address).Tell(Syn());
@@ -245,9 +246,12 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _mismatches.RoundBegan();
         if (_life.IsServing) Change(_levels.Count(_view));
         if (_life.IsServing) _rollCalls.Step();
+        if (_rollCalls.Warning is { } stalled) _warnings.Raise("reaping", stalled, long.MaxValue);
+        else _warnings.Clear("reaping");
         _founding.RoundBegan();
         Change(_founding.Found(_view.State, _self.Id));
         if (_life.IsServing) Change(Rebalancing.Apply(_view, _settings.Bucket));
+        if (_life.IsServing) Change(WaitingPlan.Advance(_view.State, _self.Id, _settings.Bucket));
         _detection.RoundEnded(_rounds.TakeUnanswered(_detection.NowMs), Sender);
         foreach (var seed in _rounds.TakeSilentSeeds(_view.State, _detection.NowMs)) _detection.Reconnect(seed);
         var syn = Syn();
@@ -418,7 +422,12 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void Tell(ClusterView view)
     {
-        var changed = new ViewChanged(view, _hash) { Time = _clocks.Time, ReapableUpTo = _rollCalls.ReapableUpTo };
+        var changed = new ViewChanged(view, _hash)
+        {
+            Time = _clocks.Time,
+            ReapableUpTo = _rollCalls.ReapableUpTo,
+            Basis = _rollCalls.Basis,
+        };
         foreach (var listener in _listeners) listener.Tell(changed);
     }
 

@@ -20,6 +20,8 @@ internal static class OperatorChanges
             var state = change switch
             {
                 StageChange stage => Staging.Stage(view.State, stage.Node, stage.Kind, stage.By),
+                StageSplit => Staging.Split(view.State),
+                CommitWhenPossible(var plan) => Staging.CommitWhenPossible(view, settings.Bucket, plan.BaseEpoch, plan.PlanId),
                 ClearChanges => Staging.Clear(view),
                 CommitPlan commit => Staging.Commit(view, settings.Bucket, commit.BaseEpoch, commit.PlanId),
                 _ => throw new ArgumentException($"{change.GetType()} is not a change of the ring", nameof(change)),

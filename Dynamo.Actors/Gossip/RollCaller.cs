@@ -1,8 +1,11 @@
 using Akka.Actor;
 using Dynamo.Actors.Settings;
+using Dynamo.Actors.Storage;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
+using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Gossip;
 
@@ -10,7 +13,7 @@ namespace Dynamo.Actors.Gossip;
 internal sealed record StoreIsOld(ClusterState State);
 
 /// <param name="Log">Null: the store has failed, and the next round tries again.</param>
-internal sealed record AnswerSynced(AnswerLog? Log);
+internal sealed record AnswerSynced(AnswerLog? Log, Vouch? Vouch = null);
 
 /// <summary>Begins and answers <see cref="RollCalls"/> for this node, and judges its store by them.</summary>
 internal sealed class RollCaller
@@ -19,21 +22,30 @@ internal sealed class RollCaller
 
     // The lag that stamps tolerate then covers the longest request, which is half of the grace period.
     private const int CallsPerGrace = 2 * RollStamp.MaxLag;
+
+    // Each member must learn all answers. In larger clusters calls are rarer, so that their cost per member stays level.
+    private const int MembersPerInterval = 10;
+    private const int GracesToWarn = 10;
     private readonly IGossipNode _node;
+    private readonly DynamoSettings _settings;
+    private readonly ActorSystem _system;
     private readonly IStorageEngine _engine;
     private readonly IActorRef _gossiper;
     private readonly long _intervalMs;
     private readonly bool _isNew;
     private AnswerLog _log;
-    private long _nextCallMs;
+    private long _answeredAtMs;
+    private long _nextAnswerMs;
+    private bool _owesAnswer;
     private bool _isSyncing;
 
     /// <param name="isNew">The store had no state when the node started.</param>
-    public RollCaller(IGossipNode node, DynamoSettings settings, IStorageEngine engine, IActorRef gossiper, bool isNew)
+    public RollCaller(IGossipNode node, DynamoSettings settings, IStorageEngine engine, IActorContext gossiper, bool isNew)
     {
-        (_node, _engine, _gossiper, _isNew) = (node, engine, gossiper, isNew);
+        (_node, _settings, _engine, _isNew) = (node, settings, engine, isNew);
+        (_gossiper, _system) = (gossiper.Self, gossiper.System);
         _intervalMs = (long)settings.Tombstones.Grace.TotalMilliseconds / CallsPerGrace;
-        _nextCallMs = node.NowMs + _intervalMs;
+        _answeredAtMs = node.NowMs;
         _log = engine.IsCopy ? AnswerLog.Empty with { IsTrusted = true }
             : SavedState.Load(engine, settings, LogName, AnswerLog.Read) ?? AnswerLog.Empty;
         // The store has deleted the operator's mark, and the node may restart before it meets its peers.
@@ -42,6 +54,17 @@ internal sealed class RollCaller
 
     /// <inheritdoc cref="Membership.ViewChanged.ReapableUpTo"/>
     public long ReapableUpTo => _node.State.Level < FeatureLevel.V080 ? long.MaxValue : _log.ReapableUpTo(Calls);
+
+    /// <inheritdoc cref="Membership.ViewChanged.Basis"/>
+    public VouchBasis Basis => _node.State.Level < FeatureLevel.V080 ? default
+        : new(_log.SteadyLayout == Placement.SettledId(_node.State) ? _log.SteadyLayout : 0, Calls.Completed);
+
+    /// <summary>Names the members that have held up a call for long, and with it all reaping.</summary>
+    public string? Warning =>
+        _engine.Tombstones > 0 && _node.NowMs - _answeredAtMs > GracesToWarn * CallsPerGrace * _intervalMs
+        && Calls.Awaited.Where(_node.IsUnreachable).Order().ToArray() is [_, ..] down
+            ? $"tombstones are not reaped while {NodeNames.Some(down)} may hold a hint: start, replace or force-remove these nodes"
+            : null;
 
     private RollCalls Calls => new(_node.State);
 
@@ -52,14 +75,23 @@ internal sealed class RollCaller
     /// <summary>Begins a call if one is due, and answers the latest.</summary>
     public void Step()
     {
-        if ((_engine.Tombstones > 0 || _log.IsTrusted) && _node.NowMs >= _nextCallMs && !_isSyncing && Calls.MayBegin)
+        var nextCallMs = _answeredAtMs + (_intervalMs * Math.Max(1, _node.State.Present.Count() / MembersPerInterval));
+        if ((_engine.Tombstones > 0 || _log.IsTrusted) && _node.NowMs >= nextCallMs && !_isSyncing && Calls.MayBegin)
             _node.Change(_node.State.With(Calls.Begin()));
-        var calls = Calls;
-        if (_isSyncing || calls.HasAnswered(_node.Self.Id)) return;
-        (_isSyncing, _nextCallMs) = (true, _node.NowMs + _intervalMs);
-        var log = _log.Add(calls.Stamp, _engine.LastCommit);
-        Task.WhenAll(SavedState.SaveAsync(_engine, _node.State), _engine.SetMetaAsync(LogName, log.ToBytes()), _engine.SyncAsync())
-            .PipeTo(_gossiper, ActorRefs.NoSender, () => new AnswerSynced(log), _ => new AnswerSynced(null));
+        _owesAnswer = !_isSyncing && !Calls.HasAnswered(_node.Self.Id);
+        Tick();
+    }
+
+    /// <summary>
+    /// Answers an interval of running time after the last answer at the earliest. So five calls prove that every member
+    /// has run for a grace period, and has worked off the messages that waited for it during a pause.
+    /// </summary>
+    public void Tick()
+    {
+        if (!_owesAnswer || _node.NowMs < _nextAnswerMs) return;
+        (_owesAnswer, _isSyncing, _answeredAtMs, _nextAnswerMs) = (false, true, _node.NowMs, _node.NowMs + _intervalMs);
+        var log = _log.Add(Calls.Stamp, _engine.LastCommit, Placement.SettledId(_node.State));
+        AnswerAsync(log, _node.State, _node.Self).PipeTo(_gossiper, ActorRefs.NoSender, failure: _ => new AnswerSynced(null));
     }
 
     /// <returns>Whether the node has answered.</returns>
@@ -68,7 +100,18 @@ internal sealed class RollCaller
         _isSyncing = false;
         if (synced.Log is not { Last: { } call } log) return false;
         _log = log;
-        _node.Change(_node.State.With(Calls.Answer(_node.Self.Id, call)));
+        _node.Change(_node.State.With(Calls.Answer(_node.Self.Id, call, synced.Vouch)));
         return true;
+    }
+
+    // The sync comes last, so that no crash loses a hint that the vouch names.
+    private async Task<AnswerSynced> AnswerAsync(AnswerLog log, ClusterState state, Member self)
+    {
+        var saving = Task.WhenAll(SavedState.SaveAsync(_engine, state), _engine.SetMetaAsync(LogName, log.ToBytes()));
+        var found = log.SteadyLayout == 0 ? null
+            : await NodePaths.Of(_system, self.Id, self.Address, NodePaths.Scanner).Ask<ForeignRecordsFound>(
+                new FindForeignRecords(new(new ClusterView(self.Id, state, []), _settings.Bucket)), _settings.Tombstones.Grace);
+        await Task.WhenAll(saving, _engine.SyncAsync());
+        return new(log, found?.Partitions is { } held ? new Vouch(log.SteadyLayout, held) : null);
     }
 }

@@ -187,7 +187,9 @@ internal sealed class LinkActor : BackgroundJob
         ? new AdminRefused($"node {query.Excused} may be running")
         : Report(withState: false) with
         {
-            HasHints = _node.Engine.Failure is not null || _hints.HasUnshared(Now - TimeSpan.FromMilliseconds(query.AgeMs)),
+            HasHints = _node.Engine.Failure is not null || _hints.HasUnshared(Now - TimeSpan.FromMilliseconds(query.AgeMs))
+                    || (query.Layout != 0 && (query.Layout != Placement.SettledId(_node.View.State)
+                        || ForeignRecords.Strays(_node.Engine, _node.Owners).Any())),
         };
 
     private async Task<IWireMessage> DemandProofAsync(ProofOrder order)

@@ -1,5 +1,6 @@
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Links;
@@ -15,12 +16,16 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
     private readonly ProofSchedule _schedule = new(
         node.Settings.Links.Interval, node.Settings.Links.Timeout, node.Settings.Links.CompareInterval, node.Now);
 
+    private Gathering? _gathering;
+    private TimeSpan? _due;
     private int _passes;
 
     public Proof? Proof => _schedule.Proof;
 
     /// <summary>Why the last pass was incomplete, or null.</summary>
     public string? Failure { get; private set; }
+
+    private uint Layout => Placement.SettledId(node.View.State);
 
     private IEnumerable<int> Partitions =>
         Enumerable.Range(0, node.View.Ring.PartitionCount).Where(p => node.ComparerOf(p) == node.View.Self);
@@ -33,8 +38,7 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
             switch (_schedule.Stage)
             {
                 case ProofStage.Idle when channel.IsReady && node.Links.MayCompare(node.Name, channel.Peer):
-                    var canProve = CleanStops.Awaited(node.Owners).Length == 0;
-                    _schedule.Tick(node.Now, recovery.NeedsProofAfter, Partitions, canProve);
+                    Tick();
                     break;
                 case ProofStage.Gathering:
                     _schedule.Gathered(await GatherAsync(), recovery.Point, isCarried: CleanStops.Down(node.View).Length == 0);
@@ -44,25 +48,49 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
         }
     }
 
+    // Under a settled layout a proof goes on while members are down, and is finished although another restart has made
+    // the next one due. Otherwise overlapping outages would let none end.
+    private void Tick()
+    {
+        var (isSettled, isAnyDown) = (Layout != 0, CleanStops.Awaited(node.Owners).Length > 0);
+        var own = Partitions.Where(partition => node.Owners.Owners(partition)[0] == node.View.Self);
+        if (!isSettled || _due is null || recovery.Point?.At >= _due || !_schedule.Unproven(own).Any())
+            _due = isSettled && isAnyDown ? node.Now : recovery.NeedsProofAfter;
+        _schedule.Tick(node.Now, _due, Partitions, canProve: isSettled || !isAnyDown);
+    }
+
     /// <summary>Lets the journals catch up first, so that no write crosses twice.</summary>
     /// <returns>No member has had hints since the start that no primary has, so earlier writes are in the owners' trees.</returns>
     private async Task<bool> GatherAsync()
     {
-        var (start, excused, isNew) = (_schedule.Start, CleanStops.Excused(node.Owners), node.View.Level >= FeatureLevel.V070);
-        var withHints = node.Members.Where(member => member != excused).ToHashSet();
-        for (; channel.IsReady; await node.PauseAsync(node.Settings.Links.Interval))
+        var (began, excused) = (node.Now, CleanStops.Excused(node.Owners));
+        if (_gathering is not { } gathering || !gathering.Serves(_schedule.WantedFrom, Layout))
+            _gathering = gathering = new Gathering(_schedule.Start, Layout, excused, node.Members);
+        gathering.KeepExcusing(excused);
+        // A removal would have changed the layout, so these have left with a handoff.
+        gathering.Reported([.. gathering.Awaited.Except(node.Members)]);
+        _schedule.Start = gathering.Start;
+        for (NodeId[] shipping = []; channel.IsReady; await node.PauseAsync(node.Settings.Links.Interval))
         {
-            var age = node.Now - start;
-            var mayShare = isNew && CleanStops.Awaited(node.Owners).Length == 0;
+            var mayShare = gathering.Layout != 0
+                || (node.View.Level >= FeatureLevel.V070 && CleanStops.Awaited(node.Owners).Length == 0);
+            var ageMs = (long)Math.Min(ProofQuery.MaxAgeMs, (node.Now - gathering.Start).TotalMilliseconds);
             var reports = await node.ReportsAsync(
-                node.Members, mayShare ? new ProofQuery((long)age.TotalMilliseconds, excused) : new LinkReportRequest(false));
+                [.. gathering.Awaited.Union(shipping)],
+                mayShare ? new ProofQuery(ageMs, gathering.Excused) { Layout = gathering.Layout } : new LinkReportRequest(false));
             if (mayShare || excused is null)
-                withHints.ExceptWith(reports.Where(report => !report.Of.HasHints).Select(report => report.Of.Node));
-            var isShipping = reports.Any(report => report.Of.Links.Any(link => link.Peer == channel.Peer
-                && link is { Failure: "", BacklogBytes: > 0 } && !(link.ShippedTo + report.Shift.Max >= start)));
-            var isSharing = mayShare && age < node.Settings.Links.CompareInterval
-                && reports.Any(report => withHints.Contains(report.Of.Node));
-            if (!isShipping && !isSharing) return withHints.Count == 0;
+                gathering.Reported(reports.Where(report => !report.Of.HasHints).Select(report => report.Of.Node));
+            shipping =
+            [
+                .. from report in reports
+                   where report.Of.Links.Any(link => link.Peer == channel.Peer && link is { Failure: "", BacklogBytes: > 0 }
+                       && !(link.ShippedTo + report.Shift.Max >= gathering.Start))
+                   select report.Of.Node,
+            ];
+            var isSharing = mayShare && node.Now - began < node.Settings.Links.CompareInterval
+                && (gathering.Layout == 0 || gathering.Layout == Layout)
+                && reports.Any(report => gathering.Awaited.Contains(report.Of.Node));
+            if (shipping.Length == 0 && !isSharing) return !gathering.Awaited.Any();
         }
         return false;
     }
@@ -81,7 +109,7 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
                 try
                 {
                     var push = new PartitionPush(node, channel, partition, budget);
-                    await (isProof ? push.ProveAsync() : push.RunAsync());
+                    await (isProof ? push.ProveAsync(mayHaveStrays: Layout == 0 || Layout != _gathering?.Layout) : push.RunAsync());
                     if (isProof) _schedule.Proved(partition);
                 }
                 catch (Exception e) when (LinkNode.IsTransient(e))

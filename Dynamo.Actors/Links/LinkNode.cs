@@ -29,6 +29,7 @@ internal sealed class LinkNode(
     IActorContext actor, Action<Task, Action> resume)
 {
     private readonly ClusterSeal _seal = new(settings.Cluster.Secret);
+    private (int Partitions, ImmutableArray<AgreedSetting> Settings) _agreed;
 
     public DynamoSettings Settings => settings;
 
@@ -59,7 +60,17 @@ internal sealed class LinkNode(
 
     public SiteCompleteness Site => new(Name, View.State);
 
-    public ImmutableArray<AgreedSetting> Agreed { get; } = AgreedSettings.Of(settings, actor.System.Settings.Config);
+    /// <summary>With the ring's partition count, which a split has raised above the setting.</summary>
+    public ImmutableArray<AgreedSetting> Agreed
+    {
+        get
+        {
+            var partitions = View.Ring.IsNone ? settings.Partitions : View.Ring.PartitionCount;
+            if (_agreed.Partitions != partitions)
+                _agreed = (partitions, AgreedSettings.Of(settings with { Partitions = partitions }, System.Settings.Config));
+            return _agreed.Settings;
+        }
+    }
 
     public bool HasLosses => !losses.UpToN.IsEmpty;
 

@@ -19,15 +19,17 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
     private int _refused;
 
     /// <summary>Also shows that a write quorum of the peer has all that any replica here had at the start.</summary>
-    public async Task ProveAsync()
+    /// <param name="mayHaveStrays">False: every member has reported that it holds no partition of others.</param>
+    public async Task ProveAsync(bool mayHaveStrays)
     {
         var (state, owners, store) = (node.View.State, node.Owners.Owners(partition), node.Engine.Store);
         var (first, last) = node.View.Ring.Tokens(partition);
         var excused = CleanStops.Excused(node.Owners);
         var needed = owners.RemoveAll(owner => state.IsGone(owner) || owner == excused);
         node.DemandComplete(partition, store);
+        if (needed.RemoveAll(node.View.IsHealthy) is [var down, ..]) throw new LinkException($"node {down} of {node.Name} is down");
         var others = node.Members.Except(owners).Except(node.Owners.ReceiversOf(partition));
-        foreach (var former in others.Where(member => member != excused).ToArray())
+        foreach (var former in others.Where(member => mayHaveStrays && member != excused).ToArray())
         {
             var held = await node.AskAsync<ScanPage>(
                 node.ActorOf(former, NodePaths.Replica), new ScanRequest(first, last, null, 1 | ScanRequest.WithItems));

@@ -1,5 +1,6 @@
 using Dynamo.Core.Clocks;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Tombstones;
 
 namespace Dynamo.Actors.Membership;
 
@@ -11,4 +12,7 @@ public sealed record ViewChanged(ClusterView View, ulong StateHash)
 
     /// <summary>The store's last commit whose tombstones have outlasted enough roll calls to be reaped.</summary>
     internal long ReapableUpTo { get; init; } = long.MaxValue;
+
+    /// <summary>The layout for which this node's store may vouch, and the last call that has completed.</summary>
+    internal VouchBasis Basis { get; init; }
 }

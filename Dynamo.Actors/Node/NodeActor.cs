@@ -323,6 +323,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     {
         _last = changed;
         var state = changed.View.State;
+        _losses.Use(state);
         if (state.Members.GetValueOrDefault(_self.Id)?.Status == MemberStatus.Left) return;
         // The plan that removed this node may have lost to another one.
         if (!state.IsGoneForGood(_self.Id)) Timers.Cancel("gone");
@@ -372,6 +373,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             StatusWarnings.OfRefills(_last is null ? null : Copies(_last.View)), StatusWarnings.OfLosses(_losses.UpToN),
             StatusWarnings.OfSetAside(_self.Id, _engine.SetAside, hasLosses: !_losses.UpToN.IsEmpty),
             StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),
+            StatusWarnings.OfPlan(_last?.View),
         ];
         return new NodeStatus(
             _self.Id, ProductVersion.Text, Environment.ProcessId, (long)uptime.TotalMilliseconds, _engine.Name,

@@ -38,6 +38,15 @@ internal static class StatusWarnings
                 + "never seen: start it, check dynamo.cluster.seeds, or force-remove it"
             : null;
 
+    public static string? OfPlan(ClusterView? view) =>
+        view is null ? null
+        : WaitingPlan.Of(view.State)?.Awaited(view.State).ToArray() is [_, ..] awaited
+            ? $"a committed plan waits for {NodeNames.Some(awaited)}: start or force-remove these nodes, "
+                + "or cancel it with 'dynamo admin clear'"
+        : !view.State.Ring.IsSettled && view.State.UnawareOfChange.Where(view.Unreachable.Contains).ToArray() is [_, ..] down
+            ? $"the ring change waits for {NodeNames.Some(down)}: start or force-remove these nodes"
+        : null;
+
     public static string? OfZones(ClusterState? state, DynamoSettings settings) =>
         state is not null && Rebalancing.InOneZone(state, settings.Bucket) is > 0 and var count
             ? $"one zone holds all replicas of {count} partitions: 'dynamo admin commit' spreads them over the zones"

@@ -29,13 +29,16 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
 
     // The bucket whose own queue the pass has reached; null: the common queue, which comes first.
     private string? _bucket;
+    private TombstoneRound? _round;
     private long _reapableUpTo;
     private long _removed;
     private TimeSpan _nextLogAt;
 
     protected override TimeSpan Interval => pace.Stretch(settings.Tombstones.Interval);
 
-    private TombstoneRound Round => new(settings, Context.System, _view);
+    private TombstoneRound Round => _round ??= new(settings, Context.System, _view);
+
+    private bool MayReap => Round.Rules.IsVouched || Round.Rules.IsPossible;
 
     public static Props Props(DynamoSettings settings, IStorageEngine engine, BackgroundPace pace) =>
         Akka.Actor.Props.Create(() => new ReaperActor(settings, engine, pace));
@@ -49,19 +52,16 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
 
     protected override void OnStep()
     {
-        if (!Round.Rules.IsPossible)
-        {
-            // Messages that waited for an unreachable member get a whole grace period to arrive after its return.
-            _grace = new GracePeriod(settings.Tombstones.Grace);
-            Rest();
-        }
+        // Messages that waited for an unreachable member get a whole grace period to arrive after its return.
+        if (!Round.Rules.IsPossible) _grace = new GracePeriod(settings.Tombstones.Grace);
+        if (!MayReap) Rest();
         else if (NextDue() is [_, ..] due) Witness([.. due.Select(stored => new KeySet(stored.Key, stored.Record.Versions))]);
         else NextPage();
     }
 
     private void OnView(ViewChanged changed)
     {
-        (_view, _reapableUpTo) = (changed.View, changed.ReapableUpTo);
+        (_view, _reapableUpTo, _round) = (changed.View, changed.ReapableUpTo, null);
         _retention.Use(_view.State);
     }
 
@@ -93,13 +93,14 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
     /// <summary>This node's share of the next page of the queue. The cursor is null after the last page.</summary>
     private List<StoredRecord> NextDue()
     {
-        var aged = Math.Min(_grace.Advance(Now, engine.LastCommit), _reapableUpTo);
+        var (rules, graced) = (Round.Rules, _grace.Advance(Now, engine.LastCommit));
+        var aged = rules.IsVouched ? _reapableUpTo : Math.Min(graced, _reapableUpTo);
         // Each primary has the tombstone, and only the first removes it.
         var (start, max) = (_cursor, settings.Tombstones.Batch * settings.Bucket.Quorum.N);
         var page = ScanQueue(aged, start, max);
         var (due, room) = (new List<StoredRecord>(), new ByteBudget(settings.Limits.BatchBytes, settings.Tombstones.Batch));
-        var rules = Round.Rules;
-        bool IsMine(StorageKey key) => rules.IsFirstPrimary(key) && _view.State.Links.Reaps(settings.Cluster.Name, key.Bucket);
+        bool IsMine(StorageKey key) => rules.IsFirstPrimary(key) && _view.State.Links.Reaps(settings.Cluster.Name, key.Bucket)
+            && rules.WitnessesOf(key).All(_view.IsHealthy);
         foreach (var entry in engine.Preloading(page, entry => IsMine(entry.Key) ? new(new RecordKey(entry.Key)) : null))
         {
             if (IsMine(entry.Key) && _damaged.TryRead(engine, new RecordKey(entry.Key)) is { } record)
@@ -127,7 +128,7 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
     private void Filter(ImmutableArray<KeySet> tombstones, Task<ImmutableArray<bool>> step, Action<ImmutableArray<KeySet>> next) =>
         Await(step, passed =>
         {
-            if (!Round.Rules.IsPossible) Rest();
+            if (!MayReap) Rest();
             else if (!passed.Contains(true)) OnNonePassed();
             else next([.. tombstones.Where((_, i) => passed[i])]);
         });

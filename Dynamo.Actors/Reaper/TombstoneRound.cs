@@ -4,6 +4,7 @@ using Dynamo.Actors.Settings;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
@@ -18,18 +19,37 @@ internal sealed class TombstoneRound(DynamoSettings settings, ActorSystem system
     /// <returns>For each tombstone, whether all members agree that it may go.</returns>
     public async Task<ImmutableArray<bool>> WitnessAsync(ImmutableArray<KeySet> tombstones)
     {
-        var members = Rules.Witnesses.Select(member => member.Id).ToArray();
-        var request = new KeyStatesRequest([.. tombstones.Select(item => item.Key)]);
-        var states = await Task.WhenAll(members.Select(member => AskAsync<KeyStates>(member, request)));
-        var fit = states.All(held => held.States.Length == tombstones.Length);
-        var mayReap = SiteSerial.MayReap(view.State, settings.Cluster.Name);
-        return
-        [
-            .. tombstones.Select((item, i) => fit && mayReap(item.Key.Bucket) && Rules.IsAgreed(
-                item.Key, VersionCodec.Digest(item.Key, item.Set),
-                members.Zip(states, (member, held) => (member, new HeldKey(held.States[i].Digest, held.States[i].HasHint)))
-                    .ToDictionary())),
-        ];
+        var (basis, mayReap) = (Rules.Basis, SiteSerial.MayReap(view.State, settings.Cluster.Name));
+        var questions = (
+            from item in tombstones
+            from witness in Rules.WitnessesOf(item.Key)
+            select (item.Key, Witness: witness, IsPrimary: Rules.Primaries(item.Key).Contains(witness))).ToArray();
+        var answers = tombstones.ToLookup(item => item.Key).ToDictionary(same => same.Key, _ => new Dictionary<NodeId, HeldKey>());
+        // The primaries come last, so that they know of any hint that a witness has handed off before its response.
+        foreach (var round in questions.GroupBy(question => question.IsPrimary).OrderBy(round => round.Key))
+        {
+            var asks = round.GroupBy(question => question.Witness, question => question.Key).Select(StatesAsync);
+            foreach (var (key, witness, held) in (await Task.WhenAll(asks)).SelectMany(states => states))
+                answers[key][witness] = held;
+        }
+        return ImmutableArray.CreateRange(tombstones, item => mayReap(item.Key.Bucket)
+            && Rules.IsAgreed(item.Key, VersionCodec.Digest(item.Key, item.Set), answers[item.Key]));
+
+        // A silent witness holds up only its own keys.
+        async Task<IEnumerable<(StorageKey, NodeId, HeldKey)>> StatesAsync(IGrouping<NodeId, StorageKey> keys)
+        {
+            var request = new KeyStatesRequest([.. keys]) { Basis = basis };
+            try
+            {
+                if ((await AskAsync<KeyStates>(keys.Key, request)).States is var states && states.Length == request.Keys.Length)
+                    return keys.Zip(states, (key, state) => (key, keys.Key, new HeldKey(state.Digest, state.HasHint)));
+            }
+            catch (AskTimeoutException)
+            {
+                // The failure detector reports the node.
+            }
+            return keys.Select(key => (key, keys.Key, new HeldKey(0, HasHint: true)));
+        }
     }
 
     /// <returns>False: a primary has refused.</returns>

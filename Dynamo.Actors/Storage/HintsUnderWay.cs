@@ -27,6 +27,11 @@ internal sealed class HintsUnderWay
         lock (_lock) return _pins.ContainsKey(key) || _waiting.Keys.ContainsKey(key);
     }
 
+    public StorageKey[] Keys()
+    {
+        lock (_lock) return [.. _pins.Keys, .. _waiting.Keys.Keys];
+    }
+
     /// <summary>Counts records on their way to another data centre, which hold back reaping as hints do.</summary>
     public void Pin(StorageKey[] keys, int change)
     {

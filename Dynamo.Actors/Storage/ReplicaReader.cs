@@ -6,6 +6,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Tombstones;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
@@ -31,6 +32,7 @@ internal sealed class ReplicaReader : UntypedActor
     private readonly ExpiryClock _clock = new(Context.System.Scheduler);
     private readonly StoreFence _fence = StoreFence.Of(Context.System);
     private long _reapableUpTo;
+    private VouchBasis _basis;
 
     public ReplicaReader(NodeId self, IStorageEngine engine, HintsUnderWay hintsUnderWay, int answerBytes, bool isWitness)
     {
@@ -57,6 +59,7 @@ internal sealed class ReplicaReader : UntypedActor
             case ReadBatch reads: Sender.Tell(_reads.Answer(reads, _damaged)); break;
             case SliceRequest asked: Sender.Tell(SliceOf(asked)); break;
             case KeyStatesRequest asked: Sender.Tell(StatesOf(asked)); break;
+            case FindForeignRecords asked: Sender.Tell(ForeignRecords.Find(_engine, _hintsUnderWay, asked.Owners)); break;
             case ExplainHere asked: Sender.Tell(Explain(asked)); break;
             case KeysRequest asked: List(asked, refusesWrites: false); break;
             case WhileRefusing(KeysRequest asked): List(asked, refusesWrites: true); break;
@@ -67,7 +70,7 @@ internal sealed class ReplicaReader : UntypedActor
             case FeedsAged aged: _retention.Use(aged); break;
             case ViewChanged changed:
                 _clock.Use(changed);
-                _reapableUpTo = changed.ReapableUpTo;
+                (_reapableUpTo, _basis) = (changed.ReapableUpTo, changed.Basis);
                 _retention.Use(changed.View.State);
                 break;
             default: Unhandled(message); break;
@@ -113,7 +116,7 @@ internal sealed class ReplicaReader : UntypedActor
         // Before the store is asked: a hint that reaches it meanwhile is found there.
         var areUnderWay = asked.Keys.Select(_hintsUnderWay.Has).ToArray();
         // A failed commit may hold a hint that shows only once the store has recovered.
-        var isInDoubt = _engine.Failure is not null;
+        var isInDoubt = _engine.Failure is not null || (asked.Basis is { } basis && !_basis.Supports(basis));
         var owners = _engine.HintCounts().Select(h => h.Owner).ToArray();
         var states = ImmutableArray.CreateBuilder<KeyState>(asked.Keys.Length);
         foreach (var (i, key) in _engine.Preloading(asked.Keys, key => new(new RecordKey(key), IsDigestOnly: true)).Index())

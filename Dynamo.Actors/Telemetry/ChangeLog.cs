@@ -28,6 +28,8 @@ internal static class ChangeLog
         StageChange { Kind: ChangeKind.Replace } replace => $"replace {replace.Node} by {replace.By}",
         StageChange { Kind: ChangeKind.ForceRemove } remove => $"force-remove {remove.Node}",
         StageChange stage => $"{(stage.Kind == ChangeKind.Join ? "join" : "leave")} {stage.Node}",
+        StageSplit => "split",
+        CommitWhenPossible commit => $"{InWords(commit.Plan)} --when-possible",
         ClearChanges => "clear",
         AcceptLosses => "accept-losses",
         SetAsideOrder old => $"old-records --{(old.Restores ? "restore" : "discard")} {old.Bucket}".TrimEnd(),

@@ -250,7 +250,7 @@ internal sealed class TransferActor : UntypedActor, IWithTimers
         }
         if (n > 0)
         {
-            await _losses.AddAsync(fill.Partition, n);
+            await _losses.AddAsync(fill.Partition, ring.PartitionCount, n);
             _log.Error("partition {0}: no complete replica was left, so buckets with N <= {1} may lack writes", fill.Partition, n);
         }
         var (first, last) = ring.Tokens(fill.Partition);

@@ -7,7 +7,9 @@ namespace Dynamo.Cli.Bulk;
 internal static class ExportFile
 {
     /// <summary>Writes a file, or standard output for "-". An old file is replaced only by a complete one.</summary>
-    public static async Task WriteAsync(string path, Func<Stream, Task> write)
+    /// <param name="isComplete">Asked after the write. An incomplete export is kept under another name.</param>
+    /// <returns>The path of the export.</returns>
+    public static async Task<string> WriteAsync(string path, Func<Stream, Task> write, Func<bool>? isComplete = null)
     {
         if (path.Length == 0 || Directory.Exists(path)) throw new UsageException($"'{path}' is not a file name");
         // A rename would replace a device, FIFO or link. The first two report a length of zero.
@@ -21,7 +23,10 @@ internal static class ExportFile
                 await (FileFormat.IsGzip(path) ? CompressAsync(output, write) : write(output));
                 if (!isDirect) ((FileStream)output).Flush(flushToDisk: true);
             }
-            if (!isDirect) File.Move(written, path, overwrite: true);
+            if (isDirect) return path;
+            if (isComplete?.Invoke() == false) path = Path.Join(Path.GetDirectoryName(path), $"incomplete-{Path.GetFileName(path)}");
+            File.Move(written, path, overwrite: true);
+            return path;
         }
         finally
         {

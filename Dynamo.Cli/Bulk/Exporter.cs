@@ -17,6 +17,8 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
 
     public long Exported { get; private set; }
 
+    public MissingPartitions Missing { get; } = new(() => dynamo.Ring);
+
     /// <param name="bucket">Null: all buckets.</param>
     public async Task RunAsync(string? bucket, ReadOnlyMemory<byte> prefix, RecordWriter writer)
     {
@@ -68,18 +70,29 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
     private async Task<string?[]> ListingsAsync()
     {
         var buckets = new SortedSet<string>(StringComparer.Ordinal);
-        await foreach (var name in dynamo.ListBucketsAsync(StrictIn("")))
+        try
         {
-            buckets.Add(name);
-            if (buckets.Count > MaxListings && dynamo.CanListAll) return [null];
+            await foreach (var name in dynamo.ListBucketsAsync(StrictIn("")))
+            {
+                buckets.Add(name);
+                if (buckets.Count > MaxListings && dynamo.CanListAll) return [null];
+            }
+            return [.. buckets];
         }
-        return [.. buckets];
+        catch (DynamoQuorumException) when (dynamo.CanListAll)
+        {
+            return [null];
+        }
     }
 
     private Task<ListPage> ListAsync(string? bucket, ReadOnlyMemory<byte> prefix, string token) =>
-        retry.RunAsync(() => bucket is null
+        Missing.PassOverAsync(token, RetryAsync(() => bucket is null
             ? dynamo.ListAllPageAsync(prefix, token, settings)
-            : dynamo.ListPageAsync(bucket, prefix, token, settings: StrictIn(bucket)));
+            : dynamo.ListPageAsync(bucket, prefix, token, settings: StrictIn(bucket))));
+
+    // After the first partition has proved to be missing, the others do not cost the whole timeout again.
+    private Task<T> RetryAsync<T>(Func<Task<T>> attempt) =>
+        retry.RunAsync(attempt, isFinal: error => error is DynamoQuorumException && !Missing.IsEmpty);
 
     // With PR, a read during a change of N needs a majority of the former primaries.
     private RequestSettings StrictIn(string bucket) =>
@@ -93,7 +106,16 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
 
     private async Task<KeyRecord?> ReadAsync(DynamoKey key)
     {
-        var got = await retry.RunAsync(() => dynamo.GetAsync(key, StrictIn(key.Bucket)));
+        GetResult got;
+        try
+        {
+            got = await RetryAsync(() => dynamo.GetAsync(key, StrictIn(key.Bucket)));
+        }
+        catch (DynamoQuorumException e)
+        {
+            Missing.Add(key.ToStorageKey().Token, e);
+            return null;
+        }
         if (!got.IsFound) return null;
         return got.HasMetadata
             ? KeyRecord.Of(key, got, DateTimeOffset.UtcNow)

@@ -6,7 +6,7 @@ namespace Dynamo.Cli.Bulk;
 /// <param name="limit">No attempt starts later than this after the first.</param>
 internal sealed class Retry(TimeSpan limit, CancellationToken cancellation)
 {
-    public async Task<T> RunAsync<T>(Func<Task<T>> attempt)
+    public async Task<T> RunAsync<T>(Func<Task<T>> attempt, Func<DynamoException, bool>? isFinal = null)
     {
         var deadline = Environment.TickCount64 + limit.TotalMilliseconds;
         for (var pauseMs = 50; ; pauseMs = Math.Min(2 * pauseMs, 2000))
@@ -16,7 +16,8 @@ internal sealed class Retry(TimeSpan limit, CancellationToken cancellation)
             {
                 return await attempt();
             }
-            catch (DynamoException e) when (IsTransient(e) && Environment.TickCount64 + pauseMs < deadline)
+            catch (DynamoException e)
+                when (IsTransient(e) && isFinal?.Invoke(e) != true && Environment.TickCount64 + pauseMs < deadline)
             {
                 await Task.Delay(Random.Shared.Next(pauseMs / 2, pauseMs), cancellation);
             }

@@ -27,7 +27,7 @@ internal static class ExportCommand
             var retry = new Retry(bulk.Timeout(parsed), cancellation);
             var dynamo = await bulk.ConnectAsync(parsed, cancellation);
             var exporter = new Exporter(dynamo, bulk.Settings(parsed), retry, bulk.InFlight(parsed));
-            await ExportFile.WriteAsync(path, async output =>
+            var written = await ExportFile.WriteAsync(path, async output =>
             {
                 await using var progress = path == "-" && !Console.IsOutputRedirected
                     ? null
@@ -38,7 +38,12 @@ internal static class ExportCommand
                 var hasSortColumn = format == FileFormat.Csv && await exporter.FindsItemAsync(parsed.GetValue(bucket), start);
                 using var writer = RecordWriter.Create(output, format, hasSortColumn);
                 await exporter.RunAsync(parsed.GetValue(bucket), start, writer);
-            });
+            }, () => exporter.Missing.IsEmpty);
+            if (exporter.Missing.Failure is { } failure)
+            {
+                var place = path == "-" ? "" : $" in {written}";
+                throw new FailedException($"the export is incomplete, with {exporter.Exported} keys{place}: {failure.Message}");
+            }
             // Standard output may carry the data.
             await (path != "-" && bulk.IsJson(parsed) ? Console.Out : Console.Error).WriteLineAsync(bulk.IsJson(parsed)
                 ? JsonLine.Of(json => json.WriteNumber("exported", exporter.Exported))

@@ -15,11 +15,13 @@ internal sealed class BucketDrop(
     private const int MaxInFlight = 128;
     private readonly Queue<Task> _deletes = [];
     private readonly HashSet<StorageKey> _hinted = [];
+    private MissingPartitions _missing = null!;
 
     /// <returns>The members whose hints could not be read.</returns>
     public async Task<IReadOnlyList<NodeId>> RunAsync(NodeAddress contact)
     {
         var cluster = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        _missing = new MissingPartitions(() => cluster.State.Ring.Serving);
         var unreached = cluster.State.UnmetOwners.ToList();
         // Hints come first: a hint that is delivered meanwhile is on its owner before the listing starts.
         foreach (var member in cluster.State.Holders)
@@ -29,11 +31,16 @@ internal sealed class BucketDrop(
         // Enough replicas to meet every acknowledged write, whatever the bucket's own R.
         var quorum = cluster.State.OptionsOf(bucket, cluster.Defaults).Quorum;
         var overlap = Math.Min(quorum.N - quorum.W + 1, cluster.State.Ring.Serving.Nodes.Count);
-        var reads = new RequestSettings(R: Math.Max(quorum.R, overlap), PR: overlap);
-        await foreach (var key in client.ListAsync(bucket, default, reads, cancellation).ConfigureAwait(false))
-            await TrackAsync(DeleteAsync(key, reads, isCounted: _hinted.Contains(key.ToStorageKey()))).ConfigureAwait(false);
+        var reads = RequestSettings.Unmarked(new(R: Math.Max(quorum.R, overlap), PR: overlap));
+        for (var token = ""; token is not null;)
+        {
+            var page = client.ListPageAsync(bucket, default, token, settings: reads, cancellation: cancellation);
+            (var keys, token) = await _missing.PassOverAsync(token, page).ConfigureAwait(false);
+            foreach (var key in keys)
+                await TrackAsync(key, DeleteAsync(key, reads, isCounted: _hinted.Contains(key.ToStorageKey()))).ConfigureAwait(false);
+        }
         await Task.WhenAll(_deletes).ConfigureAwait(false);
-        return unreached;
+        return _missing.Failure is { } failure ? throw failure : unreached;
     }
 
     private async Task<bool> TryDeleteHintsAsync(Member member)
@@ -49,7 +56,7 @@ internal sealed class BucketDrop(
                 foreach (var (key, context) in page.Keys)
                 {
                     var delete = DeleteAsync(DynamoKey.Of(key), new DynamoContext(context), !_hinted.Add(key));
-                    await TrackAsync(delete).ConfigureAwait(false);
+                    await TrackAsync(DynamoKey.Of(key), delete).ConfigureAwait(false);
                 }
                 after = page.ScannedTo;
             }
@@ -74,9 +81,21 @@ internal sealed class BucketDrop(
         if (!isCounted) onDeleted?.Invoke();
     }
 
-    private Task TrackAsync(Task delete)
+    private Task TrackAsync(DynamoKey key, Task delete)
     {
-        _deletes.Enqueue(delete);
+        _deletes.Enqueue(PassOverAsync());
         return _deletes.Count < MaxInFlight ? Task.CompletedTask : _deletes.Dequeue();
+
+        async Task PassOverAsync()
+        {
+            try
+            {
+                await delete.ConfigureAwait(false);
+            }
+            catch (DynamoQuorumException e)
+            {
+                _missing.Add(key.ToStorageKey().Token, e);
+            }
+        }
     }
 }

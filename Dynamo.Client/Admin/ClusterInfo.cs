@@ -122,6 +122,9 @@ public sealed class ClusterInfo
     /// <summary>The changes that the next commit carries out.</summary>
     public IReadOnlyList<StagedInfo> Staged => [.. Directory.State.Staged.Select(s => new StagedInfo(s.Key, (RingChange)s.Value.Kind, s.Value.By))];
 
+    /// <summary>The next commit doubles the number of partitions.</summary>
+    public bool IsSplitStaged => Splitting.IsStaged(Directory.State);
+
     /// <summary>Partitions that will be on too few nodes or zones when the current ring change is complete.</summary>
     public IReadOnlyList<PartitionAtRisk> Risks
     {

@@ -1,10 +1,45 @@
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Protocol;
 
 namespace Dynamo.Client.Admin;
 
 public sealed partial class DynamoAdmin
 {
+    /// <summary>Stages a doubling of the partition count, which moves no record; <see cref="CommitAsync"/> carries it out.</summary>
+    /// <exception cref="DynamoBadRequestException">The ring is changing, has the most partitions possible, or is linked.</exception>
+    /// <inheritdoc cref="StatusAsync"/>
+    public async Task SplitAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        await DemandLevelAsync(node, "a split", timeout, cancellation).ConfigureAwait(false);
+        await _nodes.AskGossiperAsync<ChangeAccepted>(node, StageSplit.Instance, timeout, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Commits a plan although members are down. It then starts by itself once each of them has been back, and changes
+    /// nothing until then. <see cref="ClearAsync"/> cancels it, and so does a staged removal or replacement.
+    /// </summary>
+    /// <param name="contact">A member of the ring.</param>
+    /// <param name="plan">From <see cref="PlanAsync"/>.</param>
+    /// <param name="timeout">How long to wait for each answer.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <returns>The members that the plan waits for. Empty: it was committed at once, as by <see cref="SubmitAsync"/>.</returns>
+    /// <exception cref="DynamoBadRequestException">As for <see cref="CommitAsync"/>.</exception>
+    /// <exception cref="DynamoUnavailableException">The node did not answer in time.</exception>
+    public async Task<IReadOnlyList<NodeId>> CommitWhenPossibleAsync(
+        NodeAddress contact, PlanReport plan, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var cluster = await DemandLevelAsync(contact, "a plan that waits", timeout, cancellation).ConfigureAwait(false);
+        var accepted = await _nodes.AskGossiperAsync<ChangeAccepted>(
+            contact, new CommitWhenPossible(new(plan.BaseEpoch, plan.Plan.Id)), timeout, cancellation).ConfigureAwait(false);
+        if (accepted.Epoch == plan.Epoch) return [];
+        // The order must not depend on the contact alone.
+        foreach (var member in cluster.State.Present.Where(m => m.Id != cluster.Node && !cluster.Unreachable.Contains(m.Id)).Take(3))
+            _nodes.Introduce(contact, member.Address);
+        NodeId[] voters = [.. RingPlan.Voters(cluster.State, plan.Plan.Removed)];
+        return voters.Intersect([.. cluster.Unreachable, .. cluster.State.UnmetOwners]).ToArray() is [_, ..] down ? down : voters;
+    }
+
     /// <summary>Stages the join or the departure of several nodes. If any of them cannot be staged, none is.</summary>
     internal async Task StageAllAsync(
         NodeAddress contact, IReadOnlyList<NodeId> nodes, ChangeKind kind, CommandSteps steps, TimeSpan timeout,
@@ -24,5 +59,13 @@ public sealed partial class DynamoAdmin
             await StageAsync(contact, node, kind, by: null, timeout, cancellation).ConfigureAwait(false);
             steps.Done($"the staged {RingChangeWords.Of((RingChange)kind)} of {node}");
         }
+    }
+
+    private async Task<ClusterDirectory> DemandLevelAsync(
+        NodeAddress node, string feature, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var cluster = await _nodes.RingDirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
+        return cluster.State.Level >= FeatureLevel.V080 ? cluster : throw new DynamoBadRequestException(
+            $"{feature} needs feature level 0.8.0, and the cluster is at {cluster.State.Level.Release()}");
     }
 }

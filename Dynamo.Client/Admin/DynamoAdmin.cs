@@ -168,7 +168,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     public Task<int> ForceRemoveAsync(NodeAddress contact, NodeId node, TimeSpan timeout, CancellationToken cancellation = default) =>
         StageAsync(contact, node, ChangeKind.ForceRemove, null, timeout, cancellation);
 
-    /// <summary>Clears all staged changes.</summary>
+    /// <summary>Clears all staged changes, and cancels a plan that waits.</summary>
     /// <inheritdoc cref="StatusAsync"/>
     public Task ClearAsync(NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default) =>
         _nodes.AskGossiperAsync<ChangeAccepted>(contact, ClearChanges.Instance, timeout, cancellation);
@@ -201,6 +201,13 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         NodeAddress contact, RingPlan plan, TimeSpan timeout, CancellationToken cancellation)
     {
         await SubmitPlanAsync(contact, plan, timeout, cancellation).ConfigureAwait(false);
+        return await SpreadPlanAsync(contact, plan, timeout, cancellation).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="CommitAsync" path="/returns"/>
+    internal async Task<bool> SpreadPlanAsync(
+        NodeAddress contact, RingPlan plan, TimeSpan timeout, CancellationToken cancellation)
+    {
         var spread = new StateSpread(_nodes, contact, timeout, cancellation);
         var here = (await spread.UntilAsync((a, b) => a.Ring.IsSamePlan(b.Ring), AgreementLimit).ConfigureAwait(false)).State;
         if (!spread.IsAgreed)
@@ -214,7 +221,9 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var spread = new StateSpread(_nodes, contact, timeout, cancellation);
-        await spread.UntilAsync((a, b) => a.Staged.SequenceEqual(b.Staged), AgreementLimit).ConfigureAwait(false);
+        await spread.UntilAsync(
+            (a, b) => a.Staged.SequenceEqual(b.Staged) && Splitting.IsStaged(a) == Splitting.IsStaged(b), AgreementLimit)
+            .ConfigureAwait(false);
         return spread.Unreached;
     }
 

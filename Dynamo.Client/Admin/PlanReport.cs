@@ -26,11 +26,12 @@ public sealed class PlanReport
     // An unhindered node takes one chunk of 256 KiB every 20 ms (dynamo.transfers), and compares each partition with its owners.
     private const double BytesPerSecond = 12.5 * (1 << 20);
     private static readonly TimeSpan PerPartition = TimeSpan.FromMilliseconds(50);
+    private readonly ClusterState _planned;
 
     internal PlanReport(ClusterDirectory directory, RingPlan plan, IReadOnlyList<Protocol.NodeStatus?> statuses)
     {
-        Plan = plan;
-        var now = directory.State.Ring.Serving;
+        (Plan, _planned) = (plan, directory.State);
+        var now = Splitting.IsStaged(directory.State) ? directory.State.Ring.Serving.Doubled() : directory.State.Ring.Serving;
         var held = statuses.Where(s => s is not null && now.PartitionsOwnedBy(s.Node) > 0).ToDictionary(s => s!.Node, s => s!.Bytes / now.PartitionsOwnedBy(s.Node));
         var average = held.Count == 0 ? 0 : (long)held.Values.Average();
         var staged = directory.State.Staged.ToDictionary();
@@ -69,6 +70,12 @@ public sealed class PlanReport
 
     /// <summary>The epoch of the ring that the plan produces.</summary>
     public long Epoch => Plan.Target.Epoch;
+
+    /// <summary>The number of partitions after the plan.</summary>
+    public int PartitionCount => Plan.Target.PartitionCount;
+
+    /// <summary>The nodes will have too few partitions each for even shares: see <see cref="DynamoAdmin.SplitAsync"/>.</summary>
+    public bool AdvisesSplit => Splitting.IsAdvisable(Plan.Target);
 
     /// <summary>The effect of the plan on each node.</summary>
     public IReadOnlyList<PlannedShare> Shares { get; }
@@ -110,6 +117,8 @@ public sealed class PlanReport
     internal string? Shortfall { get; }
 
     internal RingPlan Plan { get; }
+
+    internal PlanFate FateIn(ClusterState now) => PlanFates.Of(Plan, _planned, now);
 
     private static RingChange ChangeOf(NodeId node, Dictionary<NodeId, StagedChange> staged)
     {

@@ -37,7 +37,8 @@ public sealed class ExchangeTurns
     /// <summary>The reason why a partition cannot be compared with a peer now; null: it can.</summary>
     public static string? WhyNot(NodeId peer, int partition, ClusterView view, Forest forest)
     {
-        if (!forest.IsPartitionBuilt(partition)) return "this node's hash trees are being built";
+        if (partition >= forest.PartitionCount || !forest.IsPartitionBuilt(partition))
+            return "this node's hash trees are being built";
         return view.AddressOf(peer) is null ? $"node {peer} is not known" : null;
     }
 

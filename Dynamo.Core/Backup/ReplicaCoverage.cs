@@ -19,8 +19,9 @@ public sealed record ReplicaCoverage(PartitionSet Owned, PartitionSet Incomplete
         var placement = new Placement(view, defaults);
         var received = view.State.Ring.Reports.GetValueOrDefault(view.Self);
         var owned = Enumerable.Range(0, view.Ring.PartitionCount).Where(p => placement.IsOwner(view.Self, p));
-        // Until a change of N is complete, writes have only the copies of the former W, which no node records.
-        var minCopies = !view.State.OpenMoves.Any() ? Coverage.MinW(view.State, defaults) : 1;
+        // Until a change of N is complete, writes have only the copies of the former W.
+        var minCopies = view.State.OpenMoves.Select(move => BucketMove.FormerW(view.State, move.Key))
+            .Append(Coverage.MinW(view.State, defaults)).Min();
         return new(owned.Aggregate(received, (set, p) => set.Add(p)), PartitionSet.Empty, minCopies, HasDamagedHints: false);
     }
 }

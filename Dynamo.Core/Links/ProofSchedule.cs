@@ -46,8 +46,11 @@ internal sealed class ProofSchedule(TimeSpan interval, TimeSpan timeout, TimeSpa
 
     public ProofStage Stage { get; private set; }
 
-    /// <summary>When the current round began.</summary>
-    public TimeSpan Start { get; private set; }
+    /// <summary>When the current round began, or the earlier gathering that it continues.</summary>
+    public TimeSpan Start { get; set; }
+
+    /// <summary>The earliest start of the proof that the recovery point needs now; null: this round is a routine one.</summary>
+    public TimeSpan? WantedFrom { get; private set; }
 
     public Proof? Proof { get; private set; }
 
@@ -62,6 +65,7 @@ internal sealed class ProofSchedule(TimeSpan interval, TimeSpan timeout, TimeSpa
         Expect(ProofStage.Idle);
         (Start, _due, _isRoutine) = (now, needsProofAfter + _interval, now >= _routineAt);
         _isWanted = now >= _due && now >= _retryAt && canProve && Unproven(partitions).Any();
+        WantedFrom = _isWanted ? _due : null;
         return Stage = _isWanted || _isRoutine ? ProofStage.Gathering : ProofStage.Idle;
     }
 

@@ -8,4 +8,7 @@ namespace Dynamo.Core.Listing;
 public readonly record struct ListPlace(Token From, StorageKey? After)
 {
     public static readonly ListPlace Start = new(new Token(0), null);
+
+    /// <summary>Where the listing resumes. After a split, its partition may begin after <see cref="From"/>.</summary>
+    internal Token Token => After is { } key && key.Token.Value > From.Value ? key.Token : From;
 }

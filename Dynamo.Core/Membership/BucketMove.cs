@@ -14,6 +14,8 @@ namespace Dynamo.Core.Membership;
 internal sealed record BucketMove(
     long Generation, int N, ImmutableSortedSet<int> FormerNs, ImmutableSortedDictionary<NodeId, long> Reports)
 {
+    private const int WsPerMove = 1024;
+
     public static readonly BucketMove None = new(0, 0, [], ImmutableSortedDictionary<NodeId, long>.Empty);
 
     public bool IsOpen => !FormerNs.IsEmpty;
@@ -37,12 +39,18 @@ internal sealed record BucketMove(
             var former = move.IsOpen ? before.Moves.GetValueOrDefault(bucket, None).FormerNs : [];
             move = move.Covering(n, used == n ? former : former.Add(used));
             if (!move.IsOpen) continue;
+            state = NoteFormerW(before, state, bucket, move, defaults);
             move = move.With(self, 0);
             var isComplete = state.Ring is { IsSettled: true, Epoch: > 0 } && !move.Unfinished(state).Any();
             state = state.With(bucket, isComplete ? None with { Generation = move.Generation, N = n } : move);
         }
         return state;
     }
+
+    /// <summary>The lowest W under which the keys of a moving bucket may have been written; 1 if no node has recorded it.</summary>
+    public static int FormerW(ClusterState state, string bucket) =>
+        state.Entries[EntryTag.FormerW, bucket].Version is var version && version / WsPerMove == state.Moves[bucket].Generation
+            ? WsPerMove - (int)(version % WsPerMove) : 1;
 
     /// <summary>This move if it leads from all of these former Ns to this N; otherwise a successor that does.</summary>
     public BucketMove Covering(int n, ImmutableSortedSet<int> former)
@@ -72,4 +80,14 @@ internal sealed record BucketMove(
     public bool Equals(BucketMove? other) => other is not null && Id == other.Id && Reports.SequenceEqual(other.Reports);
 
     public override int GetHashCode() => Id.GetHashCode();
+
+    // Each node notes the W that it has used as it learns of the move. The lowest W has the highest version.
+    private static ClusterState NoteFormerW(
+        ClusterState before, ClusterState state, string bucket, BucketMove move, BucketOptions defaults)
+    {
+        if (before.Ring.To.IsNone || before.Moves.GetValueOrDefault(bucket)?.Id == move.Id) return state;
+        var w = before.OptionsOf(bucket, defaults).Quorum.W;
+        if (before.OpenMoveOf(bucket) is not null) w = Math.Min(w, FormerW(before, bucket));
+        return state.With(state.Entries.With(EntryTag.FormerW, bucket, new(((move.Generation + 1) * WsPerMove) - w)));
+    }
 }

@@ -27,6 +27,12 @@ public static class FeatureLevels
 /// <param name="FoundingId">Tells a rebuilt cluster from its predecessor; 0: founded before 0.6.0.</param>
 public readonly record struct ClusterHeader(FeatureLevel? Level, long FoundingId = 0)
 {
+    /// <summary>See <see cref="Splitting"/>.</summary>
+    internal long SplitMark { get; init; }
+
     public ClusterHeader Merge(ClusterHeader other) =>
-        new(Level is null || other.Level > Level ? other.Level : Level, Math.Max(FoundingId, other.FoundingId));
+        new(Level is null || other.Level > Level ? other.Level : Level, Math.Max(FoundingId, other.FoundingId))
+        {
+            SplitMark = Math.Max(SplitMark, other.SplitMark),
+        };
 }

@@ -10,6 +10,7 @@ internal sealed class LevelVotes(bool isHeld, bool isNew)
     private const FeatureLevel Latest = (FeatureLevel)NodeProtocol.Current;
     private static readonly ulong NoRing = GossipDigest.MarksOf(ClusterState.Empty).Parts[0];
     private readonly Dictionary<NodeId, Origin> _votes = [];
+    private readonly HashSet<NodeId> _confirmed = [];
     private bool _hasPeers;
 
     public FeatureLevel Announced(ClusterState state) => isHeld && state.Level < Latest ? state.Level : Latest;
@@ -33,16 +34,28 @@ internal sealed class LevelVotes(bool isHeld, bool isNew)
     public ClusterHeader Met(StateMarks peer, ClusterState state) =>
         IsAlone(state) && peer is { Members.Length: > 1, Parts: [var ring, ..] } && ring != NoRing ? default : state.Header;
 
-    /// <summary>Raises the level if all members accept it. A member that is down may be rolling back.</summary>
+    /// <summary>
+    /// Raises the level if all members accept it. A member that is down may be rolling back, so each must be seen running
+    /// after the last has accepted, though not all at once.
+    /// </summary>
     public ClusterHeader Count(ClusterView view)
     {
         var state = view.State;
         if (isHeld || state.Level >= Latest || view.Ring.IsNone || (_hasPeers && IsAlone(state))) return state.Header;
-        var voters = state.Holders.Union(state.Present.Where(member => view.IsHealthy(member.Id)));
-        return voters.All(Accepts) && !view.Ring.Nodes.Any(state.IsUnmetOwner) ? state.Header with { Level = Latest } : state.Header;
+        var voters = state.Holders.Union(state.Present.Where(member => view.IsHealthy(member.Id)))
+            .Where(member => member.Id != view.Self).ToArray();
+        if (view.Ring.Nodes.Any(state.IsUnmetOwner) || !voters.All(member => VoteOf(member) is not null))
+        {
+            _confirmed.Clear();
+            return state.Header;
+        }
+        _confirmed.UnionWith(
+            from member in voters
+            where view.IsHealthy(member.Id) && VoteOf(member)?.Incarnation >= member.Incarnation
+            select member.Id);
+        return voters.All(member => _confirmed.Contains(member.Id)) ? state.Header with { Level = Latest } : state.Header;
 
-        bool Accepts(Member member) => member.Id == view.Self || (view.IsHealthy(member.Id)
-            && _votes.TryGetValue(member.Id, out var vote) && vote.Incarnation >= member.Incarnation && vote.Protocol >= (int)Latest);
+        Origin? VoteOf(Member member) => _votes.TryGetValue(member.Id, out var vote) && vote.Protocol >= (int)Latest ? vote : null;
     }
 
     // Such a node may be a founder that lost its disk, whose real cluster is at a lower level.

@@ -81,6 +81,9 @@ internal sealed class LinkState(
 
     public bool IsSeeding(string name) => datacenters.GetValueOrDefault(name) is { Status: LinkStatus.Seeding };
 
+    /// <summary>At least two data centres are linked.</summary>
+    public bool HasPeers => datacenters.Keys.Where(IsLinked).Skip(1).Any();
+
     public IEnumerable<string> PeersOf(string self) =>
         IsLinked(self) ? datacenters.Keys.Where(name => name != self && IsLinked(name)) : [];
 

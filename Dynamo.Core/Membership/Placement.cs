@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 
@@ -16,6 +18,13 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     /// <summary>Each N in use, ascending. A former N is in use until its bucket has moved.</summary>
     internal int[] Sizes => field ??=
         [.. view.State.ReplicaCounts(fallback).Union(view.State.OpenMoves.SelectMany(move => move.Value.FormerNs)).Order()];
+
+    /// <summary>Two nodes with the same id agree on the owners of every key.</summary>
+    /// <returns>0: the ring or an N is changing, or the feature level is below 0.8.0.</returns>
+    internal static uint SettledId(ClusterState state) =>
+        state.Level < FeatureLevel.V080 || state.Ring is not { IsSettled: true, To.IsNone: false } || state.OpenMoves.Any() ? 0
+        : 1 | (uint)XxHash3.HashToUInt64(MemoryMarshal.AsBytes<long>(
+            [state.Ring.Epoch, (long)state.Ring.PlanId, state.Moves.Values.Sum(move => move.Generation)]));
 
     /// <summary>The partitions that a plan gives the node, and that it does not serve yet.</summary>
     internal static IEnumerable<int> IncomingPartitions(ClusterView of) =>

@@ -15,7 +15,7 @@ internal static class Rebalancing
     {
         var (state, ring) = (view.State, view.State.Ring);
         if (!ring.IsProvisional && !IsOutgrown(state)) return state;
-        if (!ring.IsSettled || state.Staged.Any() || ring.To.Nodes.Min() != view.Self) return state;
+        if (!ring.IsSettled || state.Staged.Any() || Splitting.IsStaged(state) || ring.To.Nodes.Min() != view.Self) return state;
         if (!state.RingMembers.All(view.IsHealthy)) return state;
         if (ring.IsProvisional && Founding.AreAlike(Owners(state))) return state.With(RingVersion.Founding(ring.To));
         try

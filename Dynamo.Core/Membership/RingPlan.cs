@@ -40,9 +40,11 @@ public sealed record RingPlan(
         var replacements = staged.Where(s => s.Value is { Kind: ChangeKind.Replace, By: not null }).ToDictionary(s => s.Key, s => s.Value.By!.Value);
         var sizes = state.ReplicaCounts(fallback);
         var replicas = Math.Min(QuorumRules.MaxN, sizes[^1]);
+        var serving = Splitting.IsStaged(state) ? ring.Serving.Doubled() : ring.Serving;
+        if (Splitting.IsStaged(state) && staged.Count == 0) return Split(ring.Serving, serving, claimants, replicas);
         // With an N above the lists' length, primaries come from the walk, which would shift as other partitions move.
-        var current = !mayPromote ? ring.Serving.Owners
-            : [.. ring.Serving.Owners.Select((_, p) => ring.Serving.Primaries(p, replicas).ToImmutableArray())];
+        var current = !mayPromote ? serving.Owners
+            : [.. serving.Owners.Select((_, p) => serving.Primaries(p, replicas).ToImmutableArray())];
         var owners = Claim.Assign(current, claimants, replicas, replacements);
         mayPromote &= current.All(list => list.Length <= owners[0].Length);
         if (mayPromote) owners = ClaimPrefixes.Order(owners, [.. claimants], sizes);
@@ -75,30 +77,48 @@ public sealed record RingPlan(
     /// <exception cref="PlanException">A change is in progress, or a node that must know of the plan does not answer.</exception>
     public ClusterState Commit(ClusterState state, NodeId self, Func<NodeId, bool> isReachable)
     {
-        var staged = state.Staged.ToDictionary();
         var ring = state.Ring;
+        if (Splitting.IsStaged(state)) Splitting.Check(state);
         if (!ring.IsSettled && Removed.IsEmpty)
         {
             var left = Enumerable.Range(0, ring.To.PartitionCount).Count(p => !ring.IsMoved(p));
             throw new PlanException($"the change of epoch {ring.Epoch} is in progress: {left} of {ring.To.PartitionCount} partitions still have to move. Wait for it, or force-remove the node that blocks it");
         }
-        var standings = StandingsAfter(state, staged);
-        foreach (var (node, status) in standings)
-            // A node that this one has not met (a founder that never came, or any node if this one's store is new) counts as silent too.
-            if (status is MemberStatus.Up or MemberStatus.Leaving && !(state.Members.TryGetValue(node, out var member) && member.IsGone) && !isReachable(node))
-                throw new PlanException($"node {node} does not answer, and every remaining or leaving node must acknowledge a plan. Restart, replace or force-remove it");
+        var standings = StandingsAfter(state, Removed);
+        foreach (var node in Voters(state, standings))
+            if (!isReachable(node))
+                throw new PlanException($"node {node} does not answer, and every remaining or leaving node must acknowledge a plan. "
+                    + "Restart, replace or force-remove it, or commit with --when-possible");
         return state.With(new RingVersion(Source ?? ring.Serving, Target, Id, standings).KnownBy(self));
     }
 
-    private ImmutableSortedDictionary<NodeId, MemberStatus> StandingsAfter(ClusterState state, Dictionary<NodeId, StagedChange> staged)
+    /// <summary>The nodes that must acknowledge the staged changes.</summary>
+    internal static IEnumerable<NodeId> Voters(ClusterState state, ImmutableArray<NodeId> removed) =>
+        Voters(state, StandingsAfter(state, removed));
+
+    // A node that this one has not met (a founder that never came, or any node if this one's store is new) counts too.
+    private static IEnumerable<NodeId> Voters(ClusterState state, ImmutableSortedDictionary<NodeId, MemberStatus> standings) =>
+        from standing in standings
+        where standing.Value is MemberStatus.Up or MemberStatus.Leaving
+            && state.Members.GetValueOrDefault(standing.Key) is not { IsGone: true }
+        select standing.Key;
+
+    private static RingPlan Split(HashRing whole, HashRing halves, ImmutableArray<Claimant> claimants, int replicas)
+    {
+        var target = new HashRing(whole.Epoch + 1, halves.Owners);
+        var risks = Claim.Risks(target.Owners, claimants, replicas);
+        return new(whole.Epoch, IdOf(whole, target, [], []), target, claimants, [], [], risks, []) { Source = halves };
+    }
+
+    private static ImmutableSortedDictionary<NodeId, MemberStatus> StandingsAfter(ClusterState state, ImmutableArray<NodeId> removed)
     {
         var standings = state.Ring.Standings.ToBuilder();
-        foreach (var (node, change) in staged)
+        foreach (var (node, change) in state.Staged)
         {
             standings[node] = change.Kind switch
             {
                 ChangeKind.Join => MemberStatus.Up,
-                _ when Removed.Contains(node) => MemberStatus.Removed,
+                _ when removed.Contains(node) => MemberStatus.Removed,
                 _ => MemberStatus.Leaving,
             };
             if (change.Kind == ChangeKind.Replace) standings[change.By!.Value] = MemberStatus.Up;

@@ -9,6 +9,7 @@ public static class Staging
     /// <exception cref="PlanException">There is no such node, or its status does not allow the change.</exception>
     public static ClusterState Stage(ClusterState state, NodeId node, ChangeKind kind, NodeId? by)
     {
+        if (kind is ChangeKind.Join or ChangeKind.Leave) DemandNoWaitingPlan(state);
         // A founder that never came is known only by its place in the ring.
         if (kind == ChangeKind.ForceRemove && state.IsUnmetOwner(node)) return state.Stage(node, kind, by);
         var member = Known(state, node);
@@ -27,34 +28,66 @@ public static class Staging
         return state.Stage(node, kind, by);
     }
 
+    /// <inheritdoc cref="Splitting.Stage"/>
+    internal static ClusterState Split(ClusterState state)
+    {
+        DemandNoWaitingPlan(state);
+        return Splitting.Stage(state);
+    }
+
     /// <summary>Takes the staged changes back. A member that is silent may have committed them, and would carry them out when it is back: its plan is outdone then.</summary>
     public static ClusterState Clear(ClusterView view)
     {
-        var staged = view.State.Staged.ToArray();
-        var cleared = staged.Aggregate(view.State, (s, change) => s.Stage(change.Key, ChangeKind.None));
+        var (staged, waiting) = (view.State.Staged.ToArray(), WaitingPlan.Of(view.State));
+        if (waiting is not null && !(view.State.Ring.IsSettled && waiting.IsVoter(view.State, view.Self)))
+        {
+            throw new PlanException(
+                "the waiting plan may have started on another node: clear it through a member that stays, once no partition moves");
+        }
+        var cleared = staged.Aggregate(Splitting.Clear(view.State), (s, change) => s.Stage(change.Key, ChangeKind.None));
         var ring = view.State.Ring;
         var isInRing = ring.Standings.GetValueOrDefault(view.Self) == MemberStatus.Up;
         var isAnySilent = ring.Standings.Any(s => s.Value == MemberStatus.Up && s.Key != view.Self && !view.IsHealthy(s.Key));
-        return staged.Length > 0 && isInRing && isAnySilent && ring.IsSettled ? cleared.With(ring.Again().KnownBy(view.Self)) : cleared;
+        var mayBeCommitted = (staged.Length > 0 || Splitting.IsStaged(view.State)) && isInRing && isAnySilent && ring.IsSettled;
+        return waiting is not null || mayBeCommitted ? cleared.With(ring.Again().KnownBy(view.Self)) : cleared;
     }
 
     /// <summary>Commits the staged changes if they are still those that the operator was shown.</summary>
     /// <exception cref="PlanException">The ring or the plan has changed since, the plan cannot be committed, or this node is not in the ring.</exception>
-    public static ClusterState Commit(ClusterView view, BucketOptions fallback, long baseEpoch, ulong planId)
+    public static ClusterState Commit(ClusterView view, BucketOptions fallback, long baseEpoch, ulong planId) =>
+        PlanOf(view, fallback, baseEpoch, planId).Commit(view.State, view.Self, node => IsReachable(view, node));
+
+    /// <summary>As <see cref="Commit"/>, but the plan waits for members that are down.</summary>
+    /// <inheritdoc cref="Commit" path="/exception"/>
+    internal static ClusterState CommitWhenPossible(ClusterView view, BucketOptions fallback, long baseEpoch, ulong planId)
+    {
+        var plan = PlanOf(view, fallback, baseEpoch, planId);
+        var committed = plan.Commit(view.State, view.Self, _ => true);
+        return RingPlan.Voters(view.State, plan.Removed).All(node => IsReachable(view, node)) ? committed
+            : WaitingPlan.Order(view.State, plan, view.Self);
+    }
+
+    private static bool IsReachable(ClusterView view, NodeId node) => node == view.Self || view.IsHealthy(node);
+
+    // A removal may overtake the plan, which might otherwise wait for ever.
+    private static void DemandNoWaitingPlan(ClusterState state)
+    {
+        if (WaitingPlan.Of(state) is not null)
+            throw new PlanException("a committed plan is waiting to start: wait for it, or cancel it with 'dynamo admin clear'");
+    }
+
+    private static RingPlan PlanOf(ClusterView view, BucketOptions fallback, long baseEpoch, ulong planId)
     {
         var (state, epoch) = (view.State, view.State.Ring.Epoch);
         // Nobody waits until a node outside the ring knows of a plan. A plan that only such a node has could win when another one has long been carried out.
         if (state.Members.TryGetValue(view.Self, out var self) && self.Status == MemberStatus.Joining)
             throw new PlanException($"node {view.Self} has not joined yet: commit through a ring member");
         if (epoch != baseEpoch) throw new PlanException($"the ring is at epoch {epoch} now, but the plan was made for epoch {baseEpoch}: plan again");
-        var plan = RingPlan.Of(state, fallback, IsReachable);
+        var plan = RingPlan.Of(state, fallback, node => IsReachable(view, node));
         // Clients compute the plan that they show, and a 0.5.0 client promotes no owner.
-        if (plan.Id != planId) plan = RingPlan.Of(state, fallback, IsReachable, mayPromote: false);
-        return plan.Id == planId
-            ? plan.Commit(state, view.Self, IsReachable)
+        if (plan.Id != planId) plan = RingPlan.Of(state, fallback, node => IsReachable(view, node), mayPromote: false);
+        return plan.Id == planId ? plan
             : throw new PlanException("the staged changes, or the reachability of a replaced node, changed since the plan: plan again");
-
-        bool IsReachable(NodeId node) => node == view.Self || view.IsHealthy(node);
     }
 
     private static void CheckReplacement(ClusterState state, Member old, NodeId? by)

@@ -15,7 +15,7 @@ public static class StateCodec
     // The header, the choices of stale reads and the feeds are encoded as withdrawn changes of impossible node names.
     // Older releases ignore these, but save, gossip and merge them alike, so all compute the same state hash.
     private const string StalePrefix = "#stale ", FeedPrefix = "#feed ";
-    private static readonly NodeId LevelEntry = new("#level"), FoundingEntry = new("#founding");
+    private static readonly NodeId LevelEntry = new("#level"), FoundingEntry = new("#founding"), SplitEntry = new("#split");
 
     public static void Write(ByteWriter to, ClusterState state)
     {
@@ -36,6 +36,7 @@ public static class StateCodec
             changes = changes.SetItem(new(FeedPrefix + bucket), new(feed.Id, feed.RetentionMs, ChangeKind.None));
         if (state.Header.Level is { } level) changes = changes.SetItem(LevelEntry, new(0, (long)level, ChangeKind.None));
         if (state.Header.FoundingId is > 0 and var id) changes = changes.SetItem(FoundingEntry, new(0, id, ChangeKind.None));
+        if (state.Header.SplitMark is > 0 and var mark) changes = changes.SetItem(SplitEntry, new(0, mark, ChangeKind.None));
         to.Count(changes.Count);
         foreach (var (node, change) in changes) Write(to, node, change);
     }
@@ -59,7 +60,10 @@ public static class StateCodec
         for (var left = from.ListLength(5); left > 0; left--) changes[new NodeId(from.Text())] = ReadChange(ref from);
         var header = new ClusterHeader(
             changes.Remove(LevelEntry, out var level) ? (FeatureLevel)Math.Min(level.Version, int.MaxValue) : null,
-            changes.Remove(FoundingEntry, out var founding) ? founding.Version : 0);
+            changes.Remove(FoundingEntry, out var founding) ? founding.Version : 0)
+        {
+            SplitMark = changes.Remove(SplitEntry, out var split) ? split.Version : 0,
+        };
         var stale = TakeEntries(changes, StalePrefix, entry => new StaleChoice(entry.Version));
         var feeds = TakeEntries(changes, FeedPrefix, entry => new FeedSetting(entry.BaseEpoch, entry.Version));
         return new ClusterState(members.ToImmutable(), ring, buckets.ToImmutable(), changes.ToImmutable())

@@ -10,7 +10,7 @@ internal enum EntryTag
     /// <summary>By founding: the last roll call that has begun.</summary>
     RollCall = 1,
 
-    /// <summary>By founding and node: the last roll call that the node has answered.</summary>
+    /// <summary>By founding and node: the last roll call that the node has answered, with its vouch.</summary>
     RollAnswer = 2,
 
     /// <summary>By pair of linked sites: the serial number that this site shows to the other.</summary>
@@ -30,6 +30,15 @@ internal enum EntryTag
 
     /// <summary>Without a name: see <see cref="BackupAge"/>.</summary>
     LastBackup = 13,
+
+    /// <summary>Without a name: see <see cref="Membership.WaitingPlan"/>.</summary>
+    WaitingPlan = 14,
+
+    /// <summary>By node: the last waiting plan that the node has heard of.</summary>
+    PlanHeard = 15,
+
+    /// <summary>By bucket: see <see cref="BucketMove.FormerW"/>.</summary>
+    FormerW = 16,
 }
 
 /// <summary>A register: the higher version wins, then the greater bytes.</summary>

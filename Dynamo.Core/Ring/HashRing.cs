@@ -128,6 +128,9 @@ public sealed class HashRing : IEquatable<HashRing>
 
     public override int GetHashCode() => HashCode.Combine(Epoch, Owners.Length);
 
+    /// <summary>Each partition as two halves with its owners. Every token keeps its primaries and fallbacks.</summary>
+    internal HashRing Doubled() => new(Epoch, [.. Owners.SelectMany(owners => new[] { owners, owners })]);
+
     /// <summary>A table in which the partitions that have moved to a ring of fewer than N nodes have no other nodes.</summary>
     internal static HashRing Shrinking(HashRing to, ImmutableArray<ImmutableArray<NodeId>> owners)
     {

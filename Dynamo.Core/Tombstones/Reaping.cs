@@ -10,13 +10,26 @@ namespace Dynamo.Core.Tombstones;
 public readonly record struct HeldKey(ulong Digest, bool HasHint);
 
 /// <summary>
-/// Decides whether a tombstone may be removed for good. The key's first primary removes it, and only when every member answers, all primaries hold
-/// the same set, and no other member holds a copy or a hint. A copy elsewhere would come back with nothing left to cover it.
+/// Decides whether a tombstone may be removed for good. The key's first primary removes it, and only when all primaries
+/// hold the same set, and no other member holds a copy or a hint. A copy elsewhere would come back with nothing left to
+/// cover it. A member says so in its <see cref="Vouch"/>, or is asked about the key.
 /// </summary>
 /// <param name="fallback">The options of a bucket that has none of its own.</param>
 public sealed class Reaping(ClusterView view, BucketOptions fallback)
 {
     private readonly Placement _placement = new(view, fallback);
+    private readonly Dictionary<int, NodeId[]> _witnesses = [];
+
+    // Records from a linked site may wait at any member that is down, and no roll call is known to follow them.
+    private readonly Lazy<(NodeId Member, PartitionSet Held)[]?> _vouches = new(() =>
+        Placement.SettledId(view.State) is not 0 and var layout && !view.State.Links.HasPeers
+            ? new RollCalls(view.State).Vouches(layout) : null);
+
+    /// <summary>Null: some member has not vouched, so all must be up and are asked.</summary>
+    internal VouchBasis? Basis =>
+        IsVouched ? new VouchBasis(Placement.SettledId(view.State), new RollCalls(view.State).Completed) : null;
+
+    internal bool IsVouched => _vouches.Value is not null;
 
     /// <summary>The ring is settled and all of <see cref="Witnesses"/> are healthy.</summary>
     public bool IsPossible => !view.Ring.IsNone && view.State.Ring.IsSettled
@@ -28,12 +41,21 @@ public sealed class Reaping(ClusterView view, BucketOptions fallback)
     /// </summary>
     public IEnumerable<Member> Witnesses => view.State.Holders.Union(view.State.Present.Where(m => view.IsHealthy(m.Id)));
 
+    /// <summary>The members to ask about a key: the partition's owners, and all that have not vouched for it.</summary>
+    internal NodeId[] WitnessesOf(StorageKey key)
+    {
+        var partition = IsVouched ? view.Ring.PartitionOf(key.Token) : -1;
+        if (_witnesses.TryGetValue(partition, out var known)) return known;
+        return _witnesses[partition] = _vouches.Value is not { } vouches ? [.. Witnesses.Select(member => member.Id)]
+            : [.. _placement.Owners(partition).Union(vouches.Where(v => v.Held.Contains(partition)).Select(v => v.Member))];
+    }
+
     public bool IsFirstPrimary(StorageKey key) => Primaries(key)[0] == view.Self;
 
     public ReadOnlySpan<NodeId> Primaries(StorageKey key) => _placement.For(key).Holders;
 
     /// <param name="digest">Of the tombstone.</param>
-    /// <param name="answers">Of every member.</param>
+    /// <param name="answers">Of every witness.</param>
     public bool IsAgreed(StorageKey key, ulong digest, IReadOnlyDictionary<NodeId, HeldKey> answers)
     {
         var primaries = Primaries(key).ToArray();

@@ -38,8 +38,22 @@ internal sealed class RollCalls(ClusterState state)
     public TaggedEntries Begin() => state.Entries.With(EntryTag.RollCall, NameOf(Stamp), new(Stamp.Call + 1));
 
     /// <param name="saved">The node has synced a state with this stamp.</param>
-    public TaggedEntries Answer(NodeId node, RollStamp saved) =>
-        state.Entries.With(EntryTag.RollAnswer, NameOf(saved, node), new(saved.Call));
+    public TaggedEntries Answer(NodeId node, RollStamp saved, Vouch? vouch = null) =>
+        state.Entries.With(EntryTag.RollAnswer, NameOf(saved, node), new(saved.Call, vouch?.ToBytes()));
+
+    /// <summary>The partitions in which each member held records for other nodes at its last answer.</summary>
+    /// <returns>Null: some member has not vouched under this layout.</returns>
+    public (NodeId Member, PartitionSet Held)[]? Vouches(uint layout)
+    {
+        var (vouches, completed) = (new List<(NodeId, PartitionSet)>(), Completed);
+        foreach (var member in Members)
+        {
+            var answer = state.Entries[EntryTag.RollAnswer, NameOf(Stamp, member)];
+            if (answer.Version < completed || Vouch.Read(answer.Value) is not { } vouch || vouch.Layout != layout) return null;
+            vouches.Add((member, vouch.Held));
+        }
+        return [.. vouches];
+    }
 
     // Fixed width, so that names sort like foundings.
     private static string NameOf(RollStamp stamp) => stamp.Founding.ToString("x12", CultureInfo.InvariantCulture);

@@ -17,6 +17,12 @@ public sealed class Giving(int partition, int change, TimeSpan began)
     /// <summary>When the bucket's next page is due.</summary>
     internal TimeSpan DueAt { get; set; } = began;
 
+    /// <summary>The primary of the bucket's next key that is down.</summary>
+    internal NodeId? Awaited { get; set; }
+
+    /// <summary>The ring was split, so the partition's number names other tokens.</summary>
+    internal bool IsOutdated { get; set; }
+
     public int Change => change;
 
     public TimeSpan Began { get; } = began;

@@ -53,6 +53,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
         if (!view.State.Ring.IsSamePlan(View.State.Ring)) _buckets.Clear();
         foreach (var (name, giving) in _buckets.ToArray())
             if (view.State.OpenMoveOf(name)?.Id != giving.Bucket?.Move.Id) _buckets.Remove(name);
+        if (view.Ring.PartitionCount != View.Ring.PartitionCount) ForgetPartitions();
         _owners = new Placement(view, bucket);
         if (!isNewToBuckets) return;
         _changes++;
@@ -80,6 +81,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     {
         var giving = asked.Of;
         if (giving.Bucket is not null) BucketProved(asked, isProved: missing is not null && Unproved(asked, missing).Count == 0, effects);
+        else if (giving.IsOutdated) effects.Add(HandOffEffect.GoOn.Instance);
         if (giving != _giving) return;
         // Under another ring the partition may be this node's again, or have other owners.
         if (missing is null || !asked.Parts.Select(p => p.Owner).SequenceEqual(_owners.Owners(giving.Partition)))
@@ -107,7 +109,8 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
         foreach (var (name, move) in MovingBuckets.Take(1))
         {
             var giving = _buckets.GetValueOrDefault(name);
-            var why = WhyNotYet(move) ?? (now >= giving?.Began ? null : Delayed);
+            var why = WhyNotYet(move)
+                ?? (giving?.Awaited is { } down ? $"node {down} is down" : now >= giving?.Began ? null : Delayed);
             yield return why is null ? giving!.Progress(View.Ring, now)
                 : PartitionProgress.Waits(giving?.Partition ?? 0, $"bucket {name}: {why}");
         }
@@ -121,6 +124,16 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
            where !_owners.For(refusers.Key).IsSafeWithout([.. refusers], View.State.OptionsOf(refusers.Key.Bucket, bucket).Quorum.W)
            select refusers.Key,
     ];
+
+    // After a split, their numbers name other tokens.
+    private void ForgetPartitions()
+    {
+        _strangeSince.Clear();
+        _waiting.Clear();
+        _unswept.Clear();
+        _giving?.IsOutdated = true;
+        _giving = null;
+    }
 
     // ---- finding records that are not this node's
 
@@ -176,7 +189,7 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     private string? WhyNotYet(BucketMove move) =>
         !View.State.Ring.IsSettled ? "the ring change"
         : View.Level < FeatureLevel.V060 && move.Unaware(View.State).Any() ? "the feature level to rise"
-        : move.Unaware(View.State).Union(View.State.RingMembers.Where(node => !View.IsHealthy(node))).ToArray() is [var first, ..]
+        : move.Unaware(View.State).ToArray() is [var first, ..]
             ? $"node {first} is down, or has not acknowledged the change of N" : null;
 
     private bool TryGive(string name, BucketMove move, TimeSpan now, List<HandOffEffect> effects)
@@ -194,6 +207,10 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
             effects.Add(new HandOffEffect.TellBucketMoved(name, move.With(View.Self, View.Ring.Epoch)));
             return false;
         }
+        // A key needs only its own primaries, so the page ends before the first whose primary is down.
+        giving.Awaited = DownPrimaryOf(page[0]);
+        if (giving.Awaited is not null) return false;
+        page = [.. page.TakeWhile(held => DownPrimaryOf(held) is null)];
         var parts = from held in page
                     from owner in _owners.For(held.Key).Primaries.ToArray()
                     where owner != View.Self
@@ -202,6 +219,9 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
         effects.Add(new HandOffEffect.Prove(giving, page, [.. parts]));
         return true;
     }
+
+    private NodeId? DownPrimaryOf(KeySummary held) =>
+        _owners.For(held.Key).Primaries.ToArray().Where(node => !View.IsHealthy(node)).Cast<NodeId?>().FirstOrDefault();
 
     private void BucketProved(HandOffEffect.Prove asked, bool isProved, List<HandOffEffect> effects)
     {

@@ -17,8 +17,6 @@ namespace Dynamo.Core.Transfers;
 /// <remarks>All times are from one monotonic clock.</remarks>
 public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCursor)
 {
-    // Members that a report of progress names: there is one for each partition.
-    private const int MaxNamed = 10;
     private readonly Dictionary<(int Partition, FillCause Cause), string> _waiting = [];
 
     // What an earlier life of this node received is received again: its store may be lost.
@@ -40,7 +38,10 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     private RingVersion Ring => _view.State.Ring;
 
     /// <summary>Queues a stream of a partition that has missed most writes. If the stream fails, anti-entropy asks again.</summary>
-    public void Lags(int partition, NodeId behind) => _lagging.TryAdd(partition, behind);
+    public void Lags(int partition, NodeId behind)
+    {
+        if (partition < _view.Ring.PartitionCount) _lagging.TryAdd(partition, behind);
+    }
 
     /// <summary>Takes over a new view; with a new plan, everything starts over.</summary>
     public void ViewChanged(ClusterView view, List<ReceiveEffect> effects)
@@ -107,8 +108,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
     /// <summary>The progress of each partition that is still to be filled.</summary>
     public IEnumerable<PartitionProgress> Progress(TimeSpan now)
     {
-        NodeId[] all = [.. _view.State.UnawareOfChange];
-        var unaware = string.Join(", ", all.Take(MaxNamed)) + (all.Length > MaxNamed ? $" and {all.Length - MaxNamed} more" : "");
+        var unaware = NodeNames.Some([.. _view.State.UnawareOfChange]);
         return Fills(CompletenessOf(Gaps())).DistinctBy(fill => fill.Partition).Select(fill =>
             fill.Partition == _current?.Partition ? _current.Progress(now) : PartitionProgress.Waits(
                 fill.Partition, unaware.Length > 0 ? $"not heard of the plan yet: {unaware}" : ReasonOf(fill)));

@@ -73,11 +73,16 @@ internal static class LinkAdminCodec
 
     public static void Write(ByteWriter to, ProofQuery m)
     {
-        to.Count(m.AgeMs);
+        to.FlaggedCount((int)m.AgeMs, m.Layout != 0);
         to.Optional(m.Excused, (into, node) => into.Node(node));
+        if (m.Layout != 0) to.Fixed32(m.Layout);
     }
 
-    public static ProofQuery ReadProofQuery(ref ByteReader from) => new(from.Int(), from.Optional((ref item) => item.Node()));
+    public static ProofQuery ReadProofQuery(ref ByteReader from) =>
+        new(from.FlaggedCount(out var hasLayout), from.Optional((ref item) => item.Node()))
+        {
+            Layout = hasLayout ? from.Fixed32() | 1 : 0,
+        };
 
     public static void Write(ByteWriter to, RemoteWait m)
     {

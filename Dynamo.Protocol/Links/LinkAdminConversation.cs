@@ -27,7 +27,13 @@ internal sealed record MergeOrder : IWireMessage;
 /// <summary>A comparer's request for a report, whose hints count only while no primary has them.</summary>
 /// <param name="AgeMs">Since the proof began.</param>
 /// <param name="Excused">The stopped member that the proof leaves out. A member that disagrees refuses.</param>
-internal sealed record ProofQuery(long AgeMs, NodeId? Excused) : IWireMessage;
+internal sealed record ProofQuery(long AgeMs, NodeId? Excused) : IWireMessage
+{
+    public const int MaxAgeMs = 1 << 29;
+
+    /// <summary>Unless 0, another <see cref="Placement.SettledId"/> and stray copies count as hints. Needs level 0.8.0.</summary>
+    public uint Layout { get; init; }
+}
 
 internal sealed record SiteReportRequest : IWireMessage;
 

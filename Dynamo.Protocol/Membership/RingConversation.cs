@@ -31,6 +31,15 @@ public sealed record ClearChanges : IWireMessage
 /// <summary>Commits the plan of the staged changes. Refused when the node's own state leads to another plan.</summary>
 public sealed record CommitPlan(long BaseEpoch, ulong PlanId) : IWireMessage;
 
+/// <summary>As <see cref="CommitPlan"/>, but the plan waits for members that are down. Needs feature level 0.8.0.</summary>
+internal sealed record CommitWhenPossible(CommitPlan Plan) : IWireMessage;
+
+/// <summary>Stages a doubling of the partition count. Needs feature level 0.8.0.</summary>
+internal sealed record StageSplit : IWireMessage
+{
+    public static readonly StageSplit Instance = new();
+}
+
 /// <param name="Staged">The number of changes staged now.</param>
 /// <param name="Epoch">The epoch of the node's current ring.</param>
 public sealed record ChangeAccepted(int Staged, long Epoch) : IWireMessage;

@@ -25,6 +25,23 @@ internal static class AntiEntropyCodec
         return new TreeRoots(node, epoch, roots);
     }
 
+    public static void Write(ByteWriter to, SplitTreeRequest m)
+    {
+        to.Count(m.Partitions);
+        to.Byte(m.Request switch { TreeRoots => 0, TreeNodes => 1, _ => 2 });
+        if (m.Request is TreeRoots roots) Write(to, roots);
+        else if (m.Request is TreeNodes nodes) Write(to, nodes);
+        else Write(to, (LeafKeys)m.Request);
+    }
+
+    public static SplitTreeRequest ReadSplitRequest(ref ByteReader from) => new(from.Int(), from.Byte() switch
+    {
+        0 => ReadRoots(ref from),
+        1 => ReadNodes(ref from),
+        2 => ReadLeaves(ref from),
+        _ => throw new MalformedBytesException("an unknown request about hash trees"),
+    });
+
     public static void Write(ByteWriter to, TreeDifferences m)
     {
         to.Ints(m.Partitions);

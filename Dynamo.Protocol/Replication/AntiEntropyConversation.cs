@@ -25,6 +25,12 @@ public sealed record LeafKeys(int Partition, ImmutableArray<int> Leaves) : IWire
     public StorageKey? After { get; init; }
 }
 
+/// <summary>
+/// One of the three requests above, from a ring that no longer has the configured number of partitions. Without this
+/// number, a peer that has not heard of the split would answer for other tokens. Needs feature level 0.8.0.
+/// </summary>
+internal sealed record SplitTreeRequest(int Partitions, IWireMessage Request) : IWireMessage;
+
 public readonly record struct KeyDigest(StorageKey Key, ulong Digest);
 
 /// <param name="Leaves">How many of the leaves that were asked for, from the first, these keys are of: as many as fit the message.</param>

@@ -230,15 +230,19 @@ internal static class ReplicaCodec
 
     public static void Write(ByteWriter to, KeyStatesRequest m)
     {
-        to.Count(m.Keys.Length);
+        to.FlaggedCount(m.Keys.Length, m.Basis is not null);
         foreach (var key in m.Keys) to.Key(key);
+        if (m.Basis is not { } basis) return;
+        to.Fixed32(basis.Layout);
+        to.Count(basis.Call);
     }
 
     public static KeyStatesRequest ReadStatesRequest(ref ByteReader from)
     {
-        var keys = ImmutableArray.CreateBuilder<StorageKey>(from.ListLength(3));
-        while (keys.Count < keys.Capacity) keys.Add(from.Key());
-        return new KeyStatesRequest(keys.MoveToImmutable());
+        var keys = ImmutableArray.CreateBuilder<StorageKey>();
+        var count = from.FlaggedCount(out var hasBasis);
+        while (keys.Count < count) keys.Add(from.Key());
+        return new KeyStatesRequest(keys.DrainToImmutable()) { Basis = hasBasis ? new(from.Fixed32(), from.Count()) : null };
     }
 
     public static void Write(ByteWriter to, KeyStates m)

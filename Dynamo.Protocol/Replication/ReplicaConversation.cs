@@ -115,7 +115,11 @@ public sealed record KeysPage(ReplicaPage Page) : IReplicaPage
 }
 
 /// <summary>Asks one node for the state of some keys.</summary>
-public sealed record KeyStatesRequest(ImmutableArray<StorageKey> Keys) : IWireMessage;
+public sealed record KeyStatesRequest(ImmutableArray<StorageKey> Keys) : IWireMessage
+{
+    /// <summary>Set by a reaper that does not ask every member. Needs feature level 0.8.0.</summary>
+    internal Core.Tombstones.VouchBasis? Basis { get; init; }
+}
 
 /// <param name="HasHint">The node keeps a hint of the key for another node, or must keep its tombstone for now.</param>
 public readonly record struct KeyState(ulong Digest, bool HasHint);

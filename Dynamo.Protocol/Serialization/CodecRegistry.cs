@@ -52,6 +52,7 @@ internal static class CodecRegistry
         Form.Of<TreeHashes>("T4.1", AntiEntropyCodec.Write, AntiEntropyCodec.ReadHashes),
         Form.Of<LeafKeys>("T5.1", AntiEntropyCodec.Write, AntiEntropyCodec.ReadLeaves),
         Form.Of<KeyDigests>("T6.2", AntiEntropyCodec.Write, AntiEntropyCodec.ReadKeys),
+        Form.Of<SplitTreeRequest>("T9.1", AntiEntropyCodec.Write, AntiEntropyCodec.ReadSplitRequest),
         Form.Empty("T7.1", ExchangeQuery.Instance),
         Form.Of<ExchangeReport>("T8.1", AntiEntropyCodec.Write, AntiEntropyCodec.ReadReport),
         Form.Of<DirectoryRequest>("D1.1", DirectoryCodec.Write, DirectoryCodec.ReadRequest),
@@ -70,6 +71,9 @@ internal static class CodecRegistry
         Form.Of<StageChange>("M2.1", RingCodec.Write, RingCodec.ReadStage),
         Form.Empty("M3.1", ClearChanges.Instance),
         Form.Of<CommitPlan>("M4.1", RingCodec.Write, RingCodec.ReadCommit),
+        Form.Of<CommitWhenPossible>(
+            "M24.1", (to, m) => RingCodec.Write(to, m.Plan), (ref from) => new(RingCodec.ReadCommit(ref from))),
+        Form.Empty("M25.1", StageSplit.Instance),
         Form.Of<ChangeAccepted>("M5.1", RingCodec.Write, RingCodec.ReadAccepted),
         Form.Of<ReachRequest>("M6.1", RingCodec.Write, RingCodec.ReadReachRequest),
         Form.Of<ReachReport>("M7.1", RingCodec.Write, RingCodec.ReadReachReport),

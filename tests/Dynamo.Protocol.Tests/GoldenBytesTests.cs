@@ -234,6 +234,11 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         feed states | C8.1 | 0105000000000000000400020163010176
         feeds report | A25.1 | 01016201ac02
         feeds request | A24.1 |
+        key states request, vouched | R5.1 | 81808080040500636172740503020107
+        proof query, settled | M18.1 | 85808080040005030201
+        commit when possible | M24.1 | 030807060504030201
+        stage split | M25.1 |
+        split tree nodes | T9.1 | 800401ff01020200ff01
         last backup | B10.1 | 0164
         feed renewal | C10.1 | 026e31016203640107000000000000000900
         set feed | A23.1 | 0162e0d403

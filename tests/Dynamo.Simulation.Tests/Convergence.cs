@@ -36,6 +36,8 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
         // The row starts with the number of open moves.
         foreach (var node in cluster.Members.Where(node => node.Engine!.GetMeta("resizes") is [> 0, ..]))
             yield return $"{node.Id} still has a change of N in progress";
+        foreach (var node in cluster.Members.Where(node => WaitingPlan.Of(node.FullState) is not null))
+            yield return $"{node.Id} still has a plan that waits";
         var state = cluster.State;
         if (!state.Ring.IsSettled) yield return $"the ring of epoch {state.Ring.Epoch} is not settled";
         // Nothing is left of a plan that lost.
@@ -96,9 +98,14 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
 
     private bool MayHaveBeenOnlyReplica(SimNode node) => cluster.LateFounder is { } late && (
         from n in cluster.Shape.Buckets.Values.Select(bucket => bucket.Quorum.N)
-        from owners in cluster.State.Ring.Serving.Owners
+        // The late founder may have been removed since.
+        from ring in new[] { cluster.State.Ring.Serving, FirstRing }
+        from owners in ring.Owners
         select cluster.Nodes.Where(other => owners.Take(n).Contains(other.Id)).ToArray())
         .Any(primaries => primaries.Contains(node) && primaries.All(other => other == late || other.Disk.Losses.Count > 0));
+
+    private HashRing FirstRing => HashRing.Founding(
+        cluster.Nodes.Take(cluster.Shape.Nodes).Select(node => node.Id), cluster.Shape.Partitions, cluster.Shape.Nodes);
 
     private static VersionSet SetAt(SimNode node, StorageKey key) => node.Engine!.Read(new RecordKey(key)).Versions;
 }

@@ -4,6 +4,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.Backups;
 using Dynamo.Simulation.Tests.Feeds;
+using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -32,6 +33,8 @@ internal static class Courses
         ["EventsNotWrittenBack"] = new(Rule.FeedOrder, Three, FollowWriteOfOneReplica),
         ["BurialsNotListed"] = new(Rule.FeedMirrors, Three, FollowExpiry),
         ["CursorsNotExtended"] = new(Rule.FeedCursors, Three, FollowBeyondRetention),
+        ["VouchesHideHints"] = new(Rule.DeletedStaysDeleted, Five with { Grace = TimeSpan.FromSeconds(4) }, DeleteBesideStuckHint),
+        ["VouchesIgnored"] = new(Rule.Progress, new(Nodes: 8) { Grace = TimeSpan.FromSeconds(4) }, DeleteBesideOutages),
         ["BothPlansWin"] = new(Rule.Convergence, Five, CommitRivalPlans),
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
     };
@@ -49,6 +52,35 @@ internal static class Courses
         Assert.Empty(Simulation.Await(run.Cluster, Scenario.Usual, run.Stores.Obstacles));
         run.Stores.ReadAll();
         return run.Check();
+    }
+
+    // The fallback cannot reach the hint's owner until long after the tombstone's grace.
+    private static IReadOnlyList<Violation> DeleteBesideStuckHint(ScriptedRun run)
+    {
+        var key = new Key(Workload.Plain, "k");
+        var owner = run.Cluster.PrimariesOf(key.Stored)[2];
+        run.Kill(owner);
+        var put = run.Send(new Operation(Verb.Put, key))[0];
+        run.Pass(1);
+        var fallback = Assert.Single(run.Cluster.Members, node => node != owner && node.Engine!.Figures.Hints > 0);
+        run.Cluster.World.Network.Cut(fallback.Id.Name, owner.Id.Name);
+        run.Start(owner);
+        Assert.True(run.Send(new Operation(Verb.Delete, key) { Basis = put, Saw = [put.Number] })[0].IsOk);
+        run.Pass(40);
+        Assert.Equal(1, fallback.Engine!.Figures.Hints);
+        run.Cluster.World.Network.Heal();
+        run.Pass(15);
+        run.Stores.ReadAll();
+        return run.Check();
+    }
+
+    private static IReadOnlyList<Violation> DeleteBesideOutages(ScriptedRun run)
+    {
+        var put = run.Send(new Operation(Verb.Put, new Key(Workload.Plain, "k")))[0];
+        Assert.True(run.Send(new Operation(Verb.Delete, put.Key) { Basis = put, Saw = [put.Number] })[0].IsOk);
+        new Outages(run.Cluster, run.Workload.History, new Random(1)) { Faults = [Fault.Crash] }.Begin();
+        return run.Cluster.World.RunUntil(() => run.Cluster.Reaps > 0, TimeSpan.FromSeconds(90)) ? []
+            : [new(Rule.Progress, "the tombstone is not reaped")];
     }
 
     // The cache is tiny, so each key is inspected before the next evicts it.

@@ -54,6 +54,7 @@ public abstract class Judging(ITestOutputHelper output)
         "strict" => 15,
         "clock-bucket" or "reaps" or "changes-ring" or "reaps-and-changes-ring" => 10,
         "bursts" => 8,
+        "fleet" => 1,
         _ => 3,
     };
 }

@@ -10,7 +10,7 @@ namespace Dynamo.Simulation.Tests;
 
 /// <summary>
 /// An administrator that at random times starts a spare node and joins it, lets a node leave, replaces or removes one,
-/// through any node.
+/// or splits the ring, through any node.
 /// </summary>
 public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workload, string name, Random random)
 {
@@ -65,7 +65,7 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
         var waiting = members.Where(m => m.Status == MemberStatus.Joining).ToArray();
         if (up.Length == 0) return;
         var victim = up[random.Next(up.Length)].Id;
-        switch (random.Next(5))
+        switch (random.Next(11) / 2)
         {
             case 0 when cluster.Nodes.FirstOrDefault(n => n.Engine is null) is { } spare:
                 cluster.Start(spare);
@@ -84,6 +84,9 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
                 foreach (var member in up.Take(Math.Clamp(cluster.Shape.MaxLosses, 1, up.Length - MinNodes)))
                     await _admin.StageAsync(contact, member.Id, ChangeKind.ForceRemove, null, RequestTimeout);
                 break;
+            case 5 when cluster.State.Ring.To.PartitionCount < 4 * cluster.Shape.Partitions:
+                await _admin.SplitAsync(contact, RequestTimeout);
+                break;
             default:
                 return;
         }
@@ -96,7 +99,8 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
         }
         _open.Add((plan.Epoch, workload.History.Begin(History.RingChange)));
         if (plan.Removed.Count > 0) _open.Add((plan.Epoch, workload.History.Begin(History.Removal)));
-        await _admin.SubmitAsync(contact, plan, RequestTimeout);
+        if (random.Next(3) > 0) await _admin.SubmitAsync(contact, plan, RequestTimeout);
+        else await _admin.CommitWhenPossibleAsync(contact, plan, RequestTimeout);
         Commits++;
         cluster.World.Note($"commit epoch {plan.Epoch} plan {plan.Id}");
     }

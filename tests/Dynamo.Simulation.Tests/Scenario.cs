@@ -48,14 +48,15 @@ public sealed record Scenario
         ["linked"] = new() { IsLinked = true },
         ["operators"] = new() { IsOperated = true },
         ["everything"] = new() { IsEverything = true },
+        ["fleet"] = new() { IsFleet = true, Nodes = 30, Reaps = true, Focus = Step.Delete, StallsRepair = false, Faults = [Fault.SlowDisk] },
     };
 
     public static IEnumerable<string> Names => ByName.Keys;
 
-    /// <summary>The scenario of a seed when all are searched: odd seeds run the special cases in turn.</summary>
+    /// <summary>The scenario of a seed when all are searched: odd seeds run the special cases in turn, but for the fleet.</summary>
     public static string NameFor(int seed) =>
         seed % 16 == 0 ? "linked" : seed % 8 == 0 ? "operators" : seed % 8 == 4 ? "lasting"
-        : seed % 2 == 0 ? "everything" : ByName.Keys.ElementAt(seed / 2 % (ByName.Count - 1));
+        : seed % 2 == 0 ? "everything" : ByName.Keys.ElementAt(seed / 2 % (ByName.Count - 2));
 
     public static Scenario Named(string name) => Find(name) ?? throw new ArgumentException($"no scenario is called {name}", nameof(name));
 
@@ -91,6 +92,9 @@ public sealed record Scenario
 
     /// <inheritdoc cref="Liveness.LastingFaults"/>
     public bool HasLastingFaults { get; init; }
+
+    /// <inheritdoc cref="Liveness.Fleet"/>
+    public bool IsFleet { get; init; }
 
     /// <inheritdoc cref="Liveness.RollingRestart"/>
     public bool RestartsNodes { get; init; }
@@ -186,7 +190,7 @@ public sealed record Scenario
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 
     /// <summary>The virtual time with faults and requests.</summary>
-    public TimeSpan Length => TimeSpan.FromSeconds(KeepsNodesUp || HasLastingFaults ? 8 : Reaps || ChangesRing ? 35 : RestartsNodes ? 50 : 25);
+    public TimeSpan Length => TimeSpan.FromSeconds(KeepsNodesUp || HasLastingFaults ? 8 : IsFleet ? 15 : Reaps || ChangesRing ? 35 : RestartsNodes ? 50 : 25);
 
     public TimeSpan MaxPause => TimeSpan.FromMilliseconds(Reaps || ChangesRing ? 1200 : 600);
 }

@@ -27,9 +27,10 @@ public sealed record Shape(int Nodes, int Spares, int Partitions, BucketOptions 
     public static Shape Of(Scenario scenario, Random random)
     {
         // In every fourth run an acknowledged write may be on one node only, and then no node may lose anything.
-        var (spares, minW) = (scenario.ChangesRing ? 3 : scenario.HasLastingFaults ? 1 : 0, random.Next(4) == 0 ? 1 : 2);
+        var (spares, minW) = (scenario.ChangesRing ? 3 : scenario.HasLastingFaults || scenario.IsFleet ? 1 : 0, random.Next(4) == 0 ? 1 : 2);
         var variesQuorums = scenario.IsEverything || (scenario is { HasLastingFaults: true, Nodes: 5 } && random.Next(2) == 0);
-        var shape = !scenario.IsEverything ? new Shape(scenario.Nodes, spares, 16, Draw()) : new Shape(
+        var shape = scenario.IsFleet ? new Shape(scenario.Nodes, spares, 64, Draw(), Zones: 3)
+            : !scenario.IsEverything ? new Shape(scenario.Nodes, spares, 16, Draw()) : new Shape(
             random.Next(4, 8), spares, 16 << random.Next(3), Draw(), random.Next(2) * random.Next(2, 4), random.Next(1, 4));
         return shape with
         {

@@ -140,8 +140,10 @@ public static class Simulation
         if (scenario.SplitsViews) operating = Task.WhenAll(operating, new ViewSplitter(cluster, workload).RunAsync());
         var restarts = scenario.RestartsNodes ? new RollingRestart(cluster, workload) : null;
         if (restarts is not null) operating = Task.WhenAll(operating, restarts.RunAsync());
-        chaos.Begin();
-        var volume = scenario.Reaps ? new OldVolume(cluster, chaos, scenario.Length) : null;
+        var fleet = scenario.IsFleet ? new Fleet(cluster, workload, buckets, world.Stream("fleet")) : null;
+        if (fleet is null) chaos.Begin();
+        else operating = Task.WhenAll(operating, fleet.RunAsync());
+        var volume = scenario.Reaps && fleet is null ? new OldVolume(cluster, chaos, scenario.Length) : null;
         var backups = scenario.BacksUp ? new Backups.BackupWorkload(cluster, workload) : null;
         if (backups is not null) operating = Task.WhenAll(operating, backups.RunAsync());
         var mirror = Feeds.Mirrors.Of(cluster, workload, scenario, chaos.MayHaveLostMajority);
@@ -153,12 +155,12 @@ public static class Simulation
                 .Concat(index?.Violations ?? []));
         world.RunFor(scenario.Length);
         workload.IsOver = true;
-        chaos.Heal();
+        if (fleet is null) chaos.Heal();
         var early = cluster.Reaps;
         var lasting = scenario.HasLastingFaults ? LastingFaults.Strike(cluster, chaos, scenario, world.Stream("lasting")) : null;
         cluster.Finish(Task.WhenAll(working, operating));
         cluster.LiftMoveThrottle();
-        Violation[] refusals = lasting is null ? [.. restarts?.UnsafeStops ?? []]
+        Violation[] refusals = lasting is null ? [.. restarts?.UnsafeStops ?? fleet?.Check() ?? []]
             : [.. new LivenessCheck(cluster, workload, chaos, mirror, world.Stream("probes")).Run()];
         FirstViolation.EndIfAmong(refusals, scenario);
         lasting?.Heal();

@@ -12,6 +12,6 @@ internal static class AdminCommand
         CommitCommand.Create(), ClearCommand.Create(), DrainCommand.Create(), BackupCommand.Create(), RestoreCommand.Create(),
         StoreCommands.Buckets(), DropBucketCommand.Create(), StoreCommands.Compact(), StoreCommands.Rate(),
         StoreCommands.AcceptLosses(), StoreCommands.OldRecords(), LinkCommands.Link(), LinkCommands.Sync(), LinkCommands.Unlink(),
-        LinkCommands.ForceUnlink(), CanStopCommand.Create(), ReadyCommand.Create(),
+        LinkCommands.ForceUnlink(), CanStopCommand.Create(), ReadyCommand.Create(), SplitCommand.Create(),
     };
 }

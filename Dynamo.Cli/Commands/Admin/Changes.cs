@@ -29,7 +29,8 @@ internal static class Changes
         return ExitCodes.Done;
     }
 
-    public static string All(ClusterInfo cluster) => string.Join(", ", cluster.Staged.Select(Sentence));
+    public static string All(ClusterInfo cluster) => string.Join(", ", cluster.Staged.Select(Sentence)
+        .Concat(cluster.IsSplitStaged ? [$"the ring splits into {2 * cluster.Ring.PartitionCount} partitions"] : []));
 
     public static void WriteStaged(this System.Text.Json.Utf8JsonWriter json, ClusterInfo cluster)
     {
@@ -39,6 +40,7 @@ internal static class Changes
             json.WriteString("change", RingChangeWords.Of(change));
             if (by is { } successor) json.WriteString("by", successor.Name);
         }
+        if (cluster.IsSplitStaged) json.WriteBoolean("split", true);
     }
 
     private static void PrintJson(ClusterInfo cluster) => JsonLine.Print(json =>

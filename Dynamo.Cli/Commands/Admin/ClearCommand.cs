@@ -7,13 +7,13 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin clear`.</summary>
 internal static class ClearCommand
 {
-    public static Command Create() => AdminCall.Make(new Command("clear", "Clears all staged changes."), async call =>
+    public static Command Create() => AdminCall.Make(new Command("clear", "Clears all staged changes, and cancels a plan that waits."), async call =>
     {
         var (contact, cluster) = await call.FindAsync();
         await call.Admin.ClearAsync(contact, call.Timeout, call.Cancellation);
         UnreachedNodes.Warn(await call.Admin.SpreadAsync(contact, call.Timeout, call.Cancellation));
         var staged = Changes.All(cluster);
-        if (call.IsJson) JsonLine.Print(json => json.WriteNumber("cleared", cluster.Staged.Count));
+        if (call.IsJson) JsonLine.Print(json => json.WriteNumber("cleared", cluster.Staged.Count + (cluster.IsSplitStaged ? 1 : 0)));
         else Console.Out.WriteLine(staged.Length == 0 ? "nothing was staged" : $"cleared: {staged}");
         return ExitCodes.Done;
     });

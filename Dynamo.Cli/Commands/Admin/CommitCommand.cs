@@ -5,6 +5,7 @@ using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;
 
@@ -15,8 +16,9 @@ internal static class CommitCommand
     {
         var id = new Argument<string?>("plan") { Description = "Commit only if the plan still has this id, from 'dynamo admin plan'.", Arity = ArgumentArity.ZeroOrOne };
         var wait = CommandLine.Flag("--wait", "Wait until all partitions have moved.");
+        var whenPossible = CommandLine.Flag("--when-possible", "If members are down, start the plan once each has been back.");
         var confirm = new Confirmation();
-        return AdminCall.Make(new Command("commit", "Commits the staged changes; exits 3 if a required node is unreachable or a concurrent plan wins.") { id, wait, confirm.Yes }, async call =>
+        return AdminCall.Make(new Command("commit", "Commits the staged changes; exits 3 if a required node is unreachable or a concurrent plan wins.") { id, wait, whenPossible, confirm.Yes }, async call =>
         {
             var (found, cluster) = await call.FindAsync();
             var contact = InRing(cluster, found);
@@ -26,11 +28,13 @@ internal static class CommitCommand
             if (call.Get(id) is null && plan.RemovedAlive is { Count: > 0 } alive)
                 throw new UsageException($"the plan removes {string.Join(", ", alive)}, which {(alive.Count == 1 ? "is" : "are")} alive: 'dynamo admin commit {plan.Id}' confirms and loses data held nowhere else, 'dynamo admin clear' cancels");
             confirm.Require(call, plan.Shortfall, "Lower the quorums first, cancel with 'dynamo admin clear'");
-            if (!await CommitAsync(call, contact, plan))
+            if (await CommitAsync(call, contact, plan, call.Get(whenPossible)) is not { } awaited)
                 throw new FailedException("another operator's plan won: this one was not applied. See 'dynamo admin status', then stage and plan again");
             call.Steps.Done($"the commit of plan {plan.Id}");
+            if (awaited.Count > 0 && call.Get(wait) && !call.IsJson)
+                await Console.Error.WriteLineAsync($"dynamo: the plan waits for {NodeNames.Some(awaited)}");
             if (call.Get(wait)) await UntilMovedAsync(call, cluster, plan);
-            Say(call, plan, hasMoved: call.Get(wait));
+            Say(call, plan, hasMoved: call.Get(wait), call.Get(wait) ? [] : awaited);
             return ExitCodes.Done;
         });
     }
@@ -42,11 +46,15 @@ internal static class CommitCommand
         return cluster.Present.FirstOrDefault(m => m.Status == MemberState.Up && !cluster.Unreachable.Contains(m.Id))?.Address ?? found;
     }
 
-    private static async Task<bool> CommitAsync(AdminCall call, NodeAddress contact, PlanReport plan)
+    /// <returns>The members that the plan waits for; null: another plan has won.</returns>
+    private static async Task<IReadOnlyList<NodeId>?> CommitAsync(AdminCall call, NodeAddress contact, PlanReport plan, bool mayWait)
     {
         try
         {
-            return await call.Admin.CommitAsync(contact, plan, call.Timeout, call.Cancellation);
+            if (!mayWait) await call.Admin.SubmitAsync(contact, plan, call.Timeout, call.Cancellation);
+            else if (await call.Admin.CommitWhenPossibleAsync(contact, plan, call.Timeout, call.Cancellation) is [_, ..] awaited)
+                return awaited;
+            return await call.Admin.SpreadPlanAsync(contact, plan.Plan, call.Timeout, call.Cancellation) ? [] : null;
         }
         catch (DynamoBadRequestException e)
         {
@@ -59,7 +67,7 @@ internal static class CommitCommand
         }
     }
 
-    private static void Say(AdminCall call, PlanReport plan, bool hasMoved)
+    private static void Say(AdminCall call, PlanReport plan, bool hasMoved, IReadOnlyList<NodeId> awaited)
     {
         if (call.IsJson)
         {
@@ -68,16 +76,21 @@ internal static class CommitCommand
                 json.WriteString("plan", plan.Id);
                 json.WriteNumber("epoch", plan.Epoch);
                 json.WriteNumber("moves", plan.Moves);
+                if (awaited.Count > 0) json.WriteNodes("waitsFor", awaited);
             });
         }
+        else if (awaited.Count > 0)
+            Console.Out.WriteLine($"accepted: the plan waits for {NodeNames.Some(awaited)}; 'dynamo admin clear' cancels it");
         else if (hasMoved) Console.Out.WriteLine($"committed: ring epoch {plan.Epoch}, {plan.Moves} replicas moved");
         else Console.Out.WriteLine($"committed: ring epoch {plan.Epoch}, {plan.Moves} replicas move; 'dynamo admin transfers --watch' shows the progress");
     }
 
-    // A later plan is another operator's; this one was finished before it, or was merged into it.
-    private static Task UntilMovedAsync(AdminCall call, ClusterInfo cluster, PlanReport plan) =>
-        new ClusterPoll(call, cluster).UntilAsync(
-            (contact, _) => call.Admin.RingAsync(contact, call.Timeout, call.Cancellation),
-            ring => ring.Epoch > plan.Epoch || (ring.Epoch == plan.Epoch && ring.IsSettled),
-            TimeSpan.MaxValue);
+    private static async Task UntilMovedAsync(AdminCall call, ClusterInfo cluster, PlanReport plan)
+    {
+        var fate = await new ClusterPoll(call, cluster).UntilAsync(
+            (_, now) => Task.FromResult(plan.FateIn(now.Directory.State)),
+            fate => fate != PlanFate.Pending, TimeSpan.MaxValue);
+        if (fate == PlanFate.Dropped)
+            throw new FailedException($"plan {plan.Id} was cleared or overtaken by another: see 'dynamo admin status'");
+    }
 }

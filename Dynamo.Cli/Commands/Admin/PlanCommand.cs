@@ -43,6 +43,8 @@ internal static class PlanCommand
         Console.Out.WriteLine(
             $"{plan.Moves} replicas of {plan.PartitionsMoved} partitions move: about {Human.Bytes(plan.Bytes)} "
             + $"(minimum for these shares: {Human.Bytes(plan.MinBytes)}), about {Human.Duration(plan.ExpectedTime)} without client load");
+        if (plan.AdvisesSplit)
+            Console.Out.WriteLine($"{plan.PartitionCount} partitions make shares uneven: see 'dynamo admin split'");
         if (plan.Risks.Count > 0) Console.Out.WriteLine(Risks(plan));
         if (plan.Shortfall is { } harm) Console.Out.WriteLine($"{TerminalText.Line(harm)}; commit needs --yes");
         if (plan.Lost.Count > 0) Console.Out.WriteLine($"no owner left, so their data is lost: {plan.Lost.Count} partitions: {Some(plan.Lost)}");
@@ -97,6 +99,7 @@ internal static class PlanCommand
         }
         json.WriteNodes("removed", plan.Removed);
         json.WriteNodes("silent", plan.Silent);
+        if (plan.AdvisesSplit) json.WriteBoolean("advisesSplit", true);
     });
 
     private static void WriteDangers(Utf8JsonWriter json, PlanReport plan)

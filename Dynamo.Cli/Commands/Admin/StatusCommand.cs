@@ -11,6 +11,8 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin status`.</summary>
 internal static class StatusCommand
 {
+    private const int MaxRowsAtAGlance = 10;
+
     public static Command Create()
     {
         var nodes = new Argument<string[]>("nodes") { Description = "Node names. Default: all.", Arity = ArgumentArity.ZeroOrMore };
@@ -61,8 +63,10 @@ internal static class StatusCommand
         var table = Tables.New(
             ("node", false), ("address", false), ("status", false), ("seen", false), ("partitions", true), ("share", true), ("keys", true), ("bytes", true),
             ("hints", true), ("engine", false), ("background", true), ("p99", true), ("version", false), ("uptime", true));
-        foreach (var member in shown) table.Add(Row(picture, member));
+        var isLarge = shown.Length > MaxRowsAtAGlance;
+        foreach (var member in shown.OrderBy(member => !isLarge || !picture.IsInTrouble(member))) table.Add(Row(picture, member));
         Tables.Print(table);
+        if (isLarge) Console.Out.WriteLine(Summary(picture, shown));
         if (picture.Links is { } links) LinkText.Print(links);
         foreach (var feed in picture.Feeds ?? []) Console.Out.WriteLine(FeedStatus.Of(feed));
         if (picture.BackupAge is { } age) Console.Out.WriteLine($"last complete backup: {Human.Duration(age)} ago");
@@ -73,9 +77,17 @@ internal static class StatusCommand
         var isFull = picture.Statuses.Values.Any(status => status is { StoreFailure.Length: > 0 });
         foreach (var feed in (picture.Feeds ?? []).Where(feed => isFull && feed.RetainedTombstones > 0))
             Console.Out.WriteLine(FeedStatus.RemedyFor(feed));
-        foreach (var (text, by) in picture.Warnings) Console.Out.WriteLine($"warning: {TerminalText.Line(text)} (says {string.Join(", ", by)})");
+        foreach (var (text, by) in picture.Warnings) Console.Out.WriteLine($"warning: {TerminalText.Line(text)} (says {NodeNames.Some(by)})");
         foreach (var gone in picture.Gone) Console.Out.WriteLine($"gone: {gone.Id} ({Word(gone.Status)})");
     }
+
+    // The first rows of a long table have scrolled away.
+    private static string Summary(Picture picture, MemberInfo[] shown) => string.Join("; ",
+        from member in shown
+        let isSilent = picture.Statuses[member.Id] is null && !picture.IsDown(member.Id)
+        group member.Id by isSilent ? "no answer" : State(member, picture) into alike
+        orderby alike.Key == "up", alike.Key
+        select alike.Key == "up" ? $"{alike.Count()} up" : $"{alike.Count()} {alike.Key} ({NodeNames.Some([.. alike])})");
 
     private static string[] Row(Picture picture, MemberInfo member)
     {
@@ -205,6 +217,9 @@ internal static class StatusCommand
 
         /// <summary>It answers neither this command nor some other node.</summary>
         public bool IsDown(NodeId node) => Statuses[node] is null && UnseenBy(node).Length > 0;
+
+        public bool IsInTrouble(MemberInfo member) =>
+            Statuses[member.Id] is null || State(member, this) != "up" || UnseenBy(member.Id).Length > 0;
 
         public string Seen(NodeId node)
         {

@@ -9,7 +9,7 @@ export const nodeName = name => el('span', { class: 'node', hue: hue(name) }, na
 
 /** @param coming How many partitions each node has yet to receive. */
 export function nodeTable({ status, traffic }, coming) {
-  return table('Nodes of the cluster', heads, status.nodes.map(node => {
+  return table('Nodes of the cluster', heads, troubleFirst(status.nodes).map(node => {
     const { word, sign } = stateOf(node);
     const { report } = node;
     const now = traffic.nodes[node.node];
@@ -27,5 +27,9 @@ export function nodeTable({ status, traffic }, coming) {
     };
   }));
 }
+
+// In a short table the rows keep their places.
+const troubleFirst = nodes => nodes.length <= 10 ? nodes : nodes.toSorted((a, b) => rank(a) - rank(b));
+const rank = node => ['down', 'suspect'].includes(stateOf(node).word) ? 0 : problems(node.report) > 0 || node.report.draining ? 1 : 2;
 
 const problems = report => report.warnings.length + (report.storeFailure ? 1 : 0) + (report.clockOff ? 1 : 0);

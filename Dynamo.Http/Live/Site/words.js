@@ -20,6 +20,8 @@ export function duration(time) {
 }
 
 /** "a, b and c" */
-export const list = names => names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
+export const list = names => names.length < 2 ? names.join('')
+  : names.length > 11 ? `${names.slice(0, 10).join(', ')} and ${names.length - 10} more`
+  : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 
 export const plural = (number, word) => `${count(number)} ${word}${number === 1 ? '' : 's'}`;

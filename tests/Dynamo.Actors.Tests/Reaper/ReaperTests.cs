@@ -42,8 +42,8 @@ public sealed class ReaperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pee
     public async Task A_tombstone_that_all_primaries_hold_is_removed_at_each_of_them()
     {
         await StartAsync(Tombstone);
-        foreach (var probe in new[] { _n2, _n3 }) AnswerStates(probe, _digest);
         AnswerStates(_n4, 0);
+        foreach (var probe in new[] { _n2, _n3 }) AnswerStates(probe, _digest);
         foreach (var probe in new[] { _n2, _n3 })
         {
             var item = Assert.Single(probe.ExpectMsg<ReapBatch>(Given.Long).Items);
@@ -60,9 +60,9 @@ public sealed class ReaperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pee
         await StartAsync(Tombstone);
         for (var round = 0; round < 3; round++)
         {
+            AnswerStates(_n4, 0);
             AnswerStates(_n2, _digest);
             AnswerStates(_n3, round == 2 ? _digest : 0);
-            AnswerStates(_n4, 0);
         }
         // This is the first message other than a question.
         _n3.ExpectMsg<ReapBatch>(Given.Long);
@@ -74,9 +74,9 @@ public sealed class ReaperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pee
         await StartAsync(Tombstone);
         for (var round = 0; round < 3; round++)
         {
+            AnswerStates(_n4, 0, hasHint: round < 2);
             AnswerStates(_n2, _digest);
             AnswerStates(_n3, _digest);
-            AnswerStates(_n4, 0, hasHint: round < 2);
         }
         _n2.ExpectMsg<ReapBatch>(Given.Long);
     }
@@ -88,9 +88,9 @@ public sealed class ReaperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pee
         var stray = VersionCodec.Digest(_key, Given.Value("x", 1));
         for (var round = 0; round < 3; round++)
         {
+            AnswerStates(_n4, round switch { 0 => stray, 1 => _digest, _ => 0 });
             AnswerStates(_n2, _digest);
             AnswerStates(_n3, _digest);
-            AnswerStates(_n4, round switch { 0 => stray, 1 => _digest, _ => 0 });
         }
         _n2.ExpectMsg<ReapBatch>(Given.Long);
     }
@@ -99,12 +99,12 @@ public sealed class ReaperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pee
     public async Task An_answer_of_the_wrong_length_agrees_to_nothing()
     {
         await StartAsync(Tombstone);
-        AnswerStates(_n2, _digest);
-        AnswerStates(_n3, _digest);
         _n4.ExpectMsg<KeyStatesRequest>(Given.Long);
         _n4.Reply(new KeyStates([]));
+        foreach (var probe in new[] { _n2, _n3 }) AnswerStates(probe, _digest);
         // The round ended without a removal: the next question goes to all.
-        foreach (var probe in new[] { _n2, _n3, _n4 }) probe.ExpectMsg<KeyStatesRequest>(Given.Long);
+        AnswerStates(_n4, 0);
+        foreach (var probe in new[] { _n2, _n3 }) probe.ExpectMsg<KeyStatesRequest>(Given.Long);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class ReaperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pee
         var key = Given.KeyWhere(k => k != _key && Ring.Walk(Ring.PartitionOf(k.Token))[0] == Given.N1);
         await _engine.WriteAsync([new MergeIn(new RecordKey(key), alive, ConflictMode.Siblings)]);
         await StartAsync(Tombstone);
-        Assert.Equal([_key], _n2.ExpectMsg<KeyStatesRequest>(Given.Long).Keys.ToArray());
+        Assert.Equal([_key], _n4.ExpectMsg<KeyStatesRequest>(Given.Long).Keys.ToArray());
     }
 
     [Fact]
@@ -124,8 +124,8 @@ public sealed class ReaperTests : Akka.TestKit.Xunit2.TestKit, IClassFixture<Pee
         await _engine.WriteAsync([new MergeIn(new RecordKey(before), Tombstone, ConflictMode.Siblings)]);
         _engine.Damage(before);
         await StartAsync(Tombstone);
-        foreach (var probe in new[] { _n2, _n3 }) AnswerStates(probe, _digest);
         AnswerStates(_n4, 0);
+        foreach (var probe in new[] { _n2, _n3 }) AnswerStates(probe, _digest);
         Assert.Equal(_key, Assert.Single(_n2.ExpectMsg<ReapBatch>(Given.Long).Items).Key);
     }
 

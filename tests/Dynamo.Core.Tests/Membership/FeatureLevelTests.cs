@@ -14,6 +14,20 @@ public sealed class FeatureLevelTests
     private static readonly ClusterState Upgraded = Found(Alone.With(Of(B))) with { Header = default };
     private readonly LevelVotes _votes = new(isHeld: false, isNew: true);
 
+    [Fact]
+    public void The_level_rises_once_each_member_has_been_up_after_the_last_vote()
+    {
+        var (votes, state) = (new LevelVotes(isHeld: false, isNew: false), Upgraded.With(Of(C)));
+        state = state with { Members = state.Members.SetItem(C, state.Members[C] with { Status = MemberStatus.Up }) };
+        FeatureLevel? LevelWithout(NodeId down) => votes.Count(new ClusterView(A, state, [down])).Level;
+
+        votes.Heard(Vote(V080) with { Incarnation = 2 }, state);
+        Assert.Null(LevelWithout(C));
+        votes.Heard(Vote(V080) with { Node = C, Incarnation = 2 }, state);
+        Assert.Null(LevelWithout(B));
+        Assert.Equal(V080, LevelWithout(C));
+    }
+
     [Theory]
     [InlineData(V080, 2, false, false, V080)]
     [InlineData(V050, 2, false, false, null)]

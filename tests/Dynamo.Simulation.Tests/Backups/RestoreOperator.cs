@@ -131,7 +131,8 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
             await cluster.World.Delay(TimeSpan.FromMilliseconds(random.Next(100, 600)));
 
         bool HasMoved(int partition) => cluster.Members.Any(node => node.State.Ring.Serving is { IsNone: false } now
-            && now.Epoch >= before.Epoch && !now.Primaries(partition, 3).SequenceEqual(before.Primaries(partition, 3)));
+            && now.Epoch >= before.Epoch
+            && !now.Primaries(now.PartitionOf(before.Tokens(partition).First), 3).SequenceEqual(before.Primaries(partition, 3)));
     }
 
     public static async Task<string> WriteBackupAsync(

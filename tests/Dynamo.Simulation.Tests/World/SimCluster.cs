@@ -251,7 +251,7 @@ public sealed class SimCluster : IDisposable
                 HasColdReads = _options.HasColdReads && !IsVolatile,
             });
 
-    private string ZoneOf(SimNode node) => Shape.Zones == 0 ? "" : $"z{_nodes.IndexOf(node) % Shape.Zones}";
+    public string ZoneOf(SimNode node) => Shape.Zones == 0 ? "" : $"z{_nodes.IndexOf(node) % Shape.Zones}";
 
     private string ConfigOf(SimNode node) => $$"""
 
@@ -300,6 +300,16 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
             var saved = Engine!.GetMeta("cluster");
             if (!saved.AsSpan().SequenceEqual(_state.Saved)) _state = (saved, Read(saved));
             return _state.Read;
+        }
+    }
+
+    /// <summary>With the tagged entries, which <see cref="State"/> lacks.</summary>
+    internal ClusterState FullState
+    {
+        get
+        {
+            var from = new ByteReader(Engine!.GetMeta("entries") ?? [0]);
+            return State.With(TaggedEntries.Read(ref from));
         }
     }
 

@@ -4,6 +4,7 @@ using Dynamo.Core.DataTypes;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Tombstones;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
 
@@ -114,6 +115,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
             (WireMutation.OldOwnersSuffice, ClientBatch batch) when OwnRing() is { IsSettled: false } =>
                 new ClientBatch([.. batch.Requests.Select(r => r with { Quorum = r.Quorum with { PR = 0, PW = 0 } })]),
             (WireMutation.BothPlansWin, GossipDelta delta) when IsRival(delta.Difference.Ring) => delta with { Difference = delta.Difference with { Ring = RingVersion.None } },
+            (WireMutation.VouchesHideHints or WireMutation.VouchesIgnored, GossipDelta delta) =>
+                delta with { Difference = delta.Difference with { Entries = WithoutHints(delta.Difference.Entries) } },
             (WireMutation.TablesDiffer, GossipDelta delta) => delta with { Difference = delta.Difference with { Ring = Turned(delta.Difference.Ring) } },
             _ => LinkMutations.Apply(_world.Mutation, _backups.Apply(_world.Mutation, message)),
         };
@@ -122,6 +125,15 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
     // Merging an empty set changes nothing, and is answered as stored.
     private static WriteBatch Without(WriteBatch writes, Func<WriteItem, bool> isLost) =>
         writes with { Items = [.. writes.Items.Select(i => isLost(i) ? i with { Set = VersionSet.Empty } : i)] };
+
+    private TaggedEntries WithoutHints(TaggedEntries entries) => (
+        from tag in Enum.GetValues<EntryTag>()
+        from entry in entries.All(tag)
+        let vouch = tag == EntryTag.RollAnswer ? Vouch.Read(entry.Entry.Value) : null
+        let value = vouch is null ? entry.Entry.Value
+            : _world.Mutation == WireMutation.VouchesIgnored ? default : (vouch with { Held = default }).ToBytes()
+        select (Tag: tag, entry.Name, Entry: entry.Entry with { Value = value }))
+        .Aggregate(TaggedEntries.Empty, (all, entry) => all.With(entry.Tag, entry.Name, entry.Entry));
 
     private static ClockReading Echo(ClockReading clock) => clock with { AnsweredMs = clock.AskedMs };
 

@@ -217,4 +217,10 @@ public enum WireMutation
 
     /// <summary>The read that precedes the deletion of an index entry misses the record.</summary>
     EntryChecksFindNothing,
+
+    /// <summary>Members vouch for the partitions in which they hold hints too.</summary>
+    VouchesHideHints,
+
+    /// <summary>No vouch arrives, so reaping needs all members at once.</summary>
+    VouchesIgnored,
 }

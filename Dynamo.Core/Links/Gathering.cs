@@ -1,0 +1,30 @@
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Core.Links;
+
+/// <summary>
+/// The first step of a proof: each member reports that every write from before the start is on a primary. Under a
+/// settled layout the members may do so one by one, as they come up.
+/// </summary>
+/// <param name="layout">The <see cref="Membership.Placement.SettledId"/>.</param>
+/// <param name="excused">See <see cref="Membership.CleanStops.Excused"/>.</param>
+internal sealed class Gathering(TimeSpan start, uint layout, NodeId? excused, IEnumerable<NodeId> members)
+{
+    private readonly SortedSet<NodeId> _open = [.. members];
+
+    public TimeSpan Start => start;
+
+    public uint Layout => layout;
+
+    /// <summary>The member that has been stopped since the start. Every report confirms that.</summary>
+    public NodeId? Excused { get; private set; } = excused;
+
+    public IEnumerable<NodeId> Awaited => _open.Where(member => member != Excused);
+
+    /// <summary>Whether the reports so far serve a proof that must begin at a time or later.</summary>
+    public bool Serves(TimeSpan? due, uint current) => layout != 0 && layout == current && start >= due;
+
+    public void KeepExcusing(NodeId? node) => Excused = node == Excused ? node : null;
+
+    public void Reported(IEnumerable<NodeId> members) => _open.ExceptWith(members);
+}

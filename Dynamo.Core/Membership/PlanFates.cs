@@ -1,0 +1,34 @@
+namespace Dynamo.Core.Membership;
+
+internal enum PlanFate
+{
+    Pending,
+    Done,
+    Dropped,
+}
+
+/// <summary>Tells an operator who waits for a plan what has become of it.</summary>
+internal static class PlanFates
+{
+    /// <summary>A later plan may include this one's changes, so the effects count, and not the id.</summary>
+    /// <param name="planned">The state from which the plan was made.</param>
+    public static PlanFate Of(RingPlan plan, ClusterState planned, ClusterState now)
+    {
+        var ring = now.Ring;
+        if (ring.Epoch < plan.Target.Epoch) return IsRestaged(planned, now) ? PlanFate.Dropped : PlanFate.Pending;
+        var hasEffects = ring.To.PartitionCount >= plan.Target.PartitionCount && planned.Staged.All(IsApplied)
+            // Only a clear makes a plan with the greatest id.
+            && !(ring.Epoch == plan.Target.Epoch && ring.PlanId == ulong.MaxValue);
+        return !hasEffects ? PlanFate.Dropped
+            : ring.IsSettled || ring.Epoch > plan.Target.Epoch ? PlanFate.Done : PlanFate.Pending;
+
+        bool IsApplied(KeyValuePair<Ring.NodeId, StagedChange> staged) =>
+            staged.Value.Kind == ChangeKind.Join ? ring.Standings.ContainsKey(staged.Key) : !ring.To.Nodes.Contains(staged.Key);
+    }
+
+    // A node that has yet to hear of the plan's own changes has only older ones.
+    private static bool IsRestaged(ClusterState planned, ClusterState now) =>
+        now.Header.SplitMark > planned.Header.SplitMark || now.Changes.Any(change =>
+            change.Value.BaseEpoch == planned.Ring.Epoch && planned.Changes.GetValueOrDefault(change.Key) is var known
+            && (known is null || StagedChange.Later(known, change.Value) != known));
+}
