@@ -19,6 +19,11 @@ public static class Program
             Workers.Serve();
             return 0;
         }
+        if (args is [ScaleFigures.Word])
+        {
+            ScaleFigures.Print();
+            return 0;
+        }
         if (args.Length is < 2 or > 3 || !(args[0] == All || Scenario.Find(args[0]) is not null) || !int.TryParse(args[1], out var first) || !int.TryParse(args[^1], out var last) || last < first)
         {
             Console.Error.WriteLine($"usage: Dynamo.Simulation.Tests ({All}|{string.Join('|', Scenario.Names)}) FIRST-SEED [LAST-SEED]");

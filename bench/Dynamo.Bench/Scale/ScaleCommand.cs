@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Diagnostics;
+using System.Reflection;
 using Akka.Actor;
 using Akka.Configuration;
 using Dynamo.Protocol;
@@ -12,9 +14,15 @@ internal static class ScaleCommand
 
     public static Command Create()
     {
-        var command = new Command("scale", "Shows what grows with nodes and partitions: the claim, gossip and anti-entropy of up to 1,000 nodes, in this process, for about five minutes.");
-        command.SetAction(async (_, cancellation) =>
+        var actors = new Option<bool>("--actors") { Description = "Only the simulated clusters." };
+        var command = new Command(
+            "scale",
+            "Counts the messages and bytes of 5 to 100 simulated nodes, then measures the claim, gossip and anti-entropy of up to "
+            + "1,000. Takes about ten minutes.") { actors };
+        command.SetAction(async (parsed, cancellation) =>
         {
+            if (await SimulateAsync(cancellation) is var status && (status != 0 || parsed.GetValue(actors))) return status;
+            await Console.Out.WriteLineAsync();
             // Only the serializer's base class asks for a system.
             using var system = ActorSystem.Create("scale", ConfigurationFactory.ParseString("akka { loglevel = OFF, stdout-loglevel = OFF }"));
             var serializer = new DynamoSerializer((ExtendedActorSystem)system);
@@ -31,6 +39,17 @@ internal static class ScaleCommand
             return 0;
         });
         return command;
+    }
+
+    // The simulation needs a process of its own, with fixed string hashes.
+    private static async Task<int> SimulateAsync(CancellationToken cancellation)
+    {
+        var program = typeof(ScaleCommand).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+            .Single(entry => entry.Key == "Simulation").Value!;
+        using var simulation = Process.Start("dotnet", [program, "scale"]);
+        await using var interrupt = cancellation.Register(simulation.Kill);
+        await simulation.WaitForExitAsync(cancellation);
+        return simulation.ExitCode;
     }
 
     private static List<Figure> Measure(Size size, DynamoSerializer serializer)
