@@ -38,14 +38,15 @@ internal static class StatusWarnings
                 + "never seen: start it, check dynamo.cluster.seeds, or force-remove it"
             : null;
 
-    public static string? OfPlan(ClusterView? view) =>
-        view is null ? null
-        : WaitingPlan.Of(view.State)?.Awaited(view.State).ToArray() is [_, ..] awaited
-            ? $"a committed plan waits for {NodeNames.Some(awaited)}: start or force-remove these nodes, "
-                + "or cancel it with 'dynamo admin clear'"
-        : !view.State.Ring.IsSettled && view.State.UnawareOfChange.Where(view.Unreachable.Contains).ToArray() is [_, ..] down
-            ? $"the ring change waits for {NodeNames.Some(down)}: start or force-remove these nodes"
-        : null;
+    public static string? OfPlan(ClusterView? view)
+    {
+        if (view is null) return null;
+        var waiting = WaitingPlan.Of(view.State);
+        var awaited = waiting?.Awaited(view.State) ?? (view.State.Ring.IsSettled ? [] : view.State.UnawareOfChange);
+        return awaited.Where(node => !view.IsHealthy(node)).ToArray() is not [_, ..] down ? null
+            : $"a committed plan waits for {NodeNames.Some(down)}: start or force-remove these nodes"
+                + (waiting is null ? "" : ", or cancel it with 'dynamo admin clear'");
+    }
 
     public static string? OfZones(ClusterState? state, DynamoSettings settings) =>
         state is not null && Rebalancing.InOneZone(state, settings.Bucket) is > 0 and var count
