@@ -14,14 +14,16 @@ internal sealed class Greetings(ActorSystem system)
     private static readonly TimeSpan Spacing = TimeSpan.FromMilliseconds(100);
     private readonly ConcurrentDictionary<Address, bool> _recent = new();
 
-    /// <param name="isOpen">Whether the connection still exists.</param>
+    /// <param name="isOpen">Whether the connection still exists after a delay.</param>
     /// <param name="passOn">Gives the handshake to Akka.Remote. Called at once, or later on any thread.</param>
     public void Greet(Address guest, Func<bool> isOpen, Action passOn)
     {
-        if (!isOpen()) return;
         if (!_recent.TryAdd(guest, true))
         {
-            system.Scheduler.Advanced.ScheduleOnce(Spacing, () => Greet(guest, isOpen, passOn));
+            system.Scheduler.Advanced.ScheduleOnce(Spacing, () =>
+            {
+                if (isOpen()) Greet(guest, isOpen, passOn);
+            });
             return;
         }
         system.Scheduler.Advanced.ScheduleOnce(Spacing, () => _recent.TryRemove(guest, out _));

@@ -161,8 +161,7 @@ internal sealed class SimHandle : AssociationHandle
             if (_awaitsGuest)
             {
                 (_awaitsGuest, _awaitsGreeting) = (false, true);
-                // A paused process reads a handshake before it finds that the connection is closed.
-                _transport.Greetings.Greet(RemoteAddress, () => true, Deliver);
+                _transport.Greetings.Greet(RemoteAddress, () => _isOpen, Deliver);
             }
             else if (!_awaitsGreeting) Deliver();
         });
