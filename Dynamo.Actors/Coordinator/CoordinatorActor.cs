@@ -158,7 +158,9 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     // After a long pause the node may have been removed. Buffered requests arrive before the gossiper reports that.
     private void DetectPause()
     {
-        if (_context.Now - _awakeAt >= Lifecycle.MinPause) Use(_context.View with { IsInDoubt = true });
+        var pause = _context.Now - _awakeAt;
+        if (pause >= Lifecycle.MinPause) Use(_context.View with { IsInDoubt = true });
+        _context.Admission.Standstill.Woke(pause, _context.Now);
         _awakeAt = _context.Now;
     }
 

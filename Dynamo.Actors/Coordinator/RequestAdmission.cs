@@ -41,6 +41,7 @@ internal sealed class RequestAdmission
     public bool IsDraining { get; set; }
     public Capacity Capacity { get; }
     public RecentWrites RecentWrites { get; } = new();
+    public Standstill Standstill { get; } = new();
 
     /// <summary>Large puts that wait for their turn.</summary>
     public Queue<ClientCall> Waiting { get; } = [];
@@ -182,6 +183,7 @@ internal sealed class RequestAdmission
         IsDraining ? "is being drained"
         : _context.View.Ring.IsNone ? "has no ring yet"
         : _context.View.IsInDoubt ? "may have been removed and is confirming its membership"
+        : Standstill.MayBeStale(_context.Now) && SetsExpiry(request) ? "was paused, and cannot tell the age of the update"
         // The client has seen the higher level at another node.
         : _context.View.Level < FeatureLevel.V070 && request.Key.IsItem
             ? "is not at feature level 0.7.0 yet, which sort keys need"
@@ -202,6 +204,9 @@ internal sealed class RequestAdmission
             IsBeforeWrite = request is PutRequest,
         };
     }
+
+    private bool SetsExpiry(ClientRequest request) => request is PutRequest { Terms: { Operation: not null } terms }
+        && (terms.TtlMs ?? _context.OptionsOf(request.Key.Bucket).TtlMs) != 0;
 
     private static bool Reads(ClientRequest request) =>
         request is not PutRequest { Terms: null or { Condition: PutCondition.None, Operation: null } };

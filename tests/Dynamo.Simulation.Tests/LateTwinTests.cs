@@ -9,7 +9,7 @@ using Dynamo.Simulation.Tests.World;
 
 namespace Dynamo.Simulation.Tests;
 
-/// <summary>Two nodes have applied one resent increment, and a delete has seen only one of the twins.</summary>
+/// <summary>Two nodes apply one resent update. The later twin must undo neither a delete nor an expiry.</summary>
 [Trait("Level", "Smoke")]
 public sealed class LateTwinTests
 {
@@ -52,6 +52,27 @@ public sealed class LateTwinTests
         foreach (var (i, node) in cluster.Nodes.Index()) Store(cluster, node, i == unaware ? updated : updated.Merge(seen));
 
         for (var i = 0; i < 10; i++) Assert.Equal(1, cluster.Run(client.GetCounterAsync("k"), Limit));
+    });
+
+    [Fact]
+    public void An_attempt_that_waited_at_a_paused_node_does_not_renew_the_TTL() => Run((cluster, client) =>
+    {
+        var (paused, keys) = (cluster.Nodes[2], Enumerable.Range(0, 20).Select(i => $"k{i}").ToArray());
+        var alone = new RequestSettings(R: 1, W: 1, Ttl: TimeSpan.FromSeconds(10));
+        cluster.Finish(client.GetAsync("k"));
+        paused.Process.Pause();
+        foreach (var other in cluster.Nodes.Take(2)) cluster.World.Network.Cut(paused.Id.Name, other.Id.Name);
+        var updates = keys.Select(key => client.ApplyAsync(key, DynamoUpdate.Add("a"), alone)).ToArray();
+        cluster.World.RunFor(TimeSpan.FromSeconds(0.9));
+        Assert.Contains(updates, update => !update.IsCompleted);
+        cluster.World.RunFor(TimeSpan.FromSeconds(0.5));
+        Assert.All(updates, update => Assert.True(update.IsCompletedSuccessfully));
+        cluster.World.RunFor(TimeSpan.FromSeconds(1.2));
+        paused.Process.Resume();
+        foreach (var other in cluster.Nodes.Take(2)) cluster.Kill(other, losesTail: false);
+        cluster.World.RunFor(TimeSpan.FromSeconds(8.9));
+
+        Assert.All(keys, key => Assert.False(cluster.Run(client.GetAsync(key, alone), Limit).IsFound));
     });
 
     private static void Run(Action<SimCluster, DynamoClient> test) => OwnThread.Run(() =>
