@@ -71,13 +71,15 @@ internal static class StatusCommand
         foreach (var feed in picture.Feeds ?? []) Console.Out.WriteLine(FeedStatus.Of(feed));
         if (picture.BackupAge is { } age) Console.Out.WriteLine($"last complete backup: {Human.Duration(age)} ago");
         if (ring.PartitionCount == 0) Console.Out.WriteLine("no ring yet: waiting for the founders or a seed");
-        if (Changes.All(picture.Cluster) is { Length: > 0 } staged) Console.Out.WriteLine($"staged: {staged}; {Changes.Next}");
+        if (Changes.All(picture.Cluster) is { Length: > 0 } staged)
+            Console.Out.WriteLine($"staged: {staged}; {(picture.Cluster.IsPlanWaiting ? Changes.Waiting : Changes.Next)}");
         foreach (var member in shown)
             foreach (var trouble in Troubles(picture.Statuses[member.Id])) Console.Out.WriteLine($"{member.Id}: {trouble}");
         var isFull = picture.Statuses.Values.Any(status => status is { StoreFailure.Length: > 0 });
         foreach (var feed in (picture.Feeds ?? []).Where(feed => isFull && feed.RetainedTombstones > 0))
             Console.Out.WriteLine(FeedStatus.RemedyFor(feed));
-        foreach (var (text, by) in picture.Warnings) Console.Out.WriteLine($"warning: {TerminalText.Line(text)} (says {NodeNames.Some(by)})");
+        foreach (var (text, by) in picture.Warnings)
+            Console.Out.WriteLine($"warning: {TerminalText.Line(text)} (says {NodeNames.Some(by)})");
         foreach (var gone in picture.Gone) Console.Out.WriteLine($"gone: {gone.Id} ({Word(gone.Status)})");
     }
 
