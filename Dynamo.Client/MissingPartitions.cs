@@ -31,12 +31,18 @@ internal sealed class MissingPartitions(Func<HashRing> ring)
         }
     }
 
-    public void Add(Token token, DynamoQuorumException cause)
+    /// <summary>The result of a request about one key; null: the key's partition is missing.</summary>
+    public async Task<T?> PassOverAsync<T>(DynamoKey key, Task<T> request)
+        where T : class
     {
-        lock (_lock)
+        try
         {
-            _partitions.Add(ring().PartitionOf(token));
-            _first ??= cause;
+            return await request.ConfigureAwait(false);
+        }
+        catch (DynamoQuorumException e)
+        {
+            Add(key.ToStorageKey().Token, e);
+            return null;
         }
     }
 
@@ -53,6 +59,15 @@ internal sealed class MissingPartitions(Func<HashRing> ring)
             Add(at, e);
             var next = table.PartitionOf(at) + 1;
             return new([], next == table.PartitionCount ? null : DynamoClient.TokenOf(new(table.Tokens(next).First, null)));
+        }
+    }
+
+    private void Add(Token token, DynamoQuorumException cause)
+    {
+        lock (_lock)
+        {
+            _partitions.Add(ring().PartitionOf(token));
+            _first ??= cause;
         }
     }
 }

@@ -66,9 +66,7 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
         var (began, excused) = (node.Now, CleanStops.Excused(node.Owners));
         if (_gathering is not { } gathering || !gathering.Serves(_schedule.WantedFrom, Layout))
             _gathering = gathering = new Gathering(_schedule.Start, Layout, excused, node.Members);
-        gathering.KeepExcusing(excused);
-        // A removal would have changed the layout, so these have left with a handoff.
-        gathering.Reported([.. gathering.Awaited.Except(node.Members)]);
+        gathering.Resume(excused, node.Members);
         _schedule.Start = gathering.Start;
         for (NodeId[] shipping = []; channel.IsReady; await node.PauseAsync(node.Settings.Links.Interval))
         {
@@ -88,8 +86,7 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
                    select report.Of.Node,
             ];
             var isSharing = mayShare && node.Now - began < node.Settings.Links.CompareInterval
-                && (gathering.Layout == 0 || gathering.Layout == Layout)
-                && reports.Any(report => gathering.Awaited.Contains(report.Of.Node));
+                && gathering.MayAdvance(Layout, reports.Select(report => report.Of.Node));
             if (shipping.Length == 0 && !isSharing) return !gathering.Awaited.Any();
         }
         return false;

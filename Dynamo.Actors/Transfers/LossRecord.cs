@@ -12,19 +12,25 @@ namespace Dynamo.Actors.Transfers;
 /// The partitions that this node serves again although no complete replica was left. They stay in the store until an
 /// operator accepts the loss, so that no later backup passes as complete. Thread-safe.
 /// </summary>
-internal sealed class LossRecord(IStorageEngine engine, ILoggingAdapter log)
+internal sealed class LossRecord
 {
     private const string Name = "losses";
 
     // No partition has this number. From feature level 0.8.0 on, its entry is the partition count of the others.
     private const int CountEntry = HashRing.MaxPartitions;
     private readonly Lock _lock = new();
-    private int _count = Read(engine.TryGet(Name, log) ?? []).GetValueOrDefault(CountEntry);
+    private readonly IStorageEngine _engine;
+    private int _count;
     private bool _savesCount;
 
+    public LossRecord(IStorageEngine engine, ILoggingAdapter log)
+    {
+        var saved = Read(engine.TryGet(Name, log) ?? []);
+        (_engine, _count, UpToN) = (engine, saved.GetValueOrDefault(CountEntry), saved.Remove(CountEntry));
+    }
+
     /// <summary>By partition, the largest N whose buckets may lack writes.</summary>
-    public ImmutableSortedDictionary<int, int> UpToN { get; private set; } =
-        Read(engine.TryGet(Name, log) ?? []).Remove(CountEntry);
+    public ImmutableSortedDictionary<int, int> UpToN { get; private set; }
 
     /// <summary>The partitions with losses in a ring of so many.</summary>
     public PartitionSet PartitionsOf(int count)
@@ -85,6 +91,6 @@ internal sealed class LossRecord(IStorageEngine engine, ILoggingAdapter log)
             to.Count(partition);
             to.Count(n);
         }
-        return engine.SetMetaAsync(Name, to.ToArray());
+        return _engine.SetMetaAsync(Name, to.ToArray());
     }
 }

@@ -12,8 +12,9 @@ namespace Dynamo.Backup.Targets;
 /// <summary>A prefix in a bucket of S3, or of a server that speaks its protocol. Address and credentials come from the usual settings of the SDK.</summary>
 internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBackupTarget
 {
-    // S3 takes no more in one piece.
     private const int MaxBytesInMemory = 64 << 10;
+
+    // S3 takes no more in one piece.
     private const long MaxPutBytes = 5_000_000_000;
     private const int Attempts = 3;
     private readonly Lazy<DirectoryInfo> _files = new(() => Directory.CreateTempSubdirectory("dynamo-backup-"));

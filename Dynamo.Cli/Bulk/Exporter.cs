@@ -106,17 +106,8 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
 
     private async Task<KeyRecord?> ReadAsync(DynamoKey key)
     {
-        GetResult got;
-        try
-        {
-            got = await RetryAsync(() => dynamo.GetAsync(key, StrictIn(key.Bucket)));
-        }
-        catch (DynamoQuorumException e)
-        {
-            Missing.Add(key.ToStorageKey().Token, e);
-            return null;
-        }
-        if (!got.IsFound) return null;
+        var read = RetryAsync(() => dynamo.GetAsync(key, StrictIn(key.Bucket)));
+        if (await Missing.PassOverAsync(key, read) is not { IsFound: true } got) return null;
         return got.HasMetadata
             ? KeyRecord.Of(key, got, DateTimeOffset.UtcNow)
             : throw new FailedException("a node is too old to report expiry: upgrade all nodes before you export");

@@ -9,19 +9,17 @@ namespace Dynamo.Client.Admin;
 /// brings nothing back.
 /// </summary>
 internal sealed class BucketDrop(
-    NodeQuestions nodes, IDynamoClient client, string bucket, TimeSpan timeout, Action? onDeleted,
-    CancellationToken cancellation)
+    NodeQuestions nodes, ClusterDirectory cluster, IDynamoClient client, string bucket, TimeSpan timeout,
+    Action? onDeleted, CancellationToken cancellation)
 {
     private const int MaxInFlight = 128;
     private readonly Queue<Task> _deletes = [];
     private readonly HashSet<StorageKey> _hinted = [];
-    private MissingPartitions _missing = null!;
+    private readonly MissingPartitions _missing = new(() => cluster.State.Ring.Serving);
 
     /// <returns>The members whose hints could not be read.</returns>
-    public async Task<IReadOnlyList<NodeId>> RunAsync(NodeAddress contact)
+    public async Task<IReadOnlyList<NodeId>> RunAsync()
     {
-        var cluster = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
-        _missing = new MissingPartitions(() => cluster.State.Ring.Serving);
         var unreached = cluster.State.UnmetOwners.ToList();
         // Hints come first: a hint that is delivered meanwhile is on its owner before the listing starts.
         foreach (var member in cluster.State.Holders)
@@ -69,33 +67,22 @@ internal sealed class BucketDrop(
             NodeQuestions.MaybeAsync(() => nodes.AskAsync<T>(member, NodePaths.Hints, request, timeout, cancellation));
     }
 
-    private async Task DeleteAsync(DynamoKey key, RequestSettings reads, bool isCounted)
+    private async Task<PutResult> DeleteAsync(DynamoKey key, RequestSettings reads, bool isCounted)
     {
         var got = await client.GetAsync(key, reads, cancellation).ConfigureAwait(false);
-        await DeleteAsync(key, got.Context, isCounted).ConfigureAwait(false);
+        return await DeleteAsync(key, got.Context, isCounted).ConfigureAwait(false);
     }
 
-    private async Task DeleteAsync(DynamoKey key, DynamoContext context, bool isCounted)
+    private async Task<PutResult> DeleteAsync(DynamoKey key, DynamoContext context, bool isCounted)
     {
-        await client.DeleteAsync(key, context, cancellation: cancellation).ConfigureAwait(false);
+        var deleted = await client.DeleteAsync(key, context, cancellation: cancellation).ConfigureAwait(false);
         if (!isCounted) onDeleted?.Invoke();
+        return deleted;
     }
 
-    private Task TrackAsync(DynamoKey key, Task delete)
+    private Task TrackAsync(DynamoKey key, Task<PutResult> delete)
     {
-        _deletes.Enqueue(PassOverAsync());
+        _deletes.Enqueue(_missing.PassOverAsync(key, delete));
         return _deletes.Count < MaxInFlight ? Task.CompletedTask : _deletes.Dequeue();
-
-        async Task PassOverAsync()
-        {
-            try
-            {
-                await delete.ConfigureAwait(false);
-            }
-            catch (DynamoQuorumException e)
-            {
-                _missing.Add(key.ToStorageKey().Token, e);
-            }
-        }
     }
 }

@@ -54,8 +54,12 @@ public sealed partial class DynamoAdmin
 
     /// <summary>Deletes all keys of a bucket, also those that only hints hold.</summary>
     /// <returns>The members that did not respond: hints that they hold may still arrive.</returns>
-    internal Task<IReadOnlyList<NodeId>> DropBucketAsync(
+    internal async Task<IReadOnlyList<NodeId>> DropBucketAsync(
         NodeAddress contact, IDynamoClient client, string bucket, TimeSpan timeout, Action? onDeleted = null,
-        CancellationToken cancellation = default) =>
-        new BucketDrop(_nodes, client, bucket, timeout, onDeleted, cancellation).RunAsync(contact);
+        CancellationToken cancellation = default)
+    {
+        var cluster = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var drop = new BucketDrop(_nodes, cluster, client, bucket, timeout, onDeleted, cancellation);
+        return await drop.RunAsync().ConfigureAwait(false);
+    }
 }

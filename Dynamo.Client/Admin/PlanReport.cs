@@ -31,7 +31,7 @@ public sealed class PlanReport
     internal PlanReport(ClusterDirectory directory, RingPlan plan, IReadOnlyList<Protocol.NodeStatus?> statuses)
     {
         (Plan, _planned) = (plan, directory.State);
-        var now = Splitting.IsStaged(directory.State) ? directory.State.Ring.Serving.Doubled() : directory.State.Ring.Serving;
+        var now = Splitting.Source(directory.State);
         var held = statuses.Where(s => s is not null && now.PartitionsOwnedBy(s.Node) > 0).ToDictionary(s => s!.Node, s => s!.Bytes / now.PartitionsOwnedBy(s.Node));
         var average = held.Count == 0 ? 0 : (long)held.Values.Average();
         var staged = directory.State.Staged.ToDictionary();

@@ -24,7 +24,17 @@ internal sealed class Gathering(TimeSpan start, uint layout, NodeId? excused, IE
     /// <summary>Whether the reports so far serve a proof that must begin at a time or later.</summary>
     public bool Serves(TimeSpan? due, uint current) => layout != 0 && layout == current && start >= due;
 
-    public void KeepExcusing(NodeId? node) => Excused = node == Excused ? node : null;
+    /// <param name="stopped">The member that <see cref="Membership.CleanStops.Excused"/> names now.</param>
+    public void Resume(NodeId? stopped, IEnumerable<NodeId> present)
+    {
+        Excused = stopped == Excused ? stopped : null;
+        // A removal would have changed the layout, so absent members have left with a handoff.
+        Reported([.. Awaited.Except(present)]);
+    }
+
+    /// <summary>Whether to ask again: the layout holds, and an awaited member responds but still has hints.</summary>
+    public bool MayAdvance(uint current, IEnumerable<NodeId> responders) =>
+        (layout == 0 || layout == current) && responders.Any(Awaited.Contains);
 
     public void Reported(IEnumerable<NodeId> members) => _open.ExceptWith(members);
 }

@@ -69,7 +69,7 @@ public readonly struct ReplicaSet
         PreferenceList.Choose(_ring.Serving, Partition, N, view.IsHealthy);
 
     /// <inheritdoc cref="PreferenceList.NextFallback"/>
-    // The view may be later than this set, with another partition count.
+    /// <remarks>The view may be later than this set, with another partition count.</remarks>
     internal NodeId? NextFallback(ImmutableArray<Participant> taking, ClusterView view) => PreferenceList.NextFallback(
         view.Ring, view.Ring.PartitionOf(_ring.Serving.Tokens(Partition).First), N, taking, view.IsHealthy);
 }

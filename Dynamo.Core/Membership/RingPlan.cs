@@ -40,7 +40,7 @@ public sealed record RingPlan(
         var replacements = staged.Where(s => s.Value is { Kind: ChangeKind.Replace, By: not null }).ToDictionary(s => s.Key, s => s.Value.By!.Value);
         var sizes = state.ReplicaCounts(fallback);
         var replicas = Math.Min(QuorumRules.MaxN, sizes[^1]);
-        var serving = Splitting.IsStaged(state) ? ring.Serving.Doubled() : ring.Serving;
+        var serving = Splitting.Source(state);
         if (Splitting.IsStaged(state) && staged.Count == 0) return Split(ring.Serving, serving, claimants, replicas);
         // With an N above the lists' length, primaries come from the walk, which would shift as other partitions move.
         var current = !mayPromote ? serving.Owners

@@ -4,17 +4,18 @@ namespace Dynamo.Core.Membership;
 
 /// <summary>
 /// Stages a doubling of the partition count. Both halves of a partition keep its owners, so no record moves
-/// (docs/decisions/ring-changes.md). The header's mark is the ring's epoch, then a count that is odd while a split is staged.
+/// (docs/decisions/ring-changes.md). The header's mark is an <see cref="EpochCount"/> that is odd while a split is staged.
 /// </summary>
 internal static class Splitting
 {
-    private const int EpochShift = 20;
-
     // With fewer partitions for each node, one partition more or less changes a share by several per cent.
     private const int MinPartitionsPerNode = 10;
 
     public static bool IsStaged(ClusterState state) =>
-        state.Header.SplitMark % 2 == 1 && state.Header.SplitMark >> EpochShift == state.Ring.Epoch;
+        state.Header.SplitMark % 2 == 1 && EpochCount.EpochOf(state.Header.SplitMark) == state.Ring.Epoch;
+
+    /// <summary>The serving ring, in the partitions that the staged plan will have.</summary>
+    public static HashRing Source(ClusterState state) => IsStaged(state) ? state.Ring.Serving.Doubled() : state.Ring.Serving;
 
     public static bool IsAdvisable(HashRing ring) =>
         ring.PartitionCount < Math.Min(HashRing.MaxPartitions, MinPartitionsPerNode * ring.Nodes.Count);
@@ -24,7 +25,7 @@ internal static class Splitting
     {
         Check(state);
         return IsStaged(state) ? state
-            : Marked(state, Math.Max(state.Header.SplitMark, state.Ring.Epoch << EpochShift) | 1);
+            : Marked(state, Math.Max(state.Header.SplitMark, EpochCount.First(state.Ring.Epoch)) | 1);
     }
 
     public static ClusterState Clear(ClusterState state) => IsStaged(state) ? Marked(state, state.Header.SplitMark + 1) : state;

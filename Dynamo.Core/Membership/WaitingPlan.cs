@@ -32,7 +32,7 @@ internal sealed record WaitingPlan(long Number, ImmutableArray<NodeId> Removed)
         to.Fixed64(HashOfStaged(state));
         foreach (var (node, _) in state.Staged) to.Bool(plan.Removed.Contains(node));
         // An order for a later ring wins, also over one that this node has not seen.
-        var number = Math.Max(state.Entries[EntryTag.WaitingPlan, ""].Version + 1, state.Ring.Epoch << 20);
+        var number = Math.Max(state.Entries[EntryTag.WaitingPlan, ""].Version + 1, EpochCount.First(state.Ring.Epoch));
         return state.With(state.Entries
             .With(EntryTag.WaitingPlan, "", new(number, to.ToArray())).With(EntryTag.PlanHeard, self.Name, new(number)));
     }

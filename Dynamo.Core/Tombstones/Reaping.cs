@@ -21,15 +21,15 @@ public sealed class Reaping(ClusterView view, BucketOptions fallback)
     private readonly Dictionary<int, NodeId[]> _witnesses = [];
 
     // Records from a linked site may wait at any member that is down, and no roll call is known to follow them.
-    private readonly Lazy<(NodeId Member, PartitionSet Held)[]?> _vouches = new(() =>
+    private readonly Lazy<Vouched?> _vouched = new(() =>
         Placement.SettledId(view.State) is not 0 and var layout && !view.State.Links.HasPeers
-            ? new RollCalls(view.State).Vouches(layout) : null);
+        && new RollCalls(view.State) is var calls && calls.Vouches(layout) is { } vouches
+            ? new Vouched(new VouchBasis(layout, calls.Completed), vouches) : null);
 
     /// <summary>Null: some member has not vouched, so all must be up and are asked.</summary>
-    internal VouchBasis? Basis =>
-        IsVouched ? new VouchBasis(Placement.SettledId(view.State), new RollCalls(view.State).Completed) : null;
+    internal VouchBasis? Basis => _vouched.Value?.Basis;
 
-    internal bool IsVouched => _vouches.Value is not null;
+    internal bool IsVouched => _vouched.Value is not null;
 
     /// <summary>The ring is settled and all of <see cref="Witnesses"/> are healthy.</summary>
     public bool IsPossible => !view.Ring.IsNone && view.State.Ring.IsSettled
@@ -46,7 +46,7 @@ public sealed class Reaping(ClusterView view, BucketOptions fallback)
     {
         var partition = IsVouched ? view.Ring.PartitionOf(key.Token) : -1;
         if (_witnesses.TryGetValue(partition, out var known)) return known;
-        return _witnesses[partition] = _vouches.Value is not { } vouches ? [.. Witnesses.Select(member => member.Id)]
+        return _witnesses[partition] = _vouched.Value?.Vouches is not { } vouches ? [.. Witnesses.Select(member => member.Id)]
             : [.. _placement.Owners(partition).Union(vouches.Where(v => v.Held.Contains(partition)).Select(v => v.Member))];
     }
 
@@ -62,4 +62,6 @@ public sealed class Reaping(ClusterView view, BucketOptions fallback)
         return primaries.All(answers.ContainsKey)
             && answers.All(a => !a.Value.HasHint && a.Value.Digest == (primaries.Contains(a.Key) ? digest : 0));
     }
+
+    private sealed record Vouched(VouchBasis Basis, (NodeId Member, PartitionSet Held)[] Vouches);
 }

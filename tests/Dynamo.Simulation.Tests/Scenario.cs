@@ -48,15 +48,25 @@ public sealed record Scenario
         ["linked"] = new() { IsLinked = true },
         ["operators"] = new() { IsOperated = true },
         ["everything"] = new() { IsEverything = true },
-        ["fleet"] = new() { IsFleet = true, Nodes = 30, Reaps = true, Focus = Step.Delete, StallsRepair = false, Faults = [Fault.SlowDisk] },
+        ["fleet"] = new()
+        {
+            IsFleet = true,
+            Nodes = 30,
+            Reaps = true,
+            Focus = Step.Delete,
+            StallsRepair = false,
+            Faults = [Fault.SlowDisk],
+        },
     };
+
+    private static readonly string[] Special = [.. ByName.Keys.Except(["everything", "fleet"])];
 
     public static IEnumerable<string> Names => ByName.Keys;
 
     /// <summary>The scenario of a seed when all are searched: odd seeds run the special cases in turn, but for the fleet.</summary>
     public static string NameFor(int seed) =>
         seed % 16 == 0 ? "linked" : seed % 8 == 0 ? "operators" : seed % 8 == 4 ? "lasting"
-        : seed % 2 == 0 ? "everything" : ByName.Keys.ElementAt(seed / 2 % (ByName.Count - 2));
+        : seed % 2 == 0 ? "everything" : Special[seed / 2 % Special.Length];
 
     public static Scenario Named(string name) => Find(name) ?? throw new ArgumentException($"no scenario is called {name}", nameof(name));
 
@@ -190,7 +200,8 @@ public sealed record Scenario
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 
     /// <summary>The virtual time with faults and requests.</summary>
-    public TimeSpan Length => TimeSpan.FromSeconds(KeepsNodesUp || HasLastingFaults ? 8 : IsFleet ? 15 : Reaps || ChangesRing ? 35 : RestartsNodes ? 50 : 25);
+    public TimeSpan Length => TimeSpan.FromSeconds(
+        KeepsNodesUp || HasLastingFaults ? 8 : IsFleet ? 15 : Reaps || ChangesRing ? 35 : RestartsNodes ? 50 : 25);
 
     public TimeSpan MaxPause => TimeSpan.FromMilliseconds(Reaps || ChangesRing ? 1200 : 600);
 }

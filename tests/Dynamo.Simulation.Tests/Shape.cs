@@ -27,7 +27,8 @@ public sealed record Shape(int Nodes, int Spares, int Partitions, BucketOptions 
     public static Shape Of(Scenario scenario, Random random)
     {
         // In every fourth run an acknowledged write may be on one node only, and then no node may lose anything.
-        var (spares, minW) = (scenario.ChangesRing ? 3 : scenario.HasLastingFaults || scenario.IsFleet ? 1 : 0, random.Next(4) == 0 ? 1 : 2);
+        var spares = scenario.ChangesRing ? 3 : scenario.HasLastingFaults || scenario.IsFleet ? 1 : 0;
+        var minW = random.Next(4) == 0 ? 1 : 2;
         var variesQuorums = scenario.IsEverything || (scenario is { HasLastingFaults: true, Nodes: 5 } && random.Next(2) == 0);
         var shape = scenario.IsFleet ? new Shape(scenario.Nodes, spares, 64, Draw(), Zones: 3)
             : !scenario.IsEverything ? new Shape(scenario.Nodes, spares, 16, Draw()) : new Shape(

@@ -7,7 +7,9 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin clear`.</summary>
 internal static class ClearCommand
 {
-    public static Command Create() => AdminCall.Make(new Command("clear", "Clears all staged changes, and cancels a plan that waits."), async call =>
+    private const string Description = "Clears all staged changes, and cancels a plan that waits.";
+
+    public static Command Create() => AdminCall.Make(new Command("clear", Description), async call =>
     {
         var (contact, cluster) = await call.FindAsync();
         await call.Admin.ClearAsync(contact, call.Timeout, call.Cancellation);

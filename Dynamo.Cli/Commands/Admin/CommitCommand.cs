@@ -12,13 +12,16 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>`dynamo admin commit`.</summary>
 internal static class CommitCommand
 {
+    private const string Description =
+        "Commits the staged changes; exits 3 if a required node is unreachable or a concurrent plan wins.";
+
     public static Command Create()
     {
         var id = new Argument<string?>("plan") { Description = "Commit only if the plan still has this id, from 'dynamo admin plan'.", Arity = ArgumentArity.ZeroOrOne };
         var wait = CommandLine.Flag("--wait", "Wait until all partitions have moved.");
         var whenPossible = CommandLine.Flag("--when-possible", "If members are down, start the plan once each has been back.");
         var confirm = new Confirmation();
-        return AdminCall.Make(new Command("commit", "Commits the staged changes; exits 3 if a required node is unreachable or a concurrent plan wins.") { id, wait, whenPossible, confirm.Yes }, async call =>
+        return AdminCall.Make(new Command("commit", Description) { id, wait, whenPossible, confirm.Yes }, async call =>
         {
             var (found, cluster) = await call.FindAsync();
             var contact = InRing(cluster, found);
