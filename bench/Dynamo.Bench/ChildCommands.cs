@@ -22,11 +22,13 @@ internal static class ChildCommands
         var engine = new Option<string>("--engine") { DefaultValueFactory = _ => "memory" };
         var memory = new Option<int>("--memory");
         var port = new Option<int>("--port");
+        var nodes = new Option<int>("--nodes");
 
-        var node = new Command("node") { system, valueBytes, build, engine, memory, port };
+        var node = new Command("node") { system, valueBytes, build, engine, memory, port, nodes };
         node.Hidden = true;
         node.SetAction((parsed, _) => NodeAsync(parsed.GetValue(system)!, parsed.GetValue(valueBytes),
-            parsed.GetValue(build)!, parsed.GetValue(engine)!, parsed.GetValue(memory), parsed.GetValue(port)));
+            parsed.GetValue(build)!, parsed.GetValue(engine)!, parsed.GetValue(memory), parsed.GetValue(port),
+            parsed.GetValue(nodes)));
         yield return node;
 
         var clients = CompareCommand.Number("--clients", "", 1, 1, 1000);
@@ -36,12 +38,13 @@ internal static class ChildCommands
         yield return client;
     }
 
-    private static Task NodeAsync(string system, int valueBytes, string build, string engine, int memoryMiB, int port)
+    private static Task NodeAsync(
+        string system, int valueBytes, string build, string engine, int memoryMiB, int port, int nodes)
     {
         switch (system)
         {
             case "ddata": return DDataNode.RunAsync(Console.In, Console.Out);
-            case "dynamo": return ProductNodes.RunAsync(build, engine, memoryMiB, Console.In, Console.Out, port);
+            case "dynamo": return ProductNodes.RunAsync(build, engine, memoryMiB, Console.In, Console.Out, port, count: nodes);
             case var name when Rival.Named(name) is { } rival: return RivalNodes.RunAsync(rival, Console.In, Console.Out);
             case BareRocksDb.SystemName:
                 using (var rocksDb = new BareRocksDb(valueBytes, (long)memoryMiB << 20))

@@ -8,6 +8,7 @@ using Dynamo.Bench.Links;
 using Dynamo.Bench.Overload;
 using Dynamo.Bench.Ranges;
 using Dynamo.Bench.Scale;
+using Dynamo.Bench.Soak;
 using Dynamo.Bench.Strains;
 using Dynamo.Bench.Tail;
 using Dynamo.Remoting;
@@ -19,7 +20,7 @@ var root = new RootCommand("Compares the product with bare sockets, Akka Distrib
 {
     LargeCommand.Create(), CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), ScaleCommand.Create(),
     LinksCommand.Create(), Site.CreateChildCommand(), TailCommand.Create(), TailCommand.CreateChildCommand(),
-    DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(),
+    DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(), SoakCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

@@ -1,4 +1,5 @@
 using Dynamo.Bench.Load;
+using Dynamo.Bench.Product;
 
 namespace Dynamo.Bench.Compare;
 
@@ -13,6 +14,8 @@ internal sealed record Build(string? Label, string Path)
 
     /// <summary>The first node's port; 0: any free one.</summary>
     public int FirstPort { get; init; }
+
+    public int Nodes { get; init; } = ProductNodes.Nodes;
 
     private static string Beside => System.IO.Path.Combine(AppContext.BaseDirectory, "product");
 

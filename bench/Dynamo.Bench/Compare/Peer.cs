@@ -169,7 +169,8 @@ internal sealed class Peer : IAsyncDisposable
 
     private async Task<string[]> StartProductAsync(Build build, string engine, CancellationToken cancellation) =>
         ["dynamo", .. await StartServersAsync(["node", "dynamo", "--build", build.Path, "--engine", engine, "--memory",
-            $"{build.MemoryMiB}", "--port", $"{build.FirstPort}"], cancellation), "--build", build.Path];
+            $"{build.MemoryMiB}", "--port", $"{build.FirstPort}", "--nodes", $"{build.Nodes}"], cancellation),
+            "--build", build.Path];
 
     // One process of this program holds all three.
     private async Task<IReadOnlyList<string>> StartServersAsync(IReadOnlyList<string> words, CancellationToken cancellation)

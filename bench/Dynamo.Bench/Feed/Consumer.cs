@@ -11,19 +11,20 @@ internal sealed class Consumer : IAsyncDisposable
     private long _events;
     private long _caughtUpPages;
 
-    private Consumer(FeedBench bench, string bucket, Action<DynamoChange>? observe)
+    private Consumer(DynamoClient reader, string bucket, Action<DynamoChange>? observe, CancellationToken cancellation)
     {
-        _stop = CancellationTokenSource.CreateLinkedTokenSource(bench.Cancellation);
-        var pages = bench.Reader.WatchAsync(new DynamoWatch(bucket) { From = DynamoWatch.Now }, null, _stop.Token);
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var pages = reader.WatchAsync(new DynamoWatch(bucket) { From = DynamoWatch.Now }, null, _stop.Token);
         _running = RunAsync(pages, observe);
     }
 
     public long Events => Interlocked.Read(ref _events);
 
     /// <summary>Returns once the consumer will see every later write.</summary>
-    public static async Task<Consumer> StartAsync(FeedBench bench, string bucket, Action<DynamoChange>? observe = null)
+    public static async Task<Consumer> StartAsync(
+        DynamoClient reader, string bucket, Action<DynamoChange>? observe, CancellationToken cancellation)
     {
-        var consumer = new Consumer(bench, bucket, observe);
+        var consumer = new Consumer(reader, bucket, observe, cancellation);
         await consumer.UntilAsync(() => Interlocked.Read(ref consumer._caughtUpPages) > 0, "catch up");
         return consumer;
     }

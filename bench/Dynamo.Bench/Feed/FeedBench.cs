@@ -21,6 +21,9 @@ internal sealed record FeedBench(
     public IAsyncEnumerable<FeedPage> WatchAsync(string bucket, string from) =>
         Reader.WatchAsync(new DynamoWatch(bucket) { From = from, UntilCaughtUp = true }, null, Cancellation);
 
+    public Task<Consumer> FollowAsync(string bucket, Action<DynamoChange>? observe = null) =>
+        Consumer.StartAsync(Reader, bucket, observe, Cancellation);
+
     /// <summary>A cursor after the writes so far.</summary>
     public async Task<string> CursorAsync(string bucket) =>
         (await WatchAsync(bucket, DynamoWatch.Now).LastAsync(Cancellation)).Cursor;

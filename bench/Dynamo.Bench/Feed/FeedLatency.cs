@@ -19,8 +19,8 @@ internal sealed class FeedLatency(FeedBench bench) : ITarget
     public async Task RunAsync()
     {
         await bench.Cluster.AddFeedAsync(Bucket);
-        await using var consumer = await Consumer.StartAsync(
-            bench, Bucket, change => _seenAt.TryAdd(SeenKeys.NumberOf(change.Key), Stopwatch.GetTimestamp()));
+        await using var consumer = await bench.FollowAsync(
+            Bucket, change => _seenAt.TryAdd(SeenKeys.NumberOf(change.Key), Stopwatch.GetTimestamp()));
         await LoadAsync(consumer, bench.Size.Time / 2);
         _acknowledgedAt.Clear();
         var (events, cpu) = (consumer.Events, bench.Cpu);
@@ -29,7 +29,7 @@ internal sealed class FeedLatency(FeedBench bench) : ITarget
         double[] ms = [.. _acknowledgedAt
             .Select(put => Math.Max(0, Stopwatch.GetElapsedTime(put.Value, _seenAt[put.Key]).TotalMilliseconds)).Order()];
         Console.WriteLine($"Acknowledgement to event at {puts.PerSecond:N0} writes/s: p50 {ms[ms.Length / 2]:0.0} ms, "
-            + $"p99 {ms[ms.Length * 99L / 100]:0.0} ms (target: under 100), max {ms[^1]:0.0} ms.");
+            + $"p99 {ms[ms.Length * 99L / 100]:0.0} ms, max {ms[^1]:0.0} ms.");
         Console.WriteLine($"{(double)(consumer.Events - events) / ms.Length:0.000} events per change; "
             + $"µs of CPU per write and event: nodes {(bench.Cpu.Nodes - cpu.Nodes).TotalMicroseconds / ms.Length:0}, "
             + $"client {(bench.Cpu.Client - cpu.Client).TotalMicroseconds / ms.Length:0}; "

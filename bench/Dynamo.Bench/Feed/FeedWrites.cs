@@ -45,7 +45,7 @@ internal sealed class FeedWrites(FeedBench bench)
     private async Task<Turn> TurnAsync(Bucket bucket, int from, int to)
     {
         var seen = new SeenKeys(from, to);
-        await using var consumer = bucket.IsFollowed ? await Consumer.StartAsync(bench, bucket.Name, seen.Add) : null;
+        await using var consumer = bucket.IsFollowed ? await bench.FollowAsync(bucket.Name, seen.Add) : null;
         var writes = await bench.System.ForEachNumberAsync(from, to, async key =>
             bucket.Contexts[key] = (await bench.PutAsync(bucket.Name, key, bucket.Contexts[key])).Context);
         var lag = Stopwatch.StartNew();

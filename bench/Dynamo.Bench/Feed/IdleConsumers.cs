@@ -14,13 +14,13 @@ internal sealed class IdleConsumers(FeedBench bench)
         await bench.System.SettleAsync();
         // A baseline on each side cancels background work that fades after the earlier parts.
         var before = await MeasureAsync();
-        var consumers = await Task.WhenAll(Enumerable.Range(0, Count).Select(_ => Consumer.StartAsync(bench, Bucket)));
+        var consumers = await Task.WhenAll(Enumerable.Range(0, Count).Select(_ => bench.FollowAsync(Bucket)));
         var with = await MeasureAsync();
         foreach (var consumer in consumers) await consumer.DisposeAsync();
         var after = await MeasureAsync();
         var (nodes, client) =
             (with.Nodes - ((before.Nodes + after.Nodes) / 2), with.Client - ((before.Client + after.Client) / 2));
-        Console.WriteLine($"{Count} idle consumers add {nodes + client:0.0} % of a core (target: under 5): "
+        Console.WriteLine($"{Count} idle consumers add {nodes + client:0.0} % of a core: "
             + $"nodes {nodes:0.0}, client {client:0.0}. Without them: {before.Nodes + before.Client:0.0} % before, "
             + $"{after.Nodes + after.Client:0.0} % after.\n");
     }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Dynamo.Bench.Compare;
 using Dynamo.Bench.Floor;
 using Dynamo.Bench.Processes;
+using Dynamo.Bench.Product;
 using Dynamo.Bench.Rivals;
 
 namespace Dynamo.Bench.Large;
@@ -23,6 +24,8 @@ internal static class LargeCommand
         var etcdKeys = CompareCommand.Number("--etcd-keys", "Max keys for etcd.", 1_000_000_000, 1000, 1_000_000_000);
         var builds = CompareCommand.Builds();
         var etcd = new Option<bool>("--etcd") { Description = "Also measure etcd, which must be on the PATH." };
+        var alone = new Option<bool>("--one-node") { Description = "Run each build as a single node, with N = 1." };
+        var random = new Option<bool>("--incompressible") { Description = "Values are random bytes." };
         var maintenance = new Option<string?>("--maintenance")
         {
             Description = $"Afterwards measure each build's {string.Join(", ", Maintenance.Names)}; or all.",
@@ -30,13 +33,18 @@ internal static class LargeCommand
         var command = new Command("large", "Loads each system on its default durable engine, and measures it.")
         {
             keys, valueBytes, rounds, marks, minutes, overwrites, memory, builds, floor, etcd, etcdKeys, maintenance,
+            alone, random,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
-            var steps = Maintenance.Parse(parsed.GetValue(maintenance));
-            var data = new DataSet(parsed.GetValue(keys), parsed.GetValue(valueBytes));
+            var steps = Maintenance.Parse(parsed.GetValue(maintenance), parsed.GetValue(alone));
+            var (memoryMiB, nodes) = (parsed.GetValue(memory), parsed.GetValue(alone) ? 1 : ProductNodes.Nodes);
+            var data = new DataSet(parsed.GetValue(keys), parsed.GetValue(valueBytes))
+            {
+                IsIncompressible = parsed.GetValue(random),
+            };
             var wanted = (parsed.GetValue(builds) is { } given ? Build.ParseAll(given) : Build.Default)
-                .Select(build => ("dynamo-durable", Build: build with { MemoryMiB = parsed.GetValue(memory) }, data))
+                .Select(build => ("dynamo-durable", Build: build with { MemoryMiB = memoryMiB, Nodes = nodes }, data))
                     .ToList();
             var fewer = data with { Keys = Math.Min(data.Keys, parsed.GetValue(etcdKeys)) };
             if (parsed.GetValue(etcd)) wanted.Insert(0, (new Etcd().Name, wanted[0].Build, fewer));

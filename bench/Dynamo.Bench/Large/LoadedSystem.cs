@@ -15,8 +15,18 @@ namespace Dynamo.Bench.Large;
 
 internal sealed record DataSet(int Keys, int ValueBytes)
 {
+    /// <summary>Values are random bytes. Otherwise they compress to half.</summary>
+    public bool IsIncompressible { get; init; }
+
     // Scrambled, so that a store that sorts by key does not see the load as a sequence of appends.
     public static string KeyOf(int number) => $"key-{(uint)number * 2654435761:x8}";
+
+    public byte[] NextValue()
+    {
+        var value = BenchValue.Next(ValueBytes);
+        if (IsIncompressible) Random.Shared.NextBytes(value.AsSpan(0, ValueBytes / 2));
+        return value;
+    }
 }
 
 internal readonly record struct Throughput(long Operations, TimeSpan Time, TimeSpan NodeCpu, TimeSpan ClientCpu)
@@ -70,6 +80,9 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
 
     /// <summary>The peak RSS of each node since its start.</summary>
     public IEnumerable<long> PeakBytesOfNodes => OfNodes("status", "VmHWM:").Select(kibibytes => kibibytes << 10);
+
+    /// <summary>The current RSS of each node.</summary>
+    public IEnumerable<long> ResidentBytesOfNodes => OfNodes("status", "VmRSS:").Select(kibibytes => kibibytes << 10);
 
     /// <summary>The size of the first node's data folder.</summary>
     public long FolderBytes => FilesOf(nodes.NodeIds[0]).Sum(file => file.Exists ? file.Length : 0);
@@ -215,7 +228,7 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
 
     public Task PutAsync(string key, DynamoContext context)
     {
-        var value = BenchValue.Next(data.ValueBytes);
+        var value = data.NextValue();
         if (_floor is not null) return _floor.PutAsync(key, value);
         return _etcd is null
             ? Dynamo.PutAsync(key, value, context)

@@ -29,9 +29,10 @@ internal sealed class Maintenance(LoadedSystem system, DataSet data, Cancellatio
 
     public static IEnumerable<string> Names => Steps.Select(step => step.Name);
 
-    public static string[] Parse(string? names) => names switch
+    public static string[] Parse(string? names, bool isOneNode) => names switch
     {
         null => [],
+        not "restart" when isOneNode => throw new UsageException($"--maintenance {names}: --one-node allows only restart"),
         "all" => [.. Names],
         _ => CompareCommand.List("--maintenance", names, name => Names.Contains(name) ? name
             : throw new UsageException($"--maintenance {name}: expected {string.Join(", ", Names)} or all")),

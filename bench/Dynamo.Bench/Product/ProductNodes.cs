@@ -23,10 +23,10 @@ internal static class ProductNodes
     // With port 0, the cluster starts at any free port. A site can be linked to another site.
     public static Task RunAsync(
         string build, string engine, int memoryMiB, TextReader input, TextWriter output, int port,
-        bool isSite = false) => Servers.HoldAsync(
+        bool isSite = false, int count = Nodes) => Servers.HoldAsync(
         async (folder, nodes) =>
         {
-            await StartAsync(build, engine, memoryMiB, port, isSite, folder);
+            await StartAsync(build, engine, memoryMiB, port, isSite, count, folder);
             var cluster = await ReadAsync(folder);
             nodes.AddRange(cluster.Select(node => Process.GetProcessById(node.ProcessId)));
             return cluster.Select(node => node.Address);
@@ -34,7 +34,7 @@ internal static class ProductNodes
         input, output,
         async (folder, order) =>
         {
-            if (order != Add) await KillAsync(folder, (await ReadAsync(folder))[Nodes - 1], wipes: order == Empty);
+            if (order != Add) await KillAsync(folder, (await ReadAsync(folder))[count - 1], wipes: order == Empty);
             try
             {
                 await UpAsync(build, order == Add ? ["--add", "1", "--dir", folder] : ["--dir", folder]);
@@ -45,7 +45,7 @@ internal static class ProductNodes
                 throw;
             }
             var cluster = await ReadAsync(folder);
-            var node = order == Add ? cluster[^1] : cluster[Nodes - 1];
+            var node = order == Add ? cluster[^1] : cluster[count - 1];
             return (Process.GetProcessById(node.ProcessId), node.Address);
         });
 
@@ -65,7 +65,8 @@ internal static class ProductNodes
     }
 
     // Retries, since a free port may be taken before a node binds it.
-    private static async Task StartAsync(string build, string engine, int memoryMiB, int port, bool isSite, string folder)
+    private static async Task StartAsync(
+        string build, string engine, int memoryMiB, int port, bool isSite, int count, string folder)
     {
         // The default engine differs between builds.
         string[] choice = engine == "durable" ? [] : ["--engine", engine];
@@ -75,7 +76,7 @@ internal static class ProductNodes
         {
             try
             {
-                await UpAsync(build, ["--nodes", $"{Nodes}", "--port", $"{(port > 0 ? port : LocalPorts.FirstOf(Nodes))}",
+                await UpAsync(build, ["--nodes", $"{count}", "--port", $"{(port > 0 ? port : LocalPorts.FirstOf(count))}",
                     .. choice, "--dir", folder]);
                 return;
             }
