@@ -38,7 +38,8 @@ public sealed class ExpiryTests
         run.Await(client.PutAsync("brief", "v"u8.ToArray(), DynamoContext.None, Expiring));
 
         run.Kill(away);
-        Assert.All(run.Nodes[..2], node => Assert.True(node.Engine!.Read(Brief).Versions is { IsEmpty: false, IsDeleted: true }));
+        Assert.All(run.Nodes[..2], node =>
+            Assert.True(node.Engine!.Read(Brief).Versions is { IsEmpty: false, IsDeleted: true }));
         Assert.False(away.Engine!.Read(Brief).Versions.IsDeleted);
         run.Start(away);
         run.Pass(30);
