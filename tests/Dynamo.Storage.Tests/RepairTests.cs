@@ -123,9 +123,12 @@ public sealed class RepairTests : IDisposable
     {
         try
         {
-            return File.ReadAllBytes(file).IndexOf(Encoding.UTF8.GetBytes($"name{table}")) >= 0;
+            // On Windows, a handle without FileShare.Delete makes a compaction leave its input file behind.
+            using var text = new StreamReader(
+                File.Open(file, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete), Encoding.Latin1, false);
+            return text.ReadToEnd().Contains($"name{table}", StringComparison.Ordinal);
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // A compaction has removed the file, or is writing it.
             return false;
