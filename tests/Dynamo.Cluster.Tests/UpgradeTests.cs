@@ -219,7 +219,7 @@ internal sealed class UpgradeLoad
 
     private async Task WriteAsync(int writer)
     {
-        var context = DynamoContext.None;
+        var put = new PutResult(DynamoContext.None, W: 0, Took: []);
         // A rate limit. Unlimited writers would take the CPU that restarting nodes need.
         using var rate = new PeriodicTimer(TimeSpan.FromMilliseconds(70 + (20 * writer)));
         for (var i = 0; await rate.WaitForNextTickAsync() && !_over.IsCancellationRequested; i++)
@@ -227,10 +227,26 @@ internal sealed class UpgradeLoad
             var value = $"{i}";
             if (writer == 0) await PutByOldClientAsync(value);
             await CallAsync($"new:{writer}:{i}", value, async key => await _dynamo.PutAsync(key, Encoding.UTF8.GetBytes(value), DynamoContext.None, Text));
-            await CallAsync($"again:{writer}", value, async key => context = (await _dynamo.PutAsync(key, Encoding.UTF8.GetBytes(value), context)).Context);
+            await CallAsync($"again:{writer}", value, async key =>
+                put = await _dynamo.PutAsync(key, Encoding.UTF8.GetBytes(value), put.Context));
             await CallAsync($"count:{writer}", $"{i + 1}", async key => await _dynamo.ApplyAsync(key, DynamoUpdate.Increment()));
-            await CallAsync($"again:{writer}", value, async key => Assert.Equal(value, await ReadAsync(key)));
+            await CallAsync($"again:{writer}", value, key => ReadBackAsync(key, value, put));
         }
+    }
+
+    // A plain get must succeed. It may be stale if a fallback answers for a slow primary, so the check needs PR.
+    private async Task ReadBackAsync(string key, string value, PutResult put)
+    {
+        try
+        {
+            if (put.Took.Count(node => node.FallbackFor is null) >= 2)
+                Assert.Equal(value, await ReadAsync(key, new RequestSettings(PR: 2)));
+        }
+        catch (DynamoQuorumException)
+        {
+            // One primary is restarting, and another is late.
+        }
+        await ReadAsync(key);
     }
 
     private async Task CallAsync(string key, string value, Func<string, Task> call)
@@ -249,9 +265,9 @@ internal sealed class UpgradeLoad
         InterlockedMax(ref _slowest, clock.ElapsedMilliseconds);
     }
 
-    private async Task<string> ReadAsync(string key)
+    private async Task<string> ReadAsync(string key, RequestSettings? settings = null)
     {
-        var got = await _dynamo.GetAsync(key);
+        var got = await _dynamo.GetAsync(key, settings);
         return string.Join('|', got.Values.Select(v => Encoding.UTF8.GetString(v.Span)).Concat(got.Data.Select(d => d is CounterData c ? $"{c.Value}" : $"{d}")));
     }
 
