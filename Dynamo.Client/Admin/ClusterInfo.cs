@@ -125,9 +125,6 @@ public sealed class ClusterInfo
     /// <summary>The next commit doubles the number of partitions.</summary>
     public bool IsSplitStaged => Splitting.IsStaged(Directory.State);
 
-    /// <summary>The staged changes are committed, and start once each member has been back.</summary>
-    internal bool IsPlanWaiting => WaitingPlan.Of(Directory.State) is not null;
-
     /// <summary>Partitions that will be on too few nodes or zones when the current ring change is complete.</summary>
     public IReadOnlyList<PartitionAtRisk> Risks
     {

@@ -9,7 +9,6 @@ namespace Dynamo.Cli.Commands.Admin;
 internal static class Changes
 {
     public const string Next = "'dynamo admin plan' shows the effect, 'dynamo admin commit' applies it";
-    public const string Waiting = "the plan starts by itself, unless 'dynamo admin clear' cancels it";
 
     public static string Sentence(StagedInfo staged) => staged.Change switch
     {

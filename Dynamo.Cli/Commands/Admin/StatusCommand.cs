@@ -72,7 +72,7 @@ internal static class StatusCommand
         if (picture.BackupAge is { } age) Console.Out.WriteLine($"last complete backup: {Human.Duration(age)} ago");
         if (ring.PartitionCount == 0) Console.Out.WriteLine("no ring yet: waiting for the founders or a seed");
         if (Changes.All(picture.Cluster) is { Length: > 0 } staged)
-            Console.Out.WriteLine($"staged: {staged}; {(picture.Cluster.IsPlanWaiting ? Changes.Waiting : Changes.Next)}");
+            Console.Out.WriteLine($"staged: {staged}; {Changes.Next}");
         foreach (var member in shown)
             foreach (var trouble in Troubles(picture.Statuses[member.Id])) Console.Out.WriteLine($"{member.Id}: {trouble}");
         var isFull = picture.Statuses.Values.Any(status => status is { StoreFailure.Length: > 0 });
