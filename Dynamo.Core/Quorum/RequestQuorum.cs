@@ -48,6 +48,9 @@ public struct RequestQuorum
 
     public readonly int PrimaryCount => BitOperations.PopCount(_acked & _primaries);
 
+    /// <summary>The primaries that have acknowledged or still may.</summary>
+    internal readonly int PossiblePrimaries => BitOperations.PopCount((_acked | _pending) & _primaries);
+
     public readonly int PendingCount => BitOperations.PopCount(_pending);
 
     public readonly bool IsPrimaryPending => (_pending & _primaries) != 0;

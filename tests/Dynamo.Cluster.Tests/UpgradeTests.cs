@@ -65,6 +65,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         await load.StopAsync();
         output.WriteLine($"{load.Figures}{Environment.NewLine}{string.Join(Environment.NewLine, versions)}");
         Assert.True(load.Failures.Count == 0, string.Join('\n', load.Failures));
+        Assert.InRange(load.CheckedShare, 0.8, 1);
         Assert.Empty(await load.LostAsync());
         await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit);
         Assert.Equal(OldLevel, await LevelAsync());
@@ -170,6 +171,8 @@ internal sealed class UpgradeLoad
     private readonly ConcurrentQueue<string> _failures = new();
     private readonly Task _running;
     private int _calls;
+    private int _readBacks;
+    private int _strictReads;
     private long _slowest;
 
     public UpgradeLoad(DynamoClient dynamo, Process oldClient)
@@ -181,6 +184,9 @@ internal sealed class UpgradeLoad
     public IReadOnlyCollection<string> Failures => _failures;
 
     public string Figures => $"{_calls} calls, {_failures.Count} failed, the slowest took {_slowest} ms; {_acknowledged.Count} keys";
+
+    /// <summary>The share of the overwrites that were read back at strict quorums.</summary>
+    public double CheckedShare => (double)_strictReads / _readBacks;
 
     public Task GoesOnAsync(TimeSpan limit)
     {
@@ -237,14 +243,11 @@ internal sealed class UpgradeLoad
     // A plain get must succeed. It may be stale if a fallback answers for a slow primary, so the check needs PR.
     private async Task ReadBackAsync(string key, string value, PutResult put)
     {
-        try
+        Interlocked.Increment(ref _readBacks);
+        if (put.Took.Count(node => node.FallbackFor is null) >= 2)
         {
-            if (put.Took.Count(node => node.FallbackFor is null) >= 2)
-                Assert.Equal(value, await ReadAsync(key, new RequestSettings(PR: 2)));
-        }
-        catch (DynamoQuorumException)
-        {
-            // One primary is restarting, and another is late.
+            Assert.Equal(value, await ReadAsync(key, new RequestSettings(PR: 2)));
+            Interlocked.Increment(ref _strictReads);
         }
         await ReadAsync(key);
     }
