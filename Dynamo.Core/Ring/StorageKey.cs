@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using System.Text;
 
 namespace Dynamo.Core.Ring;
@@ -21,10 +19,6 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     public const string DefaultBucket = "default";
     public const int MaxBucketBytes = 64;
 
-    // Reused, because setting up a hash costs more than hashing a short key.
-    [ThreadStatic]
-    private static IncrementalHash? t_md5;
-
     // Also lets tests make two keys that share a token, which they could not find by MD5.
     internal StorageKey(byte[] encoded, Token token) => (Encoded, Token) = (encoded, token);
 
@@ -32,8 +26,8 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     {
         Encoded = encoded;
         // The paper's token is that of the bare key; a bucket other than the default is part of what is hashed.
-        var hash = HashOf(encoded[0] == 0 ? encoded.AsSpan(1) : encoded);
-        Token = new Token(IsItem ? (HashOf(Collection) & ~ItemFormat.OwnBits) | (hash & ItemFormat.OwnBits) : hash);
+        var hash = Md5.Prefix(encoded[0] == 0 ? encoded.AsSpan(1) : encoded);
+        Token = new Token(IsItem ? (Md5.Prefix(Collection) & ~ItemFormat.OwnBits) | (hash & ItemFormat.OwnBits) : hash);
     }
 
     /// <summary>One byte with the bucket name's length (0 for the default bucket), the name in UTF-8, the key.</summary>
@@ -152,15 +146,6 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     {
         var text = IsItem ? $"{KeyText(Key)}[{KeyText(SortKey)}]" : KeyText(Key);
         return BucketName.IsEmpty ? text : $"{Bucket}/{text}";
-    }
-
-    private static ulong HashOf(ReadOnlySpan<byte> bytes)
-    {
-        Span<byte> hash = stackalloc byte[MD5.HashSizeInBytes];
-        var md5 = t_md5 ??= IncrementalHash.CreateHash(HashAlgorithmName.MD5);
-        md5.AppendData(bytes);
-        md5.GetHashAndReset(hash);
-        return BinaryPrimitives.ReadUInt64BigEndian(hash);
     }
 
     private static byte[] Checked(ReadOnlySpan<byte> encoded) => IsEncoded(encoded) ? encoded.ToArray() : throw new Wire.MalformedBytesException("not an encoded key");

@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Security.Cryptography;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Tests.Ring;
@@ -15,6 +17,19 @@ public sealed class RingTests
         // md5("a") = 0cc175b9c0f1b6a831c399e269772661
         Assert.Equal(0x0cc175b9c0f1b6a8UL, StorageKey.Of("a").Token.Value);
         Assert.Equal(0x0c, Ring.PartitionOf(StorageKey.Of("a").Token));
+    }
+
+    [Fact]
+    public void Tokens_equal_the_platforms_MD5_at_every_padding()
+    {
+        var random = new Random(1);
+        foreach (var length in Enumerable.Range(1, 300).Append(16 << 10))
+        {
+            var key = new byte[length];
+            random.NextBytes(key);
+            var expected = BinaryPrimitives.ReadUInt64BigEndian(MD5.HashData(key));
+            Assert.Equal(expected, StorageKey.Of(StorageKey.DefaultBucket, key).Token.Value);
+        }
     }
 
     [Fact]
