@@ -47,7 +47,7 @@ internal static unsafe partial class Native
     [LibraryImport(Library)] public static partial void rocksdb_block_based_options_destroy(nint blocks);
     [LibraryImport(Library)]
     public static partial void rocksdb_block_based_options_set_block_cache(nint blocks, nint cache);
-    [LibraryImport(Library)] public static partial nint rocksdb_cache_create_lru(nint bytes);
+    [LibraryImport(Library)] public static partial nint rocksdb_cache_create_hyper_clock(nint bytes, nint entryBytes);
     [LibraryImport(Library)] public static partial void rocksdb_cache_destroy(nint cache);
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     public static partial nint rocksdb_open_column_families(

@@ -118,7 +118,8 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
     {
         var shared = Own(rocksdb_options_create(), rocksdb_options_destroy);
         var blocks = Own(rocksdb_block_based_options_create(), rocksdb_block_based_options_destroy);
-        var cache = Own(rocksdb_cache_create_lru((nint)memory.BlockCacheBytes), rocksdb_cache_destroy);
+        // A hit takes no lock and moves no list entry, unlike in the LRU cache. Entry size 0: the table sizes itself.
+        var cache = Own(rocksdb_cache_create_hyper_clock((nint)memory.BlockCacheBytes, 0), rocksdb_cache_destroy);
         rocksdb_block_based_options_set_block_cache(blocks, cache);
         rocksdb_options_set_block_based_table_factory(shared, blocks);
 
