@@ -7,4 +7,4 @@ BatchScheduling.Enable();
 FileRights.DenyOthers();
 using var console = new Utf8Console();
 
-return await Invocation.RunAsync(CommandTree.Create(), args);
+return await StartupProfile.RunAsync(args, () => Invocation.RunAsync(CommandTree.Create(), args));

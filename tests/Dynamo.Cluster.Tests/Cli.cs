@@ -26,6 +26,8 @@ public sealed class Cli : IDisposable
 
     public string Folder => _folder;
 
+    public string Cache => Path.Combine(_folder, ".cache");
+
     /// <summary>The program that is run; nodes that it starts are of its version.</summary>
     public string Program { get; set; } = Programs.Cli;
 
@@ -185,6 +187,7 @@ public sealed class Cli : IDisposable
     {
         var info = new ProcessStartInfo(program ?? Program) { WorkingDirectory = _folder, RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = readsInput, UseShellExecute = false };
         info.StandardOutputEncoding = info.StandardErrorEncoding = Encoding.UTF8;
+        info.Environment["XDG_CACHE_HOME"] = Cache;
         foreach (var argument in arguments) info.ArgumentList.Add(argument);
         return Process.Start(info)!;
     }
