@@ -31,18 +31,18 @@ internal sealed class MissingPartitions(Func<HashRing> ring)
         }
     }
 
-    /// <summary>The result of a request about one key; null: the key's partition is missing.</summary>
-    public async Task<T?> PassOverAsync<T>(DynamoKey key, Task<T> request)
-        where T : class
+    /// <summary>Awaits a request about one key. False: the key's partition is missing.</summary>
+    public async Task<bool> TryAsync(DynamoKey key, Task request)
     {
         try
         {
-            return await request.ConfigureAwait(false);
+            await request.ConfigureAwait(false);
+            return true;
         }
         catch (DynamoQuorumException e)
         {
             Add(key.ToStorageKey().Token, e);
-            return null;
+            return false;
         }
     }
 

@@ -107,7 +107,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
     private async Task<KeyRecord?> ReadAsync(DynamoKey key)
     {
         var read = RetryAsync(() => dynamo.GetAsync(key, StrictIn(key.Bucket)));
-        if (await Missing.PassOverAsync(key, read) is not { IsFound: true } got) return null;
+        if (!await Missing.TryAsync(key, read) || await read is not { IsFound: true } got) return null;
         return got.HasMetadata
             ? KeyRecord.Of(key, got, DateTimeOffset.UtcNow)
             : throw new FailedException("a node is too old to report expiry: upgrade all nodes before you export");

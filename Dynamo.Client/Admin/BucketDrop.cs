@@ -67,22 +67,21 @@ internal sealed class BucketDrop(
             NodeQuestions.MaybeAsync(() => nodes.AskAsync<T>(member, NodePaths.Hints, request, timeout, cancellation));
     }
 
-    private async Task<PutResult> DeleteAsync(DynamoKey key, RequestSettings reads, bool isCounted)
+    private async Task DeleteAsync(DynamoKey key, RequestSettings reads, bool isCounted)
     {
         var got = await client.GetAsync(key, reads, cancellation).ConfigureAwait(false);
-        return await DeleteAsync(key, got.Context, isCounted).ConfigureAwait(false);
+        await DeleteAsync(key, got.Context, isCounted).ConfigureAwait(false);
     }
 
-    private async Task<PutResult> DeleteAsync(DynamoKey key, DynamoContext context, bool isCounted)
+    private async Task DeleteAsync(DynamoKey key, DynamoContext context, bool isCounted)
     {
-        var deleted = await client.DeleteAsync(key, context, cancellation: cancellation).ConfigureAwait(false);
+        await client.DeleteAsync(key, context, cancellation: cancellation).ConfigureAwait(false);
         if (!isCounted) onDeleted?.Invoke();
-        return deleted;
     }
 
-    private Task TrackAsync(DynamoKey key, Task<PutResult> delete)
+    private Task TrackAsync(DynamoKey key, Task delete)
     {
-        _deletes.Enqueue(_missing.PassOverAsync(key, delete));
+        _deletes.Enqueue(_missing.TryAsync(key, delete));
         return _deletes.Count < MaxInFlight ? Task.CompletedTask : _deletes.Dequeue();
     }
 }

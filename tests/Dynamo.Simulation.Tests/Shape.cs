@@ -26,8 +26,8 @@ public sealed record Shape(int Nodes, int Spares, int Partitions, BucketOptions 
     /// <summary>A shape with the workload's buckets.</summary>
     public static Shape Of(Scenario scenario, Random random)
     {
-        // In every fourth run an acknowledged write may be on one node only, and then no node may lose anything.
         var spares = scenario.ChangesRing ? 3 : scenario.HasLastingFaults || scenario.IsFleet ? 1 : 0;
+        // In every fourth run an acknowledged write may be on one node only, and then no node may lose anything.
         var minW = random.Next(4) == 0 ? 1 : 2;
         var variesQuorums = scenario.IsEverything || (scenario is { HasLastingFaults: true, Nodes: 5 } && random.Next(2) == 0);
         var shape = scenario.IsFleet ? new Shape(scenario.Nodes, spares, 64, Draw(), Zones: 3)
