@@ -4,22 +4,17 @@ using Dynamo.Bench.Compare;
 using Dynamo.Bench.Disk;
 using Dynamo.Bench.Feed;
 using Dynamo.Bench.Large;
-using Dynamo.Bench.Links;
-using Dynamo.Bench.Overload;
 using Dynamo.Bench.Ranges;
-using Dynamo.Bench.Scale;
 using Dynamo.Bench.Soak;
-using Dynamo.Bench.Strains;
 using Dynamo.Bench.Tail;
 using Dynamo.Remoting;
 
 // All systems inherit what the product's programs choose for themselves.
 BatchScheduling.Enable();
 
-var root = new RootCommand("Compares the product with bare sockets, Akka Distributed Data, Redis, etcd, and other builds of itself.")
+var root = new RootCommand("Measures the product beside bare RocksDB, etcd, and other builds of itself.")
 {
-    LargeCommand.Create(), CompareCommand.Create(), OverloadCommand.Create(), StrainsCommand.Create(), ScaleCommand.Create(),
-    LinksCommand.Create(), Site.CreateChildCommand(), TailCommand.Create(), TailCommand.CreateChildCommand(),
+    LargeCommand.Create(), CompareCommand.Create(), TailCommand.Create(), TailCommand.CreateChildCommand(),
     DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(), SoakCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);

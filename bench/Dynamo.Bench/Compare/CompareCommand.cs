@@ -3,11 +3,10 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Dynamo.Bench.Load;
-using Dynamo.Bench.Rivals;
 
 namespace Dynamo.Bench.Compare;
 
-/// <summary>`compare`: compares the product with bare sockets and with other stores.</summary>
+/// <summary>`compare`: compares the product with etcd, on a data set that fits in memory.</summary>
 internal static class CompareCommand
 {
     private static readonly JsonSerializerOptions Json = new()
@@ -20,11 +19,11 @@ internal static class CompareCommand
 
     public static Command Create()
     {
-        var systems = new Option<string?>("--systems") { Description = $"The systems to run, of {string.Join(", ", Peer.Systems)}. Default: floor, ddata, dynamo, and redis and etcd where they are installed." };
+        var systems = new Option<string?>("--systems") { Description = $"The systems to run, of {string.Join(", ", Peer.Systems)}. Default: all." };
         var operations = new Option<string>("--ops") { Description = "put, get or both.", DefaultValueFactory = _ => "put,get" };
-        var inFlight = new Option<string>("--in-flight") { Description = "Requests in flight.", DefaultValueFactory = _ => "1,64,256" };
+        var inFlight = new Option<string>("--in-flight") { Description = "Requests in flight.", DefaultValueFactory = _ => "64" };
         var rounds = Number("--rounds", "Measurements of each.", 3, 1, 100);
-        var seconds = Number("--seconds", "Seconds per measurement.", 5, 1, 3600);
+        var seconds = Number("--seconds", "Seconds per measurement.", 20, 1, 3600);
         var warmUp = Number("--warm-up", "Seconds of load on each system before the first measurement.", 20, 0, 3600);
         var valueBytes = Number("--value-bytes", "Bytes of a value.", 100, 1, 1 << 20);
         var builds = Builds();
@@ -33,7 +32,7 @@ internal static class CompareCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var options = new CompareOptions(
-                parsed.GetValue(systems) is { } named ? List("--systems", named, System) : await UsualAsync(Console.Error), List("--ops", parsed.GetValue(operations)!, OperationOf), List("--in-flight", parsed.GetValue(inFlight)!, InFlight),
+                parsed.GetValue(systems) is { } named ? List("--systems", named, System) : Peer.Systems, List("--ops", parsed.GetValue(operations)!, OperationOf), List("--in-flight", parsed.GetValue(inFlight)!, InFlight),
                 parsed.GetValue(rounds), parsed.GetValue(seconds), parsed.GetValue(warmUp), parsed.GetValue(valueBytes),
                 parsed.GetValue(builds) is { } given ? Build.ParseAll(given) : Build.Default);
             var outcome = await new Comparison(options, Console.Error).RunAsync(cancellation);
@@ -53,8 +52,6 @@ internal static class CompareCommand
         return option;
     }
 
-    public static Option<string> Engine() => new Option<string>("--engine") { Description = "memory, rocksdb or sqlite.", DefaultValueFactory = _ => "memory" }.AcceptOnlyFromAmong("memory", "rocksdb", "sqlite");
-
     public static Option<string?> Builds() =>
         new("--dynamo") { Description = $"Builds of the product: folders with a dynamo program, each as PATH or LABEL=PATH; '{Build.Here}' (default) is this tree's build." };
 
@@ -67,19 +64,8 @@ internal static class CompareCommand
         return items.Length > 0 ? items : throw new UsageException($"{option} is empty");
     }
 
-    private static string System(string name)
-    {
-        if (!Peer.Systems.Contains(name)) throw new UsageException($"--systems {name}: there are {string.Join(", ", Peer.Systems)}");
-        return Rival.Named(name) is { IsInstalled: false } missing ? throw new BenchException($"--systems {name}: {Missing(missing)}") : name;
-    }
-
-    private static async Task<string[]> UsualAsync(TextWriter progress)
-    {
-        foreach (var missing in Rival.All.Where(rival => !rival.IsInstalled)) await progress.WriteLineAsync($"{missing.Name}: left out, {Missing(missing)}");
-        return ["floor", "ddata", .. Rival.All.Where(rival => rival.IsInstalled).Select(rival => rival.Name), "dynamo"];
-    }
-
-    private static string Missing(Rival rival) => $"{rival.Program} is not installed (Debian package {rival.Package})";
+    private static string System(string name) => Peer.Systems.Contains(name) ? name
+        : throw new UsageException($"--systems {name}: there are {string.Join(", ", Peer.Systems)}");
 
     private static Operation OperationOf(string name) => name switch
     {

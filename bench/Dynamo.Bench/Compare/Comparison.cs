@@ -19,7 +19,6 @@ internal sealed class Comparison(CompareOptions options, TextWriter progress)
 
     public async Task<Outcome> RunAsync(CancellationToken cancellation)
     {
-        using var frames = new FrameFolder();
         try
         {
             foreach (var system in options.Systems)
@@ -27,7 +26,7 @@ internal sealed class Comparison(CompareOptions options, TextWriter progress)
                 foreach (var build in Peer.IsProduct(system) ? options.Builds : Build.Default)
                 {
                     await progress.WriteLineAsync($"{system}: starting");
-                    _peers.Add(await Peer.StartAsync(system, build, options.ValueBytes, frames, cancellation));
+                    _peers.Add(await Peer.StartAsync(system, build, options.ValueBytes, cancellation));
                 }
             }
             var rows = options.Operations.SelectMany(operation => options.InFlight.Select(inFlight => new Row(operation, inFlight))).ToArray();
@@ -67,9 +66,9 @@ internal sealed class Comparison(CompareOptions options, TextWriter progress)
     // Counters are read before and after the load, while nothing runs, so reading them disturbs nothing.
     private async Task MeasureAsync(Peer peer, Row row, int round, CancellationToken cancellation)
     {
-        var before = await peer.ReadAsync();
+        var before = peer.Read();
         var load = await peer.RunAsync(OrderOf(row), cancellation);
-        var measured = Measurement.Of(peer.Name, row, round, load, before, await peer.ReadAsync());
+        var measured = Measurement.Of(peer.Name, row, round, load, before, peer.Read());
         _measurements.Add(measured);
         await progress.WriteLineAsync($"round {round}, {row}, {peer.Name}: {measured.Rate:n0} operations/s{(measured.Errors > 0 ? $", {measured.Errors} failed: {measured.FirstError}" : "")}");
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using Dynamo.Bench.Floor;
 using Dynamo.Bench.Load;
@@ -15,40 +14,36 @@ internal sealed class Peer : IAsyncDisposable
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMinutes(1);
     private const int Nodes = 3;
     private readonly List<Child> _children = [];
-    private readonly FrameFolder _frames;
     private Child _client = null!;
     private int[] _paused = [];
 
-    private Peer(string name, FrameFolder frames) => (Name, _frames) = (name, frames);
+    private Peer(string name) => Name = name;
 
     public string Name { get; }
 
     public IReadOnlyList<int> NodeIds { get; private set; } = [];
 
-    /// <summary>The nodes' addresses, in the order of their process ids; none of Distributed Data.</summary>
+    /// <summary>The nodes' addresses, in the order of their process ids.</summary>
     public IReadOnlyList<string> Addresses { get; private set; } = [];
 
     public int ClientId => _client.Id;
 
-    public static IReadOnlyList<string> Systems { get; } = ["floor", "floor-fsync", "ddata", .. Rival.All.Select(rival => rival.Name), "dynamo", "dynamo-durable", "dynamo-sqlite", "http", "http-batch"];
+    public static IReadOnlyList<string> Systems { get; } = [Etcd.Name, "dynamo", "dynamo-durable", "dynamo-sqlite", "http", "http-batch"];
 
     public static bool IsProduct(string system) => system.Split('-')[0] is "dynamo" or "http";
 
-    /// <param name="clients">Of the product, in one process.</param>
-    public static async Task<Peer> StartAsync(string system, Build build, int valueBytes, FrameFolder frames, CancellationToken cancellation, int clients = 1)
+    public static async Task<Peer> StartAsync(string system, Build build, int valueBytes, CancellationToken cancellation)
     {
-        var peer = new Peer(NameOf(system, build), frames);
+        var peer = new Peer(NameOf(system, build));
         try
         {
             var words = system switch
             {
-                "floor" or "floor-fsync" => await peer.StartFloorAsync(system, valueBytes, build.MemoryMiB, cancellation),
-                "ddata" => await peer.StartDDataAsync(cancellation),
                 "http" or "http-batch" => [system, .. (await peer.StartProductAsync(build, "durable", cancellation))[1..]],
-                _ when Rival.Named(system) is not null => [system, .. await peer.StartServersAsync(["node", system], cancellation)],
+                Etcd.Name => [system, .. await peer.StartServersAsync(["node", system], cancellation)],
                 _ => await peer.StartProductAsync(build, EngineOf(system), cancellation),
             };
-            peer._client = peer.Start(["client", .. words, "--value-bytes", $"{valueBytes}", "--clients", $"{clients}"]);
+            peer._client = peer.Start(["client", .. words, "--value-bytes", $"{valueBytes}"]);
             await peer._client.HearAsync(StartLimit, cancellation);
             var filled = await peer.RunAsync(new LoadOrder(Operation.Put, 64, 0, 60, IsFill: true), cancellation);
             if (filled.AllOperations < Keys.Count) throw new BenchException($"{peer.Name}: could not be filled: {filled.FirstError}");
@@ -61,21 +56,17 @@ internal sealed class Peer : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts the product, a rival or the RocksDB floor, empty and without a client.</summary>
+    /// <summary>Starts the product, etcd or the RocksDB floor, empty and without a client.</summary>
     public static async Task<Peer> StartServersAsync(
-        string system, Build build, int valueBytes, FrameFolder frames, CancellationToken cancellation)
+        string system, Build build, int valueBytes, CancellationToken cancellation)
     {
-        var peer = new Peer(NameOf(system, build), frames);
+        var peer = new Peer(NameOf(system, build));
         if (IsProduct(system)) await peer.StartProductAsync(build, EngineOf(system), cancellation);
         else if (system == BareRocksDb.SystemName)
             await peer.StartFloorAsync(system, valueBytes, build.MemoryMiB, cancellation);
         else await peer.StartServersAsync(["node", system], cancellation);
         return peer;
     }
-
-    /// <summary>Starts the product.</summary>
-    public static Task<Peer> StartWithEngineAsync(string engine, Build build, int valueBytes, FrameFolder frames, CancellationToken cancellation, int clients = 1) =>
-        StartAsync(engine == "memory" ? "dynamo" : $"dynamo-{engine}", build, valueBytes, frames, cancellation, clients);
 
     public async Task<LoadResult> RunAsync(LoadOrder order, CancellationToken cancellation)
     {
@@ -93,13 +84,6 @@ internal sealed class Peer : IAsyncDisposable
     /// <summary>Of all nodes, since they started.</summary>
     public TimeSpan CpuOfNodes() => NodeIds.Aggregate(TimeSpan.Zero, (sum, id) => sum + Counters.CpuOf(id));
 
-    /// <summary>Resident memory of all nodes.</summary>
-    public long MemoryBytes() => NodeIds.Sum(id =>
-    {
-        using var process = Process.GetProcessById(id);
-        return process.WorkingSet64;
-    });
-
     /// <summary>Starts one more node of the product, which waits until it is joined.</summary>
     public async Task AddNodeAsync()
     {
@@ -110,22 +94,13 @@ internal sealed class Peer : IAsyncDisposable
     /// <summary>Kills the product's last node, and starts it again as an order of <see cref="ProductNodes"/> says.</summary>
     public async Task RestartLastNodeAsync(string order) => NodeIds = [.. NodeIds.SkipLast(1), int.Parse((await OrderAsync(order))[0])];
 
-    public Task<Counters> ReadAsync() => Counters.ReadAsync(NodeIds, ClientId, _frames);
+    public Counters Read() => Counters.Read(NodeIds, ClientId);
 
-    /// <summary>Lets nodes and client stand still until their next turn, so that they take nothing from the measurement of others.</summary>
+    /// <summary>Pauses the nodes until their next turn, so that they take nothing from the measurement of others.</summary>
     public void Pause()
     {
-        _paused = _client is null ? [.. NodeIds] : [ClientId, .. NodeIds];
+        _paused = [.. NodeIds];
         foreach (var process in _paused) Signals.Pause(process);
-    }
-
-    /// <summary>Lets nodes and client run for one measurement, and stand still again.</summary>
-    public async Task<T> TurnAsync<T>(Func<Task<T>> measure)
-    {
-        Resume();
-        var measured = await measure();
-        Pause();
-        return measured;
     }
 
     public async ValueTask DisposeAsync()
@@ -147,7 +122,7 @@ internal sealed class Peer : IAsyncDisposable
 
     private static string EngineOf(string system) => system.Split('-') is [_, var engine] ? engine : "memory";
 
-    private async Task<string[]> StartFloorAsync(string system, int valueBytes, int memoryMiB, CancellationToken cancellation)
+    private async Task StartFloorAsync(string system, int valueBytes, int memoryMiB, CancellationToken cancellation)
     {
         var ports = new List<string>();
         for (var i = 0; i < Nodes; i++) ports.Add(await Start(["node", system, "--value-bytes", $"{valueBytes}",
@@ -155,16 +130,6 @@ internal sealed class Peer : IAsyncDisposable
         for (var i = 0; i < Nodes; i++) await _children[i].TellAsync(string.Join(' ', [$"{Nodes - 1 - i}", .. ports.Take(i)]));
         await UntilReadyAsync(cancellation);
         Addresses = ports;
-        return ["floor", .. ports];
-    }
-
-    private async Task<string[]> StartDDataAsync(CancellationToken cancellation)
-    {
-        var addresses = new List<string>();
-        for (var i = 0; i < Nodes; i++) addresses.Add(await Start(["node", "ddata"]).HearAsync(StartLimit, cancellation));
-        foreach (var node in _children) await node.TellAsync(addresses[0]);
-        await UntilReadyAsync(cancellation);
-        return ["ddata", .. addresses];
     }
 
     private async Task<string[]> StartProductAsync(Build build, string engine, CancellationToken cancellation) =>
@@ -194,7 +159,7 @@ internal sealed class Peer : IAsyncDisposable
 
     private Child Start(IReadOnlyList<string> words)
     {
-        _children.Add(Child.Start(_frames, words));
+        _children.Add(Child.Start(words));
         return _children[^1];
     }
 }

@@ -13,7 +13,7 @@ internal static class DiskCommand
         var keys = CompareCommand.Number("--keys", "Keys of 1,000 bytes to load.", 200_000, 1000, 1_000_000_000);
         var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
         var delay = CompareCommand.Number("--delay", "Microseconds added to each read.", 1000, 1, 1_000_000);
-        var rounds = CompareCommand.Number("--rounds", "Turns of each measurement.", 3, 1, 100);
+        var rounds = CompareCommand.Number("--rounds", "Turns of 2 s in each phase.", 10, 1, 100);
         var only = new Option<string?>("--only") { Description = "reads or compaction. Default: both." }
             .AcceptOnlyFromAmong("reads", "compaction");
         var builds = CompareCommand.Builds();
@@ -26,12 +26,11 @@ internal static class DiskCommand
             var wanted = parsed.GetValue(builds) is { } given ? Build.ParseAll(given) : Build.Default;
             var data = new DataSet(parsed.GetValue(keys), ValueBytes: 1000);
             using var reads = new DiskReads();
-            using var frames = new FrameFolder();
             var systems = new List<LoadedSystem>();
             try
             {
                 foreach (var build in wanted.Select(build => build with { MemoryMiB = parsed.GetValue(memory) }))
-                    systems.Add(await LoadedSystem.StartAsync("dynamo-durable", build, data, frames, cancellation));
+                    systems.Add(await LoadedSystem.StartAsync("dynamo-durable", build, data, cancellation));
                 var table = new DiskTable(systems, parsed.GetValue(rounds));
                 await table.LoadAsync(data.Keys);
                 if (parsed.GetValue(only) != "compaction") await table.MeasureReadsAsync(reads, parsed.GetValue(delay));

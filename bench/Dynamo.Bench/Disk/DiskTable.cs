@@ -11,7 +11,7 @@ namespace Dynamo.Bench.Disk;
 internal sealed class DiskTable(List<LoadedSystem> systems, int rounds)
 {
     private const int UpdatesPerSecond = 500;
-    private static readonly TimeSpan Turn = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan Turn = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly Turns _turns = new(systems);
@@ -44,12 +44,12 @@ internal sealed class DiskTable(List<LoadedSystem> systems, int rounds)
                 reads.Use(isDirect, delay);
                 var counts = systems.ToDictionary(system => system, _ => 0L);
                 await _turns.EachAsync(RunAsync);
-                var totals = await _turns.TakeAsync(Enumerable.Range(0, rounds), async (system, _) =>
+                var totals = await _turns.RepeatAsync(async system =>
                 {
                     var (before, done) = (reads.Count, await RunAsync(system));
                     counts[system] += reads.Count - before;
                     return done;
-                });
+                }, rounds);
                 _turns.Row($"{(isGet ? "Gets" : "Read-modify-writes")}, {disk}", system => $"{totals[system]}"
                     + (counts[system] == 0 ? "" : $", {(double)counts[system] / totals[system].Operations:0.0} reads each"));
             }
@@ -97,7 +97,7 @@ internal sealed class DiskTable(List<LoadedSystem> systems, int rounds)
         }
     }
 
-    public void End() => _turns.Row("Requests that were retried", system => $"{system.Retries}");
+    public void End() => _turns.Row("Requests that were retried", system => system.Retries);
 
     private async Task RowAsync(string name, Func<LoadedSystem, Task<string>> measure)
     {

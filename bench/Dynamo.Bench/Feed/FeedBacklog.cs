@@ -35,7 +35,7 @@ internal sealed class FeedBacklog(FeedBench bench)
         Row($"Index an existing bucket, in {indexing.Time.TotalSeconds:0.0} s", indexing, peak);
         await bench.System.SettleAsync();
         await CatchUpAsync("Read that bucket from the beginning", Late, DynamoWatch.Beginning, peak);
-        Console.WriteLine("\nTargets: catching up has a ratio of 2, and under 1.1 events per key.\n");
+        Console.WriteLine();
     }
 
     private async Task CatchUpAsync(string name, string bucket, string from, Throughput peak)

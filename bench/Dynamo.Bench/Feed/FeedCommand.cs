@@ -55,9 +55,8 @@ internal static class FeedCommand
 
     private static async Task RunAsync(Build build, FeedSize size, string[] parts, CancellationToken cancellation)
     {
-        using var frames = new FrameFolder();
         var data = new DataSet(size.Backlog, ValueBytes: 100);
-        await using var system = await LoadedSystem.StartAsync("dynamo-durable", build, data, frames, cancellation);
+        await using var system = await LoadedSystem.StartAsync("dynamo-durable", build, data, cancellation);
         await using var cluster = new ClusterControl(system, cancellation);
         // Consumers do not share the writer's connections, as in another program.
         await using var reader = await DynamoClient.ConnectAsync(
@@ -68,6 +67,6 @@ internal static class FeedCommand
         if (parts.Contains("idle")) await new IdleConsumers(bench).RunAsync();
         if (parts.Contains("backlog")) await new FeedBacklog(bench).RunAsync();
         if (parts.Contains("index")) await new IndexCosts(bench).RunAsync();
-        Console.WriteLine($"{system.Retries} writes were retried.");
+        Console.WriteLine($"Writes that were retried: {system.Retries}");
     }
 }

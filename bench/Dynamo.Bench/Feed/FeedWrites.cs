@@ -23,7 +23,7 @@ internal sealed class FeedWrites(FeedBench bench)
         await MeasureAsync("Insert");
         // The same keys again, with the contexts of their inserts.
         await MeasureAsync("Overwrite");
-        Console.WriteLine("\nTargets: a ratio of 0.85 without a consumer, and under 1.1 events per change.\n");
+        Console.WriteLine();
     }
 
     private async Task MeasureAsync(string operation)

@@ -14,7 +14,6 @@ internal sealed class Connection
     private byte[] _out = new byte[64 << 10];
     private int _from;
     private int _to;
-    private int _frames;
 
     public Connection(Socket socket, int valueBytes)
     {
@@ -63,9 +62,6 @@ internal sealed class Connection
             if (this[kind].IsEmpty) continue;
             Append(this[kind].Take(kind switch { FrameKind.Writes => Writes.Close(), FrameKind.Reads => Reads.Close(), _ => 0 }));
         }
-        // Counted once per flush, to keep the floor as cheap as possible.
-        if (_frames > 0) FloorMeter.FramesSent.Add(_frames);
-        _frames = 0;
         Send();
     }
 
@@ -75,7 +71,6 @@ internal sealed class Connection
         if (_to + frame.Length > _out.Length) Array.Resize(ref _out, Math.Max(_to + frame.Length, _out.Length * 2));
         frame.CopyTo(_out.AsSpan(_to));
         _to += frame.Length;
-        _frames++;
     }
 
     private void Send()

@@ -9,29 +9,28 @@ namespace Dynamo.Bench.Floor;
 
 /// <summary>
 /// A node of the floor: coordinator and replica over bare sockets, with the messages that the product sends for N=3, R=2, W=2. Copies of a put are sent
-/// in parallel with the local commit; in the product they wait for it. Values are stored by hash of the key; digests are computed but not compared.
+/// in parallel with the local commit; in the product they wait for it. Digests are computed but not compared.
 /// </summary>
 internal sealed class FloorNode
 {
     private const int Quorum = 2;
-    private readonly Dictionary<ulong, byte[]> _values = [];
     private readonly Connection[] _others;
     private readonly SocketLoop _loop;
     private readonly int _valueBytes;
-    private readonly CommitLog? _log;
-    private readonly BareRocksDb? _rocksDb;
+    private readonly CommitLog _log;
+    private readonly BareRocksDb _rocksDb;
     private readonly ArrayBufferWriter<byte> _rows = new();
 
-    private FloorNode(Connection[] others, Socket listener, int valueBytes, bool syncs, BareRocksDb? rocksDb)
+    private FloorNode(Connection[] others, Socket listener, int valueBytes, BareRocksDb rocksDb)
     {
         (_others, _rocksDb) = (others, rocksDb);
         _valueBytes = valueBytes;
-        _loop = new SocketLoop(others, listener, valueBytes, Handle, syncs ? 20_000 : -1);
-        if (syncs) _log = new CommitLog(OnCommitted, rocksDb);
+        _loop = new SocketLoop(others, listener, valueBytes, Handle, timeoutUs: 20_000);
+        _log = new CommitLog(OnCommitted, rocksDb);
     }
 
     /// <summary>Prints its port, reads the number of later nodes and the ports of earlier ones, and serves.</summary>
-    public static void Run(int valueBytes, bool syncs, TextReader input, TextWriter output, BareRocksDb? rocksDb = null)
+    public static void Run(int valueBytes, BareRocksDb rocksDb, TextReader input, TextWriter output)
     {
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -43,7 +42,7 @@ internal sealed class FloorNode
         for (var more = int.Parse(words[0]); more > 0; more--) others.Add(new Connection(listener.Accept(), valueBytes));
         output.WriteLine("ready");
         EndOfInput.Watch(input);
-        new FloorNode([.. others], listener, valueBytes, syncs, rocksDb)._loop.Run();
+        new FloorNode([.. others], listener, valueBytes, rocksDb)._loop.Run();
     }
 
     public static Socket Connect(int port)
@@ -84,14 +83,14 @@ internal sealed class FloorNode
                 other.Writes.Add(requests[i]);
             }
         }
-        Commit(frame.Items, () => Array.ForEach(requests, AckPut));
+        Commit(() => Array.ForEach(requests, AckPut));
     }
 
     private void OnWrites(Connection from, Frame frame)
     {
         for (var i = 0; i < frame.Count; i++) Keep(frame[i][..FrameSizes.KeyBytes], frame[i]);
         var (number, count) = (frame.Number, frame.Count);
-        Commit(frame.Items, () => Answer(from, FrameKind.WriteAnswers, number, new byte[count]));
+        Commit(() => Answer(from, FrameKind.WriteAnswers, number, new byte[count]));
     }
 
     private void OnGets(Connection client, Frame frame)
@@ -126,7 +125,7 @@ internal sealed class FloorNode
     // Nothing else keeps a replica on RocksDB from falling behind, so a put waits for all three.
     private void AckPut(PendingRequest request)
     {
-        if (++request.Acks != (_rocksDb is null ? Quorum : _others.Length + 1)) return;
+        if (++request.Acks != _others.Length + 1) return;
         BinaryPrimitives.WriteInt32LittleEndian(request.Client[FrameKind.PutReplies].Add(), request.Id);
     }
 
@@ -140,23 +139,16 @@ internal sealed class FloorNode
 
     private void Keep(ReadOnlySpan<byte> key, ReadOnlySpan<byte> item)
     {
-        if (_rocksDb is null)
-        {
-            _values[XxHash3.HashToUInt64(key)] = item[^_valueBytes..].ToArray();
-            return;
-        }
         _rows.Write(key);
         _rows.Write(item[^_valueBytes..]);
     }
 
     private byte[] ValueOf(ReadOnlySpan<byte> key) =>
-        _rocksDb?.Get(key) ?? _values.GetValueOrDefault(XxHash3.HashToUInt64(key))
-        ?? throw new BenchException("get of a key that was never put");
+        _rocksDb.Get(key) ?? throw new BenchException("get of a key that was never put");
 
-    private void Commit(ReadOnlySpan<byte> records, Action then)
+    private void Commit(Action then)
     {
-        if (_log is null) then();
-        else _log.Append(_rocksDb is null ? records : _rows.WrittenSpan, then);
+        _log.Append(_rows.WrittenSpan, then);
         _rows.ResetWrittenCount();
     }
 

@@ -1,14 +1,12 @@
 using System.Buffers.Binary;
 using System.Text;
-using Dynamo.Bench.Load;
 
 namespace Dynamo.Bench.Floor;
 
 /// <summary>The floor's client. Continuations run on the loop's own thread, which then sends all the next requests with one write per node.</summary>
-internal sealed class FloorTarget : ITarget
+internal sealed class FloorTarget
 {
     private readonly Connection[] _nodes;
-    private readonly byte[][] _keys;
     private readonly Dictionary<int, TaskCompletionSource> _pending = [];
     private readonly SocketLoop _loop;
     private readonly Thread _thread;
@@ -17,22 +15,15 @@ internal sealed class FloorTarget : ITarget
     public FloorTarget(IEnumerable<int> ports, int valueBytes)
     {
         _nodes = [.. ports.Select(port => new Connection(FloorNode.Connect(port), valueBytes))];
-        _keys = [.. Enumerable.Range(0, Keys.Count).Select(Keys.NameOf).Select(Encoded)];
         _loop = new SocketLoop(_nodes, listener: null, valueBytes, Handle, timeoutUs: -1);
         _thread = new Thread(_loop.Run) { IsBackground = true, Name = "client" };
         _thread.Start();
     }
 
-    public Task PutAsync(int key, byte[] value) => Request(FrameKind.PutRequests, key, _keys[key], value);
-
-    public Task GetAsync(int key) => Request(FrameKind.GetRequests, key, _keys[key], []);
-
     public Task PutAsync(string key, byte[] value) =>
         Request(FrameKind.PutRequests, Random.Shared.Next(), Encoded(key), value);
 
     public Task GetAsync(string key) => Request(FrameKind.GetRequests, Random.Shared.Next(), Encoded(key), []);
-
-    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     private Task Request(FrameKind kind, int node, byte[] key, byte[] value)
     {

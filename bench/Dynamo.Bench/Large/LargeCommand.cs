@@ -14,7 +14,7 @@ internal static class LargeCommand
     {
         var keys = CompareCommand.Number("--keys", "Keys to load.", 2_000_000, 1000, 1_000_000_000);
         var valueBytes = CompareCommand.Number("--value-bytes", "Bytes of a value.", 1000, 1, 1 << 20);
-        var rounds = CompareCommand.Number("--rounds", "Turns of gets, and of updates.", 7, 1, 100);
+        var rounds = CompareCommand.Number("--rounds", "Turns of 2 s in each phase.", 10, 1, 100);
         var marks = new Option<int[]>("--mark") { Description = "Also measure requests at this many keys; repeatable." };
         var minutes = CompareCommand.Number("--load-minutes", "Stop loading after this time, and measure.", 1440, 1, 1 << 20);
         var overwrites = CompareCommand.Number(
@@ -47,14 +47,13 @@ internal static class LargeCommand
                 .Select(build => ("dynamo-durable", Build: build with { MemoryMiB = memoryMiB, Nodes = nodes }, data))
                     .ToList();
             var fewer = data with { Keys = Math.Min(data.Keys, parsed.GetValue(etcdKeys)) };
-            if (parsed.GetValue(etcd)) wanted.Insert(0, (new Etcd().Name, wanted[0].Build, fewer));
+            if (parsed.GetValue(etcd)) wanted.Insert(0, (Etcd.Name, wanted[0].Build, fewer));
             if (parsed.GetValue(floor)) wanted.Insert(0, (BareRocksDb.SystemName, wanted[0].Build, data));
-            using var frames = new FrameFolder();
             var systems = new List<LoadedSystem>();
             try
             {
                 foreach (var (system, build, size) in wanted)
-                    systems.Add(await LoadedSystem.StartAsync(system, build, size, frames, cancellation));
+                    systems.Add(await LoadedSystem.StartAsync(system, build, size, cancellation));
                 var limit = TimeSpan.FromMinutes(parsed.GetValue(minutes));
                 await new LargeTable(systems, data.Keys, parsed.GetValue(rounds), limit)
                     .RunAsync(parsed.GetValue(marks) ?? [], parsed.GetValue(overwrites));

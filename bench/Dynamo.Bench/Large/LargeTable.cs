@@ -30,7 +30,7 @@ internal sealed class LargeTable(List<LoadedSystem> systems, int keys, int round
             if (_clock.Elapsed >= loadLimit) break;
         }
         for (var pass = 1; pass <= overwrites; pass++) await OverwriteAsync(systems[^1], pass);
-        Row("Requests that were retried", system => $"{system.Retries}");
+        Row("Requests that were retried", system => system.Retries);
     }
 
     private async Task LoadAsync(int to)
@@ -65,8 +65,12 @@ internal sealed class LargeTable(List<LoadedSystem> systems, int keys, int round
         await MeasureAsync("Read-modify-writes, uniform", system => system.RunForAsync(Turn, system.UpdateAsync));
     }
 
-    private Task MeasureAsync(string name, Func<LoadedSystem, Task<Throughput>> run, int warmUpTurns = 1) =>
-        _turns.MeasureAsync(name, run, rounds, warmUpTurns);
+    private async Task MeasureAsync(string name, Func<LoadedSystem, Task<Throughput>> run, int warmUpTurns = 1)
+    {
+        await _turns.TakeAsync(Enumerable.Range(0, warmUpTurns), (system, _) => run(system));
+        var phases = await _turns.RepeatAsync(run, rounds);
+        Row(name, system => $"{phases[system]}");
+    }
 
     private void PrintFootprint()
     {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using dotnet_etcd;
 using Dynamo.Bench.Compare;
@@ -49,10 +50,10 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     private static readonly TimeSpan ReconnectTime = TimeSpan.FromSeconds(4);
 
     private readonly Stopwatch _paused = new();
+    private readonly ConcurrentDictionary<Type, (int Count, string First)> _retries = new();
     private DynamoClient? _dynamo;
     private EtcdClient? _etcd;
     private FloorTarget? _floor;
-    private int _retries;
 
     public Peer Nodes => nodes;
 
@@ -69,7 +70,9 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
 
     public int InFlight { get; set; } = 64;
 
-    public int Retries => _retries;
+    /// <summary>The number of retries for each type of error, with the type's first message.</summary>
+    public string Retries => _retries.IsEmpty ? "0"
+        : string.Join("; ", _retries.Values.Select(retries => $"{retries.Count:N0}: {retries.First}"));
 
     /// <summary>Pages dirtied since the start, on average over the nodes.</summary>
     public long WrittenBytes => Average("io", "write_bytes:");
@@ -88,9 +91,9 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     public long FolderBytes => FilesOf(nodes.NodeIds[0]).Sum(file => file.Exists ? file.Length : 0);
 
     public static async Task<LoadedSystem> StartAsync(
-        string name, Build build, DataSet data, FrameFolder frames, CancellationToken cancellation)
+        string name, Build build, DataSet data, CancellationToken cancellation)
     {
-        var servers = await Peer.StartServersAsync(name, build, data.ValueBytes, frames, cancellation);
+        var servers = await Peer.StartServersAsync(name, build, data.ValueBytes, cancellation);
         var system = new LoadedSystem(servers, build, data, cancellation);
         var addresses = system.Nodes.Addresses;
         if (Peer.IsProduct(name))
@@ -260,7 +263,7 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
             }
             catch (Exception e) when (e is DynamoException or RpcException && tries < MaxTries)
             {
-                Interlocked.Increment(ref _retries);
+                _retries.AddOrUpdate(e.GetType(), (1, e.Message), (_, known) => known with { Count = known.Count + 1 });
                 await Task.Delay(TimeSpan.FromMilliseconds(10 * tries), cancellation);
             }
         }

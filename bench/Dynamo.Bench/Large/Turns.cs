@@ -20,11 +20,13 @@ internal sealed class Turns(List<LoadedSystem> systems)
         Row("---", _ => "---");
     }
 
-    public async Task MeasureAsync(string name, Func<LoadedSystem, Task<Throughput>> run, int rounds, int warmUpTurns = 1)
+    /// <summary>Runs the phases of one measurement, each of so many rounds of turns.</summary>
+    public async Task<Dictionary<LoadedSystem, Phases>> RepeatAsync(Func<LoadedSystem, Task<Throughput>> run, int rounds)
     {
-        if (warmUpTurns > 0) await TakeAsync(Enumerable.Range(0, warmUpTurns), (system, _) => run(system));
-        var totals = await TakeAsync(Enumerable.Range(0, rounds), (system, _) => run(system));
-        Row(name, system => $"{totals[system]}");
+        var phases = new List<Dictionary<LoadedSystem, Throughput>>();
+        while (phases.Count < Phases.Count)
+            phases.Add(await TakeAsync(Enumerable.Range(0, rounds), (system, _) => run(system)));
+        return systems.ToDictionary(system => system, system => new Phases(phases.Select(phase => phase[system])));
     }
 
     /// <summary>Runs one phase.</summary>

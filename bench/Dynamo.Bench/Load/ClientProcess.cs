@@ -12,11 +12,10 @@ internal static class ClientProcess
     {
         var orders = Channel.CreateUnbounded<LoadOrder>();
         new Thread(() => Read(input, orders.Writer)) { IsBackground = true, Name = "orders" }.Start();
-        var target = await connect();
-        var load = new ClosedLoop(target, valueBytes);
+        var load = new ClosedLoop(await connect(), valueBytes);
         await output.WriteLineAsync(Connected);
         await foreach (var order in orders.Reader.ReadAllAsync())
-            await output.WriteLineAsync(JsonSerializer.Serialize(await (order.Rate > 0 ? new OpenLoop(target, valueBytes).RunAsync(order) : load.RunAsync(order))));
+            await output.WriteLineAsync(JsonSerializer.Serialize(await load.RunAsync(order)));
     }
 
     private static void Read(TextReader input, ChannelWriter<LoadOrder> orders)

@@ -35,7 +35,7 @@ internal sealed class ClosedLoop(ITarget target, int valueBytes)
     }
 
     private LoadResult Result(LongConcurrentHistogram measured, TimeSpan time) =>
-        new(measured.TotalCount, time.TotalSeconds, Percentile(measured, 50), Percentile(measured, 99), _all, _errors, _firstError) { P999Us = Percentile(measured, 99.9) };
+        new(measured.TotalCount, time.TotalSeconds, Percentile(measured, 50), Percentile(measured, 99), _all, _errors, _firstError);
 
     public static double Percentile(LongConcurrentHistogram measured, double percent) =>
         measured.TotalCount == 0 ? 0 : measured.GetValueAtPercentile(percent) / 1000.0;
@@ -43,29 +43,25 @@ internal sealed class ClosedLoop(ITarget target, int valueBytes)
     // A system that has just started may fail a request; a key that keeps failing ends the fill.
     private async Task FillAsync(LoadOrder order, int number)
     {
-        var client = ClientFor(order);
-        for (var key = number; key < order.KeyCount; key += order.InFlight)
+        for (var key = number; key < Keys.Count; key += order.InFlight)
         {
             var tries = 1;
-            while (!await TryAsync(client.PutAsync(key, _value)))
+            while (!await TryAsync(target.PutAsync(key, _value)))
                 if (++tries > FillTries) return;
         }
     }
 
     private async Task WorkAsync(LoadOrder order, int number)
     {
-        var client = ClientFor(order);
-        var mine = (order.KeyCount - number + order.InFlight - 1) / order.InFlight;
+        var mine = (Keys.Count - number + order.InFlight - 1) / order.InFlight;
         while (!_isOver)
         {
-            var key = order.IsHot ? 0 : number + (Random.Shared.Next(mine) * order.InFlight);
+            var key = number + (Random.Shared.Next(mine) * order.InFlight);
             var start = Stopwatch.GetTimestamp();
-            if (await TryAsync(order.Operation == Operation.Put ? client.PutAsync(key, _value) : client.GetAsync(key)))
+            if (await TryAsync(order.Operation == Operation.Put ? target.PutAsync(key, _value) : target.GetAsync(key)))
                 Volatile.Read(ref _latencies).RecordValue((long)Stopwatch.GetElapsedTime(start).TotalNanoseconds);
         }
     }
-
-    private ITarget ClientFor(LoadOrder order) => order.IsForgetful ? target.Forgetful : target;
 
     private async Task<bool> TryAsync(Task request)
     {

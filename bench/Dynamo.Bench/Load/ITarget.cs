@@ -3,9 +3,6 @@ namespace Dynamo.Bench.Load;
 /// <summary>A client of one of the systems. A get fails if it finds no value.</summary>
 internal interface ITarget : IAsyncDisposable
 {
-    /// <summary>A client that keeps nothing for a key, and so takes any number of keys at the same cost. Where a put needs a context, it reads the key first.</summary>
-    ITarget Forgetful => this;
-
     Task PutAsync(int key, byte[] value);
 
     Task GetAsync(int key);

@@ -33,11 +33,7 @@ internal sealed class OpenLoop(ITarget target, int valueBytes)
         }
         var (answered, time) = (_answered.TotalCount, clock.Elapsed.TotalSeconds);
         while (Volatile.Read(ref _open) > 0) await timer.WaitForNextTickAsync();
-        return new LoadResult(answered, time, ClosedLoop.Percentile(_answered, 50), ClosedLoop.Percentile(_answered, 99), _answered.TotalCount, _failed.TotalCount, _firstError)
-        {
-            FailedP50Us = ClosedLoop.Percentile(_failed, 50),
-            FailedP99Us = ClosedLoop.Percentile(_failed, 99),
-        };
+        return new LoadResult(answered, time, ClosedLoop.Percentile(_answered, 50), ClosedLoop.Percentile(_answered, 99), _answered.TotalCount, _failed.TotalCount, _firstError);
     }
 
     private async Task SendAsync(Operation operation, int key, TimeSpan due, Stopwatch clock)

@@ -13,18 +13,15 @@ internal sealed class Child : IAsyncDisposable
 
     public int Id => _process.Id;
 
-    public static Child Start(FrameFolder frames, IReadOnlyList<string> words, string[]? launcher = null)
+    public static Child Start(IReadOnlyList<string> words)
     {
-        string[] program = [.. launcher ?? [], Environment.ProcessPath!];
-        var start = new ProcessStartInfo(program[0],
-            program[1..])
+        var start = new ProcessStartInfo(Environment.ProcessPath!)
         { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true };
         // ProcessPath is the program itself under `dotnet run`, but dotnet under `dotnet dynamo-bench.dll`.
         if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet") start.ArgumentList.Add(typeof(Child).Assembly.Location);
         foreach (var word in words) start.ArgumentList.Add(word);
         // As `dynamo up` does for the product's nodes: .NET would collect every few megabytes.
         start.Environment.TryAdd("DOTNET_GCgen0size", "0x4000000");
-        frames.Enter(start.Environment);
         return new Child(Process.Start(start)!, string.Join(' ', words.Take(2)));
     }
 

@@ -12,9 +12,6 @@ internal sealed class BuildLoader(string program) : AssemblyLoadContext(program)
     private readonly AssemblyDependencyResolver _resolver = new(program);
 
     /// <param name="folder">The folder with the build's dynamo.dll.</param>
-    public static Task RunAsync(string folder, string[] contacts, int valueBytes, int clients) =>
-        RunAsync(folder, typeof(ProductClient), [contacts, valueBytes, clients]);
-
     /// <param name="entry">Its public RunAsync takes the arguments.</param>
     public static async Task RunAsync(string folder, Type entry, object[] arguments)
     {
@@ -34,6 +31,6 @@ internal sealed class BuildLoader(string program) : AssemblyLoadContext(program)
 /// <summary>Entry point that the loader calls in its own copy of this program.</summary>
 internal static class ProductClient
 {
-    public static Task RunAsync(string[] contacts, int valueBytes, int clients) =>
-        Load.ClientProcess.RunAsync(() => DynamoTarget.ConnectAsync(contacts, clients), valueBytes, Console.In, Console.Out);
+    public static Task RunAsync(string[] contacts, int valueBytes) =>
+        Load.ClientProcess.RunAsync(() => DynamoTarget.ConnectAsync(contacts), valueBytes, Console.In, Console.Out);
 }

@@ -20,13 +20,13 @@ internal static class ProductNodes
     public const int Nodes = 3;
     private const int Tries = 3;
 
-    // With port 0, the cluster starts at any free port. A site can be linked to another site.
+    // With port 0, the cluster starts at any free port.
     public static Task RunAsync(
         string build, string engine, int memoryMiB, TextReader input, TextWriter output, int port,
-        bool isSite = false, int count = Nodes) => Servers.HoldAsync(
+        int count) => Servers.HoldAsync(
         async (folder, nodes) =>
         {
-            await StartAsync(build, engine, memoryMiB, port, isSite, count, folder);
+            await StartAsync(build, engine, memoryMiB, port, count, folder);
             var cluster = await ReadAsync(folder);
             nodes.AddRange(cluster.Select(node => Process.GetProcessById(node.ProcessId)));
             return cluster.Select(node => node.Address);
@@ -66,12 +66,11 @@ internal static class ProductNodes
 
     // Retries, since a free port may be taken before a node binds it.
     private static async Task StartAsync(
-        string build, string engine, int memoryMiB, int port, bool isSite, int count, string folder)
+        string build, string engine, int memoryMiB, int port, int count, string folder)
     {
         // The default engine differs between builds.
         string[] choice = engine == "durable" ? [] : ["--engine", engine];
         if (memoryMiB > 0) choice = [.. choice, "--set", $"dynamo.memory={memoryMiB}MiB"];
-        if (isSite) choice = [.. choice, "--set", "dynamo.cluster.secret=shared-by-the-sites-of-a-benchmark"];
         for (var attempt = 1; ; attempt++)
         {
             try

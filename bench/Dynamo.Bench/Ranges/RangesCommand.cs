@@ -10,8 +10,8 @@ internal static class RangesCommand
 {
     public static Command Create()
     {
-        var items = CompareCommand.Number("--items", "Items to load.", 2_000_000, 1000, 1_000_000_000);
-        var rounds = CompareCommand.Number("--rounds", "Turns of each kind of read.", 5, 1, 100);
+        var items = CompareCommand.Number("--items", "Items to load.", 2_000_000, 200_000, 1_000_000_000);
+        var rounds = CompareCommand.Number("--rounds", "Turns of 2 s in each phase.", 10, 1, 100);
         var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
         var build = CompareCommand.OneBuild();
         var maintenance = new Option<bool>("--maintenance")
@@ -27,8 +27,7 @@ internal static class RangesCommand
             var wanted = Build.Parse(parsed.GetValue(build)!) with { MemoryMiB = parsed.GetValue(memory) };
             var half = parsed.GetValue(items) / 2 / ItemSet.SmallSize * ItemSet.SmallSize;
             var plain = new DataSet(half / RangesTable.ItemsPerPlainKey, ValueBytes: 100);
-            using var frames = new FrameFolder();
-            await using var system = await LoadedSystem.StartAsync("dynamo-durable", wanted, plain, frames, cancellation);
+            await using var system = await LoadedSystem.StartAsync("dynamo-durable", wanted, plain, cancellation);
             await using var cluster = new ClusterControl(system, cancellation);
             var large = new ItemSet(CollectionMaintenance.MovingName(await cluster.InfoAsync()), half, half);
             var small = new ItemSet("small", half, ItemSet.SmallSize);

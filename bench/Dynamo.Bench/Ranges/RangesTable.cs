@@ -22,30 +22,31 @@ internal sealed class RangesTable(LoadedSystem system, ItemSet[] sets, Cancellat
         // The gets of all batches stay below the client's limit of requests in flight.
         system.InFlight = 16;
         foreach (var set in sets) await ReadAsync(set, rounds);
-        Console.WriteLine($"\n{system.Retries} requests were retried.");
+        Console.WriteLine($"\nRequests that were retried: {system.Retries}");
     }
 
     // Plain keys are spread over the whole load, so they meet the same store sizes and compactions.
     private async Task LoadAsync()
     {
-        var (plain, items) = (default(Throughput), new Throughput[sets.Length]);
+        // The first quarter mostly measures the JIT compiler, and each other quarter is a phase.
+        const int Parts = Phases.Count + 1;
+        var (plain, items) = (new Throughput[Parts], Array.ConvertAll(sets, _ => new Throughput[Parts]));
         var chunks = Turns.Chunks(0, sets[0].Count).ToArray();
         foreach (var (turn, (from, to)) in chunks.Index())
         {
+            var part = turn * Parts / chunks.Length;
             foreach (var (index, set) in sets.Index())
             {
-                items[index] += await system.ForEachNumberAsync(from, to, item => system.Dynamo.PutAsync(
+                items[index][part] += await system.ForEachNumberAsync(from, to, item => system.Dynamo.PutAsync(
                     set.KeyOf(set.Scrambled(item)), BenchValue.Next(system.Data.ValueBytes), DynamoContext.None));
             }
-            if ((turn + 1) % ItemsPerPlainKey == 0 || turn == chunks.Length - 1)
-                plain += await system.LoadAsync(to / ItemsPerPlainKey);
-            // The first turns mostly measure the JIT compiler.
-            if (turn + 1 == ItemsPerPlainKey && chunks.Length >= 2 * ItemsPerPlainKey)
-                (plain, items) = (default, new Throughput[sets.Length]);
+            plain[part] += await system.LoadAsync(to / ItemsPerPlainKey);
         }
         await system.SettleAsync();
-        Row("Insert of a plain key", plain, plain);
-        foreach (var (set, total) in sets.Zip(items)) Row($"Insert into a collection of {set.Size:N0}", total, plain);
+        var baseline = new Phases(plain[1..]);
+        Row("Insert of a plain key", baseline, baseline);
+        foreach (var (set, parts) in sets.Zip(items))
+            Row($"Insert into a collection of {set.Size:N0}", new(parts[1..]), baseline);
     }
 
     private async Task ReadAsync(ItemSet set, int rounds)
@@ -56,20 +57,20 @@ internal sealed class RangesTable(LoadedSystem system, ItemSet[] sets, Cancellat
             ("Page forwards", first => QueryAsync(set, first, isDescending: false)),
             ("Page backwards", first => QueryAsync(set, first, isDescending: true)),
         ];
-        var (totals, starts) = (new Throughput[reads.Length], set.Size - PageSize + 1);
+        var (totals, starts) = (Array.ConvertAll(reads, _ => new Throughput[Phases.Count]), set.Size - PageSize + 1);
         // Round 0 is the warm-up.
-        for (var round = 0; round <= rounds; round++)
+        for (var round = 0; round <= Phases.Count * rounds; round++)
         {
             foreach (var (index, (_, read)) in reads.Index())
             {
                 var turn = await system.RunOnNumbersAsync(
                     Task.Delay(Turn, cancellation), set.Count / set.Size * starts,
                     place => read((place / starts * set.Size) + (place % starts)));
-                if (round > 0) totals[index] += turn;
+                if (round > 0) totals[index][(round - 1) / rounds] += turn;
             }
         }
         foreach (var ((name, _), total) in reads.Zip(totals))
-            Row($"{name}, {PageSize} of {set.Size:N0}", total, totals[0]);
+            Row($"{name}, {PageSize} of {set.Size:N0}", new(total), new(totals[0]));
     }
 
     private async Task GetAsync(ItemSet set, int first)
@@ -90,9 +91,9 @@ internal sealed class RangesTable(LoadedSystem system, ItemSet[] sets, Cancellat
             throw new BenchException($"the page at {set.KeyOf(first)} is wrong");
     }
 
-    private static void Row(string name, Throughput measured, Throughput baseline) => Console.WriteLine(
-        $"| {name} | {measured} | {measured.PerSecond / baseline.PerSecond:0.00} "
-        + $"| {CpuOfEach(measured) / CpuOfEach(baseline):0.00} |");
+    private static void Row(string name, Phases measured, Phases baseline) => Console.WriteLine(
+        $"| {name} | {measured} | {measured.Median.PerSecond / baseline.Median.PerSecond:0.00} "
+        + $"| {CpuOfEach(measured.Median) / CpuOfEach(baseline.Median):0.00} |");
 
     private static double CpuOfEach(Throughput total) => (total.NodeCpu + total.ClientCpu).TotalSeconds / total.Operations;
 }

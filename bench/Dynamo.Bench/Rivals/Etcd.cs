@@ -5,9 +5,13 @@ using Grpc.Core;
 namespace Dynamo.Bench.Rivals;
 
 /// <summary>Three members that agree on each write, and sync it.</summary>
-internal sealed record Etcd() : Rival("etcd", "etcd", "etcd-server", PortsPerNode: 2)
+internal static class Etcd
 {
-    public override IEnumerable<string> Arguments(int node, IReadOnlyList<int> ports, string folder)
+    /// <summary>Of the system, and of its program.</summary>
+    public const string Name = "etcd";
+
+    /// <param name="ports">Each member's port for clients. The next port is for its peers.</param>
+    public static IEnumerable<string> Arguments(int node, IReadOnlyList<int> ports, string folder)
     {
         var (forClients, forMembers) = (UrlOf(ports[node]), UrlOf(ports[node] + 1));
         return [
@@ -19,7 +23,7 @@ internal sealed record Etcd() : Rival("etcd", "etcd", "etcd-server", PortsPerNod
         ];
     }
 
-    public override Task<ITarget> ConnectAsync(IReadOnlyList<int> ports) => Task.FromResult<ITarget>(new EtcdTarget(ClientOf(ports)));
+    public static ITarget Connect(IEnumerable<int> ports) => new EtcdTarget(ClientOf(ports));
 
     public static EtcdClient ClientOf(IEnumerable<int> ports) => new(
         string.Join(',', ports.Select(UrlOf)), configureChannelOptions: o => o.Credentials = ChannelCredentials.Insecure);

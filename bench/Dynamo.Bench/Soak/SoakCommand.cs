@@ -29,8 +29,7 @@ internal static class SoakCommand
 
     private static async Task RunAsync(Build build, TimeSpan period, CancellationToken cancellation)
     {
-        using var frames = new FrameFolder();
-        await using var system = await LoadedSystem.StartAsync("dynamo-durable", build, SoakLoad.Data, frames, cancellation);
+        await using var system = await LoadedSystem.StartAsync("dynamo-durable", build, SoakLoad.Data, cancellation);
         await using var cluster = new ClusterControl(system, cancellation);
         await system.LoadAsync(SoakLoad.Data.Keys);
         await cluster.AddFeedAsync(SoakLoad.Bucket, retention: TimeSpan.FromMinutes(2));

@@ -9,7 +9,7 @@ namespace Dynamo.Bench.Tail;
 
 /// <summary>Three members of etcd, with default timeouts.</summary>
 internal sealed class EtcdCluster(string program, string folder, CancellationToken cancellation)
-    : TailCluster(folder, Rival.Nodes, cancellation)
+    : TailCluster(folder, EtcdNodes.Members, cancellation)
 {
     public const string Follower = "follower", Leader = "leader";
 
@@ -71,7 +71,7 @@ internal sealed class EtcdCluster(string program, string folder, CancellationTok
     }
 
     protected override ProcessStartInfo CommandOf(int node) => Tool.Redirected(
-        program, [.. new Etcd().Arguments(node, Ports, Folder), "--initial-cluster-state", _isRejoining ? "existing" : "new"]);
+        program, [.. Etcd.Arguments(node, Ports, Folder), "--initial-cluster-state", _isRejoining ? "existing" : "new"]);
 
     protected override string DataOf(int node) => Path.Combine(Folder, $"n{node}");
 

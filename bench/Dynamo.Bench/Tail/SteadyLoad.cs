@@ -31,7 +31,7 @@ internal sealed class SteadyLoad(ITarget target, int keys, int rate)
         {
             "etcd" => new EtcdMembers(addresses.Select(int.Parse)),
             "http" => await HttpTarget.ConnectAsync(addresses, isBatched: false),
-            _ => await DynamoTarget.ConnectAsync(addresses, clients: 1),
+            _ => await DynamoTarget.ConnectAsync(addresses),
         };
         await new SteadyLoad(target, keys, rate).RunAsync();
     }

@@ -19,12 +19,13 @@ internal static class TailCommand
         var builds = CompareCommand.Builds();
         var nodes = CompareCommand.Number("--nodes", "Nodes of the product; etcd has three.", 3, 3, 50);
         var keys = CompareCommand.Number("--keys", "Keys of 1 KB.", Keys.Count + Keys.Spare, 10_000, Keys.Count + Keys.Spare);
-        var rate = CompareCommand.Number("--rate", "Requests a second.", 1500, 100, 10_000);
-        var seconds = CompareCommand.Number("--seconds", "Seconds per event, unless the event takes longer.", 8, 6, 3600);
+        var rate = CompareCommand.Number("--rate", "Requests a second.", 900, 100, 10_000);
+        var seconds = CompareCommand.Number("--seconds", "Seconds per event, unless the event takes longer.", 20, 6, 3600);
+        var runs = CompareCommand.Number("--runs", "Runs of all systems and events, each on a new cluster.", 3, 1, 100);
         var warmUp = CompareCommand.Number("--warm-up", "Seconds of load before the product's first event.", 30, 0, 3600);
         var command = new Command("tail", "Measures p99.9 and failed requests at a fixed rate, through faults and maintenance.")
         {
-            systems, events, builds, etcd, svg, nodes, keys, rate, seconds, warmUp,
+            systems, events, builds, etcd, svg, nodes, keys, rate, seconds, runs, warmUp,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -37,7 +38,7 @@ internal static class TailCommand
             if (!PrivateNetwork.IsEntered) return await PrivateNetwork.EnterAsync(cancellation);
             await PrivateNetwork.StartLoopbackAsync();
             var (rows, folder) = (new List<TailRow>(), Path.Combine(PrivateNetwork.Folder, "cluster"));
-            foreach (var system in chosen)
+            foreach (var system in Enumerable.Repeat(chosen, parsed.GetValue(runs)).SelectMany(run => run))
             {
                 foreach (var build in system == "etcd" ? Build.Default : products)
                 {
@@ -47,12 +48,12 @@ internal static class TailCommand
                     {
                         rows.Add(row);
                         await Console.Error.WriteLineAsync(TailTable.Progress(row));
-                        await File.WriteAllTextAsync(plot, TailPlot.Of(rows, options), cancellation);
+                        await File.WriteAllTextAsync(plot, TailPlot.Of(TailResult.Of(rows), options), cancellation);
                     }
                 }
             }
             Console.WriteLine($"{options.Rate:N0} requests a second on {options.Keys:N0} keys, {Environment.ProcessorCount} cores. Latency in ms.\n");
-            Console.WriteLine(TailTable.Of(rows));
+            Console.WriteLine(TailTable.Of(TailResult.Of(rows)));
             return 0;
         });
         return command;

@@ -3,13 +3,13 @@ using System.Text;
 
 namespace Dynamo.Bench.Tail;
 
-/// <summary>The p99.9 of each event and system as SVG, on a logarithmic axis that ends at the timeout.</summary>
+/// <summary>The median p99.9, and its range, of each event and system as SVG, on a logarithmic axis that ends at the timeout.</summary>
 internal static class TailPlot
 {
     private const int Width = 860, Left = 215, Right = 700, Top = 92, Line = 14, Gap = 12;
     private static readonly string[] Colours = ["#0b62c4", "#c77700", "#a3283c", "#2a7f62", "#6f4bb0", "#57606a"];
 
-    public static string Of(IReadOnlyList<TailRow> rows, TailOptions options)
+    public static string Of(IReadOnlyList<TailResult> rows, TailOptions options)
     {
         var series = rows.Select(row => row.Series).Distinct().ToList();
         var events = rows.GroupBy(row => row.Event).ToArray();
@@ -19,7 +19,7 @@ internal static class TailPlot
         svg.AppendLine("""<rect width="100%" height="100%" fill="#fff"/>""");
         Text(svg, 16, 26, "99.9th percentile latency while one node is disturbed", """font-size="17" font-weight="bold" """);
         Text(svg, 16, 46, $"Open loop of {options.Rate:N0} requests a second, a third of them durable puts of 1 KB. "
-            + "A failed request counts as a timeout.", """fill="#57606a" """);
+            + "A failure counts as a timeout. Dot: median; bar: range.", """fill="#57606a" """);
         for (int i = 0, x = Left; i < series.Count; x += 40 + (7 * series[i++].Length))
         {
             Dot(svg, x, 71, i);
@@ -40,20 +40,20 @@ internal static class TailPlot
         {
             foreach (var row in events[i])
             {
-                Mark(svg, y, row.Result.All, series.IndexOf(row.Series));
+                Mark(svg, y, row, series.IndexOf(row.Series));
                 y += Line;
             }
         }
         return svg.AppendLine("</svg>").ToString();
     }
 
-    private static void Mark(StringBuilder svg, int y, Latencies all, int series)
+    private static void Mark(StringBuilder svg, int y, TailResult result, int series)
     {
-        var (x, colour) = (X(all.P999), Colours[series % Colours.Length]);
-        svg.AppendLine($"""<path d="M{Left} {y}H{x}" stroke="{colour}" stroke-width="2" opacity="0.45"/>""");
-        Dot(svg, x, y, series);
-        var label = TailTable.Ms(all.P999) + (TailTable.IsTimeout(all.P999) ? "" : " ms");
-        Text(svg, x + 9, y + 4, all.Failed == 0 ? label : $"{label}, {all.Failed:N0} failed", $"""fill="{colour}" """);
+        var ((median, min, max), failed, colour) = (result.P999, result.Failed.Median, Colours[series % Colours.Length]);
+        svg.AppendLine($"""<path d="M{X(min)} {y}H{X(max)}" stroke="{colour}" stroke-width="4" opacity="0.45"/>""");
+        Dot(svg, X(median), y, series);
+        var label = TailTable.Ms(median) + (TailTable.IsTimeout(median) ? "" : " ms");
+        Text(svg, X(max) + 9, y + 4, failed == 0 ? label : $"{label}, {failed:N0} failed", $"""fill="{colour}" """);
     }
 
     private static int X(double ms) =>

@@ -22,8 +22,7 @@ internal sealed class TailRun(string name, TailCluster cluster, TailOptions opti
     public async IAsyncEnumerable<TailRow> RunAsync()
     {
         await cluster.StartAsync();
-        using var frames = new FrameFolder();
-        await using var load = Child.Start(frames, ["tail-client", $"{options.Keys}", $"{options.Rate}", .. cluster.Client]);
+        await using var load = Child.Start(["tail-client", $"{options.Keys}", $"{options.Rate}", .. cluster.Client]);
         await Console.Error.WriteLineAsync($"{name}: loading {options.Keys:N0} keys");
         await load.HearAsync(LoadLimit, cancellation);
         await Console.Error.WriteLineAsync($"{name}: loaded");
