@@ -58,14 +58,8 @@ internal sealed unsafe partial class RocksDbBackend
         if (mode == _mode) return;
         if (_mode == CompactionMode.None && !TryCall("rocksdb_resume_all_compactions", _db)) rocksdb_enable_manual_compaction(_db);
         _mode = mode;
-        foreach (var family in _families)
-        {
-            nint error = 0;
-            var isOff = mode == CompactionMode.Automatic ? "false" : "true";
-            rocksdb_set_options_cf(_db, family, 1, ["disable_auto_compactions"], [isOff], ref error);
-            // The option applies even if the OPTIONS file, which the store never reads, cannot be written.
-            rocksdb_free(error);
-        }
+        var isOff = mode == CompactionMode.Automatic ? "false" : "true";
+        foreach (var family in _families) SetOption(family, "disable_auto_compactions", isOff);
         if (mode == CompactionMode.None && !TryCall("rocksdb_abort_all_compactions", _db)) AwaitCompactions();
     }
 

@@ -29,6 +29,7 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
     private readonly nint _writeOptions;
     private readonly nint _batch;
     private volatile StoreException? _backgroundError;
+    private bool _partitionsFilters = true;
 
     public RocksDbBackend(string folder, MemoryBudget memory, OpenMode mode)
     {
@@ -107,7 +108,11 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
 
     public IRowReader Snapshot() => new PointInTime(this);
 
-    public StoreException? CheckHealth() => _backgroundError;
+    public StoreException? CheckHealth()
+    {
+        if (_backgroundError is null) FitFilters();
+        return _backgroundError;
+    }
 
     public void Dispose()
     {
@@ -147,6 +152,25 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         batch.Delete(Table.Meta, [0]);
         Write(batch, sync: false);
         Flush(Table.Meta);
+    }
+
+    // For the files that are written from now on.
+    private void FitFilters()
+    {
+        var summaryBytes = Property(_families[(int)Table.Summaries], "live-sst-files-size");
+        if (RocksDbOptions.PartitionsFilters(summaryBytes, _memory) == _partitionsFilters) return;
+        _partitionsFilters = !_partitionsFilters;
+        var blocks = _partitionsFilters ? "{partition_filters=true}" : "{partition_filters=false}";
+        SetOption(_families[(int)Table.Records], "block_based_table_factory", blocks);
+        SetOption(_families[(int)Table.Summaries], "block_based_table_factory", blocks);
+    }
+
+    private void SetOption(nint family, string name, string value)
+    {
+        nint error = 0;
+        rocksdb_set_options_cf(_db, family, 1, [name], [value], ref error);
+        // The option applies even if the OPTIONS file, which the store never reads, cannot be written.
+        rocksdb_free(error);
     }
 
     private nint Parse(nint defaults, string text)

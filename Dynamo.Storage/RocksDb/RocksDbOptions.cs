@@ -32,6 +32,13 @@ internal static class RocksDbOptions
         "max_log_file_size=4194304",
         "stats_dump_period_sec=0");
 
+    /// <summary>
+    /// Whole Bloom filters are several times faster to probe than partitioned ones, but ruinous to reload, so they are
+    /// written only while all fit a quarter of the cache. The filters take at most a twelfth of the summaries' bytes.
+    /// </summary>
+    public static bool PartitionsFilters(long summaryBytes, MemoryBudget memory) =>
+        summaryBytes / 12 > memory.BlockCacheBytes / 4;
+
     public static string OfTable(Table table, MemoryBudget memory)
     {
         var hasValues = table is Table.Records or Table.Hints;
