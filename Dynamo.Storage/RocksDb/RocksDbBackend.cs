@@ -22,6 +22,7 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
 
     private readonly string _folder;
     private readonly MemoryBudget _memory;
+    private readonly bool _isWritable;
     private readonly Stack<Action> _cleanUp = [];
     private readonly nint[] _families = new nint[Tables.Length];
     private readonly nint _db;
@@ -35,6 +36,7 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
     {
         // RocksDB recognizes a UNC path only with backslashes.
         (_folder, _memory) = (OperatingSystem.IsWindows() ? Path.GetFullPath(folder) : folder, memory);
+        _isWritable = mode == OpenMode.Writable;
         try
         {
             _readOptions = Own(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
@@ -42,7 +44,7 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
             _batch = Own(rocksdb_writebatch_create(), rocksdb_writebatch_destroy);
             _db = Own(Open(memory, mode), rocksdb_close);
             foreach (var family in _families) Own(family, rocksdb_column_family_handle_destroy);
-            if (mode == OpenMode.Writable) SwitchLog();
+            if (_isWritable) SwitchLog();
         }
         catch (Exception e)
         {
@@ -110,7 +112,7 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
 
     public StoreException? CheckHealth()
     {
-        if (_backgroundError is null) FitFilters();
+        if (_isWritable && _backgroundError is null) FitFilters();
         return _backgroundError;
     }
 
