@@ -1,6 +1,6 @@
 namespace Dynamo.Bench.Floor;
 
-/// <summary>One thread that commits to RocksDB. Records that arrive during a sync form the next batch (group commit without a timer).</summary>
+/// <summary>One thread that commits to RocksDB. Records that arrive during a sync form the next batch.</summary>
 internal sealed class CommitLog : IDisposable
 {
     private readonly BareRocksDb _rocksDb;
