@@ -19,28 +19,26 @@ internal static class ChildCommands
         var build = new Option<string>("--build") { DefaultValueFactory = _ => "" };
         var engine = new Option<string>("--engine") { DefaultValueFactory = _ => "memory" };
         var memory = new Option<int>("--memory");
-        var port = new Option<int>("--port");
         var nodes = new Option<int>("--nodes");
 
-        var node = new Command("node") { system, valueBytes, build, engine, memory, port, nodes };
+        var node = new Command("node") { system, valueBytes, build, engine, memory, nodes };
         node.Hidden = true;
         node.SetAction((parsed, _) => NodeAsync(parsed.GetValue(system)!, parsed.GetValue(valueBytes),
-            parsed.GetValue(build)!, parsed.GetValue(engine)!, parsed.GetValue(memory), parsed.GetValue(port),
-            parsed.GetValue(nodes)));
+            parsed.GetValue(build)!, parsed.GetValue(engine)!, parsed.GetValue(memory), parsed.GetValue(nodes)));
         yield return node;
 
         var client = new Command("client") { system, addresses, valueBytes, build };
         client.Hidden = true;
-        client.SetAction((parsed, _) => ClientAsync(parsed.GetValue(system)!, parsed.GetValue(addresses)!, parsed.GetValue(valueBytes), parsed.GetValue(build)!));
+        client.SetAction((parsed, _) => ClientAsync(parsed.GetValue(system)!, parsed.GetValue(addresses)!,
+            parsed.GetValue(valueBytes), parsed.GetValue(build)!));
         yield return client;
     }
 
-    private static Task NodeAsync(
-        string system, int valueBytes, string build, string engine, int memoryMiB, int port, int nodes)
+    private static Task NodeAsync(string system, int valueBytes, string build, string engine, int memoryMiB, int nodes)
     {
         switch (system)
         {
-            case "dynamo": return ProductNodes.RunAsync(build, engine, memoryMiB, Console.In, Console.Out, port, count: nodes);
+            case "dynamo": return ProductNodes.RunAsync(build, engine, memoryMiB, Console.In, Console.Out, nodes);
             case Etcd.Name: return EtcdNodes.RunAsync(Console.In, Console.Out);
             default:
                 using (var rocksDb = new BareRocksDb(valueBytes, (long)memoryMiB << 20))

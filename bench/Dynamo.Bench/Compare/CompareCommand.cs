@@ -28,11 +28,16 @@ internal static class CompareCommand
         var valueBytes = Number("--value-bytes", "Bytes of a value.", 100, 1, 1 << 20);
         var builds = Builds();
         var json = new Option<bool>("--json") { Description = "Print JSON, with the figures of every round, instead of Markdown tables." };
-        var command = new Command("compare", "Measures the systems in turn and prints their ratios.") { systems, operations, inFlight, rounds, seconds, warmUp, valueBytes, builds, json };
+        var command = new Command("compare", "Measures the systems in turn and prints their ratios.")
+        {
+            systems, operations, inFlight, rounds, seconds, warmUp, valueBytes, builds, json,
+        };
         command.SetAction(async (parsed, cancellation) =>
         {
             var options = new CompareOptions(
-                parsed.GetValue(systems) is { } named ? List("--systems", named, System) : Peer.Systems, List("--ops", parsed.GetValue(operations)!, OperationOf), List("--in-flight", parsed.GetValue(inFlight)!, InFlight),
+                parsed.GetValue(systems) is { } named ? List("--systems", named, System) : Peer.Systems,
+                List("--ops", parsed.GetValue(operations)!, OperationOf),
+                List("--in-flight", parsed.GetValue(inFlight)!, InFlight),
                 parsed.GetValue(rounds), parsed.GetValue(seconds), parsed.GetValue(warmUp), parsed.GetValue(valueBytes),
                 parsed.GetValue(builds) is { } given ? Build.ParseAll(given) : Build.Default);
             var outcome = await new Comparison(options, Console.Error).RunAsync(cancellation);

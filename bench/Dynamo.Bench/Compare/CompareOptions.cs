@@ -12,9 +12,6 @@ internal sealed record Build(string? Label, string Path)
     /// <summary>The memory budget of each node; 0: the build's default.</summary>
     public int MemoryMiB { get; init; }
 
-    /// <summary>The first node's port; 0: any free one.</summary>
-    public int FirstPort { get; init; }
-
     public int Nodes { get; init; } = ProductNodes.Nodes;
 
     private static string Beside => System.IO.Path.Combine(AppContext.BaseDirectory, "product");

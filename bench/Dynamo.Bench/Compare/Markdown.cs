@@ -40,16 +40,16 @@ internal static class Markdown
 
     private static void Figures(StringBuilder text, Outcome outcome)
     {
-        Line(text, ["", "system", "operations/s", "least to most", "p50", "p99", "CPU nodes", "CPU client"]);
-        Rule(text, 8);
+        Line(text, ["", "system", "operations/s", "p50", "p99", "CPU nodes", "CPU client"]);
+        Rule(text, 7);
         foreach (var row in outcome.Rows)
         {
             foreach (var system in outcome.Systems)
             {
                 var rounds = outcome.Measurements.Where(m => m.Row == row && m.System == system).ToArray();
                 Line(text, [
-                    row.ToString(), system, $"{Median(rounds, m => m.Rate):n0}", $"{rounds.Min(m => m.Rate):n0} to {rounds.Max(m => m.Rate):n0}",
-                    Time(Median(rounds, m => m.P50Us)), Time(Median(rounds, m => m.P99Us)),
+                    row.ToString(), system, $"{Spread.Of(rounds.Select(m => m.Rate))}",
+                    Time(Median(rounds, m => m.P50Us)), Spread.Of(rounds.Select(m => m.P99Us)).Format(Time),
                     $"{Median(rounds, m => m.NodeCpu):0.0} µs", $"{Median(rounds, m => m.ClientCpu):0.0} µs",
                 ]);
             }
@@ -71,12 +71,8 @@ internal static class Markdown
         return Median(outcome.Measurements.Where(m => m.Row == row && m.System == system).ToArray(), m => figure(m) / others[m.Round]);
     }
 
-    /// <summary>Of an even number of rounds: the mean of the two in the middle.</summary>
-    public static double Median<T>(IEnumerable<T> rounds, Func<T, double> figure)
-    {
-        var sorted = rounds.Select(figure).Order().ToArray();
-        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
-    }
+    private static double Median<T>(IEnumerable<T> rounds, Func<T, double> figure) =>
+        Spread.Of(rounds.Select(figure)).Median;
 
     private static string Time(double us) => us < 1000 ? $"{us:0} µs" : $"{us / 1000:0.0} ms";
 

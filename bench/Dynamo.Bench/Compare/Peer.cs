@@ -28,7 +28,7 @@ internal sealed class Peer : IAsyncDisposable
 
     public int ClientId => _client.Id;
 
-    public static IReadOnlyList<string> Systems { get; } = [Etcd.Name, "dynamo", "dynamo-durable", "dynamo-sqlite", "http", "http-batch"];
+    public static IReadOnlyList<string> Systems { get; } = [Etcd.Name, "dynamo", "dynamo-durable", "http", "http-batch"];
 
     public static bool IsProduct(string system) => system.Split('-')[0] is "dynamo" or "http";
 
@@ -134,7 +134,7 @@ internal sealed class Peer : IAsyncDisposable
 
     private async Task<string[]> StartProductAsync(Build build, string engine, CancellationToken cancellation) =>
         ["dynamo", .. await StartServersAsync(["node", "dynamo", "--build", build.Path, "--engine", engine, "--memory",
-            $"{build.MemoryMiB}", "--port", $"{build.FirstPort}", "--nodes", $"{build.Nodes}"], cancellation),
+            $"{build.MemoryMiB}", "--nodes", $"{build.Nodes}"], cancellation),
             "--build", build.Path];
 
     // One process of this program holds all three.

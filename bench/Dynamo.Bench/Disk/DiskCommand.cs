@@ -5,7 +5,7 @@ using Dynamo.Bench.Processes;
 
 namespace Dynamo.Bench.Disk;
 
-/// <summary>`disk`: durable three-node clusters whose data is not cached, and requests during compactions.</summary>
+/// <summary>`disk`: durable three-node clusters whose data is not cached.</summary>
 internal static class DiskCommand
 {
     public static Command Create()
@@ -14,12 +14,10 @@ internal static class DiskCommand
         var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
         var delay = CompareCommand.Number("--delay", "Microseconds added to each read.", 1000, 1, 1_000_000);
         var rounds = CompareCommand.Number("--rounds", "Turns of 2 s in each phase.", 10, 1, 100);
-        var only = new Option<string?>("--only") { Description = "reads or compaction. Default: both." }
-            .AcceptOnlyFromAmong("reads", "compaction");
         var builds = CompareCommand.Builds();
-        var command = new Command("disk", "Measures data that is not cached, and requests during compactions. Needs cc.")
+        var command = new Command("disk", "Measures data that is not cached. Needs cc.")
         {
-            keys, memory, delay, rounds, only, builds,
+            keys, memory, delay, rounds, builds,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -33,9 +31,7 @@ internal static class DiskCommand
                     systems.Add(await LoadedSystem.StartAsync("dynamo-durable", build, data, cancellation));
                 var table = new DiskTable(systems, parsed.GetValue(rounds));
                 await table.LoadAsync(data.Keys);
-                if (parsed.GetValue(only) != "compaction") await table.MeasureReadsAsync(reads, parsed.GetValue(delay));
-                if (parsed.GetValue(only) != "reads") await table.MeasureCompactionAsync(cancellation);
-                table.End();
+                await table.MeasureReadsAsync(reads, parsed.GetValue(delay));
             }
             finally
             {

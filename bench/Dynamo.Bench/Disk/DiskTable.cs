@@ -1,19 +1,10 @@
-using System.Diagnostics;
 using Dynamo.Bench.Large;
-using Dynamo.Bench.Load;
-using Dynamo.Client.Admin;
-using Dynamo.Core.Membership;
-using HdrHistogram;
 
 namespace Dynamo.Bench.Disk;
 
 /// <summary>The rows of `disk`.</summary>
 internal sealed class DiskTable(List<LoadedSystem> systems, int rounds)
 {
-    private const int UpdatesPerSecond = 500;
-    private static readonly TimeSpan Turn = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
-
     private readonly Turns _turns = new(systems);
 
     public async Task LoadAsync(int keys)
@@ -55,76 +46,8 @@ internal sealed class DiskTable(List<LoadedSystem> systems, int rounds)
             }
 
             Task<Throughput> RunAsync(LoadedSystem system) =>
-                system.RunForAsync(Turn, isGet ? system.GetAsync : system.UpdateAsync);
+                system.RunForAsync(Turns.Turn, isGet ? system.GetAsync : system.UpdateAsync);
         }
-        reads.Use(isDirect: false, delayMicroseconds: 0);
-    }
-
-    public async Task MeasureCompactionAsync(CancellationToken cancellation)
-    {
-        await using var admin = DynamoAdmin.Open();
-        await RowAsync($"Put p99 at {UpdatesPerSecond}/s in ms: healthy; during `admin compact`", async system =>
-        {
-            await system.RunForAsync(Turn, system.UpdateAsync);
-            // The JIT compiler finishes only once the CPUs have time for it.
-            await PutP99Async(system, Task.Delay(4 * Turn, cancellation));
-            await system.SettleAsync();
-            var healthy = await PutP99Async(system, Task.Delay(rounds * Turn, cancellation));
-            var clock = Stopwatch.StartNew();
-            var during = await PutP99Async(system, OneByOneAsync(await MembersAsync(system)));
-            return $"{healthy:0.0}; {during:0.0} for {clock.Elapsed.TotalSeconds:0} s";
-        });
-        // Equal replicas fill at the same rate, so their automatic compactions coincide.
-        await RowAsync("Gets: healthy; while all nodes compact", async system =>
-        {
-            await system.RunForAsync(2 * Turn, system.GetAsync);
-            var healthy = await system.RunForAsync(rounds * Turn, system.GetAsync);
-            var compactions = (await MembersAsync(system)).Select(CompactAsync).ToArray();
-            var end = Task.WhenAny([.. compactions, Task.Delay(rounds * Turn, cancellation)]);
-            var during = await system.RunUntilAsync(end, system.GetAsync);
-            await Task.WhenAll(compactions);
-            return $"{healthy.PerSecond:N0}; {during.PerSecond:N0}";
-        });
-
-        Task CompactAsync(MemberInfo member) => admin.CompactAsync(member, Timeout, cancellation);
-
-        async Task<MemberInfo[]> MembersAsync(LoadedSystem system) =>
-            [.. (await admin.ClusterAsync(NodeAddress.Parse(system.Nodes.Addresses[0]), Timeout)).Members];
-
-        async Task OneByOneAsync(MemberInfo[] members)
-        {
-            foreach (var member in members) await CompactAsync(member);
-        }
-    }
-
-    public void End() => _turns.Row("Requests that were retried", system => system.Retries);
-
-    private async Task RowAsync(string name, Func<LoadedSystem, Task<string>> measure)
-    {
-        var cells = new Dictionary<LoadedSystem, string>();
-        await _turns.EachAsync(async system => cells[system] = await measure(system));
-        _turns.Row(name, system => cells[system]);
-    }
-
-    // An open loop of read-modify-writes. The put's latency includes the time by which its get was sent late.
-    private static async Task<double> PutP99Async(LoadedSystem system, Task end)
-    {
-        var (latencies, updates, clock) = (ClosedLoop.NewHistogram(), new List<Task>(), Stopwatch.StartNew());
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(1));
-        while (!end.IsCompleted && await timer.WaitForNextTickAsync())
-        {
-            while (TimeSpan.FromSeconds((double)updates.Count / UpdatesPerSecond) is var due && due <= clock.Elapsed)
-                updates.Add(UpdateAsync(DataSet.KeyOf(Random.Shared.Next(system.Keys)), clock.Elapsed - due));
-        }
-        await Task.WhenAll([end, .. updates]);
-        return latencies.GetValueAtPercentile(99) / 1e6;
-
-        async Task UpdateAsync(string key, TimeSpan late)
-        {
-            var context = await system.GetAsync(key);
-            var began = clock.Elapsed - late;
-            await system.PutAsync(key, context);
-            latencies.RecordValue((long)(clock.Elapsed - began).TotalNanoseconds);
-        }
+        _turns.Row("Requests that were retried", system => system.Retries);
     }
 }

@@ -5,7 +5,8 @@ namespace Dynamo.Bench.Feed;
 /// <summary>Follows a bucket in the background, from its start until it is disposed.</summary>
 internal sealed class Consumer : IAsyncDisposable
 {
-    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
+
     private readonly CancellationTokenSource _stop;
     private readonly Task _running;
     private long _events;
@@ -38,13 +39,6 @@ internal sealed class Consumer : IAsyncDisposable
             if (limit.IsCompletedSuccessfully)
                 throw new BenchException($"a consumer did not {goal} within {MaxWait.TotalMinutes} minutes");
         }
-    }
-
-    /// <summary>Waits until every key has had an event, and then for the repeats that slower replicas may cause.</summary>
-    public async Task DrainAsync(Func<bool> hasAllKeys)
-    {
-        await UntilAsync(hasAllKeys, "see every write");
-        for (var before = -1L; before != Events; await Task.Delay(250, _stop.Token)) before = Events;
     }
 
     /// <exception cref="DynamoException">The feed has failed.</exception>

@@ -1,30 +1,57 @@
+using System.Diagnostics;
 using Dynamo.Bench.Large;
-using Dynamo.Cli.Bench;
 using Dynamo.Client;
 
 namespace Dynamo.Bench.Feed;
 
 /// <summary>What the parts of `feed` share.</summary>
 /// <param name="Reader">The consumers' client.</param>
+/// <param name="Rounds">The turns in a phase.</param>
 internal sealed record FeedBench(
-    LoadedSystem System, ClusterControl Cluster, DynamoClient Reader, FeedSize Size, CancellationToken Cancellation)
+    LoadedSystem System, ClusterControl Cluster, DynamoClient Reader, int Rounds, CancellationToken Cancellation)
 {
-    /// <summary>The CPU time of the nodes, and of this process.</summary>
-    public (TimeSpan Nodes, TimeSpan Client) Cpu => (System.Nodes.CpuOfNodes(), Environment.CpuUsage.TotalTime);
+    /// <summary>Writes a second, while a delay is measured.</summary>
+    public const int Rate = 1000;
 
-    public Task<PutResult> PutAsync(string bucket, int key, DynamoContext context) =>
-        System.Dynamo.PutAsync(new DynamoKey(DataSet.KeyOf(key), bucket), BenchValue.Next(System.Data.ValueBytes), context);
+    public Task InsertAsync(string bucket, int key) =>
+        System.Dynamo.PutAsync(new DynamoKey(DataSet.KeyOf(key), bucket), System.Data.NextValue(), DynamoContext.None);
 
-    public Task<Throughput> InsertAsync(string bucket, int from, int to) =>
-        System.ForEachNumberAsync(from, to, key => PutAsync(bucket, key, DynamoContext.None));
-
-    public IAsyncEnumerable<FeedPage> WatchAsync(string bucket, string from) =>
-        Reader.WatchAsync(new DynamoWatch(bucket) { From = from, UntilCaughtUp = true }, null, Cancellation);
-
-    public Task<Consumer> FollowAsync(string bucket, Action<DynamoChange>? observe = null) =>
+    public Task<Consumer> FollowAsync(string bucket, Action<DynamoChange> observe) =>
         Consumer.StartAsync(Reader, bucket, observe, Cancellation);
 
-    /// <summary>A cursor after the writes so far.</summary>
-    public async Task<string> CursorAsync(string bucket) =>
-        (await WatchAsync(bucket, DynamoWatch.Now).LastAsync(Cancellation)).Cursor;
+    /// <summary>Times a task over so many keys.</summary>
+    public async Task<Throughput> TimeAsync(int keys, Func<Task> run)
+    {
+        var (nodes, client, clock) = (System.Nodes.CpuOfNodes(), Environment.CpuUsage.TotalTime, Stopwatch.StartNew());
+        await run();
+        return new(keys, clock.Elapsed, System.Nodes.CpuOfNodes() - nodes, Environment.CpuUsage.TotalTime - client);
+    }
+
+    /// <summary>Times the repeats of a task over so many keys.</summary>
+    /// <param name="run">Takes the number of the repeat.</param>
+    public async Task<Phases> RepeatAsync(int keys, Func<int, Task> run)
+    {
+        var phases = new List<Throughput>();
+        while (phases.Count < Spread.Repeats) phases.Add(await TimeAsync(keys, () => run(phases.Count)));
+        return new(phases);
+    }
+
+    /// <summary>Starts <see cref="Rate"/> writes a second, whether or not earlier ones are answered.</summary>
+    /// <param name="write">Takes a new number, and returns a delay, or null if this write is no sample.</param>
+    /// <returns>The percentiles of the delays, as text.</returns>
+    public async Task<string> MeasureDelaysAsync(Func<int, Task<TimeSpan?>> write)
+    {
+        var perPhase = (int)(Rate * Rounds * Turns.Turn.TotalSeconds);
+        var (writes, clock) = (new List<Task<TimeSpan?>>(), Stopwatch.StartNew());
+        // Half a phase is the warm-up.
+        var (warmUp, count) = (perPhase / 2, (perPhase / 2) + (Spread.Repeats * perPhase));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(1));
+        while (writes.Count < count && await timer.WaitForNextTickAsync(Cancellation))
+            while (writes.Count < Math.Min(count, clock.Elapsed.TotalSeconds * Rate)) writes.Add(write(writes.Count));
+        var phases = (await Task.WhenAll(writes))[warmUp..].Chunk(perPhase)
+            .Select(phase => phase.OfType<TimeSpan>().Select(delay => delay.TotalMilliseconds).Order().ToArray()).ToArray();
+        return $"p50 {Percentile(50)} ms, p99 {Percentile(99)} ms";
+
+        Spread Percentile(long percent) => Spread.Of(phases.Select(ms => ms[ms.Length * percent / 100]));
+    }
 }

@@ -7,12 +7,6 @@ namespace Dynamo.Bench.Large;
 /// <param name="loadLimit">No further key is loaded after this time.</param>
 internal sealed class LargeTable(List<LoadedSystem> systems, int keys, int rounds, TimeSpan loadLimit)
 {
-    private const int HotKeys = 20_000;
-
-    // Any replica may coordinate a get, so each hot key takes many gets to reach all three caches.
-    private const int HotWarmUpTurns = 10;
-    private static readonly TimeSpan Turn = TimeSpan.FromSeconds(2);
-
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Turns _turns = new(systems);
     private int _loaded;
@@ -57,17 +51,15 @@ internal sealed class LargeTable(List<LoadedSystem> systems, int keys, int round
 
     private async Task MeasureRequestsAsync()
     {
-        systems.ForEach(system => system.WarmPageCache());
-        await MeasureAsync("Gets, uniform", system => system.RunForAsync(Turn, system.GetAsync));
-        await MeasureAsync(
-            $"Gets, {HotKeys:N0} keys", system => system.RunForAsync(Turn, system.GetAsync, HotKeys), HotWarmUpTurns);
-        systems.ForEach(system => system.WarmPageCache());
-        await MeasureAsync("Read-modify-writes, uniform", system => system.RunForAsync(Turn, system.UpdateAsync));
+        await MeasureAsync("Gets", system => system.RunForAsync(Turns.Turn, system.GetAsync));
+        await MeasureAsync("Read-modify-writes", system => system.RunForAsync(Turns.Turn, system.UpdateAsync));
     }
 
-    private async Task MeasureAsync(string name, Func<LoadedSystem, Task<Throughput>> run, int warmUpTurns = 1)
+    private async Task MeasureAsync(string name, Func<LoadedSystem, Task<Throughput>> run)
     {
-        await _turns.TakeAsync(Enumerable.Range(0, warmUpTurns), (system, _) => run(system));
+        systems.ForEach(system => system.WarmPageCache());
+        // The warm-up.
+        await _turns.TakeAsync([0], (system, _) => run(system));
         var phases = await _turns.RepeatAsync(run, rounds);
         Row(name, system => $"{phases[system]}");
     }

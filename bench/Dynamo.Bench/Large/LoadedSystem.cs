@@ -32,13 +32,17 @@ internal sealed record DataSet(int Keys, int ValueBytes)
 
 internal readonly record struct Throughput(long Operations, TimeSpan Time, TimeSpan NodeCpu, TimeSpan ClientCpu)
 {
+    public const string Heading = "Per second; µs of CPU each, nodes + client";
+
     public double PerSecond => Operations / Time.TotalSeconds;
+
+    /// <summary>Microseconds per operation: nodes + client.</summary>
+    public string Cpu => $"{NodeCpu.TotalMicroseconds / Operations:0} + {ClientCpu.TotalMicroseconds / Operations:0}";
 
     public static Throughput operator +(Throughput a, Throughput b) =>
         new(a.Operations + b.Operations, a.Time + b.Time, a.NodeCpu + b.NodeCpu, a.ClientCpu + b.ClientCpu);
 
-    public override string ToString() => Operations == 0 ? "" :
-        $"{PerSecond:N0} ({NodeCpu.TotalMicroseconds / Operations:0} + {ClientCpu.TotalMicroseconds / Operations:0})";
+    public override string ToString() => Operations == 0 ? "" : $"{PerSecond:N0}; {Cpu}";
 }
 
 /// <summary>A cluster of the product, the floor or etcd, with a closed-loop client in this process.</summary>
@@ -198,15 +202,15 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
         RunAsync(256, () => Interlocked.Increment(ref from) - 1 is var key && key < to ? key : null, operation);
 
     /// <summary>Runs an operation on uniformly chosen keys, <see cref="InFlight"/> at a time.</summary>
-    public Task<Throughput> RunUntilAsync(Task end, Func<string, Task> operation, int maxKeys = int.MaxValue) =>
-        RunOnNumbersAsync(end, Math.Min(Keys, maxKeys), key => operation(DataSet.KeyOf(key)));
+    public Task<Throughput> RunUntilAsync(Task end, Func<string, Task> operation) =>
+        RunOnNumbersAsync(end, Keys, key => operation(DataSet.KeyOf(key)));
 
     /// <summary>Runs an operation on uniformly chosen numbers below a count, <see cref="InFlight"/> at a time.</summary>
     public Task<Throughput> RunOnNumbersAsync(Task end, int count, Func<int, Task> operation) =>
         RunAsync(InFlight, () => end.IsCompleted ? null : Random.Shared.Next(count), operation);
 
-    public Task<Throughput> RunForAsync(TimeSpan time, Func<string, Task> operation, int maxKeys = int.MaxValue) =>
-        RunUntilAsync(Task.Delay(time, cancellation), operation, maxKeys);
+    public Task<Throughput> RunForAsync(TimeSpan time, Func<string, Task> operation) =>
+        RunUntilAsync(Task.Delay(time, cancellation), operation);
 
     public async ValueTask DisposeAsync()
     {

@@ -66,7 +66,7 @@ internal sealed class Maintenance(LoadedSystem system, DataSet data, Cancellatio
                 throw new BenchException($"the listing of {bucket} is wrong");
             seconds.Add(clock.Elapsed.TotalSeconds);
         }
-        return Markdown.Median(seconds, s => s);
+        return Spread.Of(seconds).Median;
     }
 
     private async Task<string> ChangeNAsync()

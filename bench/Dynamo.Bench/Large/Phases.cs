@@ -1,15 +1,16 @@
 namespace Dynamo.Bench.Large;
 
-/// <summary>The repeats of one measurement. Prints the phase with the median rate, and the range of the rates.</summary>
-internal sealed class Phases(IEnumerable<Throughput> phases)
+/// <summary>The repeats of one measurement. Prints the spread of their rates, and the CPU of the median one.</summary>
+internal sealed class Phases(IReadOnlyList<Throughput> phases)
 {
-    public const int Count = 3;
+    private IEnumerable<double> Rates => phases.Select(phase => phase.PerSecond);
 
-    private readonly Throughput[] _sorted = [.. phases.OrderBy(phase => phase.PerSecond)];
+    public long Operations => phases.Sum(phase => phase.Operations);
 
-    public Throughput Median => _sorted[_sorted.Length / 2];
+    /// <summary>Each phase's rate divided by that of the baseline's phase with which it took turns.</summary>
+    public string RatioTo(Phases baseline) =>
+        Spread.Of(Rates.Zip(baseline.Rates, (rate, other) => rate / other)).Format(ratio => $"{ratio:0.00}");
 
-    public long Operations => _sorted.Sum(phase => phase.Operations);
-
-    public override string ToString() => $"{Median}, {_sorted[0].PerSecond:N0} to {_sorted[^1].PerSecond:N0}";
+    public override string ToString() =>
+        $"{Spread.Of(Rates)}; {phases.OrderBy(phase => phase.PerSecond).ElementAt(phases.Count / 2).Cpu}";
 }

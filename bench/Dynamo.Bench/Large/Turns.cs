@@ -8,15 +8,35 @@ internal sealed class Turns(List<LoadedSystem> systems)
 {
     private const int KeysPerTurn = 20_000;
 
+    /// <summary>The length of a turn that is not bounded by a number of keys.</summary>
+    public static readonly TimeSpan Turn = TimeSpan.FromSeconds(2);
+
     public static IEnumerable<(int From, int To)> Chunks(int from, int to)
     {
         for (; from < to; from += KeysPerTurn) yield return (from, Math.Min(to, from + KeysPerTurn));
     }
 
+    /// <summary>The phases of loads that take turns on one cluster, after a turn each to warm up.</summary>
+    public static async Task<Phases[]> AlternateAsync(int rounds, IReadOnlyList<Func<Task<Throughput>>> loads)
+    {
+        var totals = loads.Select(_ => new Throughput[Spread.Repeats]).ToArray();
+        for (var round = 0; round <= Spread.Repeats * rounds; round++)
+        {
+            // The order rotates, so that no load always follows another's flushes.
+            for (var place = 0; place < loads.Count; place++)
+            {
+                var index = (round + place) % loads.Count;
+                var turn = await loads[index]();
+                if (round > 0) totals[index][(round - 1) / rounds] += turn;
+            }
+        }
+        return Array.ConvertAll(totals, phases => new Phases(phases));
+    }
+
     public void Begin()
     {
         systems.ForEach(system => system.Pause());
-        Row("Per second (µs of CPU each: nodes + client)", system => system.Nodes.Name);
+        Row(Throughput.Heading, system => system.Nodes.Name);
         Row("---", _ => "---");
     }
 
@@ -24,9 +44,9 @@ internal sealed class Turns(List<LoadedSystem> systems)
     public async Task<Dictionary<LoadedSystem, Phases>> RepeatAsync(Func<LoadedSystem, Task<Throughput>> run, int rounds)
     {
         var phases = new List<Dictionary<LoadedSystem, Throughput>>();
-        while (phases.Count < Phases.Count)
+        while (phases.Count < Spread.Repeats)
             phases.Add(await TakeAsync(Enumerable.Range(0, rounds), (system, _) => run(system)));
-        return systems.ToDictionary(system => system, system => new Phases(phases.Select(phase => phase[system])));
+        return systems.ToDictionary(system => system, system => new Phases(phases.ConvertAll(phase => phase[system])));
     }
 
     /// <summary>Runs one phase.</summary>

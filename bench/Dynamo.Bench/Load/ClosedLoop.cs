@@ -37,7 +37,7 @@ internal sealed class ClosedLoop(ITarget target, int valueBytes)
     private LoadResult Result(LongConcurrentHistogram measured, TimeSpan time) =>
         new(measured.TotalCount, time.TotalSeconds, Percentile(measured, 50), Percentile(measured, 99), _all, _errors, _firstError);
 
-    public static double Percentile(LongConcurrentHistogram measured, double percent) =>
+    private static double Percentile(LongConcurrentHistogram measured, double percent) =>
         measured.TotalCount == 0 ? 0 : measured.GetValueAtPercentile(percent) / 1000.0;
 
     // A system that has just started may fail a request; a key that keeps failing ends the fill.
@@ -80,7 +80,7 @@ internal sealed class ClosedLoop(ITarget target, int valueBytes)
     }
 
     // In nanoseconds, up to a minute.
-    public static LongConcurrentHistogram NewHistogram() => new(1, 60_000_000_000, 3);
+    private static LongConcurrentHistogram NewHistogram() => new(1, 60_000_000_000, 3);
 
     private static byte[] Value(int bytes)
     {

@@ -26,11 +26,8 @@ internal static class Keys
 {
     public const int Count = 10_000;
 
-    /// <summary>Those that only puts at a rate use, whose users are more.</summary>
+    /// <summary>Further keys, which only `tail` uses.</summary>
     public const int Spare = 90_000;
-
-    /// <summary>The keys of a load at a rate: only those that were put before can be read.</summary>
-    public static int CountAtRate(Operation operation) => operation == Operation.Put ? Count + Spare : Count;
 
     /// <summary>A key of the same form and length as those of the product's own bench.</summary>
     public static string NameOf(int key) => $"bench-0a1b2c3d:{key}";

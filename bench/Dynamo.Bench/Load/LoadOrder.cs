@@ -9,8 +9,7 @@ internal enum Operation
 /// <summary>An order to a client process.</summary>
 /// <param name="IsFill">Put every key once, and do nothing else.</param>
 /// <param name="Settle">Seconds of unmeasured load at the start.</param>
-/// <param name="Rate">Requests to send a second, whether or not earlier ones are answered; 0: so many are in flight at a time.</param>
-internal sealed record LoadOrder(Operation Operation, int InFlight, double Settle, double Seconds, bool IsFill = false, double Rate = 0);
+internal sealed record LoadOrder(Operation Operation, int InFlight, double Settle, double Seconds, bool IsFill = false);
 
 /// <param name="Operations">Operations in the measured time.</param>
 /// <param name="AllOperations">All operations, including settling and those in flight at the end; process counters are divided by this.</param>

@@ -5,8 +5,9 @@ using Dynamo.Core.Membership;
 namespace Dynamo.Bench.Product;
 
 /// <summary>
-/// The product's client library. Passes each put's context on to the next put of its key, as a good client does. A put that may have taken effect without an
-/// answer left no context: the key is read before the next one, which would make siblings otherwise.
+/// The product's client library. Passes each put's context on to the next put of its key, as a good client does.
+/// A put that may have taken effect without an answer left no context: the key is read before the next one, which would
+/// make siblings otherwise.
 /// </summary>
 internal sealed class DynamoTarget(DynamoClient client) : ITarget
 {
@@ -23,7 +24,8 @@ internal sealed class DynamoTarget(DynamoClient client) : ITarget
         return new DynamoTarget(await DynamoClient.ConnectAsync(options));
     }
 
-    public async Task PutAsync(int key, byte[] value) => _contexts[key] = (await client.PutAsync(_keys[key], value, _contexts[key])).Context;
+    public async Task PutAsync(int key, byte[] value) =>
+        _contexts[key] = (await client.PutAsync(_keys[key], value, _contexts[key])).Context;
 
     public async Task GetAsync(int key)
     {

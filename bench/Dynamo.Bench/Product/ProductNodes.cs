@@ -20,13 +20,11 @@ internal static class ProductNodes
     public const int Nodes = 3;
     private const int Tries = 3;
 
-    // With port 0, the cluster starts at any free port.
     public static Task RunAsync(
-        string build, string engine, int memoryMiB, TextReader input, TextWriter output, int port,
-        int count) => Servers.HoldAsync(
+        string build, string engine, int memoryMiB, TextReader input, TextWriter output, int count) => Servers.HoldAsync(
         async (folder, nodes) =>
         {
-            await StartAsync(build, engine, memoryMiB, port, count, folder);
+            await StartAsync(build, engine, memoryMiB, count, folder);
             var cluster = await ReadAsync(folder);
             nodes.AddRange(cluster.Select(node => Process.GetProcessById(node.ProcessId)));
             return cluster.Select(node => node.Address);
@@ -65,8 +63,7 @@ internal static class ProductNodes
     }
 
     // Retries, since a free port may be taken before a node binds it.
-    private static async Task StartAsync(
-        string build, string engine, int memoryMiB, int port, int count, string folder)
+    private static async Task StartAsync(string build, string engine, int memoryMiB, int count, string folder)
     {
         // The default engine differs between builds.
         string[] choice = engine == "durable" ? [] : ["--engine", engine];
@@ -75,7 +72,7 @@ internal static class ProductNodes
         {
             try
             {
-                await UpAsync(build, ["--nodes", $"{count}", "--port", $"{(port > 0 ? port : LocalPorts.FirstOf(count))}",
+                await UpAsync(build, ["--nodes", $"{count}", "--port", $"{LocalPorts.FirstOf(count)}",
                     .. choice, "--dir", folder]);
                 return;
             }

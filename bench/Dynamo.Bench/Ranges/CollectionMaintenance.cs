@@ -26,7 +26,7 @@ internal sealed class CollectionMaintenance(
             [.. members.Select(m => new Claimant(m.Id, m.Weight, m.Zone)), new(Newcomer, members[0].Weight, "")],
             ring.Replicas);
         return Enumerable.Range(0, int.MaxValue).Select(number => $"large{number}")
-            .First(name => after[PartitionOf(new ItemSet(name, 1, 1), ring)].Contains(Newcomer));
+            .First(name => after[PartitionOf(new ItemSet(name, 1), ring)].Contains(Newcomer));
     }
 
     public async Task RunAsync()
@@ -48,7 +48,7 @@ internal sealed class CollectionMaintenance(
     }
 
     private static int PartitionOf(ItemSet set, RingInfo ring) =>
-        StorageKey.Of(ItemSet.Bucket, set.CollectionOf(0).Bytes.Span, set.SortOf(0).Bytes.Span)
+        StorageKey.Of(ItemSet.Bucket, set.Collection().Bytes.Span, ItemSet.SortOf(0).Bytes.Span)
             .Token.PartitionOf(ring.PartitionCount);
 
     private async Task RefillAsync()
@@ -71,7 +71,7 @@ internal sealed class CollectionMaintenance(
     {
         try
         {
-            await system.Dynamo.QueryPageAsync(new DynamoQuery(large.CollectionOf(0)), "", AllReplicas, cancellation);
+            await system.Dynamo.QueryPageAsync(new DynamoQuery(large.Collection()), "", AllReplicas, cancellation);
             return true;
         }
         catch (DynamoException)
@@ -94,10 +94,10 @@ internal sealed class CollectionMaintenance(
 
     private async Task CheckAsync(string step, string bucket)
     {
-        var (query, count) = (new DynamoQuery(large.CollectionOf(0, bucket)), 0);
+        var (query, count) = (new DynamoQuery(large.Collection(bucket)), 0);
         await foreach (var item in system.Dynamo.QueryAsync(query, AllReplicas, cancellation))
         {
-            if (item.Sort != large.SortOf(count) || item.Result.Values[0].Length != system.Data.ValueBytes)
+            if (item.Sort != ItemSet.SortOf(count) || item.Result.Values[0].Length != system.Data.ValueBytes)
                 throw new BenchException($"{step}: item {count} is wrong: {item.Key}");
             count++;
         }

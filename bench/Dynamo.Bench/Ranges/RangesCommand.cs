@@ -10,13 +10,13 @@ internal static class RangesCommand
 {
     public static Command Create()
     {
-        var items = CompareCommand.Number("--items", "Items to load.", 2_000_000, 200_000, 1_000_000_000);
+        var items = CompareCommand.Number("--items", "Items, and as many plain keys.", 1_000_000, 80_000, 1_000_000_000);
         var rounds = CompareCommand.Number("--rounds", "Turns of 2 s in each phase.", 10, 1, 100);
         var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
         var build = CompareCommand.OneBuild();
         var maintenance = new Option<bool>("--maintenance")
         {
-            Description = "Afterwards take the large collection through a refill, a join, a backup and a restore.",
+            Description = "Afterwards take the collection through a refill, a join, a backup and a restore.",
         };
         var command = new Command("ranges", "Measures items and queries against plain keys and batch gets.")
         {
@@ -25,15 +25,13 @@ internal static class RangesCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var wanted = Build.Parse(parsed.GetValue(build)!) with { MemoryMiB = parsed.GetValue(memory) };
-            var half = parsed.GetValue(items) / 2 / ItemSet.SmallSize * ItemSet.SmallSize;
-            var plain = new DataSet(half / RangesTable.ItemsPerPlainKey, ValueBytes: 100);
+            var plain = new DataSet(parsed.GetValue(items), ValueBytes: 100);
             await using var system = await LoadedSystem.StartAsync("dynamo-durable", wanted, plain, cancellation);
             await using var cluster = new ClusterControl(system, cancellation);
-            var large = new ItemSet(CollectionMaintenance.MovingName(await cluster.InfoAsync()), half, half);
-            var small = new ItemSet("small", half, ItemSet.SmallSize);
-            await new RangesTable(system, [small, large], cancellation).RunAsync(parsed.GetValue(rounds));
+            var set = new ItemSet(CollectionMaintenance.MovingName(await cluster.InfoAsync()), plain.Keys);
+            await new RangesTable(system, set, cancellation).RunAsync(parsed.GetValue(rounds));
             if (!parsed.GetValue(maintenance)) return;
-            await new CollectionMaintenance(system, cluster, large, (2L * half) + system.Keys, cancellation).RunAsync();
+            await new CollectionMaintenance(system, cluster, set, (long)set.Count + system.Keys, cancellation).RunAsync();
         });
         return command;
     }

@@ -5,8 +5,7 @@ using Dynamo.Bench.Compare;
 namespace Dynamo.Bench.Tail;
 
 /// <summary>Durable nodes of a build of the product, with default settings.</summary>
-/// <param name="isHttp">The load uses the other nodes' HTTP ports in place of the client library.</param>
-internal sealed class ProductCluster(Build build, bool isHttp, string folder, int nodes, CancellationToken cancellation)
+internal sealed class ProductCluster(Build build, string folder, int nodes, CancellationToken cancellation)
     : TailCluster(folder, nodes, cancellation)
 {
     private const int FirstHttpPort = FirstPort + 100;
@@ -16,7 +15,7 @@ internal sealed class ProductCluster(Build build, bool isHttp, string folder, in
 
     public override bool NeedsWarmUp => true;
 
-    public override string[] Client => isHttp ? ["http", build.Path, .. Addresses.Skip(1)] : ["dynamo", build.Path, .. Addresses];
+    public override string[] Client => ["dynamo", build.Path, .. Addresses];
 
     private IEnumerable<string> Addresses => Enumerable.Range(FirstPort, Nodes).Select(port => $"127.0.0.1:{port}");
 

@@ -27,12 +27,9 @@ internal sealed class SteadyLoad(ITarget target, int keys, int rate)
     /// <summary>Called by <see cref="BuildLoader"/> for the product.</summary>
     public static async Task RunAsync(string system, string[] addresses, int keys, int rate)
     {
-        var target = system switch
-        {
-            "etcd" => new EtcdMembers(addresses.Select(int.Parse)),
-            "http" => await HttpTarget.ConnectAsync(addresses, isBatched: false),
-            _ => await DynamoTarget.ConnectAsync(addresses),
-        };
+        var target = system == "etcd"
+            ? new EtcdMembers(addresses.Select(int.Parse))
+            : await DynamoTarget.ConnectAsync(addresses);
         await new SteadyLoad(target, keys, rate).RunAsync();
     }
 

@@ -8,11 +8,11 @@ namespace Dynamo.Bench.Tail;
 /// <summary>`tail`: latency and failed requests at a fixed rate, while one node is disturbed (docs/tail-latency.md).</summary>
 internal static class TailCommand
 {
-    private static readonly string[] Systems = ["dynamo", "http", "etcd"];
+    private static readonly string[] Systems = ["dynamo", "etcd"];
 
     public static Command Create()
     {
-        var systems = new Option<string?>("--systems") { Description = "Of dynamo, http and etcd. Default: dynamo, and etcd if installed." };
+        var systems = new Option<string?>("--systems") { Description = "dynamo or etcd. Default: both, if installed." };
         var events = new Option<string?>("--events") { Description = $"Of {string.Join(", ", Disruption.All.Select(e => e.Id))}. Default: all." };
         var etcd = new Option<string>("--etcd") { Description = "The etcd program.", DefaultValueFactory = _ => "etcd" };
         var svg = new Option<string>("--svg") { Description = "The file for the plot.", DefaultValueFactory = _ => "tail-latency.svg" };
@@ -43,7 +43,7 @@ internal static class TailCommand
                 foreach (var build in system == "etcd" ? Build.Default : products)
                 {
                     using TailCluster cluster = system == "etcd" ? new EtcdCluster(program, folder, cancellation)
-                        : new ProductCluster(build, isHttp: system == "http", folder, parsed.GetValue(nodes), cancellation);
+                        : new ProductCluster(build, folder, parsed.GetValue(nodes), cancellation);
                     await foreach (var row in new TailRun(NameOf(system, build), cluster, options, cancellation).RunAsync())
                     {
                         rows.Add(row);
@@ -76,7 +76,7 @@ internal static class TailCommand
     }
 
     private static string NameOf(string system, Build build) =>
-        system == "etcd" ? system : $"AkkaDynamo {build.Label}".TrimEnd() + (system == "http" ? " over HTTP" : "");
+        system == "etcd" ? system : $"AkkaDynamo {build.Label}".TrimEnd();
 
     private static IReadOnlyList<Disruption> EventsOf(string? names) => names is null ? Disruption.All
         : CompareCommand.List("--events", names, id => Disruption.All.FirstOrDefault(e => e.Id == id)

@@ -1,5 +1,3 @@
-using Dynamo.Bench.Compare;
-
 namespace Dynamo.Bench.Tail;
 
 /// <summary>The windows of one event and system, from all runs.</summary>
@@ -12,12 +10,5 @@ internal sealed record TailResult(string Event, string Series, IReadOnlyList<Tai
     public static TailResult[] Of(IEnumerable<TailRow> rows) => [.. rows.GroupBy(row => (row.Event, row.Series))
         .Select(runs => new TailResult(runs.Key.Event, runs.Key.Series, [.. runs]))];
 
-    public Spread SpreadOf(Func<TailRow, double> figure) =>
-        new(Markdown.Median(Runs, figure), Runs.Min(figure), Runs.Max(figure));
-}
-
-internal readonly record struct Spread(double Median, double Min, double Max)
-{
-    public string Format(Func<double, string> text) =>
-        text(Min) == text(Max) ? text(Median) : $"{text(Median)} ({text(Min)} to {text(Max)})";
+    public Spread SpreadOf(Func<TailRow, double> figure) => Spread.Of(Runs.Select(figure));
 }

@@ -9,11 +9,12 @@ internal static class TailTable
         .. results.GroupBy(result => result.Event).SelectMany(group => group.Select((result, i) =>
             $"| {(i == 0 ? result.Event : "")} | {result.Series} | {result.P999.Format(Ms)} "
             + $"| {Ms(result.SpreadOf(run => run.Result.Gets.P999).Median)} "
-            + $"| {Ms(result.SpreadOf(run => run.Result.Puts.P999).Median)} | {result.Failed.Format(n => $"{n:N0}")} |")),
+            + $"| {Ms(result.SpreadOf(run => run.Result.Puts.P999).Median)} | {result.Failed} |")),
     ]);
 
     public static string Progress(TailRow row) =>
-        $"{row.Series}, {row.Event}, {row.Seconds:0} s: p50 {row.Result.All.P50:0.0} ms, p99.9 {row.Result.All.P999:0.0} ms, put p99 {row.Result.Puts.P99:0.0} ms, "
+        $"{row.Series}, {row.Event}, {row.Seconds:0} s: p50 {row.Result.All.P50:0.0} ms, p99.9 {row.Result.All.P999:0.0} ms, "
+        + $"put p99 {row.Result.Puts.P99:0.0} ms, "
         + $"{row.Result.All.Failed} of {row.Result.All.Requests} failed{(row.Result.FirstError is { } error ? $": {error}" : "")}";
 
     public static bool IsTimeout(double ms) => ms >= SteadyLoad.Timeout.TotalMilliseconds;
