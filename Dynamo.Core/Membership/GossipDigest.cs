@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
@@ -51,7 +49,7 @@ public static class GossipDigest
         var writer = new ByteWriter(1024);
         StateCodec.Write(writer, state);
         LinkStateCodec.WriteTrailer(writer, state with { Entries = TaggedEntries.Empty });
-        return Hash(writer.Written);
+        return Fingerprint.Of(writer);
     }
 
     /// <param name="maxBytes">The limit for the members' marks; at least one mark is returned.</param>
@@ -118,12 +116,5 @@ public static class GossipDigest
         mark ^= mark >> 32;
         mark *= 0x9E3779B97F4A7C15UL;
         return mark ^ (mark >> 29);
-    }
-
-    private static ulong Hash(ReadOnlySpan<byte> bytes)
-    {
-        Span<byte> hash = stackalloc byte[MD5.HashSizeInBytes];
-        MD5.HashData(bytes, hash);
-        return BinaryPrimitives.ReadUInt64LittleEndian(hash);
     }
 }

@@ -1,7 +1,5 @@
-using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using System.Security.Cryptography;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
@@ -90,7 +88,7 @@ public sealed class RingVersion : IEquatable<RingVersion>
         var writer = new ByteWriter(4096);
         foreach (var table in (ReadOnlySpan<HashRing>)[from, to]) Write(writer, table);
         besides(writer);
-        return Hash(writer);
+        return Fingerprint.Of(writer);
     }
 
     /// <summary>Every node that the plan keeps has reported that it knows of it.</summary>
@@ -168,7 +166,7 @@ public sealed class RingVersion : IEquatable<RingVersion>
     {
         var writer = new ByteWriter(4096);
         Write(writer, table);
-        return Hash(writer);
+        return Fingerprint.Of(writer);
     }
 
     private static void Write(ByteWriter to, HashRing table)
@@ -180,13 +178,6 @@ public sealed class RingVersion : IEquatable<RingVersion>
             to.Count(owners.Length);
             foreach (var owner in owners) to.Text(owner.Name);
         }
-    }
-
-    private static ulong Hash(ByteWriter written)
-    {
-        Span<byte> hash = stackalloc byte[MD5.HashSizeInBytes];
-        MD5.HashData(written.Written, hash);
-        return BinaryPrimitives.ReadUInt64LittleEndian(hash);
     }
 
     private HashRing Serve()
