@@ -66,7 +66,7 @@ public abstract class Coordination
         var fallback = isObserver ? null : NextFallback(now, view);
         // If no fallback is left, a participant that is only late is asked again: a read and a store may both be repeated.
         if (!isObserver && isLate && !IsReplied && IsInTime(now) && view.IsHealthy(failed.Node)
-            && (IsIrreplaceable(place) || IsNeededPrimary(place) || (fallback is null && CanWaitFor(place))))
+            && (IsIrreplaceable(place) || (fallback is null && CanWaitFor(place))))
         {
             effects.Add(Question(place));
             Settle(effects);
@@ -155,7 +155,11 @@ public abstract class Coordination
     private protected virtual bool CanWaitFor(int place) => true;
 
     /// <summary>No fallback can answer in this participant's place.</summary>
-    private protected virtual bool IsIrreplaceable(int place) => false;
+    /// <remarks>
+    /// No fallback counts for PR or PW. A primary that holds up the others is waited for only if they cannot suffice.
+    /// </remarks>
+    private protected virtual bool IsIrreplaceable(int place) => Participants[place].IsPrimary
+        && (CanWaitFor(place) ? Quorum.PrimaryCount : Quorum.PossiblePrimaries - 1) < Quorum.Needed.Primaries;
 
     private protected virtual void Fail(int place, List<Effect> effects) => Quorum.Fail(place);
 
@@ -163,10 +167,6 @@ public abstract class Coordination
     private protected virtual void Finish(List<Effect> effects)
     {
     }
-
-    // No fallback counts for PR or PW. A primary that holds up the others is waited for only if they cannot suffice.
-    private bool IsNeededPrimary(int place) => Participants[place].IsPrimary
-        && (CanWaitFor(place) ? Quorum.PrimaryCount : Quorum.PossiblePrimaries - 1) < Quorum.Needed.Primaries;
 
     private NodeId? NextFallback(TimeSpan now, ClusterView view) => !IsInTime(now) || Participants.Length >= RequestQuorum.MaxParticipants
         ? null : Replicas.NextFallback([.. Participants.Where((_, place) => !Quorum.IsObserver(place))], view);

@@ -261,7 +261,8 @@ public sealed class GetCoordination : Coordination
     // The others' digests cannot be compared before the first place is settled: it must not keep them waiting.
     private protected override bool CanWaitFor(int place) => place > 0 && (Quorum.Verdict != Verdict.Met || LacksFormer);
 
-    private protected override bool IsIrreplaceable(int place) => (_takers & Bit(place)) != 0 && AwaitsTaker;
+    private protected override bool IsIrreplaceable(int place) =>
+        ((_takers & Bit(place)) != 0 && AwaitsTaker) || base.IsIrreplaceable(place);
 
     private protected override void Fail(int place, List<Effect> effects)
     {
