@@ -102,6 +102,11 @@ internal interface IBackend : IRowReader
     /// <returns>The last failure of a compaction since the previous call, or null. Writes are not affected.</returns>
     StoreException? TakeCompactionError() => null;
 
+    /// <summary>Chooses the kind of Bloom filter for new files, by the size of the store.</summary>
+    void FitFilters()
+    {
+    }
+
     void SetCompactions(CompactionMode mode)
     {
     }

@@ -152,6 +152,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         {
             if (_backend is null) return Closed();
             _space.Check(_backend);
+            _backend.FitFilters();
             var fault = _faults.Check(_backend);
             var kept = folder.DamagedStores.Take(1).Select(path =>
                 $"damaged records were dropped from the store, and their other replicas refill them; remove {path}, "

@@ -110,10 +110,17 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
 
     public IRowReader Snapshot() => new PointInTime(this);
 
-    public StoreException? CheckHealth()
+    public StoreException? CheckHealth() => _backgroundError;
+
+    public void FitFilters()
     {
-        if (_isWritable && _backgroundError is null) FitFilters();
-        return _backgroundError;
+        if (!_isWritable || _backgroundError is not null) return;
+        var summaryBytes = Property(_families[(int)Table.Summaries], "live-sst-files-size");
+        if (RocksDbOptions.PartitionsFilters(summaryBytes, _memory) == _partitionsFilters) return;
+        _partitionsFilters = !_partitionsFilters;
+        var blocks = _partitionsFilters ? "{partition_filters=true}" : "{partition_filters=false}";
+        SetOption(_families[(int)Table.Records], "block_based_table_factory", blocks);
+        SetOption(_families[(int)Table.Summaries], "block_based_table_factory", blocks);
     }
 
     public void Dispose()
@@ -154,17 +161,6 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         batch.Delete(Table.Meta, [0]);
         Write(batch, sync: false);
         Flush(Table.Meta);
-    }
-
-    // For the files that are written from now on.
-    private void FitFilters()
-    {
-        var summaryBytes = Property(_families[(int)Table.Summaries], "live-sst-files-size");
-        if (RocksDbOptions.PartitionsFilters(summaryBytes, _memory) == _partitionsFilters) return;
-        _partitionsFilters = !_partitionsFilters;
-        var blocks = _partitionsFilters ? "{partition_filters=true}" : "{partition_filters=false}";
-        SetOption(_families[(int)Table.Records], "block_based_table_factory", blocks);
-        SetOption(_families[(int)Table.Summaries], "block_based_table_factory", blocks);
     }
 
     private void SetOption(nint family, string name, string value)

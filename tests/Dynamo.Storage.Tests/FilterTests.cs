@@ -14,11 +14,11 @@ public sealed class FilterTests
         using var rows = new RocksDbBackend(folder.At("db"), memory, OpenMode.Writable);
         var written = 0;
 
-        // A conversion writes a store of any size, and checks no health meanwhile.
+        // A conversion writes a store of any size, and does not fit the filters meanwhile.
         Assert.Equal((false, true), KindsAfterWriting(1));
-        Assert.Null(rows.CheckHealth());
+        rows.FitFilters();
         Assert.Equal((true, false), KindsAfterWriting(4 * memory.BlockCacheBytes));
-        Assert.Null(rows.CheckHealth());
+        rows.FitFilters();
         Assert.Equal((false, true), KindsAfterWriting(1));
         for (var key = 0; key < written; key++) Assert.NotNull(rows.Get(Table.Summaries, BitConverter.GetBytes(key)));
 
