@@ -29,8 +29,12 @@ internal static class Failures
         $"this client has {inFlight} requests in flight, and this one was queued for half of its {call.Timeout.TotalSeconds:0.###}s timeout: it was not sent");
 
     /// <summary>The call waited for its turn while no node answered.</summary>
-    public static DynamoException Alone(Call call) =>
-        new DynamoUnavailableException($"no node is reachable, and this request was queued for half of its {call.Timeout.TotalSeconds:0.###}s timeout: it was not sent") { IsTimeout = true };
+    public static DynamoException Alone(Call call)
+    {
+        var message = "no node is reachable, or all answer too late; this request was queued for half of its "
+            + $"{call.Timeout.TotalSeconds:0.###}s timeout: it was not sent";
+        return new DynamoUnavailableException(message) { IsTimeout = true };
+    }
 
     /// <summary>The nodes refuse so many requests, or are so late, that this one was not sent.</summary>
     /// <param name="refusal">Why the last one was refused.</param>
