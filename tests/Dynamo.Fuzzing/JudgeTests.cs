@@ -20,7 +20,10 @@ public sealed class JudgeTests
     {
         var slow = new Target("slow", _ =>
         {
-            for (var start = Environment.TickCount64; Environment.TickCount64 - start < 300;) Thread.SpinWait(1000);
+            // The judge needs both CPU time and elapsed time. On a busy machine the first lags behind the second.
+            var (start, cpu) = (Environment.TickCount64, Environment.CpuUsage.TotalTime);
+            while (Environment.TickCount64 - start < 300 || (Environment.CpuUsage.TotalTime - cpu).TotalMilliseconds < 300)
+                Thread.SpinWait(1000);
             return null;
         }, () => []);
         Assert.Contains("an input of 1 bytes took", Judge.FaultOf(slow, [1]), StringComparison.Ordinal);
