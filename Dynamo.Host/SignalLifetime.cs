@@ -9,6 +9,8 @@ namespace Dynamo.Host;
 /// <param name="log">Null: the host belongs to its terminal. Otherwise only SIGTERM ends it, and SIGHUP opens its log again.</param>
 internal sealed partial class SignalLifetime(IHostApplicationLifetime application, ILogger<SignalLifetime> logger, LogFile? log) : IHostLifetime, IDisposable
 {
+    private const int SigHup = 1;
+    private const nint DefaultAction = 0;
     private readonly List<IDisposable> _signals = [];
 
     // Registered before the node reports that it is up, since it may be told to stop from then on.
@@ -16,6 +18,8 @@ internal sealed partial class SignalLifetime(IHostApplicationLifetime applicatio
     {
         _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop));
         _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGINT, log is null ? Stop : Ignore));
+        // .NET installs no handler for a signal that the process inherited as ignored, as it does under nohup.
+        if (log is not null && !OperatingSystem.IsWindows()) _ = SetSignalAction(SigHup, DefaultAction);
         _signals.Add(PosixSignalRegistration.Create(PosixSignal.SIGHUP, log is null ? Stop : Reopen));
         if (OperatingSystem.IsWindows()) _signals.Add(StopPipe.Listen(application.StopApplication));
         var systemd = new SystemdNotifier();
@@ -54,4 +58,7 @@ internal sealed partial class SignalLifetime(IHostApplicationLifetime applicatio
 
     [LoggerMessage(1, LogLevel.Error, "cannot reopen the log; continuing in the current file: {Reason}")]
     private partial void IsNotReopened(string reason);
+
+    [LibraryImport("libc", EntryPoint = "signal")]
+    private static partial nint SetSignalAction(int signal, nint action);
 }

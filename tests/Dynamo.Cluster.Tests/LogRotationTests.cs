@@ -41,6 +41,18 @@ public sealed class LogRotationTests : IDisposable
         Assert.DoesNotContain(Last, await File.ReadAllTextAsync(Moved), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_node_that_was_started_under_nohup_reopens_its_log_too()
+    {
+        var up = await _dynamo.PasteAsync($"nohup '{_dynamo.Program}' up --detach --nodes 1 --port {Cli.FreePorts(1)}");
+        Assert.True(up.Status == 0, up.Errors);
+        File.Move(Log, Moved);
+        HangUp();
+        await Waiting.UntilAsync(() => Task.FromResult(File.Exists(Log)), Limit);
+        await DownAsync();
+        Assert.Contains(Last, await File.ReadAllTextAsync(Log), StringComparison.Ordinal);
+    }
+
     private void HangUp() => Cli.Signal(Assert.Single(_dynamo.Processes()), "HUP");
 
     private async Task UpAsync() => Assert.Equal(0, (await _dynamo.RunAsync("up", "--detach", "--nodes", "1", "--port", $"{Cli.FreePorts(1)}")).Status);
