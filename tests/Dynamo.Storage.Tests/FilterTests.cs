@@ -17,8 +17,10 @@ public sealed class FilterTests
         // A conversion writes a store of any size, and does not fit the filters meanwhile.
         Assert.Equal((false, true), KindsAfterWriting(1));
         rows.FitFilters();
+        Assert.Null(rows.CheckHealth());
         Assert.Equal((true, false), KindsAfterWriting(4 * memory.BlockCacheBytes));
         rows.FitFilters();
+        Assert.Null(rows.CheckHealth());
         Assert.Equal((false, true), KindsAfterWriting(1));
         for (var key = 0; key < written; key++) Assert.NotNull(rows.Get(Table.Summaries, BitConverter.GetBytes(key)));
 
