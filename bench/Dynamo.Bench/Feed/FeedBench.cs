@@ -19,20 +19,12 @@ internal sealed record FeedBench(
     public Task<Consumer> FollowAsync(string bucket, Action<DynamoChange> observe) =>
         Consumer.StartAsync(Reader, bucket, observe, Cancellation);
 
-    /// <summary>Times a task over so many keys.</summary>
-    public async Task<Throughput> TimeAsync(int keys, Func<Task> run)
-    {
-        var (nodes, client, clock) = (System.Nodes.CpuOfNodes(), Environment.CpuUsage.TotalTime, Stopwatch.StartNew());
-        await run();
-        return new(keys, clock.Elapsed, System.Nodes.CpuOfNodes() - nodes, Environment.CpuUsage.TotalTime - client);
-    }
-
     /// <summary>Times the repeats of a task over so many keys.</summary>
     /// <param name="run">Takes the number of the repeat.</param>
     public async Task<Phases> RepeatAsync(int keys, Func<int, Task> run)
     {
         var phases = new List<Throughput>();
-        while (phases.Count < Spread.Repeats) phases.Add(await TimeAsync(keys, () => run(phases.Count)));
+        while (phases.Count < Spread.Repeats) phases.Add(await System.TimeAsync(keys, () => run(phases.Count)));
         return new(phases);
     }
 

@@ -7,7 +7,7 @@ namespace Dynamo.Bench.Feed;
 internal sealed class FeedWrites(FeedBench bench)
 {
     private const string Plain = "plain", Unread = "unread", Followed = "followed";
-    private const int KeysPerTurn = 20_000;
+    private const int KeysPerTurn = Turns.KeysPerTurn;
 
     private readonly Dictionary<string, int> _keys = new() { [Plain] = 0, [Unread] = 0, [Followed] = 0 };
 
@@ -34,7 +34,7 @@ internal sealed class FeedWrites(FeedBench bench)
     {
         var seen = new SeenKeys(_keys[Followed], _keys[Followed] + KeysPerTurn);
         await using var consumer = await bench.FollowAsync(Followed, seen.Add);
-        return await bench.TimeAsync(KeysPerTurn, async () =>
+        return await bench.System.TimeAsync(KeysPerTurn, async () =>
         {
             await InsertAsync(Followed);
             await consumer.UntilAsync(() => seen.HasAll, "see every write");

@@ -212,6 +212,16 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     public Task<Throughput> RunForAsync(TimeSpan time, Func<string, Task> operation) =>
         RunUntilAsync(Task.Delay(time, cancellation), operation);
 
+    /// <summary>Measures the time and the CPU of a task that makes so many operations.</summary>
+    public async Task<Throughput> TimeAsync(long operations, Func<Task> run)
+    {
+        var (nodeCpu, clientCpu, clock) = (nodes.CpuOfNodes(), Environment.CpuUsage.TotalTime, Stopwatch.StartNew());
+        await run();
+        // Leaves the socket thread of the floor's client.
+        await Task.Yield();
+        return new(operations, clock.Elapsed, nodes.CpuOfNodes() - nodeCpu, Environment.CpuUsage.TotalTime - clientCpu);
+    }
+
     public async ValueTask DisposeAsync()
     {
         nodes.Resume();
@@ -244,15 +254,12 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
 
     private async Task<Throughput> RunAsync(int inFlight, Func<int?> nextKey, Func<int, Task> operation)
     {
-        var (nodeCpu, clientCpu) = (nodes.CpuOfNodes(), Environment.CpuUsage.TotalTime);
-        var (clock, done) = (Stopwatch.StartNew(), 0L);
-        await Task.WhenAll(Enumerable.Range(0, inFlight).Select(async _ =>
+        var done = 0L;
+        var timed = await TimeAsync(0, () => Task.WhenAll(Enumerable.Range(0, inFlight).Select(async _ =>
         {
             for (; nextKey() is { } key; Interlocked.Increment(ref done)) await RetryAsync(operation, key);
-        })).WaitAsync(cancellation);
-        // Leaves the socket thread of the floor's client.
-        await Task.Yield();
-        return new Throughput(done, clock.Elapsed, nodes.CpuOfNodes() - nodeCpu, Environment.CpuUsage.TotalTime - clientCpu);
+        })).WaitAsync(cancellation));
+        return timed with { Operations = done };
     }
 
     private async Task RetryAsync(Func<int, Task> operation, int key)

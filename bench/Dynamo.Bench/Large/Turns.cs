@@ -6,7 +6,7 @@ namespace Dynamo.Bench.Large;
 /// </summary>
 internal sealed class Turns(List<LoadedSystem> systems)
 {
-    private const int KeysPerTurn = 20_000;
+    public const int KeysPerTurn = 20_000;
 
     /// <summary>The length of a turn that is not bounded by a number of keys.</summary>
     public static readonly TimeSpan Turn = TimeSpan.FromSeconds(2);
