@@ -6,7 +6,7 @@ using Dynamo.Cli.Shared;
 
 namespace Dynamo.Cli;
 
-/// <summary>All commands of <c>dynamo</c>. docs/cli.md is generated from this tree.</summary>
+/// <summary>All commands of <c>dynamo</c>. docs/reference/cli.md is generated from this tree.</summary>
 internal static class CommandTree
 {
     public static RootCommand Create()

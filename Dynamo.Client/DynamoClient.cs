@@ -147,7 +147,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
     /// <summary>Writes a value if the key has none: it was never written, or is deleted or expired.</summary>
     /// <remarks>
     /// The store is always writable, so this is no lock: while nodes disagree on which of them are up, two such puts may both be carried out, and become
-    /// siblings. <see cref="PutResult.Condition"/> says how the condition was checked; docs/conditional-puts.md says what that guarantees.
+    /// siblings. <see cref="PutResult.Condition"/> says how the condition was checked; docs/use/conditional-puts.md says what that guarantees.
     /// </remarks>
     /// <inheritdoc cref="PutAsync" path="/param"/>
     /// <exception cref="DynamoConditionException">The key has a value.</exception>

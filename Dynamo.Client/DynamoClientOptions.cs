@@ -28,7 +28,7 @@ public sealed record DynamoClientOptions
     /// Linked data centres that get the requests while the own one cannot serve, in order of preference. Each entry has
     /// contacts of one, separated by spaces: <c>"west1:7100 west2:7100"</c>. A request that failed without effect during
     /// a switch is repeated once, with a new timeout. The client returns to a preferred site once that has the client's
-    /// writes. See docs/datacenters.md for the guarantees.
+    /// writes. See docs/operate/datacenters.md for the guarantees.
     /// </summary>
     public IReadOnlyList<string> Failover { get; init; } = [];
 

@@ -8,7 +8,7 @@ namespace Dynamo.Client;
 
 /// <summary>
 /// Orders the items of a collection: any bytes, compared as unsigned. The factory methods encode numbers, times and
-/// tuples as text that sorts in their natural order (docs/queries.md). The encodings never change.
+/// tuples as text that sorts in their natural order (docs/use/queries.md). The encodings never change.
 /// </summary>
 [JsonConverter(typeof(DynamoSortKeyJsonConverter))]
 public readonly record struct DynamoSortKey

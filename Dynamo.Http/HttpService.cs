@@ -96,6 +96,6 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
         return $"HTTP cannot listen at {hostname}:{port} (dynamo.http): {e.GetBaseException().Message.ReplaceLineEndings(" ")}";
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "dynamo.http.hostname = '{Host}' without dynamo.http.tokens: anyone who can reach it can read, write and administer the cluster (docs/security.md)")]
+    [LoggerMessage(1, LogLevel.Warning, "dynamo.http.hostname = '{Host}' without dynamo.http.tokens: anyone who can reach it can read, write and administer the cluster (docs/operate/security.md)")]
     private static partial void IsOpen(ILogger logger, string host);
 }

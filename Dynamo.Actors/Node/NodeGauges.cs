@@ -9,7 +9,7 @@ using Dynamo.Remoting;
 
 namespace Dynamo.Actors.Node;
 
-/// <summary>The node's state as metrics, which cost nothing until a monitor reads them. All are in docs/metrics.md.</summary>
+/// <summary>The node's state as metrics, which cost nothing until a monitor reads them. All are in docs/reference/metrics.md.</summary>
 internal sealed class NodeGauges : IDisposable
 {
     private readonly Meter _meter = new(NodeMetrics.MeterName, ProductVersion.Text);

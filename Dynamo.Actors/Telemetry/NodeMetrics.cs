@@ -5,7 +5,7 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Telemetry;
 
 /// <summary>
-/// What happens on the node, as metrics under the meter <see cref="MeterName"/>; what state it is in, Node/NodeGauges.cs shows. All are in docs/metrics.md.
+/// What happens on the node, as metrics under the meter <see cref="MeterName"/>; what state it is in, Node/NodeGauges.cs shows. All are in docs/reference/metrics.md.
 /// </summary>
 public static class NodeMetrics
 {

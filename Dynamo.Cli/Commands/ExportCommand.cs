@@ -19,7 +19,7 @@ internal static class ExportCommand
         var bucket = new Option<string?>("--bucket") { Description = "Only this bucket. Default: all." };
         var prefix = new Option<string?>("--prefix") { Description = "Only keys that begin with this text." };
         var bulk = new BulkOptions();
-        const string description = "Writes keys and values as JSON Lines or CSV. See docs/import-export.md.";
+        const string description = "Writes keys and values as JSON Lines or CSV. See docs/use/import-export.md.";
         var command = bulk.AddTo(new Command("export", description) { file, bucket, prefix });
         command.SetAction(async (parsed, cancellation) =>
         {

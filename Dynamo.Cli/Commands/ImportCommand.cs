@@ -66,7 +66,7 @@ internal sealed class ImportCommand
 
     private Command Build()
     {
-        const string description = "Stores JSON or CSV, replacing existing values. See docs/import-export.md.";
+        const string description = "Stores JSON or CSV, replacing existing values. See docs/use/import-export.md.";
         var command = new Command("import", description) { _files };
         Option[] options =
         [

@@ -22,7 +22,7 @@ internal static class PutCommand
         var type = new Option<string?>("--content-type") { Description = "The media type to store with the value." };
         var write = new WriteOptions();
         var ttl = CommandLine.Ttl("Time to live: a number with ms, s, m, h or d, or never. Default: the bucket's TTL.");
-        var ifAbsent = CommandLine.Flag("--if-absent", "Write only if the key has no value. Not a lock: see docs/conditional-puts.md.");
+        var ifAbsent = CommandLine.Flag("--if-absent", "Write only if the key has no value. Not a lock: see docs/use/conditional-puts.md.");
         var command = write.AddTo(key.AddTo(new Command("put", "Stores a value, replacing the current one.") { value, file, type, ttl, ifAbsent }));
         command.SetAction(async (parsed, cancellation) =>
         {

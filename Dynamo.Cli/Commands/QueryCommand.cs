@@ -38,7 +38,7 @@ internal sealed class QueryCommand
     private Command Build()
     {
         const string description = "Prints a key's items in order, a line per sibling: the sort key, a tab and the value "
-            + "with control characters escaped. --json prints exact values and contexts. See docs/queries.md.";
+            + "with control characters escaped. --json prints exact values and contexts. See docs/use/queries.md.";
         var command = new Command("query", description)
         {
             _prefix, _from, _above, _to, _below, _type, _descending, _limit, _after,

@@ -46,7 +46,7 @@ internal sealed class WatchCommand
     {
         const string description = "Follows a bucket's change feed, and retries through outages. A line has tab-separated "
             + "fields: live or gone, the key, the sort key or nothing, and each sibling with control characters escaped. "
-            + "--json prints exact values, contexts and cursors. See docs/feed.md.";
+            + "--json prints exact values, contexts and cursors. See docs/use/feed.md.";
         _from.CompletionSources.Add(DynamoWatch.Beginning, DynamoWatch.Now);
         var command = new Command("watch", description)
         {

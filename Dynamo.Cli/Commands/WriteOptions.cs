@@ -14,7 +14,7 @@ internal sealed class WriteOptions(bool isDelete = false)
         : "Write without a context; existing values remain as siblings.");
 
     private readonly Option<bool> _ifUnchanged = CommandLine.Flag(
-        "--if-unchanged", "Write only if the key is unchanged since the context was read. Not a lock: see docs/conditional-puts.md.");
+        "--if-unchanged", "Write only if the key is unchanged since the context was read. Not a lock: see docs/use/conditional-puts.md.");
 
     private readonly Option<bool> _resend = CommandLine.Flag(
         "--resend",

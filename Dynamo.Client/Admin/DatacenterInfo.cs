@@ -98,7 +98,7 @@ public sealed class LinkInfo
     /// <inheritdoc cref="DatacenterInfo.IsSeeding"/>
     public bool IsSeeding { get; }
 
-    /// <summary>One of down, disagreeing, drifted, held, seeding, comparing and up (docs/datacenters.md).</summary>
+    /// <summary>One of down, disagreeing, drifted, held, seeding, comparing and up (docs/operate/datacenters.md).</summary>
     public string State => $"{Phase}".ToLowerInvariant();
 
     /// <summary>What a recovery point of either direction waits for, such as a node; null: nothing in particular.</summary>

@@ -98,7 +98,7 @@ public sealed class DynamoBucket<T>
 
     /// <summary>
     /// Reads a key, changes its value, and writes it if nobody else has written meanwhile; otherwise it reads and changes again. Concurrent updates of a key
-    /// come one after the other, and make no siblings while the nodes agree on who is up (docs/conditional-puts.md).
+    /// come one after the other, and make no siblings while the nodes agree on who is up (docs/use/conditional-puts.md).
     /// </summary>
     /// <remarks>
     /// The value keeps its content type and encoding, unless the settings name others. Its TTL restarts, from the

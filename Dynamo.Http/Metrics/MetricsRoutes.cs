@@ -24,7 +24,7 @@ internal static class MetricsRoutes
     [
         new("GET", "/metrics", "getMetrics", "metrics", "The node's metrics in Prometheus' text format", Handler(app))
         {
-            Description = "docs/metrics.md says what each one means.",
+            Description = "docs/reference/metrics.md says what each one means.",
             Answers = [new(200, "The metrics.", null, MediaTypes.Text)],
         },
     ];

@@ -27,7 +27,7 @@ internal static class OpenApiText
             {
                 Title = "AkkaDynamo",
                 Version = "v1",
-                Description = "A node of a Dynamo-style key-value store. Examples: docs/http.md. Failures are RFC 9457 problems.",
+                Description = "A node of a Dynamo-style key-value store. Examples: docs/use/http.md. Failures are RFC 9457 problems.",
             };
             document.AddComponent<IOpenApiSecurityScheme>(Bearer, new OpenApiSecurityScheme
             {

@@ -5,7 +5,7 @@ namespace Dynamo.Protocol;
 
 /// <summary>
 /// The table of all messages: a manifest (the conversation's letter, the message's number, the version of its form), and the form's writer and reader. A
-/// changed form gets a row with the next number; the old row stays while a supported release writes it. docs/protocol.md says what each message is for.
+/// changed form gets a row with the next number; the old row stays while a supported release writes it. docs/internals/protocol.md says what each message is for.
 /// </summary>
 internal static class CodecRegistry
 {

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 
 namespace Dynamo.Storage.Store;
 
-/// <summary>The store's transactions, as metrics under the meter <c>Dynamo.Storage</c>. All are in docs/metrics.md.</summary>
+/// <summary>The store's transactions, as metrics under the meter <c>Dynamo.Storage</c>. All are in docs/reference/metrics.md.</summary>
 internal sealed class CommitMetrics : IDisposable
 {
     private readonly Meter _meter = new("Dynamo.Storage");

@@ -1,7 +1,7 @@
 # kubectl create secret generic dynamo-secret --from-literal=secret="$(openssl rand -hex 32)"
 # kubectl apply -f ops/kubernetes/statefulset.yaml
 # Pods have stable names, which are the nodes' names and, through the headless service, their addresses. The first three
-# found the ring. See docs/platforms.md for updates, scaling and TLS.
+# found the ring. See docs/operate/platforms.md for updates, scaling and TLS.
 apiVersion: v1
 kind: Service
 metadata: { name: dynamo }

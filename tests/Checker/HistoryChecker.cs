@@ -1,6 +1,6 @@
 namespace Dynamo.Tests.Checker;
 
-/// <summary>Checks each response about one key, negative responses too, against docs/promises.md.</summary>
+/// <summary>Checks each response about one key, negative responses too, against docs/reference/promises.md.</summary>
 public sealed class HistoryChecker
 {
     private readonly List<Violation> _found = [];

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Dynamo.Cli.Tests;
 
-/// <summary>Renders a command tree as docs/cli.md.</summary>
+/// <summary>Renders a command tree as docs/reference/cli.md.</summary>
 internal static class ReferencePage
 {
     // An option that this many commands define identically is described once, at the top.
@@ -12,10 +12,10 @@ internal static class ReferencePage
     private const string Head = """
         # CLI reference
 
-        Generated from the commands' `--help` ([how](../CONTRIBUTING.md#documentation)). For `dynamo-host`, see
-        [operations](operations.md#starting-a-cluster).
+        Generated from the commands' `--help` ([how](../../CONTRIBUTING.md#documentation)). For `dynamo-host`, see
+        [operations](../operate/operations.md#starting-a-cluster).
 
-        With `--json`, a failed request's line on standard error is an object with its [code](client.md#errors).
+        With `--json`, a failed request's line on standard error is an object with its [code](../use/client.md#errors).
 
         | Exit status | Meaning |
         |---|---|
@@ -29,7 +29,7 @@ internal static class ReferencePage
         At a terminal, control characters in values are printed as `\x1b`; pipes and files get them unchanged. `list`
         prints binary keys as `0x…`, for `get --hex`. For keys of any kind, use `list --hex` or `--json`.
 
-        `--sort` makes a key an [item](queries.md), and `--sort-type` encodes a number or a time as the client's helpers do.
+        `--sort` makes a key an [item](../use/queries.md), and `--sort-type` encodes a number or a time as the client's helpers do.
         A time without a zone is in UTC.
 
         ```sh
@@ -38,8 +38,8 @@ internal static class ReferencePage
         dynamo list --items
         ```
 
-        `watch` follows a bucket's [change feed](feed.md), and `--json` prints the [lines of the HTTP
-        stream](http.md#change-feed). With a cursor file, each run continues where the last one ended, and repeats the
+        `watch` follows a bucket's [change feed](../use/feed.md), and `--json` prints the [lines of the HTTP
+        stream](../use/http.md#change-feed). With a cursor file, each run continues where the last one ended, and repeats the
         page that a crash interrupted. The cursor is saved once a page is written, so lines that a pipe's reader has not
         handled yet are lost if that reader crashes. Such a reader should save the cursors of `--json` itself, and pass
         the last one to `--from`. Once connected, `watch` retries through an outage of any length, also with

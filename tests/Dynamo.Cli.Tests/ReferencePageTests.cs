@@ -11,9 +11,9 @@ public sealed class ReferencePageTests
         if (Environment.GetEnvironmentVariable("DYNAMO_WRITE_DOCS") == "1") File.WriteAllText(PagePath(), page);
         Assert.True(
             page == File.ReadAllText(PagePath()).ReplaceLineEndings("\n"),
-            "docs/cli.md is stale. Run: DYNAMO_WRITE_DOCS=1 dotnet test tests/Dynamo.Cli.Tests -c Release");
+            "docs/reference/cli.md is stale. Run: DYNAMO_WRITE_DOCS=1 dotnet test tests/Dynamo.Cli.Tests -c Release");
     }
 
     private static string PagePath([CallerFilePath] string here = "") =>
-        Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "cli.md");
+        Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "reference", "cli.md");
 }

@@ -9,7 +9,7 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>docs/security.md: its certificates and its configuration, and what each role may do then.</summary>
+/// <summary>docs/operate/security.md: its certificates and its configuration, and what each role may do then.</summary>
 [Collection(Crowd.Nodes)]
 public sealed partial class CertificateTests : IDisposable
 {
@@ -137,7 +137,7 @@ public sealed partial class CertificateTests : IDisposable
 
     private static string Block(string language, string page) => Blocks().Matches(page).First(m => m.Groups[1].Value == language).Groups[2].Value;
 
-    private static string Page([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "security.md");
+    private static string Page([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "operate", "security.md");
 
     [GeneratedRegex(@"^```(\w*)\n(.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Blocks();

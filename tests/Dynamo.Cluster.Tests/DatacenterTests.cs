@@ -69,7 +69,7 @@ public sealed class DatacenterTests(ITestOutputHelper output) : IDisposable
     }
 
     private static string Page([CallerFilePath] string here = "") =>
-        Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "datacenters.md");
+        Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "operate", "datacenters.md");
 
     private async Task<string> PasteAsync(string lines)
     {

@@ -4,7 +4,7 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>Runs faults on real processes for as long as is asked, and prints a line for each round (docs/testing.md).</summary>
+/// <summary>Runs faults on real processes for as long as is asked, and prints a line for each round (docs/internals/testing.md).</summary>
 public static class Program
 {
     public static Task<int> Main(string[] args)

@@ -4,7 +4,7 @@ namespace Dynamo.Cluster.Tests;
 
 /// <summary>
 /// The programs under test: those built in the same configuration as this test, or, if DYNAMO_PROGRAMS names a folder, the published ones there
-/// (docs/testing.md).
+/// (docs/internals/testing.md).
 /// </summary>
 internal static class Programs
 {

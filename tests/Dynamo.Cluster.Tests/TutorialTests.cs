@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>docs/tutorial.md and data-modelling.md, pasted by a reader: their packages, programs and output.</summary>
+/// <summary>docs/learn/tutorial.md and data-modelling.md, pasted by a reader: their packages, programs and output.</summary>
 [Collection(Crowd.Nodes)]
 public sealed partial class TutorialTests : IDisposable
 {
@@ -44,7 +44,7 @@ public sealed partial class TutorialTests : IDisposable
 
         async Task<string> PageAsync(string name)
         {
-            var text = await File.ReadAllTextAsync(Path.Combine(root, "docs", name));
+            var text = await File.ReadAllTextAsync(Path.Combine(root, "docs", "learn", name));
             text = Port().Replace(text, m => $"127.0.0.1:{port + int.Parse(m.Groups[1].Value)}");
             // On a machine that runs other tests, compiling the client can outlast its default timeout.
             return Replaced(text, $":{port + 2}\")", $":{port + 2},Timeout=30s\")");

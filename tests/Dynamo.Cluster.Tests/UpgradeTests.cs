@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>Nodes of two versions in one ring: DYNAMO_OLD_PROGRAMS names the folder of the other version's programs (docs/testing.md#upgrades).</summary>
+/// <summary>Nodes of two versions in one ring: DYNAMO_OLD_PROGRAMS names the folder of the other version's programs (docs/internals/testing.md#upgrades).</summary>
 [Collection(Crowd.Clusters)]
 public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
 {

@@ -6,7 +6,7 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Fuzzing;
 
-/// <summary>Searches for inputs that a decoder takes badly: docs/testing.md, "Bad input".</summary>
+/// <summary>Searches for inputs that a decoder takes badly: docs/internals/testing.md, "Bad input".</summary>
 public static class Program
 {
     private const string Worker = "--worker";

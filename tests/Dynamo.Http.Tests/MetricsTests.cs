@@ -81,7 +81,7 @@ public sealed partial class MetricsTests
         return instrument.Name.Replace('.', '_') + unit + (isTotal ? "_total" : "");
     }
 
-    private static string Docs([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "metrics.md");
+    private static string Docs([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "reference", "metrics.md");
 
     [GeneratedRegex(@"^\| (`dynamo_\w+`(, )?)+ \|", RegexOptions.Multiline, 1000)]
     private static partial Regex Row();

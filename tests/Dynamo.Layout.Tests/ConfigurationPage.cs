@@ -2,14 +2,14 @@ using System.Text;
 
 namespace Dynamo.Layout.Tests;
 
-/// <summary>Makes docs/configuration.md of hocon/reference.conf: a table for each section, a row for each group of settings that share a comment.</summary>
+/// <summary>Makes docs/reference/configuration.md of hocon/reference.conf: a table for each section, a row for each group of settings that share a comment.</summary>
 internal static class ConfigurationPage
 {
     private const string Head = """
         # Settings
 
-        Every node setting and its default, generated from [reference.conf](../hocon/reference.conf). Override them in
-        the node's own file ([example](../hocon/node.conf)). Unknown keys under `dynamo` are rejected.
+        Every node setting and its default, generated from [reference.conf](../../hocon/reference.conf). Override them in
+        the node's own file ([example](../../hocon/node.conf)). Unknown keys under `dynamo` are rejected.
         `dynamo-host --config FILE --check` validates a file without starting the node, and warns of lines that
         have no effect. Add `--print` for the effective settings, with secrets hidden.
 

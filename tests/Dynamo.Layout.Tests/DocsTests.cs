@@ -12,8 +12,8 @@ public sealed partial class DocsTests
     public void The_configuration_page_is_that_of_reference_conf()
     {
         var page = ConfigurationPage.Of(File.ReadLines(Repository.At("hocon/reference.conf")));
-        if (Environment.GetEnvironmentVariable("DYNAMO_WRITE_DOCS") == "1") File.WriteAllText(Repository.At("docs/configuration.md"), page);
-        Assert.Equal(page, File.ReadAllText(Repository.At("docs/configuration.md")));
+        if (Environment.GetEnvironmentVariable("DYNAMO_WRITE_DOCS") == "1") File.WriteAllText(Repository.At("docs/reference/configuration.md"), page);
+        Assert.Equal(page, File.ReadAllText(Repository.At("docs/reference/configuration.md")));
     }
 
     [Theory]
@@ -60,7 +60,7 @@ public sealed partial class DocsTests
         var code = string.Concat(Directory.EnumerateDirectories(Repository.At("."), "Dynamo.*")
             .SelectMany(project => Directory.EnumerateFiles(project, "*.cs", SearchOption.AllDirectories))
             .Select(File.ReadAllText));
-        var quoted = File.ReadLines(Repository.At("docs/troubleshooting.md")).Where(line => line.StartsWith('|'))
+        var quoted = File.ReadLines(Repository.At("docs/operate/troubleshooting.md")).Where(line => line.StartsWith('|'))
             .SelectMany(row => row.Split('|')[1].Split('`').Where((_, i) => i % 2 == 1))
             .SelectMany(message => message.Split('…', StringSplitOptions.TrimEntries)).ToArray();
         Assert.NotEmpty(quoted);

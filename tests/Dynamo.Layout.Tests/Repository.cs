@@ -16,8 +16,8 @@ internal static class Repository
 
     /// <summary>The documents for readers, from the repository's root.</summary>
     public static IEnumerable<string> Pages { get; } =
-        [.. new[] { "*.md", "docs/*.md", "docs/decisions/*.md", "bench/*.md", "hocon/*.md", "ops/*.md", "samples/*.md" }
-            .SelectMany(p => Path.GetDirectoryName(p)! is var folder && Directory.Exists(At(folder)) ? Directory.EnumerateFiles(At(folder), Path.GetFileName(p)) : [])
+        [.. new[] { ".", "bench", "hocon", "ops", "samples" }.SelectMany(folder => Directory.EnumerateFiles(At(folder), "*.md"))
+            .Concat(Directory.EnumerateFiles(At("docs"), "*.md", SearchOption.AllDirectories))
             .Select(file => Path.GetRelativePath(Root, file)).Order(StringComparer.Ordinal)];
 
     public static string At(string path) => Path.Combine(Root, path);

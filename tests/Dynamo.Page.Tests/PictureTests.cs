@@ -6,7 +6,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Dynamo.Page.Tests;
 
-/// <summary>Takes the pictures of docs/live-page.md from a real cluster, when it is asked to.</summary>
+/// <summary>Takes the pictures of docs/operate/live-page.md from a real cluster, when it is asked to.</summary>
 public sealed class PictureTests : IAsyncLifetime
 {
     // Few partitions are told apart in a small picture.
@@ -107,7 +107,7 @@ public sealed class PictureTests : IAsyncLifetime
 public sealed class PicturesFactAttribute : FactAttribute
 {
     public PicturesFactAttribute() => Skip = Browser.Path is null ? "there is no chromium"
-        : IsAsked ? null : "DYNAMO_WRITE_DOCS=1 takes the pictures of docs/live-page.md";
+        : IsAsked ? null : "DYNAMO_WRITE_DOCS=1 takes the pictures of docs/operate/live-page.md";
 
     public static bool IsAsked => Environment.GetEnvironmentVariable("DYNAMO_WRITE_DOCS") == "1";
 }

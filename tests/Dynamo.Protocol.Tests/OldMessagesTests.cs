@@ -6,7 +6,7 @@ namespace Dynamo.Protocol.Tests;
 
 /// <summary>
 /// Nodes and clients of the last version understand those of today, and the other way round: that is what an upgrade node by node, and the way back, need
-/// (docs/upgrades.md).
+/// (docs/operate/upgrades.md).
 /// </summary>
 public sealed class OldMessagesTests(SerializerFixture fixture) : SerializerTest(fixture)
 {

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 
 namespace Dynamo.Tests.Support;
 
-/// <summary>What released versions wrote to disk and to the network, kept as files in tests/Versions (docs/testing.md).</summary>
+/// <summary>What released versions wrote to disk and to the network, kept as files in tests/Versions (docs/internals/testing.md).</summary>
 internal static class Versions
 {
     /// <summary>The name of each kept version, the oldest first.</summary>

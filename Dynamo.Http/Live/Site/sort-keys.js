@@ -1,4 +1,4 @@
-// Decodes the numbers and tuples of sort keys (docs/queries.md#encodings). Times are readable as they are.
+// Decodes the numbers and tuples of sort keys (docs/use/queries.md#encodings). Times are readable as they are.
 
 const MaxZeros = 30;
 

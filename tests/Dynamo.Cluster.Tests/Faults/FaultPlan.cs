@@ -5,7 +5,7 @@ internal sealed record FaultPlan
 {
     public int Seed { get; init; } = 1;
 
-    /// <summary>The length of a round's faults. Under a minute, so that no tombstone is reaped that a session still needs (docs/client.md, Sessions).</summary>
+    /// <summary>The length of a round's faults. Under a minute, so that no tombstone is reaped that a session still needs (docs/use/client.md, Sessions).</summary>
     public TimeSpan Length { get; init; } = TimeSpan.FromSeconds(30);
 
     public IReadOnlyList<FaultKind> Kinds { get; init; } = [.. FaultKind.All.Where(k => k.WhyNot is null)];

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace Dynamo.Cluster.Tests.Faults;
 
-/// <summary>A short run of what `dotnet run --project tests/Dynamo.Cluster.Tests` does for as long as is asked (docs/testing.md).</summary>
+/// <summary>A short run of what `dotnet run --project tests/Dynamo.Cluster.Tests` does for as long as is asked (docs/internals/testing.md).</summary>
 [Collection(Crowd.Nodes)]
 public sealed class FaultTests(ITestOutputHelper output)
 {

@@ -7,7 +7,7 @@ using Dynamo.Storage.Store;
 
 namespace Dynamo.Simulation.Tests.World;
 
-/// <summary>Rules of storage broken on purpose, to show that the checks see it (docs/testing.md).</summary>
+/// <summary>Rules of storage broken on purpose, to show that the checks see it (docs/internals/testing.md).</summary>
 [Flags]
 public enum StorageMutation
 {

@@ -1,6 +1,6 @@
 namespace Dynamo.Simulation.Tests.World;
 
-/// <summary>Rules between nodes, broken on purpose between their actors and the wire (docs/testing.md).</summary>
+/// <summary>Rules between nodes, broken on purpose between their actors and the wire (docs/internals/testing.md).</summary>
 public enum WireMutation
 {
     None,

@@ -7,7 +7,7 @@ namespace Dynamo.Storage.Tests.Sweep;
 /// <param name="Run">Returns the kind of outcome, or throws if the store broke a promise.</param>
 internal sealed record SweepCase(string Name, Func<Task<string>> Run);
 
-/// <summary>The fault sweep (docs/testing.md). Arguments: [cases per engine and sweep, or "all"] [part of a name].</summary>
+/// <summary>The fault sweep (docs/internals/testing.md). Arguments: [cases per engine and sweep, or "all"] [part of a name].</summary>
 internal static class Program
 {
     private const string PreloadedVariable = "DYNAMO_SWEEP_PRELOADED";
