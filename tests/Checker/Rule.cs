@@ -1,6 +1,6 @@
 namespace Dynamo.Tests.Checker;
 
-/// <summary>One rule for each row of docs/reference/promises.md.</summary>
+/// <summary>One rule for each row of docs/internals/rules.md.</summary>
 public enum Rule
 {
     Durable,

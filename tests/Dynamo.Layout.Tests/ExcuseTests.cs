@@ -11,10 +11,12 @@ public sealed class ExcuseTests
     public void Excuses_match_the_limits_one_to_one()
     {
         var limits = File.ReadLines(Repository.At("docs/reference/promises.md")).SkipWhile(line => line != "## Limits")
-            .Where(line => line.StartsWith("- ", StringComparison.Ordinal)).Select(line => line.Split(':')[0]).ToArray();
+            .Where(line => line.StartsWith("- ", StringComparison.Ordinal))
+            .Select(line => line.Split("**")[1].TrimEnd('.').Replace(" ", "", StringComparison.Ordinal)).ToArray();
 
         Assert.NotEmpty(limits);
-        Assert.Equal(Excuses.Select(name => $"- `{name}`").Order(StringComparer.Ordinal), limits.Order(StringComparer.Ordinal));
+        var anyCase = StringComparer.OrdinalIgnoreCase;
+        Assert.Equal(Excuses.Order(anyCase), limits.Order(anyCase), anyCase);
     }
 
     [Fact]

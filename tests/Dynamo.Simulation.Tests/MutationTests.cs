@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dynamo.Tests.Checker;
 using Xunit.Abstractions;
 
@@ -98,11 +99,14 @@ public sealed class MutationTests(ITestOutputHelper output)
     {
         var tested = Mutations.Select(row => $"| `{row[0]}` | `{((string)row[1]).Split('+')[1]}` |")
             .Concat(Courses.ByMutation.Select(course => $"| `{course.Value.Rule}` | `{course.Key}` |")).ToArray();
-        var promises = File.ReadLines(Path.Combine(AppContext.BaseDirectory, "promises.md"))
+        var promises = File.ReadLines(RulesPage())
             .SkipWhile(line => !line.StartsWith('|')).TakeWhile(line => line.StartsWith('|')).Skip(2).ToArray();
 
         Assert.All(promises, promise => Assert.Contains(tested, end => promise.EndsWith(end, StringComparison.Ordinal)));
         Assert.All(Enum.GetNames<Rule>(), rule =>
             Assert.Contains(promises, promise => promise.Contains($"`{rule}`", StringComparison.Ordinal)));
     }
+
+    private static string RulesPage([CallerFilePath] string here = "") =>
+        Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "internals", "rules.md");
 }
