@@ -1,0 +1,124 @@
+"""A small AkkaDynamo client for JSON values, over HTTP. See docs/use/python-and-node.md."""
+import http.client
+import json
+import random
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+
+RETRYABLE = (429, 503, 504)
+NETWORK_ERRORS = (OSError, http.client.HTTPException)
+UPDATE_ATTEMPTS = 20
+
+
+class DynamoError(Exception):
+    def __init__(self, problem):
+        super().__init__(problem.get("detail"))
+        self.status, self.code = problem["status"], problem.get("code")
+        self.may_have_taken_effect = problem.get("mayHaveTakenEffect", self.status >= 500)
+
+
+class Bucket:
+    # The timeout must exceed the ten seconds between the lines of an idle feed.
+    def __init__(self, nodes, name, token=None, timeout=15):
+        self.nodes, self.name, self.timeout = list(nodes), name, timeout
+        self.headers = {"Accept": "application/json", **({"Authorization": f"Bearer {token}"} if token else {})}
+
+    def get(self, key, **options):
+        """Returns the key's siblings: none, one, or several after concurrent writes."""
+        return self._read(key, options)[0]
+
+    def put(self, key, value, **options):
+        self._send("PUT", ["keys", key], {"overwrite": True, **options}, json.dumps(value)).close()
+
+    def delete(self, key, **options):
+        self._send("DELETE", ["keys", key], options, allowed=(404,)).close()
+
+    def update(self, key, change, **options):
+        """Stores and returns change(siblings). Starts again if another writer was first."""
+        for attempt in range(1, UPDATE_ATTEMPTS + 1):
+            siblings, etag = self._read(key, {name: value for name, value in options.items() if name != "ttl"})
+            condition = {"If-Match": etag} if siblings else {"If-None-Match": "*"}
+            value = change(siblings)
+            try:
+                self._send("PUT", ["keys", key], options, json.dumps(value), condition).close()
+                return value
+            except DynamoError as error:
+                if error.status != 412 or attempt == UPDATE_ATTEMPTS:
+                    raise
+            time.sleep(random.uniform(0, 0.02 * attempt))
+
+    def increment(self, key, by=1):
+        self._send("POST", ["counters", key], {}, json.dumps({"by": by})).close()
+
+    def counter(self, key):
+        with self._send("GET", ["counters", key], {}, allowed=(404,)) as response:
+            return json.load(response).get("value", 0)
+
+    def query(self, key, **options):
+        """Yields the sort key and the siblings of each item, through all pages."""
+        while True:
+            with self._send("GET", ["collections", key], options) as response:
+                page = json.load(response)
+            yield from ((item["sort"], _siblings(item)) for item in page["items"])
+            if not page.get("next"):
+                return
+            options["after"] = page["next"]
+
+    def watch(self, cursor="beginning", until_caught_up=False, **options):
+        """Yields each page of the feed as (changes, cursor). A change is (key, sort key, siblings)."""
+        while True:
+            changes, accept = [], {"Accept": "application/x-ndjson"}
+            try:
+                with self._send("GET", ["changes"], {**options, "from": cursor}, headers=accept) as response:
+                    # A cut connection can leave half a line.
+                    for line in (json.loads(text) for text in response if text.endswith(b"\n")):
+                        if "problem" in line:
+                            raise DynamoError(line["problem"])
+                        if "key" in line:
+                            changes.append((line["key"], line.get("sort"), _siblings(line)))
+                            continue
+                        yield changes, line["cursor"]
+                        if until_caught_up and line["caughtUp"]:
+                            return
+                        changes, cursor = [], line["cursor"]
+            except (DynamoError, *NETWORK_ERRORS) as error:
+                if isinstance(error, DynamoError) and error.status not in RETRYABLE:
+                    raise
+            time.sleep(1)
+
+    def _read(self, key, options):
+        with self._send("GET", ["keys", key], options, allowed=(300, 404)) as response:
+            return _siblings(json.load(response)), response.headers["ETag"]
+
+    def _send(self, method, path, options, body=None, headers=None, allowed=()):
+        """Tries each node in turn, but never repeats a write that may have taken effect."""
+        route = "/".join(urllib.parse.quote(part, safe="") for part in ["buckets", self.name, *path])
+        query = urllib.parse.urlencode({k: str(v).lower() if isinstance(v, bool) else v for k, v in options.items()})
+        headers = {**self.headers, "Content-Type": "application/json", **(headers or {})}
+        for node in self.nodes:
+            request = urllib.request.Request(f"{node}/{route}?{query}", body and body.encode(), headers, method=method)
+            try:
+                return urllib.request.urlopen(request, timeout=self.timeout)
+            except urllib.error.HTTPError as response:
+                if response.status in allowed:
+                    return response
+                with response:
+                    is_problem = "json" in response.headers.get_content_type()
+                    problem = json.load(response) if is_problem else {"detail": response.reason}
+                failure = DynamoError({**problem, "status": response.status})
+            except NETWORK_ERRORS as error:
+                refused = isinstance(getattr(error, "reason", None), ConnectionRefusedError)
+                failure = DynamoError(
+                    {"status": 503, "code": "unavailable", "detail": f"{node}: {error}", "mayHaveTakenEffect": not refused})
+            if failure.status not in RETRYABLE:
+                break
+            self.nodes = [other for other in self.nodes if other != node] + [node]
+            if method != "GET" and failure.may_have_taken_effect:
+                break
+        raise failure
+
+
+def _siblings(document):
+    return [json.loads(value) for value in document.get("values", [])] + document.get("data", [])
