@@ -4,7 +4,7 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Client.Indexes;
 
-/// <summary>The keys of one version of an index in one site. The layout is permanent (docs/use/indexes.md).</summary>
+/// <summary>The keys of one version of an index in one site. The layout is permanent (docs/internals/key-formats.md).</summary>
 internal sealed class IndexLayout(string site, string source, string name, int version)
 {
     private const string BucketPrefix = "indexes.";

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Dynamo.Core.Ring;
 
-/// <summary>The order-preserving encodings of numbers and tuples. They are permanent (docs/use/queries.md).</summary>
+/// <summary>The order-preserving encodings of numbers and tuples. They are permanent (docs/internals/key-formats.md).</summary>
 internal static partial class SortKeyFormat
 {
     private const int MaxExponent = 499;

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The sort key encodings of docs/use/queries.md, which give the same bytes as the .NET client.
+"""The sort key encodings of docs/internals/key-formats.md, which give the same bytes as the .NET client.
 
 Import the functions, or run the file to check them against the test vectors in sort_keys.json.
 """

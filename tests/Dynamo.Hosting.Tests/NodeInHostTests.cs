@@ -40,7 +40,6 @@ public sealed class NodeInHostTests : IDisposable
         }
     }
 
-    /// <summary>As docs/use/client.md shows it.</summary>
     [Fact]
     public async Task A_test_s_node_takes_any_port_and_the_client_finds_it()
     {

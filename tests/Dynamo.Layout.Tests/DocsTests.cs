@@ -40,18 +40,32 @@ public sealed partial class DocsTests
     [Fact]
     public void Pages_for_users_name_no_test_classes()
     {
-        string[] internals = ["CONTRIBUTING.md", "architecture.md", "protocol.md", "storage-format.md", "testing.md"];
-        var pages = Repository.Pages.Where(page =>
-            !internals.Contains(Path.GetFileName(page)) && !page.Contains("decisions", StringComparison.Ordinal));
+        var pages = Repository.Pages.Where(page => page != "CONTRIBUTING.md" && FolderOf(page) is not ("internals" or "decisions"));
         Assert.All(pages, page => Assert.Empty(TestsNamedIn(page)));
     }
 
     [Fact]
-    public void The_readme_links_to_every_page()
+    public void The_index_links_to_every_page()
     {
-        var index = File.ReadAllText(Repository.At("README.md"));
-        var pages = Directory.EnumerateFiles(Repository.At("docs"), "*.md").Select(Path.GetFileName);
-        Assert.DoesNotContain(pages, page => !index.Contains($"(docs/{page})", StringComparison.Ordinal));
+        var index = File.ReadAllText(Repository.At("docs/README.md"));
+        var links = Repository.Pages.Where(page => page.StartsWith("docs", StringComparison.Ordinal) && FolderOf(page) != "decisions")
+            .Select(page => Path.GetRelativePath("docs", page).Replace('\\', '/')).Except(["README.md"]);
+        Assert.All(links, link => Assert.Contains($"({link})", index, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_pages_that_code_names_are_there()
+    {
+        var named = Repository.Projects.SelectMany(Repository.SourcesOf).SelectMany(source => PagePath().Matches(source.Text));
+        Assert.DoesNotContain(named.Select(match => match.Value), page => !File.Exists(Repository.At(page)));
+    }
+
+    [Fact]
+    public void The_metrics_page_explains_every_alert()
+    {
+        var page = File.ReadAllText(Repository.At("docs/reference/metrics.md"));
+        var alerts = File.ReadLines(Repository.At("ops/prometheus/alerts.yml")).SelectMany(line => line.Split("- alert: ").Skip(1));
+        Assert.All(alerts, alert => Assert.Contains(alert, page, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -70,6 +84,8 @@ public sealed partial class DocsTests
     private static IEnumerable<string> TestsNamedIn(string page) =>
         TestClass().Matches(File.ReadAllText(Repository.At(page))).Select(m => m.Value);
 
+    private static string? FolderOf(string page) => Path.GetFileName(Path.GetDirectoryName(page));
+
     // As GitHub makes them.
     private static string AnchorOf(string heading) =>
         string.Concat(heading.TrimStart('#').Trim().ToLowerInvariant().Where(c => char.IsLetterOrDigit(c) || c is ' ' or '-' or '_')).Replace(' ', '-');
@@ -80,4 +96,7 @@ public sealed partial class DocsTests
 
     [GeneratedRegex(@"\]\(([^)\s]+)\)")]
     private static partial Regex Link();
+
+    [GeneratedRegex(@"\bdocs/[\w/-]+\.md")]
+    private static partial Regex PagePath();
 }
