@@ -40,6 +40,24 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
     }
 
     [BrowserFact]
+    public async Task Fallbacks_are_named_only_if_the_ring_has_a_spare_node()
+    {
+        var page = await OpenAsync();
+        var endings = await page.EvaluateAsync<string>(
+            """
+            async () => {
+              const { judge } = await import('./verdict.js');
+              const ring = { partitions: 1, replicas: 3, table: [{ owners: ['n1', 'n2', 'n3'] }] };
+              return [[1, 1, 1], [1, 1, 1, 0], [1, 1, 1, 1]].map(owned => {
+                const nodes = owned.map((partitions, i) => ({ node: `n${i + 1}`, partitions, answers: i > 0, unseenBy: [] }));
+                return judge({ status: { nodes, staged: [] }, transfers: { left: 0 } }, ring).sentences.at(-1).split('; ')[1];
+              }).join(' ');
+            }
+            """);
+        Assert.Equal("no other node can stand in. no other node can stand in. fallbacks take the writes.", endings);
+    }
+
+    [BrowserFact]
     public async Task A_key_is_explained_with_the_keyboard_alone_and_its_name_stays_text()
     {
         const string key = "<img src=x onerror=\"document.body.remove()\">";

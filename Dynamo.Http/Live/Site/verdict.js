@@ -49,6 +49,10 @@ function thin(ring, nodes) {
   const there = new Set(nodes.filter(node => node.answers).map(node => node.node));
   const owners = ring.table.map(partition => partition.owners.filter(owner => there.has(owner)).length);
   const fewest = Math.min(...owners);
-  return fewest >= ring.replicas ? []
-    : [`In ${owners.filter(number => number === fewest).length} of ${ring.partitions} partitions ${fewest === 0 ? 'no owner answers' : `only ${fewest} of ${ring.replicas} owners answer${fewest === 1 ? 's' : ''}`}; fallbacks take the writes.`];
+  if (fewest >= ring.replicas) return [];
+  const answering = fewest === 0 ? 'no owner answers' : `only ${fewest} of ${ring.replicas} owners answer${fewest === 1 ? 's' : ''}`;
+  // A fallback is a node of the ring that does not own the partition.
+  const hasFallback = nodes.filter(node => node.answers && node.partitions > 0).length > fewest;
+  const writes = hasFallback ? 'fallbacks take the writes' : 'no other node can stand in';
+  return [`In ${owners.filter(number => number === fewest).length} of ${ring.partitions} partitions ${answering}; ${writes}.`];
 }
