@@ -6,7 +6,7 @@ namespace Dynamo.Cli.Tests;
 /// <summary>Renders a command tree as docs/reference/cli.md.</summary>
 internal static class ReferencePage
 {
-    // An option that this many commands define identically is described once, at the top.
+    // A parameter that this many commands define identically is described once, at the top.
     private const int MinCommonUses = 4;
 
     private const string Head = """
@@ -29,38 +29,30 @@ internal static class ReferencePage
         At a terminal, control characters in values are printed as `\x1b`; pipes and files get them unchanged. `list`
         prints binary keys as `0x…`, for `get --hex`. For keys of any kind, use `list --hex` or `--json`.
 
-        `--sort` makes a key an [item](../use/queries.md), and `--sort-type` encodes a number or a time as the client's helpers do.
-        A time without a zone is in UTC.
-
-        ```sh
-        dynamo put ann --sort 17 --sort-type number '3 apples'
-        dynamo query ann --sort-type number --descending --limit 20
-        dynamo list --items
-        ```
-
-        `watch` follows a bucket's [change feed](../use/feed.md), and `--json` prints the [lines of the HTTP
-        stream](../use/http.md#change-feed). With a cursor file, each run continues where the last one ended, and repeats the
-        page that a crash interrupted. The cursor is saved once a page is written, so lines that a pipe's reader has not
-        handled yet are lost if that reader crashes. Such a reader should save the cursors of `--json` itself, and pass
-        the last one to `--from`. Once connected, `watch` retries through an outage of any length, also with
+        To process a [change feed](../use/feed.md#follow-a-feed), use `watch --cursor-file FILE --exec COMMAND`: a plain pipe
+        loses lines if its reader crashes. Once connected, `watch` retries through an outage of any length, also with
         `--until-caught-up`.
-
-        ```sh
-        dynamo admin bucket shop --feed 24h
-        dynamo watch --bucket shop --cursor-file shop.cursor --until-caught-up >> changes.tsv
-        ```
         """;
+
+    // Options that commands take together are listed by the name of their group.
+    private static readonly (string Name, string[] Options)[] Groups =
+    [
+        ("connection", ["--contact", "--dir", "--hostname", "--timeout", "--json"]),
+        ("key", ["--bucket", "--hex", "--sort", "--sort-type"]),
+        ("quorum", ["--n", "--r", "--w", "--pr", "--pw", "--dw"]),
+    ];
 
     public static string Of(RootCommand root)
     {
         var commands = Descendants(root, "dynamo").ToArray();
-        var common = commands.SelectMany(c => Options(c.Command)).CountBy(Row)
+        var common = commands.SelectMany(c => Rows(c.Command)).CountBy(row => row)
             .Where(row => row.Value >= MinCommonUses).Select(row => row.Key).Order(StringComparer.Ordinal).ToArray();
         string[] blocks =
         [
             Head, "## dynamo", Escape(root.Description),
             string.Join(" · ", root.Subcommands.Where(c => !c.Hidden).Select(c => $"[{c.Name}](#dynamo-{c.Name})")),
             "### Common options", Table(common),
+            string.Join('\n', Groups.Select(g => $"- The *{g.Name}* options are `{string.Join(' ', g.Options)}`.")),
             .. commands.SelectMany(c => Section(c.Command, c.Path, common)),
         ];
         return string.Join("\n\n", blocks).ReplaceLineEndings("\n") + "\n";
@@ -72,17 +64,29 @@ internal static class ReferencePage
 
     private static IEnumerable<Option> Options(Command command) => command.Options.Where(o => !o.Hidden);
 
+    private static IEnumerable<string> Rows(Command command) => command.Arguments.Select(Row).Concat(Options(command).Select(Row));
+
+    /// <summary>The common options of a command, or those that all its subcommands take.</summary>
+    private static IEnumerable<string> CommonOptions(Command command, string[] common) => command.Subcommands.Count == 0
+        ? Options(command).Where(o => common.Contains(Row(o))).Select(o => o.Name)
+        : command.Subcommands.Where(c => !c.Hidden).Select(c => CommonOptions(c, common)).Aggregate((a, b) => a.Intersect(b));
+
     private static IEnumerable<string> Section(Command command, string path, string[] common)
     {
         yield return $"{new string('#', path.Split(' ').Length)} {path}";
         yield return Escape(command.Description);
         if (command.Arguments.Count > 0) yield return $"`{path} {string.Join(' ', command.Arguments.Select(Usage))}`";
 
-        var isCommon = Options(command).ToLookup(o => common.Contains(Row(o)));
-        string[] rows = [.. command.Arguments.Select(Row), .. isCommon[false].Select(Row)];
+        string[] rows = [.. Rows(command).Except(common)];
         if (rows.Length > 0) yield return Table(rows);
-        if (isCommon.Contains(true))
-            yield return $"[Common options](#common-options): `{string.Join(' ', isCommon[true].Select(o => o.Name))}`";
+
+        var inherited = CommonOptions(command.Parents.OfType<Command>().Single(), common);
+        string[] names = [.. CommonOptions(command, common).Except(inherited)];
+        if (names.Length == 0) yield break;
+        var groups = Groups.Where(g => g.Options.All(names.Contains)).ToArray();
+        var listed = groups.Select(g => g.Name).Concat(names.Except(groups.SelectMany(g => g.Options)).Select(name => $"`{name}`"));
+        var scope = command.Subcommands.Count > 0 ? " of all subcommands" : "";
+        yield return $"[Common options](#common-options){scope}: {string.Join(", ", listed)}";
     }
 
     private static string Table(string[] rows) => "| Parameter | Meaning |\n|---|---|\n" + string.Join('\n', rows);
