@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const RETRYABLE = [429, 503, 504];
+const READ_OPTIONS = ['sort', 'n', 'r', 'pr', 'timeout'];
 const UPDATE_ATTEMPTS = 20;
 const siblingsOf = document => (document.values ?? []).map(value => JSON.parse(value)).concat(document.data ?? []);
 
@@ -34,9 +35,9 @@ export class Bucket {
 
   /** Stores and returns change(siblings). Starts again if another writer was first. */
   async update(key, change, options = {}) {
-    const { ttl, ...readOptions } = options;
+    const readOptions = Object.fromEntries(Object.entries(options).filter(([name]) => READ_OPTIONS.includes(name)));
     for (let attempt = 1; ; attempt++) {
-      const { siblings, etag } = await this.#read(key, readOptions);
+      const { siblings, etag } = await this.#read(key, { ...readOptions, 'allow-stale': false });
       const headers = siblings.length > 0 ? { 'If-Match': etag } : { 'If-None-Match': '*' };
       const value = await change(siblings);
       try {

@@ -9,6 +9,7 @@ import urllib.request
 
 RETRYABLE = (429, 503, 504)
 NETWORK_ERRORS = (OSError, http.client.HTTPException)
+READ_OPTIONS = ("sort", "n", "r", "pr", "timeout")
 UPDATE_ATTEMPTS = 20
 
 
@@ -37,8 +38,9 @@ class Bucket:
 
     def update(self, key, change, **options):
         """Stores and returns change(siblings). Starts again if another writer was first."""
+        read_options = {name: options[name] for name in READ_OPTIONS if name in options}
         for attempt in range(1, UPDATE_ATTEMPTS + 1):
-            siblings, etag = self._read(key, {name: value for name, value in options.items() if name != "ttl"})
+            siblings, etag = self._read(key, {**read_options, "allow-stale": False})
             condition = {"If-Match": etag} if siblings else {"If-None-Match": "*"}
             value = change(siblings)
             try:
