@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>docs/learn/tutorial.md and data-modelling.md, pasted by a reader: their packages, programs and output.</summary>
+/// <summary>The tutorial and the pages that build on it, pasted by a reader: their packages, programs and output.</summary>
 [Collection(Crowd.Nodes)]
 public sealed partial class TutorialTests : IDisposable
 {
@@ -14,7 +14,7 @@ public sealed partial class TutorialTests : IDisposable
     {
         var root = RootOf();
         var port = Cli.FreePorts(3);
-        var (page, modelling) = (await PageAsync("tutorial.md"), await PageAsync("data-modelling.md"));
+        var page = await PageAsync("learn/tutorial.md");
         var commands = Blocks(page, "sh");
         var (program, shown) = (Blocks(page, "csharp").Single(), Blocks(page, ""));
 
@@ -35,16 +35,19 @@ public sealed partial class TutorialTests : IDisposable
         Cli.Kill(_dynamo.Processes()[0]);
         Assert.Equal(Expected(shown[1]), await PasteAsync("dotnet run --no-build"));
 
-        await File.WriteAllTextAsync(Path.Combine(_dynamo.Folder, "Program.cs"), string.Concat(Blocks(modelling, "csharp")));
-        await PasteAsync($"""
-            clone/artifacts/tools/{Blocks(modelling, "sh").Single().TrimEnd()} --timeout 30s
-            dotnet build --no-restore -v q -warnaserror
-            """);
-        Assert.Equal(string.Concat(Blocks(modelling, "text")), await PasteAsync("dotnet run --no-build"));
+        foreach (var sequel in await Task.WhenAll(PageAsync("learn/data-modelling.md"), PageAsync("use/indexes.md")))
+        {
+            await File.WriteAllTextAsync(Path.Combine(_dynamo.Folder, "Program.cs"), string.Concat(Blocks(sequel, "csharp")));
+            await PasteAsync($"""
+                clone/artifacts/tools/{Blocks(sequel, "sh").Single().TrimEnd()} --timeout 30s
+                dotnet build --no-restore -v q -warnaserror
+                """);
+            Assert.Equal(string.Concat(Blocks(sequel, "text")), await PasteAsync("dotnet run --no-build"));
+        }
 
         async Task<string> PageAsync(string name)
         {
-            var text = await File.ReadAllTextAsync(Path.Combine(root, "docs", "learn", name));
+            var text = await File.ReadAllTextAsync(Path.Combine(root, "docs", name));
             text = Port().Replace(text, m => $"127.0.0.1:{port + int.Parse(m.Groups[1].Value)}");
             // On a machine that runs other tests, compiling the client can outlast its default timeout.
             return Replaced(text, $":{port + 2}\")", $":{port + 2},Timeout=30s\")");
