@@ -114,8 +114,8 @@ internal sealed partial class SortFieldReader(SortField sort, Action<string> war
         if (TimeSyntax.LosesDigits(text)) Report(text, "is cut to 7 digits of a second");
         if (written is { Kind: DateTimeKind.Unspecified, TimeOfDay.Ticks: > 0 } && times.Zone is null)
             Report(text, "has no zone and is read as UTC; for another zone, pass --time-zone");
-        if (written.Kind == DateTimeKind.Unspecified && times.Zone?.IsAmbiguousTime(written) is true)
-            Report(text, "occurs twice in --time-zone, and is read as standard time");
+        if (written.Kind == DateTimeKind.Unspecified && times.Zone?.Repeats(written) is true)
+            Report(text, "occurs twice in --time-zone, and is read as the later of the two");
         return times.Parse(text);
     }
 

@@ -42,11 +42,8 @@ internal sealed class ImportSortOptions
         if (paths.Contains("")) throw new UsageException("--sort must not be empty");
         var types = _type.Of(parsed, paths.Length);
         var times = new TimeSyntax(ZoneOf(ValueFor(_zone, SortType.Time)), ValueFor(_format, SortType.Time));
-        if (times.Format is { } format && !TimeSyntax.IsFormat(format))
-        {
-            throw new UsageException(
-                $"--time-format '{format}' is not dmy, mdy, unix-s, unix-ms, unix-us, unix-ns or a format such as yyyy-MM-dd");
-        }
+        if (times.Format is { } format && TimeSyntax.FaultOf(format) is { } fault)
+            throw new UsageException($"--time-format '{format}' {fault}");
         var point = ValueFor(_decimalSeparator, SortType.Number)?[0];
         return [.. paths.Select((path, i) =>
             new SortField(path, i < types.Length ? types[i] : null) { Times = times, DecimalSeparator = point })];
@@ -56,6 +53,6 @@ internal sealed class ImportSortOptions
             ? throw new UsageException($"{option.Name} requires --sort-type {$"{type}".ToLowerInvariant()}") : value;
     }
 
-    private static TimeZoneInfo? ZoneOf(string? name) => name is null ? null : TimeSyntax.ZoneNamed(name)
-        ?? throw new UsageException($"--time-zone '{name}' is no zone of this machine, and no offset such as +01:00");
+    private static ZoneRules? ZoneOf(string? name) => name is null ? null : ZoneRules.Named(name)
+        ?? throw new UsageException($"--time-zone '{name}' is neither a zone like Europe/Berlin nor an offset like +01:00");
 }

@@ -9,7 +9,7 @@ namespace Dynamo.Cli.Options;
 /// <see cref="DayFirst"/>, <see cref="MonthFirst"/>, a key of <see cref="UnixUnits"/> or a custom format of .NET; null:
 /// any notation that has one reading.
 /// </param>
-internal sealed partial record TimeSyntax(TimeZoneInfo? Zone = null, string? Format = null)
+internal sealed partial record TimeSyntax(ZoneRules? Zone = null, string? Format = null)
 {
     public const string DayFirst = "dmy", MonthFirst = "mdy";
     private const DateTimeStyles Styles = DateTimeStyles.AdjustToUniversal | DateTimeStyles.AllowWhiteSpaces;
@@ -22,15 +22,9 @@ internal sealed partial record TimeSyntax(TimeZoneInfo? Zone = null, string? For
 
     public static TimeSyntax Default { get; } = new();
 
-    /// <returns>Null: the name is neither an offset nor a zone that this machine knows.</returns>
-    public static TimeZoneInfo? ZoneNamed(string name) =>
-        DateTimeOffset.TryParseExact($"2000 {name}", ["yyyy zzz", "yyyy zz"], null, default, out var fixedOffset)
-            ? TimeZoneInfo.CreateCustomTimeZone(name, fixedOffset.Offset, name, name)
-            : TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone) ? zone : null;
-
-    /// <summary>A custom format needs a year, or the sort keys would depend on the day of the import.</summary>
-    public static bool IsFormat(string format) => format is DayFirst or MonthFirst || UnixUnits.ContainsKey(format)
-        || (format.Contains("yy", StringComparison.Ordinal) && !format.Contains('%'));
+    /// <inheritdoc cref="CustomTimeFormat.FaultOf"/>
+    public static string? FaultOf(string format) =>
+        format is DayFirst or MonthFirst || UnixUnits.ContainsKey(format) ? null : CustomTimeFormat.FaultOf(format);
 
     /// <summary>The format of a number that is a Unix time from 1980 to 2100; null: it is none in any unit.</summary>
     public static string? UnixFormatOf(string text) => UnixUnits.Keys.FirstOrDefault(
@@ -46,8 +40,7 @@ internal sealed partial record TimeSyntax(TimeZoneInfo? Zone = null, string? For
     public DateTimeOffset? Parse(string text) => ParseWritten(text) switch
     {
         null => null,
-        { Kind: DateTimeKind.Unspecified } local when Zone is { } zone =>
-            zone.IsInvalidTime(local) ? null : new DateTimeOffset(TimeZoneInfo.ConvertTimeToUtc(local, zone), TimeSpan.Zero),
+        { Kind: DateTimeKind.Unspecified } local when Zone is { } zone => zone.InstantOf(local),
         { } utc => new DateTimeOffset(utc, TimeSpan.Zero),
     };
 

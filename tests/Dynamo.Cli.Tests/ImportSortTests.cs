@@ -3,7 +3,6 @@ using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Input;
 using Dynamo.Cli.Options;
 using Dynamo.Client;
-using Dynamo.Tests.Support;
 
 namespace Dynamo.Cli.Tests;
 
@@ -46,17 +45,15 @@ public sealed class ImportSortTests
     public void An_ambiguous_time_is_a_bad_record(string cell, string advice) =>
         Assert.EndsWith(advice, Import($"k;s\na;{cell}", new SortField("s", SortType.Time)).Rows[^1], StringComparison.Ordinal);
 
-    [LinuxFact]
+    [Fact]
     public void A_zone_applies_to_the_times_that_name_none()
     {
-        var berlin = new SortField("s", SortType.Time) { Times = new(TimeSyntax.ZoneNamed("Europe/Berlin")) };
+        var berlin = new SortField("s", SortType.Time) { Times = new(ZoneRules.Named("Europe/Berlin")) };
         var (rows, notices) =
             Import("k,s\na,2024-07-01\na,2024-07-01 12:00Z\na,2024-10-27 02:30\na,2024-03-31 02:30", berlin);
         Assert.Equal(["2024-06-30T22:00", "2024-07-01T12:00", "2024-10-27T01:30"], rows[..3].Select(key => key[..16]));
         Assert.EndsWith("does not exist in --time-zone", rows[3], StringComparison.Ordinal);
         Assert.Contains("occurs twice", Assert.Single(notices), StringComparison.Ordinal);
-        Assert.Equal(new TimeSpan(-3, -30, 0), TimeSyntax.ZoneNamed("-03:30")!.BaseUtcOffset);
-        Assert.Null(TimeSyntax.ZoneNamed("Mars/Olympus"));
     }
 
     [Theory]
