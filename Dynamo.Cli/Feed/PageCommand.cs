@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Text;
 using Dynamo.Cli.Shared;
 
 namespace Dynamo.Cli.Feed;
@@ -39,13 +38,9 @@ internal sealed class PageCommand(string command)
 
     private Process Start()
     {
-        var start = OperatingSystem.IsWindows()
-            ? new ProcessStartInfo(Path.Combine(Environment.SystemDirectory, "cmd.exe"), $"/d /s /c \"{command}\"")
-            : new ProcessStartInfo("/bin/sh", ["-c", command]);
-        (start.RedirectStandardInput, start.StandardInputEncoding) = (true, new UTF8Encoding(false));
         try
         {
-            return Process.Start(start)!;
+            return UserShell.Start(command);
         }
         catch (Win32Exception e)
         {

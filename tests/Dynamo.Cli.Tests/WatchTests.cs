@@ -4,6 +4,8 @@ using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Ring;
+using Dynamo.Host;
+using Dynamo.Remoting;
 using Dynamo.Testing;
 using Dynamo.Tests.Support;
 
@@ -32,6 +34,21 @@ public sealed class WatchTests : IDisposable
         Task FollowAsync(string command) => new FeedFollower(
             _ => AsyncEnumerable.Repeat(new FeedPage([], "next", IsCaughtUp: true), 1),
             _ => new PageCommand(command).RunAsync(lines, default), Assert.Fail, CursorFile.Open(Path)).RunAsync(Shop, default);
+    }
+
+    [LinuxFact]
+    public async Task The_command_of_a_page_inherits_none_of_the_program_s_settings()
+    {
+        // Field 41 is the scheduling policy. A shell that SIGPIPE ends has the status 141.
+        var report = new PageCommand($"(umask; cut -d' ' -f41 /proc/self/stat; sh -c 'kill -PIPE $$'; echo $?) > '{Path}'");
+        await report.RunAsync([], default);
+        var before = await File.ReadAllLinesAsync(Path);
+
+        FileRights.DenyOthers();
+        BatchScheduling.Enable();
+        await report.RunAsync([], default);
+
+        Assert.Equal([before[0], before[1], "141"], await File.ReadAllLinesAsync(Path));
     }
 
     [LinuxFact]
