@@ -17,8 +17,9 @@ namespace Dynamo.Http.Feed;
 /// filter, it reopens the feed at its cursor, which can only repeat events.
 /// </summary>
 /// <param name="isEvents">Server-sent events; otherwise NDJSON.</param>
+/// <param name="lastEventId">The id that a reader of events resumes from, if any.</param>
 internal sealed class FeedResponse(
-    HttpContext http, DynamoClient client, FeedShare share, RequestSettings settings, bool isEvents)
+    HttpContext http, DynamoClient client, FeedShare share, RequestSettings settings, bool isEvents, string? lastEventId)
 {
     // Entries of the duplicate filter, and the size of one.
     private const int LargeFilter = 20_000;
@@ -41,6 +42,9 @@ internal sealed class FeedResponse(
 
     // Its part of the share's room for large filters.
     private long _extraBytes;
+
+    // The first event repeats the reader's id. By the HTML standard, a first event without an id would clear it.
+    private string? _firstId = lastEventId;
 
     private long HeldBytes => _memory.Lease.Bytes - _requestBytes;
 
@@ -132,12 +136,14 @@ internal sealed class FeedResponse(
         return KeyResults.WriteLinesAsync(http, lines.Select(Encode).ToAsyncEnumerable());
     }
 
-    // Only the end of a page has an id, so a reader that reconnects gets the whole page again.
+    // Only the end of a page has a new id, so a reader that reconnects gets the whole page again.
     private byte[] Encode(FeedLine line)
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(line, HttpJson.Plain.FeedLine);
         if (!isEvents) return json;
-        var fields = line.Cursor is { } cursor ? $"event: cursor\nid: {cursor}\n" : line.Problem is null ? "" : "event: problem\n";
+        var fields = line.Cursor is not null ? "event: cursor\n" : line.Problem is null ? "" : "event: problem\n";
+        if ((line.Cursor ?? _firstId) is { } id) fields += $"id: {id}\n";
+        _firstId = null;
         return [.. Encoding.UTF8.GetBytes(fields), .. "data: "u8, .. json, .. "\n"u8];
     }
 

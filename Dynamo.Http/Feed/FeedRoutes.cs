@@ -63,7 +63,8 @@ internal sealed class FeedRoutes(NodeAccess node, FeedShare share, CancellationT
             UntilCaughtUp = query.Flag("until-caught-up"),
         };
         var isEvents = MediaTypes.Preferred(http.Request, MediaTypes.Lines, MediaTypes.Events) == MediaTypes.Events;
-        if (isEvents && http.Request.Headers[LastEventId.Name].ToString() is { Length: > 0 } cursor) watch = watch with { From = cursor };
-        await new FeedResponse(http, node.Client, share, RequestOptions.Of(query), isEvents).SendAsync(watch, stopping);
+        var lastId = isEvents && http.Request.Headers[LastEventId.Name].ToString() is { Length: > 0 } id ? id : null;
+        await new FeedResponse(http, node.Client, share, RequestOptions.Of(query), isEvents, lastId)
+            .SendAsync(watch with { From = lastId ?? watch.From }, stopping);
     }
 }

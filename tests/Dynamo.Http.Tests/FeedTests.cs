@@ -80,8 +80,11 @@ public sealed class FeedTests(HttpNode node) : IClassFixture<HttpNode>
         Assert.Equal(("cursor", events[^1].Data.GetProperty("cursor").GetString()), (events[^1].EventType, events[^1].EventId));
 
         await node.PutAsync("/buckets/events/keys/b", "pear");
-        Assert.Equal("b", Assert.Single(await EventsAsync(events[^1].EventId!), IsChange).Data.GetProperty("key").GetString());
+        var resumed = await EventsAsync(events[^1].EventId!);
+        Assert.Equal("b", Assert.Single(resumed, IsChange).Data.GetProperty("key").GetString());
+        Assert.NotNull(resumed[0].EventId);
         var problem = Assert.Single(await EventsAsync("damaged"));
+        Assert.Equal("damaged", problem.EventId);
         Assert.Equal(("problem", "bad-cursor"), (problem.EventType, problem.Data.GetProperty("problem").GetProperty("code").GetString()));
 
         static bool IsChange(SseItem<JsonElement> item) => item.EventType == "message";
