@@ -49,11 +49,8 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         catch (Exception e)
         {
             Dispose();
-            if (e is not DllNotFoundException) throw;
-            throw new StoreException(
-                $"the RocksDB library cannot be loaded on {RuntimeInformation.RuntimeIdentifier}: "
-                + "set dynamo.storage.engine = sqlite", e)
-            { IsOfDisk = true };
+            if (e is not DllNotFoundException missing) throw;
+            throw NativeLibraries.LoadFailure("RocksDB", "set dynamo.storage.engine = sqlite", missing);
         }
     }
 

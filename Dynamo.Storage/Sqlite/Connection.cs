@@ -29,7 +29,14 @@ internal sealed class Connection : IDisposable
     /// <exception cref="StoreException">The file cannot be opened.</exception>
     public static Connection Open(string file, bool mayCreate)
     {
-        Batteries_V2.Init();
+        try
+        {
+            Batteries_V2.Init();
+        }
+        catch (DllNotFoundException e)
+        {
+            throw NativeLibraries.LoadFailure("SQLite", "every durable engine needs it, so check the installation", e);
+        }
         var flags = raw.SQLITE_OPEN_READWRITE | raw.SQLITE_OPEN_NOMUTEX | (mayCreate ? raw.SQLITE_OPEN_CREATE : 0);
         var code = raw.sqlite3_open_v2(file, out var handle, flags, Locking);
         var connection = new Connection(file, handle);
