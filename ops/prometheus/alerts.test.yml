@@ -1,6 +1,6 @@
 # Each alert is raised by what it is for, and silent before.
 rule_files: [alerts.yml]
-evaluation_interval: 1m
+evaluation_interval: 5m
 
 tests:
   - name: a healthy cluster raises nothing
@@ -35,9 +35,21 @@ tests:
       - { series: 'dynamo_link_lag_seconds{node="n1",datacenter="west"}', values: "1x60" }
       - { series: 'dynamo_datacenter_incomplete{node="n1",condition="seeding"}', values: "1x60" }
       - { series: 'dynamo_transfers_received_total{node="n1"}', values: "0x60" }
-      - { series: 'dynamo_backup_age_seconds{node="n1"}', values: "86400+60x60" }
+      - { series: 'dynamo_backup_age_seconds{job="dynamo", node="n1"}', values: "86400+60x60" }
     promql_expr_test:
       - { expr: "count(ALERTS) or vector(0)", eval_time: 60m, exp_samples: [{ labels: "{}", value: 0 }] }
+
+  - name: a backup job that never succeeds raises its alert until it does
+    interval: 5m
+    input_series:
+      - { series: 'up{job="dynamo", node="n1"}', values: "1x384" }
+      - { series: 'dynamo_backup_age_seconds{job="dynamo", node="n1"}', values: "_x378 0+300x6" }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 29h, exp_samples: [] }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 31h
+        exp_samples: [{ labels: '{alertname="DynamoBackupOld"}', value: 1 }]
+      - { expr: ALERTS, eval_time: 32h, exp_samples: [] }
 
   - name: each trouble raises its alert
     interval: 1m

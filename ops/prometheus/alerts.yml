@@ -137,9 +137,16 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "the data centre of {{ $labels.node }} is {{ $labels.condition }}: see 'dynamo admin status'" }
 
-      # For a nightly job. A cluster that has never had a backup has no such series.
+      # For a nightly job.
       - alert: DynamoBackupOld
         expr: min by (job) (dynamo_backup_age_seconds) > 30 * 3600
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "the last complete backup began {{ $value | humanizeDuration }} ago: see the backup job's log" }
+
+      # The age is absent until the first backup completes. Delete this rule if the cluster needs no backups.
+      - alert: DynamoBackupOld
+        expr: count by (job) (up{job="dynamo"}) unless on (job) dynamo_backup_age_seconds
+        for: 30h
+        labels: { severity: warning, backup: none }
+        annotations: { summary: "no node has reported a complete backup for 30 hours: see the backup job's log" }
