@@ -3,6 +3,8 @@ using System.Text.Json;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.DataTypes;
+using Dynamo.Client.Indexes;
+using Dynamo.Client.Typed;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Tests.Support;
@@ -41,6 +43,8 @@ public sealed class OldStoreTests : IDisposable
     [Theory]
     [InlineData("b9e9239e/feed", "stopped")]
     [InlineData("b9e9239e/feed", "killed")]
+    [InlineData("2eb76d04/feed", "stopped")]
+    [InlineData("2eb76d04/feed", "killed")]
     public async Task Items_and_a_feed_of_a_former_version_are_served_and_its_cursor_resumes(string kept, string store)
     {
         Versions.Unpack($"{kept}/{store}.tar.gz", _folder.At("n1/store.db"));
@@ -64,6 +68,7 @@ public sealed class OldStoreTests : IDisposable
     [Theory]
     [InlineData("5a4d7f9f/links")]
     [InlineData("b9e9239e/links")]
+    [InlineData("2eb76d04/links")]
     public async Task Linked_data_centres_of_a_former_version_stay_linked_and_send_what_was_pending(string kept)
     {
         foreach (var site in (string[])["east", "west"]) Versions.Unpack($"{kept}/{site}.tar.gz", _folder.At($"{site}/store.db"));
@@ -81,6 +86,24 @@ public sealed class OldStoreTests : IDisposable
         Assert.Equal("local/only-east = plum", await LineAsync(atEast, KeyOf("local/only-east")));
         await Assert.ThrowsAsync<DynamoBadRequestException>(() => atWest.GetAsync(KeyOf("local/only-east")));
         await Task.WhenAll(east.StopAsync(), west.StopAsync());
+    }
+
+    [Theory]
+    [InlineData("2eb76d04/index")]
+    public async Task An_index_of_a_former_version_serves_at_once_and_catches_up(string kept)
+    {
+        Versions.Unpack($"{kept}/stopped.tar.gz", _folder.At("n1/store.db"));
+        using var node = await StartAsync("n1", "");
+        await using var dynamo = await ConnectAsync(node);
+        var index = dynamo.Bucket("people", DynamoCodec.Text).Index("city", city => [city]);
+
+        Assert.Equal(["ada"], await FindAsync("Oslo"));
+        Assert.Empty(await FindAsync("Lima"));
+        await index.CatchUpAsync();
+        Assert.Equal(["late"], await FindAsync("Lima"));
+        await node.StopAsync();
+
+        ValueTask<List<string>> FindAsync(string city) => index.FindAsync(city).Select(match => match.Key).ToListAsync();
     }
 
     /// <summary>A key and what it holds: plain values, then those of data types.</summary>

@@ -7,6 +7,7 @@ using Dynamo.Client.Admin;
 using Dynamo.Client.DataTypes;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -27,7 +28,7 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
     private DynamoAdmin _admin = null!;
 
     /// <summary>The backups of later releases are of clusters into which that of 0.4.0 was restored.</summary>
-    public static TheoryData<string> Releases => ["e485c56", "3e7b019f", "5a4d7f9f", "b9e9239e"];
+    public static TheoryData<string> Releases => ["e485c56", "3e7b019f", "5a4d7f9f", "b9e9239e", "2eb76d04"];
 
     public async Task InitializeAsync()
     {
@@ -70,7 +71,7 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
         Assert.Equal("last", Text((await GetAsync("line", "logs")).Values));
         var cluster = await _admin.ClusterAsync(_node, Limit);
         Assert.Equal(ConflictMode.LastWriteWins, cluster.Bucket("logs").Options.Conflicts);
-        if (release == "b9e9239e")
+        if (release is "b9e9239e" or "2eb76d04")
             Assert.Equal("order-2", Text((await _client.GetAsync(new DynamoKey("u17", "orders") { Sort = "2" })).Values));
     }
 
@@ -95,6 +96,23 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
         Assert.Equal((name, old.Parts.Count - 1), (Assert.Single(removal!.Backups), removal.Parts));
         Assert.Empty(await catalog.CheckAsync(newer, null, default));
         copy.Delete(recursive: true);
+    }
+
+    [Theory]
+    [InlineData("2eb76d04/deltas")]
+    public async Task The_delta_backup_of_a_release_restores(string kept)
+    {
+        using var target = BackupTargets.Open(Versions.At(kept));
+        var catalog = new BackupCatalog(target);
+        var name = (await catalog.NamesAsync(default)).Max(StringComparer.Ordinal)!;
+        var backup = await catalog.ReadAsync(name, default);
+        Assert.True(backup.Parts.Count > backup.Partitions, "the backup has no deltas");
+
+        await new ClusterRestore(_admin, _node, target, Limit, merges: false, null, default).RunAsync(name);
+
+        foreach (var (key, values) in new[] { ("ada", "Oslo"), ("bo", "Rome"), ("cy", ""), ("late", "Lima") })
+            Assert.Equal(values, Text((await GetAsync(key, "people")).Values));
+        Assert.Equal(400, await _client.ListAsync("filler").CountAsync());
     }
 
     [Fact]
