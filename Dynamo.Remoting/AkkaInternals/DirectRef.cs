@@ -14,13 +14,13 @@ internal sealed class DirectRef(DirectRefProvider provider, Address local, Actor
 {
     private const int MaxStackBytes = 512;
     private readonly byte[] _path = encodedPath ?? Encoding.UTF8.GetBytes(path.ToSerializationFormat());
-    private SocketAssociationHandle? _connection;
+    private IDirectConnection? _connection;
 
     // Consecutive messages usually have the same sender. Only its path is kept: the sender of an ask holds the response.
     private CachedSender? _lastSender;
 
     /// <summary>Null: there is no association with the actor's system.</summary>
-    public SocketAssociationHandle? Connection =>
+    public IDirectConnection? Connection =>
         _connection is { IsOpen: true } open ? open : _connection = provider.ConnectionTo(Path.Address);
 
     /// <param name="encoded">The child's whole path, as a frame has it.</param>

@@ -12,12 +12,12 @@ namespace Dynamo.Remoting;
 public class DirectRefProvider(string systemName, Settings settings, EventStream eventStream)
     : RemoteActorRefProvider(systemName, settings, eventStream)
 {
-    private readonly ConcurrentDictionary<Address, SocketAssociationHandle> _connections = new();
+    private readonly ConcurrentDictionary<Address, IDirectConnection> _connections = new();
 
     /// <summary>The connection that Akka.Remote currently writes to for a remote system, if any.</summary>
-    internal SocketAssociationHandle? ConnectionTo(Address system) => _connections.GetValueOrDefault(system);
+    internal IDirectConnection? ConnectionTo(Address system) => _connections.GetValueOrDefault(system);
 
-    internal async Task UseUntilClosed(Address system, SocketAssociationHandle connection)
+    internal async Task UseUntilClosed(Address system, IDirectConnection connection)
     {
         _connections[system] = connection;
         await connection.Closed.ConfigureAwait(false);

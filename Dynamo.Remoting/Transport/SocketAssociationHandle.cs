@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
@@ -11,15 +10,14 @@ namespace Dynamo.Remoting;
 /// One connection. It starts reading once it has a listener, and ends on EOF or an error. A local close flushes pending
 /// writes, half-closes the socket and discards input until the peer closes too.
 /// </summary>
-internal sealed class SocketAssociationHandle : AssociationHandle
+internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnection
 {
-    private const int FramesUntilSettled = 1000;
     private readonly Wire _wire;
     private readonly SocketTransportSettings _settings;
     private readonly RemotingMetrics _metrics;
     private readonly ILoggingAdapter _log;
     private readonly Greetings _greetings;
-    private readonly DirectDelivery? _direct;
+    private readonly FastPath? _fastPath;
     private readonly InFlightBudget _budget;
     private readonly FrameReader _reader;
     private readonly FrameWriter _writer;
@@ -31,9 +29,6 @@ internal sealed class SocketAssociationHandle : AssociationHandle
     private volatile Address? _guest;
     private volatile bool _awaitsGreeting;
     private bool _awaitsHandshake;
-    private int _slowPathFrames;
-    private volatile bool _hasWritten;
-    private volatile bool _isRegistered;
 
     /// <param name="local">This end.</param>
     /// <param name="remote">The other end: as it was dialled, or as the socket says.</param>
@@ -51,7 +46,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         _metrics = metrics;
         _log = log;
         _greetings = greetings;
-        _direct = direct;
+        _fastPath = direct is null ? null : new FastPath(direct, this);
         _guard = settings.Tls is { } tls && wire.Certificate is { } certificate ? new CertificateGuard(tls, certificate, log) : null;
         _budget = budget;
         _reader = new FrameReader(wire, settings, metrics, _awaitsHandshake)
@@ -99,11 +94,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         if (_guard?.LetsOut(payload) == false) return true;
         if (payload.Length <= _settings.MaximumFrameSize)
         {
-            if (Handshake.IsOver(payload))
-            {
-                _hasWritten = true;
-                if (!_isRegistered) Register(payload);
-            }
+            _fastPath?.OnWrite(payload);
             // A full connection must not lose its heartbeats: the peer would take it for dead.
             var mark = Handshake.IsControl(payload) ? long.MaxValue : _settings.HighWaterMark;
             if (_writer.Write(OutgoingFrame.Of(payload.Memory), mark)) return true;
@@ -136,14 +127,6 @@ internal sealed class SocketAssociationHandle : AssociationHandle
         _reader.Lease?.Dispose();
         _writer.Complete();
         CloseInTime();
-    }
-
-    // Offers this connection to the fast path, under the recipient address of the first message written to it.
-    private void Register(ByteString payload)
-    {
-        if (!MessageFrame.TryRead(payload.Span, out var first) || !ActorPath.TryParse(Encoding.UTF8.GetString(first.Recipient), out var recipient)) return;
-        _isRegistered = true;
-        _ = _direct?.Provider?.UseUntilClosed(recipient.Address, this);
     }
 
     private async Task Run()
@@ -199,8 +182,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle
             }
         }
         // Only heartbeats can follow a handshake that has no response yet.
-        if (_leaving || _awaitsGreeting || (IsSettled() && _direct?.TryDeliver(payload, kept) == true)) return;
-        _slowPathFrames++;
+        if (_leaving || _awaitsGreeting || _fastPath?.TryDeliver(payload, kept) == true) return;
         _listener?.Notify(new InboundPayload(kept ?? ByteString.CopyFrom(payload)));
     }
 
@@ -215,10 +197,6 @@ internal sealed class SocketAssociationHandle : AssociationHandle
             _listener?.Notify(new InboundPayload(handshake));
         });
     }
-
-    // A response to the first request could reach Akka.Remote before it has registered this connection, and make it
-    // dial another. A write proves the registration; a read-only connection is trusted after a number of frames.
-    private bool IsSettled() => _hasWritten || _slowPathFrames >= FramesUntilSettled;
 
     /// <summary>Bytes that the peer sent before may still be received, so the socket stays open for a short time.</summary>
     private void SendFailed(Exception e)

@@ -57,7 +57,8 @@ public sealed class TwoConnectionsTests : TransportTest
 
     private static DirectRefProvider ProviderOf(ActorSystem system) => (DirectRefProvider)((ExtendedActorSystem)system).Provider;
 
-    private static SocketAssociationHandle ConnectionOf(ActorSystem system, ActorSystem to) => ProviderOf(system).ConnectionTo(Given.AddressOf(to))!;
+    private static SocketAssociationHandle ConnectionOf(ActorSystem system, ActorSystem to) =>
+        (SocketAssociationHandle)ProviderOf(system).ConnectionTo(Given.AddressOf(to))!;
 
     private static IActorRef EchoOf(ActorSystem system, ActorSystem seenFrom) =>
         ((ExtendedActorSystem)seenFrom).Provider.ResolveActorRef($"{Given.AddressOf(system)}/user/echo");

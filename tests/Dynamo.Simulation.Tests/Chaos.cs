@@ -68,7 +68,8 @@ public sealed class Chaos
     public const string SiteLoss = "SiteLoss";
 
     private const string Refill = "Refill";
-    private static readonly LinkFaults Bad = new(TimeSpan.FromMicroseconds(50), TimeSpan.FromMilliseconds(40), Stalls: 0.02, Breaks: 0.002);
+    private static readonly LinkFaults Bad =
+        new(TimeSpan.FromMicroseconds(50), TimeSpan.FromMilliseconds(40), Stalls: 0.02, Breaks: 0.002, Backpressure: 0.1);
     private static readonly TimeSpan AimLimit = TimeSpan.FromSeconds(3);
 
     // Of a replica, a client's attempt, a request and readmission.

@@ -27,6 +27,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.DeletedStaysDeleted, "reaps+OldStoresTrusted" },
         { Rule.NoFalseSibling, "locks+ContextsIgnored" },
         { Rule.NothingWritten, "locks+FailuresSayNothingWritten" },
+        { Rule.NothingWritten, "locks+FastPathKeepsBuffer" },
         { Rule.LastWriteWins, "clock-bucket+RepeatedPutsLoseSilently" },
         { Rule.UpdatesApplyOnce, "data-types+ResentUpdatesAreNew" },
         { Rule.UpdatesApplyOnce, "data-types+UpdateLogsDropped" },

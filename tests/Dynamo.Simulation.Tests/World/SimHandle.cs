@@ -8,13 +8,15 @@ namespace Dynamo.Simulation.Tests.World;
 /// One end of a connection, with its machine's part: frames arrive whole and in order or not at all. Frames that a cut swallows are sent again at growing
 /// intervals; a closed end answers with a reset.
 /// </summary>
-internal sealed class SimHandle : AssociationHandle
+internal sealed class SimHandle : AssociationHandle, IDirectConnection
 {
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(120);
     private readonly SimWorld _world;
     private readonly DisassociateInfo _end;
     private readonly SimTransport _transport;
+    private readonly FastPath? _fastPath;
+    private readonly TaskCompletionSource _closed = new();
     private bool _awaitsGuest;
     private bool _awaitsGreeting;
 
@@ -28,6 +30,7 @@ internal sealed class SimHandle : AssociationHandle
         : base(from.Address, remote)
     {
         _transport = from;
+        _fastPath = from.Direct is null ? null : new FastPath(from.Direct, this);
         _awaitsGuest = from.IsGuest(remote);
         _end = _awaitsGuest ? DisassociateInfo.Shutdown : DisassociateInfo.Unknown;
         Process = from.Process;
@@ -40,6 +43,12 @@ internal sealed class SimHandle : AssociationHandle
     /// <summary>True at the end that dialled.</summary>
     public bool IsDialled { get; private init; }
 
+    public bool IsOpen => _isOpen;
+
+    public Task Closed => _closed.Task;
+
+    public long? ClientBacklog => null;
+
     private bool IsCut => _world.Network.IsCut(Process, _peer.Process);
 
     public static (SimHandle Here, SimHandle There) Pair(SimTransport from, SimTransport to)
@@ -51,9 +60,27 @@ internal sealed class SimHandle : AssociationHandle
         return (here, there);
     }
 
+    public bool TryWrite(OutgoingFrame frame)
+    {
+        if (_world.Network.Faults.Backpressure is > 0 and var share && _world.Network.Random.NextDouble() < share) return false;
+        using var bytes = new MemoryStream(frame.Length);
+        bytes.Write(frame.Before);
+        var copied = 0;
+        foreach (var (at, apart) in frame.Content.Apart)
+        {
+            bytes.Write(frame.Content.Written[copied..at]);
+            bytes.Write(apart.Span);
+            copied = at;
+        }
+        bytes.Write(frame.Content.Written[copied..]);
+        bytes.Write(frame.After);
+        return Write(UnsafeByteOperations.UnsafeWrap(bytes.GetBuffer()));
+    }
+
     public override bool Write(ByteString payload)
     {
         if (!_isOpen) return false;
+        _fastPath?.OnWrite(payload);
         Process.FramesSent++;
         Process.BytesSent += payload.Length;
         Process.LargestFrame = Math.Max(Process.LargestFrame, payload.Length);
@@ -163,7 +190,7 @@ internal sealed class SimHandle : AssociationHandle
                 (_awaitsGuest, _awaitsGreeting) = (false, true);
                 _transport.Greetings.Greet(RemoteAddress, () => _isOpen, Deliver);
             }
-            else if (!_awaitsGreeting) Deliver();
+            else if (!_awaitsGreeting && !TryFastPath(frame)) Deliver();
         });
 
         void Deliver()
@@ -172,6 +199,10 @@ internal sealed class SimHandle : AssociationHandle
             WhenRead(listener => listener.Notify(new InboundPayload(frame)));
         }
     }
+
+    // As from a socket, only a large frame has a buffer that its message may keep.
+    private bool TryFastPath(ByteString frame) => ReadHandlerSource.Task.IsCompleted
+        && _fastPath?.TryDeliver(frame.Span, frame.Length > FrameFormat.Large ? frame : null) == true;
 
     private void Lost()
     {
@@ -183,6 +214,7 @@ internal sealed class SimHandle : AssociationHandle
     private void Forget()
     {
         _isOpen = false;
+        _closed.TrySetResult();
         _world.Network.Closed(this);
     }
 

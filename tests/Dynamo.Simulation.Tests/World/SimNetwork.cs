@@ -5,7 +5,9 @@ namespace Dynamo.Simulation.Tests.World;
 /// <summary>Faults between two processes. Within a connection nothing is lost, doubled or overtaken: that is what TCP is for.</summary>
 /// <param name="Stalls">Share of frames, 0 to 1, that lose a packet and wait for it to be sent again, with all frames behind them.</param>
 /// <param name="Breaks">Share of frames, 0 to 1, on whose way something resets their connection.</param>
-public sealed record LinkFaults(TimeSpan MinDelay, TimeSpan MaxDelay, double Stalls = 0, double Breaks = 0)
+/// <param name="Backpressure">Share of messages, 0 to 1, that the fast path refuses, so that later ones overtake them.</param>
+public sealed record LinkFaults(
+    TimeSpan MinDelay, TimeSpan MaxDelay, double Stalls = 0, double Breaks = 0, double Backpressure = 0)
 {
     public static readonly LinkFaults None = new(TimeSpan.FromMicroseconds(50), TimeSpan.FromMicroseconds(200));
 }

@@ -20,6 +20,7 @@ public sealed class SimTransport : Transport
         _dialOnly = system.Settings.Config.GetStringList("akka.remote.dot-netty.tcp.dial-only", []);
         Process = SimWorld.ProcessOf(system.Settings.Config);
         Greetings = new Greetings(system);
+        Direct = Process.World.HasFastPath ? new DirectDelivery((ExtendedActorSystem)system) : null;
         SchemeIdentifier = "sim";
         MaximumPayloadBytes = 16 << 20;
         Address = new Address("sim", system.Name, Process.Name, Process.Port);
@@ -30,6 +31,8 @@ public sealed class SimTransport : Transport
     internal Address Address { get; }
 
     internal Greetings Greetings { get; }
+
+    internal DirectDelivery? Direct { get; }
 
     public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {

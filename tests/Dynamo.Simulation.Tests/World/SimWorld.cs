@@ -32,6 +32,7 @@ public sealed class SimWorld
     public SimWorld(int seed, bool keepLog = false)
     {
         Seed = seed;
+        HasFastPath = seed % 4 != 0;
         Random = new Random(seed);
         (_akkasRandom, _scheduling) = (Stream("akka"), Stream("scheduling"));
         Id = Guid.NewGuid().ToString("n");
@@ -60,6 +61,9 @@ public sealed class SimWorld
 
     /// <summary>Transports ignore commands to renew connections.</summary>
     public bool KeepsLinks { get; init; }
+
+    /// <summary>Messages bypass Akka.Remote's actors, as over the product's transport: in three seeds of four.</summary>
+    public bool HasFastPath { get; init; }
 
     /// <summary>Told of each message that arrives from another process.</summary>
     public Action<SimProcess, object>? Arrived { get; set; }

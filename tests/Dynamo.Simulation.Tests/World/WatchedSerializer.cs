@@ -7,11 +7,12 @@ using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Simulation.Tests.World;
 
 /// <summary>The product's serializer, which shows the world what arrives, and tampers with it when a rule is to be broken. Messages within a node do not pass through it.</summary>
-public sealed class WatchedSerializer : SerializerWithStringManifest
+public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSerializer
 {
     private readonly DynamoSerializer _real;
     private readonly SimProcess _process;
@@ -37,6 +38,17 @@ public sealed class WatchedSerializer : SerializerWithStringManifest
     public override byte[] ToBinary(object obj) => _real.ToBinary(Sent(_feeds.Sent(obj, _lastAsked)));
 
     public override object FromBinary(byte[] bytes, string manifest) => Received(_real.FromBinary(bytes, manifest));
+
+    public DirectBytes Write(object message) => _real.Write(Sent(_feeds.Sent(message, _lastAsked)));
+
+    public object Read(ReadOnlyMemory<byte> bytes, string manifest) => Received(_real.Read(bytes, manifest));
+
+    public object ReadLent(ReadOnlySpan<byte> lent, string manifest) => Received(
+        _world.Mutation == WireMutation.FastPathKeepsBuffer ? Overwritten(_real.ReadLent(lent, manifest))
+        : _real.ReadLent(lent, manifest));
+
+    private static object Overwritten(object message) => message is not ClientBatch batch ? message
+        : Changed(batch, put => put with { Value = new byte[put.Value.Length] });
 
     private object Sent(object message) => (_world.Mutation, message) switch
     {

@@ -223,4 +223,7 @@ public enum WireMutation
 
     /// <summary>No vouch arrives, so reaping needs all members at once.</summary>
     VouchesIgnored,
+
+    /// <summary>On the fast path, a put keeps its value in the receive buffer, which is then overwritten.</summary>
+    FastPathKeepsBuffer,
 }
