@@ -57,6 +57,8 @@ public sealed class HistoryChecker
     private void Check(Operation o)
     {
         if (o is { MayBeStale: true, AllowsStale: false }) Report(Rule.ReadsSeeWrites, o, "nobody allowed a stale response");
+        if (Tally.Judges(Rule.StrictQuorums, o is { IsWrite: true, IsOk: true, Quorum.PW: > 0 }) && o.Primaries < o.Quorum.PW)
+            Report(Rule.StrictQuorums, o, $"PW is {o.Quorum.PW}");
         switch (o.Verb, o.Ending)
         {
             case (Verb.Query, Ending.Ok) when o.Selection is { } selection:
@@ -87,7 +89,8 @@ public sealed class HistoryChecker
 
     private void CheckGet(Operation get)
     {
-        RequireOnly(RuleOf(get, get.IsFinal ? Rule.Durable : Rule.ReadsSeeWrites), get, get.Shown);
+        var rule = get.IsFinal ? Rule.Durable : get.Quorum.PR > 0 ? Rule.StrictQuorums : Rule.ReadsSeeWrites;
+        RequireOnly(RuleOf(get, rule), get, get.Shown);
         if (Tally.IsCounting) CountAbsences(get);
         foreach (var (number, times) in get.Shown.CountBy(number => number))
         {

@@ -5,6 +5,7 @@ public enum Rule
 {
     Durable,
     ReadsSeeWrites,
+    StrictQuorums,
     DeletedStaysDeleted,
     NoFalseSibling,
     NothingWritten,

@@ -22,6 +22,9 @@ internal static class Courses
     {
         ["HintsNotStored"] = new(Rule.Durable, Five, run => WriteToFallbacks(run, drops: false)),
         ["DropSkipsHints"] = new(Rule.DropHolds, Five, run => WriteToFallbacks(run, drops: true)),
+        ["BackupsSkipHints"] = new(Rule.BackupHolds, Five, BackUpHints),
+        ["PRIgnored"] = new(Rule.StrictQuorums, Three with { Shape = Five.Shape }, run => AskFallbacksStrictly(run, Verb.Get)),
+        ["PWIgnored"] = new(Rule.StrictQuorums, Five, run => AskFallbacksStrictly(run, Verb.Put)),
         ["CachesOvertakenReads"] = new(Rule.Durable, Three with { HasColdReads = true }, RaceReadsWithCommits),
         ["IgnoresGaps"] = new(Rule.ReadsSeeWrites, Three, run => ReadWithoutHolders(run, allowsStale: false)),
         ["StaleNotMarked"] = new(Rule.ReadsSeeWrites, Three, run => ReadWithoutHolders(run, allowsStale: true)),
@@ -39,7 +42,8 @@ internal static class Courses
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
     };
 
-    private static IReadOnlyList<Violation> WriteToFallbacks(ScriptedRun run, bool drops)
+    /// <returns>The key's primaries, which run but have no room for the hints.</returns>
+    private static SimNode[] WriteOnlyHints(ScriptedRun run)
     {
         var key = new Key(Workload.Scratch, "k");
         var primaries = run.Cluster.PrimariesOf(key.Stored);
@@ -47,6 +51,37 @@ internal static class Courses
         run.Put(key);
         foreach (var node in primaries) node.Disk.Room = DiskRoom.DeletesOnly;
         run.Start(primaries);
+        return primaries;
+    }
+
+    private static IEnumerable<Violation> BackUpHints(ScriptedRun run)
+    {
+        WriteOnlyHints(run);
+        var backups = new BackupOperator(run.Cluster, run.Workload, new Random(1));
+        Assert.Null(run.Await(backups.TryBackUpAsync(run.Nodes)));
+        return backups.CheckContents();
+    }
+
+    // The only primary that runs has missed the put.
+    private static IReadOnlyList<Violation> AskFallbacksStrictly(ScriptedRun run, Verb verb)
+    {
+        var key = new Key(Workload.Plain, "k");
+        var primaries = run.Cluster.PrimariesOf(key.Stored);
+        run.Cluster.World.StallsRepair = true;
+        run.Kill(primaries[2]);
+        run.Put(key);
+        run.Pass(6);
+        run.Kill(primaries[..2]);
+        run.Start(primaries[2]);
+        // The client may try each dead primary first.
+        foreach (var _ in run.Nodes)
+            run.Await(run.Workload.SendAsync(run.Workload.Endpoints[0], isStrict: true, new Operation(verb, key)));
+        return run.Check();
+    }
+
+    private static IReadOnlyList<Violation> WriteToFallbacks(ScriptedRun run, bool drops)
+    {
+        var primaries = WriteOnlyHints(run);
         if (drops) run.Cluster.Finish(Simulation.BucketOperatorOf(run.Cluster, run.Workload, Scenario.Usual).DropAsync());
         foreach (var node in primaries) node.Disk.Room = DiskRoom.Enough;
         Assert.Empty(Simulation.Await(run.Cluster, Scenario.Usual, run.Stores.Obstacles));

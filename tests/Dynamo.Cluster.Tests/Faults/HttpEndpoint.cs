@@ -148,7 +148,7 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
         };
         o.Error = o.IsOk ? null : (string?)body["detail"];
         o.Context = (string?)body["context"] ?? "";
-        o.Primaries = Math.Max(o.Quorum.PW, Items(body["took"]).Count(took => (string?)took["as"] == "primary"));
+        o.Primaries = body["took"] is { } receipt ? Items(receipt).Count(took => (string?)took["as"] == "primary") : o.Quorum.PW;
         o.Shown =
         [
             .. Items(body["values"]).Select(value => Values.NumberOf(o.Key, (string)value!)),

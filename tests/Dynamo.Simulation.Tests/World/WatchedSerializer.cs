@@ -124,6 +124,9 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
                 scan with { Max = scan.Max & ~ScanRequest.WithLiveness },
             (WireMutation.UpdatesDoNotRead, ClientBatch batch) =>
                 Changed(batch, p => p with { Quorum = p.Quorum with { R = 1 } }),
+            (WireMutation.PRIgnored, ClientBatch batch) =>
+                new ClientBatch([.. batch.Requests.Select(r => r with { Quorum = r.Quorum with { PR = 0 } })]),
+            (WireMutation.PWIgnored, ClientBatch batch) => Changed(batch, p => p with { Quorum = p.Quorum with { PW = 0 } }),
             (WireMutation.OldOwnersSuffice, ClientBatch batch) when OwnRing() is { IsSettled: false } =>
                 new ClientBatch([.. batch.Requests.Select(r => r with { Quorum = r.Quorum with { PR = 0, PW = 0 } })]),
             (WireMutation.BothPlansWin, GossipDelta delta) when IsRival(delta.Difference.Ring) => delta with { Difference = delta.Difference with { Ring = RingVersion.None } },

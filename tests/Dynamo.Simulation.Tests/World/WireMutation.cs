@@ -226,4 +226,10 @@ public enum WireMutation
 
     /// <summary>On the fast path, a put keeps its value in the receive buffer, which is then overwritten.</summary>
     FastPathKeepsBuffer,
+
+    /// <summary>Fallbacks count towards PR.</summary>
+    PRIgnored,
+
+    /// <summary>Fallbacks count towards PW.</summary>
+    PWIgnored,
 }
