@@ -9,6 +9,9 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
 {
     private readonly DynamoSession _session = client.Session();
 
+    /// <summary>Of the values of plain puts.</summary>
+    public string? ContentType { get; init; }
+
     public bool Supports(Verb verb) => verb != Verb.PutIfPresent;
 
     public Task SendAsync(IReadOnlyList<Operation> operations) => Task.WhenAll([.. operations.Select(SendAsync)]);
@@ -21,6 +24,7 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
         {
             WaitFor = o.WaitFor,
             AllowStale = o.AllowsStale,
+            ContentType = o.Verb == Verb.Put ? ContentType : null,
         };
         o.MayRepeat = resendsPuts && o is { IsWrite: true, Verb: not (Verb.Update or Verb.Retract) };
         try

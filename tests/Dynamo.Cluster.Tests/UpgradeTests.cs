@@ -1,10 +1,7 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
-using System.Text;
 using System.Text.Json;
 using Dynamo.Client;
-using Dynamo.Client.DataTypes;
 using Dynamo.Core.Membership;
+using Dynamo.Tests.Checker;
 using Xunit.Abstractions;
 
 namespace Dynamo.Cluster.Tests;
@@ -45,6 +42,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         for (var node = 0; node < 5; node++)
         {
             _dynamo.Program = after;
+            await DoneAsync("admin", "can-stop", $"n{node + 1}", "--wait", "1m", "--lease", "10m", "--timeout", "30s");
             Cli.Signal(_dynamo.Processes()[node], "TERM");
             // Until it has ended there is nothing to start.
             await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("up", "--detach")).Status == 0, Limit);
@@ -63,12 +61,9 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
             }
         }
         await load.StopAsync();
-        output.WriteLine($"{load.Figures}{Environment.NewLine}{string.Join(Environment.NewLine, versions)}");
-        Assert.True(load.Failures.Count == 0, string.Join('\n', load.Failures));
-        // While a node is down, a fallback acknowledges up to half of the puts of its keys.
-        Assert.InRange(load.CheckedShare, 0.5, 1);
-        Assert.Empty(await load.LostAsync());
-        await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit);
+        await VerifyAsync(load);
+        output.WriteLine($"{load.Tally}\n{string.Join('\n', versions)}");
+        Assert.NotEqual(0, load.Tally.CountOf(Rule.StrictQuorums));
         Assert.Equal(OldLevel, await LevelAsync());
         // Rollback: the release opens the store of a crashed upgraded node.
         _dynamo.Program = before;
@@ -83,8 +78,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         _dynamo.Program = after;
         for (var node = 0; node < 3; node++) await CrashAndRestartAsync(node);
         await Waiting.UntilAsync(async () => await LevelAsync() == NewLevel, Limit);
-        await load.PutByOldClientAsync("after-the-rise");
-        Assert.Empty(load.Failures);
+        await load.PutByOldClientAsync();
         var refused = await _dynamo.RunAsync("get", "cart", "--r", "4", "--json", "--timeout", "30s");
         Assert.Matches("""^{"code":"bad-request",.*"field":"r","limit":"from 1 to 3",""", refused.Errors);
         _dynamo.Program = before;
@@ -140,7 +134,8 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
     private async Task VerifyAsync(UpgradeLoad load)
     {
         await Waiting.UntilAsync(async () => (await _dynamo.RunAsync("admin", "verify")).Status == 0, Limit);
-        Assert.Empty(await load.LostAsync());
+        var faults = await load.CheckAsync();
+        Assert.True(faults.Length == 0, string.Join('\n', faults));
     }
 
     private async Task<string> VersionsAsync()
@@ -154,138 +149,6 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         var outcome = await _dynamo.RunAsync(arguments);
         Assert.True(outcome.Status == 0, $"dynamo {string.Join(' ', arguments)}: {outcome.Status}, {outcome.Errors}");
         return outcome.Output;
-    }
-}
-
-/// <summary>Writers that remember what was acknowledged: new keys, one key that each replaces again and again, and a counter for each.</summary>
-internal sealed class UpgradeLoad
-{
-    private const int Writers = 4;
-
-    // Old nodes must take values with a content type as coordinators, as replicas, and after a rollback.
-    private static readonly RequestSettings Text = new() { ContentType = "text/plain" };
-    private readonly DynamoClient _dynamo;
-    private readonly Process _oldClient;
-    private readonly Task<string?> _oldError;
-    private readonly CancellationTokenSource _over = new();
-    private readonly ConcurrentDictionary<string, string> _acknowledged = new();
-    private readonly ConcurrentQueue<string> _failures = new();
-    private readonly Task _running;
-    private int _calls;
-    private int _readBacks;
-    private int _strictReads;
-    private long _slowest;
-
-    public UpgradeLoad(DynamoClient dynamo, Process oldClient)
-    {
-        (_dynamo, _oldClient, _oldError) = (dynamo, oldClient, oldClient.StandardError.ReadLineAsync());
-        _running = Task.WhenAll(Enumerable.Range(0, Writers).Select(WriteAsync));
-    }
-
-    public IReadOnlyCollection<string> Failures => _failures;
-
-    public string Figures => $"{_calls} calls, {_failures.Count} failed, the slowest took {_slowest} ms; {_acknowledged.Count} keys"
-        + $"; {_strictReads} of {_readBacks} overwrites were read back strictly";
-
-    /// <summary>The share of the overwrites that were read back at strict quorums.</summary>
-    public double CheckedShare => (double)_strictReads / _readBacks;
-
-    public Task GoesOnAsync(TimeSpan limit)
-    {
-        var enough = Volatile.Read(ref _calls) + 200;
-        return Waiting.UntilAsync(() => Task.FromResult(Volatile.Read(ref _calls) >= enough), limit);
-    }
-
-    public async Task StopAsync()
-    {
-        await _over.CancelAsync();
-        await _running;
-        _over.Dispose();
-    }
-
-    /// <summary>The keys that do not hold what was acknowledged last.</summary>
-    public async Task<IReadOnlyList<string>> LostAsync()
-    {
-        var lost = new ConcurrentQueue<string>();
-        await Parallel.ForEachAsync(_acknowledged, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (last, _) =>
-        {
-            if (await ReadAsync(last.Key) is var read && read != last.Value)
-                lost.Enqueue($"{last.Key}: '{read}' in place of '{last.Value}'");
-        });
-        return [.. lost];
-    }
-
-    public Task PutByOldClientAsync(string value) => CallAsync($"old:{value}", value, async key =>
-    {
-        if (!_oldError.IsCompleted)
-        {
-            await _oldClient.StandardInput.WriteLineAsync($"put {key} {value}");
-            await Task.WhenAny(_oldClient.StandardOutput.ReadLineAsync(), _oldError);
-        }
-        if (_oldError.IsCompleted) Assert.Fail($"the old client failed: {await _oldError}");
-    });
-
-    private async Task WriteAsync(int writer)
-    {
-        var put = new PutResult(DynamoContext.None, W: 0, Took: []);
-        // A rate limit. Unlimited writers would take the CPU that restarting nodes need.
-        using var rate = new PeriodicTimer(TimeSpan.FromMilliseconds(70 + (20 * writer)));
-        for (var i = 0; await rate.WaitForNextTickAsync() && !_over.IsCancellationRequested; i++)
-        {
-            var value = $"{i}";
-            if (writer == 0) await PutByOldClientAsync(value);
-            await CallAsync($"new:{writer}:{i}", value, async key => await _dynamo.PutAsync(key, Encoding.UTF8.GetBytes(value), DynamoContext.None, Text));
-            await CallAsync($"again:{writer}", value, async key =>
-                put = await _dynamo.PutAsync(key, Encoding.UTF8.GetBytes(value), put.Context));
-            await CallAsync($"count:{writer}", $"{i + 1}", async key => await _dynamo.ApplyAsync(key, DynamoUpdate.Increment()));
-            await CallAsync($"again:{writer}", value, key => ReadBackAsync(key, value, put));
-        }
-    }
-
-    // A plain get must succeed. It may be stale if a fallback answers for a slow primary, so the check needs PR.
-    private async Task ReadBackAsync(string key, string value, PutResult put)
-    {
-        Interlocked.Increment(ref _readBacks);
-        try
-        {
-            if (put.Took.Count(node => node.FallbackFor is null) >= 2)
-            {
-                Assert.Equal(value, await ReadAsync(key, new RequestSettings(PR: 2)));
-                Interlocked.Increment(ref _strictReads);
-            }
-        }
-        catch (DynamoQuorumException)
-        {
-            // One primary is restarting, and another has stalled for so long that it is believed down.
-        }
-        await ReadAsync(key);
-    }
-
-    private async Task CallAsync(string key, string value, Func<string, Task> call)
-    {
-        var clock = Stopwatch.StartNew();
-        try
-        {
-            await call(key);
-            _acknowledged[key] = value;
-        }
-        catch (Exception e) when (e is DynamoException or Xunit.Sdk.XunitException)
-        {
-            _failures.Enqueue($"{key} = {value}: {e.Message}");
-        }
-        Interlocked.Increment(ref _calls);
-        InterlockedMax(ref _slowest, clock.ElapsedMilliseconds);
-    }
-
-    private async Task<string> ReadAsync(string key, RequestSettings? settings = null)
-    {
-        var got = await _dynamo.GetAsync(key, settings);
-        return string.Join('|', got.Values.Select(v => Encoding.UTF8.GetString(v.Span)).Concat(got.Data.Select(d => d is CounterData c ? $"{c.Value}" : $"{d}")));
-    }
-
-    private static void InterlockedMax(ref long of, long value)
-    {
-        for (var seen = Volatile.Read(ref of); seen < value;) seen = Interlocked.CompareExchange(ref of, value, seen) is var now && now == seen ? value : now;
     }
 }
 
