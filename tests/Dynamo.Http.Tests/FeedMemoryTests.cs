@@ -105,6 +105,19 @@ public sealed class FeedMemoryTests : IAsyncLifetime
         Assert.Equal("", await idle.RestAsync());
     }
 
+    [Fact]
+    public async Task A_peer_that_never_reads_does_not_delay_the_stop_of_the_node()
+    {
+        await StallAsync();
+        using var idle = await FeedReader.OpenAsync(Node, "b", "from=now");
+        (var node, _node) = (Node, null);
+
+        // A node that waited for its streams would take its whole request timeout.
+        await node.DisposeAsync().WaitAsync(Long / 2);
+
+        await Assert.ThrowsAnyAsync<IOException>(_open[0].RestAsync);
+    }
+
     private static void Until(Func<bool> condition) => Assert.True(SpinWait.SpinUntil(condition, Long));
 
     private static string Token(string role, ReadOnlySpan<byte> token) =>
