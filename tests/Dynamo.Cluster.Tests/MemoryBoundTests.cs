@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Dynamo.Client;
-using Dynamo.Tests.Support;
 using Xunit.Abstractions;
 
 namespace Dynamo.Cluster.Tests;
@@ -13,7 +12,7 @@ public sealed class MemoryBoundTests(ITestOutputHelper output)
     // The hash trees are checkpointed after 1,000,000 changes.
     private const int Keys = 1_150_000;
 
-    [MemoryFact]
+    [Fact]
     public async Task A_node_stays_within_its_budget_across_a_checkpoint_of_two_tree_layers()
     {
         using var dynamo = new Cli();
@@ -50,11 +49,4 @@ public sealed class MemoryBoundTests(ITestOutputHelper output)
             return node.PeakWorkingSet64 >> 20;
         }
     }
-}
-
-public sealed class MemoryFactAttribute : LinuxFactAttribute
-{
-    public MemoryFactAttribute() =>
-        Skip ??= Environment.GetEnvironmentVariable("DYNAMO_MEMORY_TEST") == "1"
-            ? null : "takes minutes: set DYNAMO_MEMORY_TEST=1";
 }

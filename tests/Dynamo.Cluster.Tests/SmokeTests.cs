@@ -1,9 +1,7 @@
-[assembly: AssemblyTrait("Level", "Long")]
-
 namespace Dynamo.Cluster.Tests;
 
-/// <summary>The one process test that runs at the first level, and on every platform.</summary>
-[Trait("Level", "Smoke")]
+/// <summary>The one process test that runs among the quick tests, and on every platform.</summary>
+[Trait("Level", "Quick")]
 public sealed class SmokeTests
 {
     [Xunit.Fact]

@@ -58,6 +58,7 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
     }
 
     [BrowserFact]
+    [Trait("Level", "Gate")]
     public async Task A_key_is_explained_with_the_keyboard_alone_and_its_name_stays_text()
     {
         const string key = "<img src=x onerror=\"document.body.remove()\">";
@@ -78,6 +79,7 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
     }
 
     [BrowserFact]
+    [Trait("Level", "Gate")]
     public async Task Buckets_keys_and_siblings_are_browsed_and_stay_text()
     {
         const string bucket = "<b>a/b";

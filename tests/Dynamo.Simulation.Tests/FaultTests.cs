@@ -7,18 +7,15 @@ namespace Dynamo.Simulation.Tests;
 public sealed class FaultTests(ITestOutputHelper output) : Judging(output)
 {
     [Fact]
-    public void After_faults_nothing_acknowledged_is_lost_and_replicas_agree()
-    {
-        var runs = Judged("usual");
-        AssertReached(runs.Sum(r => r.LoadedTrees));
-        Output.WriteLine($"{runs.Sum(r => r.LoadedTrees)} nodes found the hash trees that they had saved");
-    }
+    public void After_faults_nothing_acknowledged_is_lost_and_replicas_agree() =>
+        AssertReached("usual", run => run.LoadedTrees > 0);
 
     [Fact]
     public void Writes_survive_the_loss_of_one_disk_after_another() =>
-        AssertReached(Judged("losses").Sum(run => run.SuccessiveLosses));
+        AssertReached("losses", run => run.SuccessiveLosses > 0);
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void With_resent_puts_nothing_acknowledged_is_lost_and_fewer_fail()
     {
         Judged("resends-puts");

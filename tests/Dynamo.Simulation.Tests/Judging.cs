@@ -4,57 +4,49 @@ using Xunit.Abstractions;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>The common part of tests with random runs. More seeds: DYNAMO_SEEDS=1000; one seed again: DYNAMO_SEED=17.</summary>
-[Trait("Level", "Seeded")]
+[Trait("Kind", "Seeded")]
 public abstract class Judging(ITestOutputHelper output)
 {
+    private const int MaxSeed = 35;
+
     // A seed always gives the same run (ReplayTests), so tests share the results.
     private static readonly ConcurrentDictionary<(string Scenario, int Seed), Lazy<SimulationRun>> Known = new();
 
     protected ITestOutputHelper Output { get; } = output;
 
+    /// <summary>The scenario's fixed seeds run in this process, so that a debugger sees them; many seeds run in workers.</summary>
     protected IReadOnlyList<SimulationRun> Judged(string scenario)
     {
-        var runs = Runs(scenario);
-        foreach (var run in runs) Output.WriteLine(run.ToString());
-        var broken = runs.Where(r => r.Faults.Count > 0).Select(r => $"{scenario} {r.Seed}: {string.Join("; ", r.Faults)}").ToArray();
-        Assert.True(broken.Length == 0, $"""
-            {string.Join('\n', broken)}
-            One of them again: DYNAMO_LOG=/tmp dotnet {typeof(Judging).Assembly.Location} {scenario} SEED
-            """);
-        return runs;
-    }
-
-    /// <summary>Asserts that the runs reached the case under test. A single seed need not reach it.</summary>
-    protected static void AssertReached(long count) =>
-        Assert.True(count > 0 || Simulation.IsOne, "no run reached the case under test");
-
-    /// <summary>Runs the seeds in this process, so that a debugger sees them; many seeds run in as many processes as there are cores.</summary>
-    protected static IReadOnlyList<SimulationRun> Runs(string scenario)
-    {
-        var all = Simulation.Seeds(SeedsOf(scenario));
-        if (Simulation.Asked is null)
-        {
-            Parallel.ForEach(
-                Partitioner.Create(all, EnumerablePartitionerOptions.NoBuffering), new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount },
-                seed => _ = Known.GetOrAdd(
-                    (scenario, seed), new Lazy<SimulationRun>(() => Simulation.Run(seed, Scenario.Named(scenario)))).Value);
-        }
+        var seeds = Simulation.IsOne || Simulation.Asked is not null ? Simulation.Seeds(0) : FixedSeeds(scenario);
+        if (Simulation.Asked is null) Parallel.ForEach(seeds, seed => RunOf(scenario, seed));
         else
         {
-            Workers.Run([.. all.Where(s => !Known.ContainsKey((scenario, s))).Select(s => (scenario, s))], (_, run) => Known[(scenario, run.Seed)] = new(run));
+            Workers.Run(
+                seeds.Select(seed => (scenario, seed)).Where(run => !Known.ContainsKey(run)),
+                (_, run) => Known[(scenario, run.Seed)] = new(run));
         }
-        return [.. all.Select(s => Known[(scenario, s)].Value)];
+        return [.. seeds.Select(seed => Judge(scenario, seed))];
     }
 
-    private static int SeedsOf(string scenario) => scenario switch
+    /// <summary>Judges further seeds until a run reaches the case under test. A single seed need not reach it.</summary>
+    protected void AssertReached(string scenario, Func<SimulationRun, bool> reaches, string what = "the case under test") =>
+        Assert.True(
+            Judged(scenario).Any(reaches) || Simulation.IsOne
+            || Enumerable.Range(1, MaxSeed).Any(seed => reaches(Judge(scenario, seed))),
+            $"no seed of {scenario} up to {MaxSeed} reached {what}");
+
+    // Seeds differ by scenario, since runs of one seed share their draws, and their message path.
+    private static int[] FixedSeeds(string scenario) =>
+        [.. Enumerable.Range(1 + (scenario.Sum(letter => letter) % (MaxSeed - 1)), 2)];
+
+    private static SimulationRun RunOf(string scenario, int seed) =>
+        Known.GetOrAdd((scenario, seed), new Lazy<SimulationRun>(() => Simulation.Run(seed, Scenario.Named(scenario)))).Value;
+
+    private SimulationRun Judge(string scenario, int seed)
     {
-        "everything" => 35,
-        "usual" or "resends-puts" or "refills" or "lasting" or "linked" => 20,
-        "operators" => 16,
-        "strict" => 15,
-        "clock-bucket" or "reaps" or "changes-ring" or "reaps-and-changes-ring" => 10,
-        "bursts" => 8,
-        "fleet" => 1,
-        _ => 3,
-    };
+        var run = RunOf(scenario, seed);
+        Assert.True(run.Faults.Count == 0, $"{string.Join('\n', run.Faults)}\n{Program.ReplayLine(scenario, seed)}");
+        Output.WriteLine($"{scenario} {run}");
+        return run;
+    }
 }

@@ -84,6 +84,7 @@ public sealed class MutationTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Mutations))]
+    [Trait("Level", "Soak")]
     public void The_rule_catches_the_mutation(Rule rule, string mutant)
     {
         var caught = (
@@ -97,6 +98,7 @@ public sealed class MutationTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Level", "Quick")]
     public void Each_promise_of_the_manual_names_a_rule_and_one_of_its_mutations()
     {
         var tested = Mutations.Select(row => $"| `{row[0]}` | `{((string)row[1]).Split('+')[1]}` |")

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Dynamo.Tests.Checker;
 
@@ -24,9 +25,11 @@ public static class Program
             ScaleFigures.Print();
             return 0;
         }
+        if (args is ["search", var time] && uint.TryParse(time, out var seconds)) return SearchNewSeeds(seconds) ? 0 : 1;
         if (args.Length is < 2 or > 3 || !(args[0] == All || Scenario.Find(args[0]) is not null) || !int.TryParse(args[1], out var first) || !int.TryParse(args[^1], out var last) || last < first)
         {
             Console.Error.WriteLine($"usage: Dynamo.Simulation.Tests ({All}|{string.Join('|', Scenario.Names)}) FIRST-SEED [LAST-SEED]");
+            Console.Error.WriteLine("       Dynamo.Simulation.Tests search SECONDS");
             return 2;
         }
         (string Scenario, int Seed)[] asked = [.. Enumerable.Range(first, last - first + 1).Select(seed => (args[0] == All ? Scenario.NameFor(seed) : args[0], seed))];
@@ -37,11 +40,22 @@ public static class Program
             Console.Write(Tally.Sum([run.Judged]));
             return run.Faults.Count == 0 ? 0 : 1;
         }
-        return Search(asked, mustCover: args[0] == All && asked.Length >= MinSeedsToCover) ? 0 : 1;
+        return Search(asked, mustCover: args[0] == All) ? 0 : 1;
+    }
+
+    internal static string ReplayLine(string scenario, int seed) =>
+        $"replay: DYNAMO_LOG=/tmp dotnet {typeof(Program).Assembly.Location} {scenario} {seed}";
+
+    private static bool SearchNewSeeds(uint seconds)
+    {
+        var (first, clock) = (Random.Shared.Next(1_000_000, 1_000_000_000), Stopwatch.StartNew());
+        Console.WriteLine($"searching from seed {first} for {seconds} s");
+        var seeds = Enumerable.InfiniteSequence(first, 1).TakeWhile(_ => clock.Elapsed.TotalSeconds < seconds);
+        return Search(seeds.Select(seed => (Scenario.NameFor(seed), seed)), mustCover: true);
     }
 
     // A search that is interrupted (Ctrl+C, SIGTERM) shows what it has found so far.
-    private static bool Search((string Scenario, int Seed)[] asked, bool mustCover)
+    private static bool Search(IEnumerable<(string Scenario, int Seed)> asked, bool mustCover)
     {
         using var stop = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
@@ -66,7 +80,8 @@ public static class Program
         Console.WriteLine($"{runs.Count} runs, {broken.Count} with faults: {string.Join(", ", broken)}\n\n{MeetingTable.Of(runs)}");
         var coverage = new Coverage(runs.Select(run => run.Covered), Chaos.FaultNames);
         var tally = Tally.Sum(runs.Select(run => run.Judged));
-        string[] empty = mustCover ? [.. coverage.EmptyCells, .. tally.IdleRules.Select(rule => $"{rule}")] : [];
+        string[] empty = mustCover && runs.Count >= MinSeedsToCover
+            ? [.. coverage.EmptyCells, .. tally.IdleRules.Select(rule => $"{rule}")] : [];
         Console.WriteLine($"{coverage}\n{tally}{(empty.Length > 0 ? $"\nnot covered: {string.Join(", ", empty)}" : "")}");
         return broken.Count == 0 && empty.Length == 0;
 
@@ -89,5 +104,6 @@ public static class Program
     {
         Console.WriteLine($"{scenario} {run}");
         foreach (var fault in run.Faults) Console.WriteLine($"  {fault}");
+        if (run.Faults.Count > 0) Console.WriteLine($"  {ReplayLine(scenario, run.Seed)}");
     }
 }

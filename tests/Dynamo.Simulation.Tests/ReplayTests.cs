@@ -10,6 +10,7 @@ public sealed class ReplayTests
     [InlineData("usual")]
     [InlineData("reaps")]
     [InlineData("everything")]
+    [Trait("Level", "Soak")]
     public void The_same_seed_gives_the_same_events_twice(string scenario)
     {
         var kept = Scenario.Named(scenario) with { KeepsLog = true };
@@ -23,6 +24,7 @@ public sealed class ReplayTests
     [InlineData("usual", 3)]
     [InlineData("reaps", 4)]
     [InlineData("everything", 5)]
+    [Trait("Level", "Soak")]
     public void The_same_seed_gives_the_same_events_in_another_process(string scenario, int seed)
     {
         var here = Simulation.Run(seed, Scenario.Named(scenario));

@@ -59,14 +59,13 @@ public sealed record Scenario
         },
     };
 
-    private static readonly string[] Special = [.. ByName.Keys.Except(["everything", "fleet"])];
+    public static IReadOnlyList<string> Names { get; } = [.. ByName.Keys];
 
-    public static IEnumerable<string> Names => ByName.Keys;
-
-    /// <summary>The scenario of a seed when all are searched: odd seeds run the special cases in turn, but for the fleet.</summary>
-    public static string NameFor(int seed) =>
-        seed % 16 == 0 ? "linked" : seed % 8 == 0 ? "operators" : seed % 8 == 4 ? "lasting"
-        : seed % 2 == 0 ? "everything" : Special[seed / 2 % Special.Length];
+    /// <summary>
+    /// The scenario of a seed when all are searched: each in turn. The turn shifts after every fourth round, so that no
+    /// scenario is tied to one message path (<see cref="SimWorld.HasFastPath"/>).
+    /// </summary>
+    public static string NameFor(int seed) => Names[(seed + (seed / Names.Count / 4)) % Names.Count];
 
     public static Scenario Named(string name) => Find(name) ?? throw new ArgumentException($"no scenario is called {name}", nameof(name));
 

@@ -10,12 +10,21 @@ public sealed class ScenarioTests(ITestOutputHelper output) : Judging(output)
 
     [Theory]
     [MemberData(nameof(Scenarios))]
-    public void Every_promise_holds(string scenario) => AssertReached(Judged(scenario).Sum(run => run.Acked));
+    public void Every_promise_holds(string scenario) => AssertReached(scenario, run => run.Acked > 0);
+
+    [Fact]
+    public void A_search_shares_its_seeds_evenly_and_each_scenario_meets_both_message_paths()
+    {
+        var seeds = Enumerable.Range(5_000_001, 16 * Scenario.Names.Count).ToLookup(Scenario.NameFor);
+
+        Assert.All(Scenario.Names, name => Assert.InRange(seeds[name].Count(), 15, 17));
+        Assert.All(Scenario.Names, name => Assert.InRange(seeds[name].Count(seed => seed % 4 == 0), 2, 6));
+    }
 
     [Fact]
     public void Every_rule_judges_something()
     {
-        var tally = Tally.Sum(Scenario.Names.SelectMany(Runs).Select(run => run.Judged));
+        var tally = Tally.Sum(Scenario.Names.SelectMany(Judged).Select(run => run.Judged));
 
         Output.WriteLine($"{tally}");
         if (!Simulation.IsOne) Assert.Empty(tally.IdleRules);

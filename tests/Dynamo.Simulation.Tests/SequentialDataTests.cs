@@ -9,7 +9,7 @@ namespace Dynamo.Simulation.Tests;
 /// One client updates and deletes values of all types while one node after the other is down and returns stale.
 /// With R + W > N each value must equal its <see cref="DataModel"/>.
 /// </summary>
-[Trait("Level", "Seeded")]
+[Trait("Kind", "Seeded")]
 public sealed class SequentialDataTests
 {
     private const int Keys = 30;

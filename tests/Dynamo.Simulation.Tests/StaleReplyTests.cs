@@ -6,8 +6,8 @@ using Dynamo.Simulation.Tests.World;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>A replica's disk stalls while the coordinator restarts, so its replies reach the next process.</summary>
-[Trait("Level", "Smoke")]
-[Trait("Level", "Seeded")]
+[Trait("Level", "Quick")]
+[Trait("Kind", "Seeded")]
 public sealed class StaleReplyTests
 {
     private const int Puts = 10;

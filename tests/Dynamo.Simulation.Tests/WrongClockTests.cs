@@ -6,7 +6,7 @@ using Dynamo.Simulation.Tests.World;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>One of three clocks is an hour off. Its node coordinates some keys and is a replica of the rest.</summary>
-[Trait("Level", "Seeded")]
+[Trait("Kind", "Seeded")]
 public sealed class WrongClockTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);

@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 namespace Dynamo.Actors.Tests.AntiEntropy;
 
 /// <summary>One exchange between two nodes that hold the same million keys except ten: how much of the trees is compared, and how much is sent.</summary>
-[Trait("Level", "Long")]
+[Trait("Level", "Soak")]
 public sealed class MillionKeysTests(SerializerFixture fixture, ITestOutputHelper output) : SerializerTest(fixture)
 {
     private const int Keys = 1_000_000;

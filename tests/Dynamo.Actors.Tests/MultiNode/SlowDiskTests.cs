@@ -9,7 +9,7 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Actors.Tests.MultiNode;
 
 /// <summary>A slow disk does not look like a dead node: it holds up neither gossip nor the network. Each node has one disk thread, which is always busy.</summary>
-[Trait("Level", "Long")]
+[Trait("Level", "Soak")]
 public sealed class SlowDiskTests : Akka.TestKit.Xunit2.TestKit
 {
     private const int Readers = 4;

@@ -6,6 +6,7 @@ namespace Dynamo.Cluster.Tests.Faults;
 
 /// <summary>The checker trusts a recorded "no effect", so only a request that reached no node may get it.</summary>
 [Collection(Crowd.Nodes)]
+[Trait("Level", "Gate")]
 public sealed class HttpEndpointTests
 {
     private readonly int _port = Cli.FreePorts(1);

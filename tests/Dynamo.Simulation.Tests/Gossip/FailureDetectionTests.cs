@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Dynamo.Simulation.Tests.Gossip;
 
 /// <summary>The time until a crash is seen, and what is not mistaken for one, at default settings and without requests that would reveal it sooner.</summary>
-[Trait("Level", "Seeded")]
+[Trait("Kind", "Seeded")]
 public sealed class FailureDetectionTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

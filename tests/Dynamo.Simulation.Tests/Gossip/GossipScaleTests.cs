@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace Dynamo.Simulation.Tests.Gossip;
 
 /// <summary>Hundreds of real gossipers: how fast changes spread, and at what cost.</summary>
+[Trait("Level", "Soak")]
 public sealed class GossipScaleTests(ITestOutputHelper output)
 {
     private const int Nodes = 500;

@@ -7,7 +7,7 @@ namespace Dynamo.Storage.Tests.Sweep;
 public sealed class SweepTests
 {
     [CompilerFact]
-    [Trait("Level", "Long")]
+    [Trait("Level", "Gate")]
     public async Task A_sample_of_the_sweep_passes()
     {
         await using var report = new StringWriter();

@@ -1,1 +1,0 @@
-[assembly: AssemblyTrait("Level", "Long")]
