@@ -26,6 +26,7 @@ public sealed class BucketOperator(
                 0 or 1 => DropAsync(),
                 2 => SendBadPatchAsync(),
                 3 or 4 when NextQuorum is not null => SetQuorumAsync(NextQuorum()),
+                5 => ToggleTtlAsync(rivalAfter: TimeSpan.FromSeconds(0.3 * random.NextDouble())),
                 _ => ToggleTtlAsync(),
             });
             await workload.PauseAsync(TimeSpan.FromSeconds(6 * random.NextDouble()));
@@ -53,14 +54,32 @@ public sealed class BucketOperator(
         await PutBriefAsync();
     }
 
-    // Writes follow at once: they must get the new TTL, whichever node coordinates them.
-    public async Task ToggleTtlAsync()
+    /// <summary>Writes follow at once: they must get the new TTL, whichever node coordinates them.</summary>
+    /// <param name="rivalAfter">When a second command changes another option through the same node; null: never.</param>
+    public async Task ToggleTtlAsync(TimeSpan? rivalAfter = null)
     {
         _ttl = double.IsInfinity(_ttl) ? Workload.BriefTtl : double.PositiveInfinity;
-        await ChangeAsync(
-            new Operation(Verb.SetTtl, new Key(Workload.Brief, "")) { Ttl = _ttl },
-            options => WithTtl(options, _ttl));
+        var rival = Task.CompletedTask;
+        await RunAsync(new Operation(Verb.SetTtl, new Key(Workload.Brief, "")) { Ttl = _ttl }, contact =>
+        {
+            if (rivalAfter is { } delay) rival = SetSiblingLimitAsync(contact, delay, random.Next(20, 1000));
+            return ChangeAsync(contact, Workload.Brief, options => WithTtl(options, _ttl));
+        });
+        await rival;
         await PutBriefAsync();
+    }
+
+    private async Task SetSiblingLimitAsync(NodeAddress contact, TimeSpan delay, int limit)
+    {
+        await workload.PauseAsync(delay);
+        try
+        {
+            await ChangeAsync(contact, Workload.Brief, options => options with { WarnSiblings = limit });
+        }
+        catch (DynamoException)
+        {
+            // Whatever its outcome, this command must leave the TTL alone.
+        }
     }
 
     private static BucketOptions WithTtl(BucketOptions options, double ttl) =>
@@ -77,12 +96,13 @@ public sealed class BucketOperator(
         var change = new Operation(Verb.SetQuorum, new Key(bucket, "")) { Quorum = quorum };
         // The replicas take at least this long to adjust.
         if (quorum.N != workload.Quorums[bucket].N) history.Begin(ChangeOfN).End = history.Now + 3;
-        await ChangeAsync(change, options => options with { Quorum = quorum });
+        await RunAsync(change, contact => ChangeAsync(contact, bucket, options => options with { Quorum = quorum }));
         if (change.IsOk) workload.Quorums[bucket] = quorum;
     }
 
-    private Task ChangeAsync(Operation command, Func<BucketOptions, BucketOptions> change) => RunAsync(command, async contact =>
-        (await admin.ChangeBucketAsync(contact, command.Key.Bucket, change, Timeout)).Unreached.Select(node => node.Name));
+    private async Task<IEnumerable<string>> ChangeAsync(
+        NodeAddress contact, string bucket, Func<BucketOptions, BucketOptions> change) =>
+        (await admin.ChangeBucketAsync(contact, bucket, change, Timeout)).Unreached.Select(node => node.Name);
 
     private async Task RunAsync(Operation command, Func<NodeAddress, Task<IEnumerable<string>>> run)
     {

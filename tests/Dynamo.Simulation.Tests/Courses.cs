@@ -38,6 +38,8 @@ internal static class Courses
         ["CursorsNotExtended"] = new(Rule.FeedCursors, Three, FollowBeyondRetention),
         ["VouchesHideHints"] = new(Rule.DeletedStaysDeleted, Five with { Grace = TimeSpan.FromSeconds(4) }, DeleteBesideStuckHint),
         ["VouchesIgnored"] = new(Rule.Progress, new(Nodes: 8) { Grace = TimeSpan.FromSeconds(4) }, DeleteBesideOutages),
+        ["StopsIgnoreMoves"] = new(Rule.SafeStops, new(Nodes: 3), StopAfterRaisingN),
+        ["PatchesWriteBack"] = new(Rule.OptionsHold, new(Nodes: 3), ChangeTwoOptionsAtOnce),
         ["BothPlansWin"] = new(Rule.Convergence, Five, CommitRivalPlans),
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
     };
@@ -210,6 +212,40 @@ internal static class Courses
             run.Await(mirror.CatchUpAsync());
         }
         return mirror.Copy.Violations;
+    }
+
+    private static IEnumerable<Violation> StopAfterRaisingN(ScriptedRun run)
+    {
+        var buckets = Simulation.BucketOperatorOf(run.Cluster, run.Workload, Scenario.Usual);
+        var restart = new RollingRestart(run.Cluster, run.Workload);
+        run.Cluster.Finish(buckets.SetQuorumAsync(new(1, 1, 1), Workload.Plain));
+        run.Pass(30);
+        run.Put(Items);
+        run.Cluster.Finish(buckets.SetQuorumAsync(new(3, 2, 2), Workload.Plain));
+        for (var left = 60; !run.Await(restart.MayStopAsync(run.Nodes[2])); run.Pass(1)) Assert.NotEqual(0, left--);
+        return restart.UnsafeStops;
+    }
+
+    // The rival's order is slow, so it arrives after the change of the TTL has ended.
+    private static IReadOnlyList<Violation> ChangeTwoOptionsAtOnce(ScriptedRun run)
+    {
+        var (network, contact) = (run.Cluster.World.Network, run.Nodes[0]);
+        var buckets = Simulation.BucketOperatorOf(run.Cluster, run.Workload, Scenario.Usual);
+        var hasRead = false;
+        var rival = run.Cluster.Admin("rival").ChangeBucketAsync(contact.Address, Workload.Brief, options =>
+        {
+            if (!hasRead) network.Cut("rival", contact.Id.Name);
+            hasRead = true;
+            return options with { WarnSiblings = 50 };
+        }, TimeSpan.FromSeconds(10));
+        Assert.True(run.Cluster.World.RunUntil(() => hasRead, TimeSpan.FromSeconds(5)));
+        run.Cluster.Finish(buckets.ToggleTtlAsync());
+        network.Heal();
+        Assert.Equal(50, run.Await(rival).Options.WarnSiblings);
+        run.Put(new Key(Workload.Brief, "k"));
+        run.Pass(2 * Workload.BriefTtl);
+        run.Stores.ReadAll();
+        return run.Check();
     }
 
     private static IEnumerable<Violation> CommitRivalPlans(ScriptedRun run)

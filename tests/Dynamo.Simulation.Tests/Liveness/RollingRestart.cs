@@ -1,5 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -16,7 +17,7 @@ public sealed class RollingRestart(SimCluster cluster, Workload workload)
     private readonly DynamoAdmin _admin = cluster.Admin("restarter");
     private readonly HashSet<SimNode> _stopping = [];
 
-    /// <summary>Each stop that left a partition with fewer than R primaries that run and have no gap.</summary>
+    /// <summary>Each stop that left a partition with fewer than R primaries that run and have no gap, or a key without a copy.</summary>
     public List<Violation> UnsafeStops { get; } = [];
 
     public Task RunAsync() => Task.WhenAll(
@@ -55,10 +56,18 @@ public sealed class RollingRestart(SimCluster cluster, Workload workload)
             where others.Length < quorum.N
                 && others.Except(_stopping).Count(other => !other.Engine!.Gaps.Overlaps(range.First, range.Last)) < quorum.R
             select new Violation(Rule.SafeStops, $"{node.Id} may stop, and leaves too few replicas of token {range.First}")).Take(1));
+        UnsafeStops.AddRange((
+            from put in workload.History.Operations
+            where put is { Verb: Verb.Put, IsOk: true, Quorum.N: 1, Primaries: 1, Key.Bucket: Workload.Plain }
+                && node.State.ReplicasOf(put.Key.Stored, cluster.Shape.Default) > 1
+                && cluster.Members.All(member => Holds(member, put.Key) == (member == node))
+            select new Violation(Rule.SafeStops, $"{node.Id} may stop after a rise of N, with the only copy of {put}")).Take(1));
+
+        static bool Holds(SimNode member, Key key) => !member.Engine!.Read(new RecordKey(key.Stored)).Versions.Siblings.IsEmpty;
     }
 
     // As SIGTERM does, the drain lets the node hand off its hints.
-    private async Task<bool> MayStopAsync(SimNode node)
+    public async Task<bool> MayStopAsync(SimNode node)
     {
         try
         {
