@@ -1,6 +1,5 @@
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;

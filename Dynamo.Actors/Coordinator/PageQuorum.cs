@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
@@ -41,7 +40,7 @@ internal sealed class PageQuorum<TPage>
         if (request.TimeoutMs > 0 && request.TimeoutMs < whole.TotalMilliseconds) whole = TimeSpan.FromMilliseconds(request.TimeoutMs);
         _patience = (whole - (2 * _timeout)) / 2;
         QuorumGroup[][] byBucket =
-            [.. quorums.Select(quorum => BucketState.Of(view.State, quorum.Bucket, quorum.Rules).Quorums(view, partition, purpose))];
+            [.. quorums.Select(quorum => ReadQuorums.Of(view, quorum.Bucket, quorum.Rules, partition, purpose))];
         (_groups, _isChanging) = ([.. byBucket.SelectMany(groups => groups)], byBucket.Any(groups => groups.Length > 1));
         _allowsStale = request.Stale.Allow(view.State, bucket);
         _replicas =

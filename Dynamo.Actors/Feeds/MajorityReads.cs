@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
@@ -29,7 +28,7 @@ internal sealed class MajorityReads(
     /// <exception cref="StoreException">A record cannot be read.</exception>
     public (List<MajorityRead> Reads, long Bytes) Begin(FeedRead request, ClusterView view)
     {
-        var (bucket, gaps) = (BucketState.Of(view.State, request.Bucket, settings.Bucket), engine.Gaps);
+        var (options, gaps) = (view.State.OptionsOf(request.Bucket, settings.Bucket), engine.Gaps);
         var (groups, reads) = (new Dictionary<int, QuorumGroup[]>(), new List<MajorityRead>(request.Keys.Length));
         var (room, bytes) = (new ByteBudget(PageRoom.MaxBytes, request.Part > 0 ? 1 : FeedRead.MaxKeys), 0L);
         engine.NoteReads(request.Keys.Length);
@@ -40,8 +39,8 @@ internal sealed class MajorityReads(
             if (!room.TryTake(size)) break;
             bytes += size;
             if (!groups.TryGetValue(partition, out var majorities))
-                groups[partition] = majorities = bucket.Quorums(view, partition, ReadPurpose.Feed);
-            reads.Add(new MajorityRead(key, majorities, bucket.Options.Conflicts, own));
+                groups[partition] = majorities = ReadQuorums.Of(view, request.Bucket, options.Quorum, partition, ReadPurpose.Feed);
+            reads.Add(new MajorityRead(key, majorities, options.Conflicts, own));
             if (Completeness.Counts(gaps, key.Token) && Completeness.Counts(engine.Gaps, key.Token))
                 reads[^1].AnsweredSet(view.Self, own);
         }

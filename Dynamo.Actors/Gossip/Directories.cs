@@ -1,5 +1,4 @@
 using Dynamo.Actors.Settings;
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
@@ -15,6 +14,12 @@ internal static class Directories
         : new ClusterDirectory(
             settings.Cluster.Name, view.Self, view.State, hash, [.. view.Unreachable.Order()], settings.Bucket, settings.Limits.Requests);
 
-    public static BucketStates Answer(BucketStatesRequest request, DynamoSettings settings, ClusterState state) =>
-        new([.. request.Buckets.Take(BucketStatesRequest.MaxBuckets).Select(name => BucketState.Of(state, name, settings.Bucket))]);
+    public static BucketStates Answer(BucketStatesRequest request, DynamoSettings settings, ClusterState state) => new(
+    [
+        .. from name in request.Buckets.Take(BucketStatesRequest.MaxBuckets)
+           let bucket = state.BucketTable[name]
+           select new BucketReport(
+               name, bucket.Entry ?? new(0, settings.Bucket), bucket.Stale, bucket.Feed, state.Links.Scopes.GetValueOrDefault(name),
+               state.MoveOf(name)),
+    ]);
 }

@@ -1,6 +1,6 @@
 using Dynamo.Actors.Settings;
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Gossip;

@@ -9,9 +9,6 @@ namespace Dynamo.Actors.Gossip;
 public static class SavedState
 {
     private const string Name = "cluster";
-    private const string MovesName = "moves";
-    private const string LinksName = FormerName.SavedLinks;
-    private const string SiteName = "site";
     private const string EntriesName = "entries";
 
     // The open moves for 0.5.0, before an upgrade or after a rollback.
@@ -21,11 +18,13 @@ public static class SavedState
     public static ClusterState Load(IStorageEngine engine, DynamoSettings settings)
     {
         var state = Load(engine, settings, Name, StateCodec.ReadState) ?? ClusterState.Empty;
-        state = Load(engine, settings, MovesName, (ref from) => MoveCodec.ReadInto(state, ref from)) ?? state;
-        var links = Load(engine, settings, LinksName, LinkStateCodec.Read) ?? LinkState.Empty;
-        state = state.With(settings.Storage.Rename is { } rename ? Renaming.Apply(links, rename.FormerName, settings.Cluster.Name) : links);
-        state = state.With(Load(engine, settings, SiteName, SiteState.Read) ?? SiteState.Empty);
-        state = state.With(Load(engine, settings, EntriesName, TaggedEntries.Read) ?? TaggedEntries.Empty);
+        foreach (var section in SectionCodec.All)
+        {
+            if (Load(engine, settings, section.Name, (ref from) => section.ReadInto(ClusterState.Empty, ref from)) is { } part)
+                state = state.Merge(part);
+        }
+        if (settings.Storage.Rename is { } rename)
+            state = state with { Links = Renaming.Apply(state.Links, rename.FormerName, settings.Cluster.Name) };
         return Load(engine, settings, ResizesName, (ref from) => MoveCodec.ReadResizesInto(state, settings.Bucket, ref from)) ?? state;
     }
 
@@ -52,15 +51,11 @@ public static class SavedState
 
     public static Task SaveAsync(IStorageEngine engine, ClusterState state)
     {
-        // The roll call precedes the ring: a new store with only the ring would look as if it had missed the call.
-        var entries = SaveAsync(engine, state.Entries);
-        // Moves first: after a crash they could not be derived from a state that has the new N already.
-        Task[] moves = state.Moves.IsEmpty
-            ? [] : [Save(ResizesName, MoveCodec.WriteResizes), Save(MovesName, MoveCodec.Write)];
-        Task[] links = state.Links.IsEmpty ? [] : [Save(LinksName, (to, _) => LinkStateCodec.Write(to, state.Links))];
-        // Marks precede the links: a bucket whose scope has widened must not look complete.
-        Task[] site = state.Site.IsEmpty ? [] : [Save(SiteName, (to, _) => SiteState.Write(to, state.Site))];
-        return Task.WhenAll([entries, .. moves, .. site, .. links, Save(Name, StateCodec.Write)]);
+        // A crash may keep only the first writes. Moves cannot be derived from a state that has the new N already, a ring
+        // without its roll call looks like a missed call, and a wider scope without its site marks looks complete.
+        var sections = Enumerable.Reverse(SectionCodec.All).Where(section => !section.IsEmpty(state));
+        var resizes = state.BucketTable.LastMoves.IsEmpty ? Task.CompletedTask : Save(ResizesName, MoveCodec.WriteResizes);
+        return Task.WhenAll([resizes, .. sections.Select(section => Save(section.Name, section.Write)), Save(Name, StateCodec.Write)]);
 
         Task Save(string name, Action<ByteWriter, ClusterState> write)
         {

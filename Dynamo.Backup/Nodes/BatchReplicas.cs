@@ -1,4 +1,3 @@
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
@@ -42,11 +41,12 @@ internal sealed class BatchReplicas
 
     private static Owners OwnersOf(ClusterView view, StorageKey key, ClusterDirectory cluster)
     {
-        var bucket = BucketState.Of(cluster.State, key.Bucket, cluster.Defaults);
-        var replicas = Placement.For(cluster.State, key, bucket.Options.Quorum.N);
+        var rules = cluster.State.OptionsOf(key.Bucket, cluster.Defaults).Quorum;
+        var replicas = Placement.For(cluster.State, key, rules.N);
         return new Owners(
-            replicas, bucket.Options.Quorum.W, replicas.Recipients,
-            bucket.Move is null ? null : bucket.Quorums(view, replicas.Partition, ReadPurpose.Restore));
+            replicas, rules.W, replicas.Recipients,
+            cluster.State.MoveOf(key.Bucket) is null ? null
+                : ReadQuorums.Of(view, key.Bucket, rules, replicas.Partition, ReadPurpose.Restore));
     }
 
     // The usual case, which needs no counting.

@@ -1,7 +1,7 @@
 using Dynamo.Backup.Format;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
-using Dynamo.Core.Buckets.State;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

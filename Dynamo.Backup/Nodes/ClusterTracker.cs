@@ -40,12 +40,11 @@ internal sealed class ClusterTracker(
     }
 
     // A move that was known earlier says nothing about one that is unknown now.
-    private static ClusterState Merge(ClusterState known, ClusterState fresh) => known.Merge(fresh) with
+    private static ClusterState Merge(ClusterState known, ClusterState fresh) => (known with
     {
         LacksMoves = fresh.LacksMoves,
-        Moves = fresh.Moves.SetItems(known.Moves.Where(move => fresh.Moves.ContainsKey(move.Key))
-            .Select(move => KeyValuePair.Create(move.Key, move.Value.Merge(fresh.Moves[move.Key])))),
-    };
+        BucketTable = known.BucketTable.Map((name, bucket) => fresh.MoveOf(name) is null ? bucket with { Move = null } : bucket),
+    }).Merge(fresh);
 
     // The state's hash covers the moves, so an unchanged directory has unchanged moves.
     private async Task<IWireMessage> AskAsync(NodeAddress node, DirectoryRequest request)

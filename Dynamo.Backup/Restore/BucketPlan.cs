@@ -1,7 +1,7 @@
 using Dynamo.Backup.Format;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Protocol;
 
 namespace Dynamo.Backup.Restore;

@@ -1,7 +1,7 @@
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
@@ -21,21 +21,26 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
             string[] holders = [.. here.State.Links.PeersOf(here.ClusterName).Where(peer => here.State.Links.Holds(peer, patch.Bucket))];
             for (var attempt = 0; ; attempt++, here = await spread.UntilAsync(Agree, timeout).ConfigureAwait(false))
             {
-                var bucket = BucketState.Of(here.State, patch.Bucket, here.Defaults);
+                var bucket = new ChangedBucket(here, patch.Bucket, []);
                 var wanted = change?.Invoke(bucket.Options) ?? patch.Options;
-                if (attempt > 0 && (wanted is null || (wanted == bucket.Options && bucket.Entry.Version > 0)))
+                if (attempt > 0 && (wanted is null || (wanted == bucket.Options && bucket.Version > 0)))
                 {
                     var excluded = holders.Where(peer => !here.State.Links.Holds(peer, patch.Bucket));
                     var unaware = await UnawareAsync(here, excluded).ConfigureAwait(false);
-                    return new ChangedBucket(bucket, [.. spread.Unreached, .. StillWriting(here.State), .. unaware]);
+                    return new ChangedBucket(here, patch.Bucket, [.. spread.Unreached, .. StillWriting(here.State), .. unaware]);
                 }
                 if (attempt == MaxAttempts)
                     throw new DynamoUnavailableException($"other commands keep changing the options of bucket {patch.Bucket}: try again");
                 await SendAsync(here, patch with { Options = wanted }, steps).ConfigureAwait(false);
             }
 
-            bool Agree(ClusterState one, ClusterState other) => BucketState.Of(one, patch.Bucket, BucketOptions.Default)
-                .HasSettingsOf(BucketState.Of(other, patch.Bucket, BucketOptions.Default));
+            bool Agree(ClusterState one, ClusterState other) => SettingsIn(one) == SettingsIn(other);
+
+            (BucketState, long?, string) SettingsIn(ClusterState state)
+            {
+                var scope = patch.Sites is null ? null : state.Links.Scopes.GetValueOrDefault(patch.Bucket);
+                return (state.BucketTable[patch.Bucket] with { Move = null }, scope?.Version, string.Join(' ', scope?.Items ?? []));
+            }
         });
 
     /// <summary>Below feature level 0.8.0, the check knows neither the other sites' keys nor the node's max-skew.</summary>

@@ -1,5 +1,5 @@
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;

@@ -1,25 +1,30 @@
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
+using Dynamo.Protocol;
 
 namespace Dynamo.Client.Admin;
 
 /// <summary>A bucket's options after a change.</summary>
 public sealed class ChangedBucket
 {
-    internal ChangedBucket(BucketState state, IReadOnlyList<NodeId> unreached) => (State, Unreached) = (state, unreached);
+    internal ChangedBucket(ClusterDirectory directory, string bucket, IReadOnlyList<NodeId> unreached)
+    {
+        (Version, Options) = directory.State.BucketTable[bucket].Entry ?? new(0, directory.Defaults);
+        (State, Unreached) = (directory.State, unreached);
+    }
 
     /// <summary>The number of times that the options were set.</summary>
-    public long Version => State.Entry.Version;
+    public long Version { get; }
 
     /// <summary>The options in force.</summary>
-    public BucketOptions Options => State.Options;
+    public BucketOptions Options { get; }
 
     /// <summary>The members that did not confirm the options. They learn them by gossip.</summary>
     public IReadOnlyList<NodeId> Unreached { get; }
 
-    internal BucketState State { get; }
+    internal ClusterState State { get; }
 }
 
 public sealed partial class DynamoAdmin

@@ -42,7 +42,7 @@ public sealed class Coverage(ClusterState state, BucketOptions defaults, IReadOn
         HasCompleteReplica(partition) ? [.. _missing.Concat(Incomplete(partition)).Order()] : [];
 
     internal static int MinW(ClusterState state, BucketOptions defaults) =>
-        state.Buckets.Values.Select(bucket => bucket.Options.Quorum.W).Append(defaults.Quorum.W).Min();
+        state.Quorums(defaults).Min(quorum => quorum.W);
 
     private IEnumerable<NodeId> Complete(int partition) => read.Keys.Except(Incomplete(partition));
 

@@ -44,7 +44,7 @@ internal sealed record FeedLayout(RingVersion Ring, ImmutableArray<int> Sizes, l
 
     public static FeedLayout Of(ClusterState state, string bucket, BucketOptions defaults) => new(
         state.Ring, [state.OptionsOf(bucket, defaults).Quorum.N, .. state.OpenMoveOf(bucket)?.FormerNs ?? []],
-        state.Moves.GetValueOrDefault(bucket)?.Generation ?? 0);
+        state.MoveOf(bucket)?.Generation ?? 0);
 
     /// <summary>Names a time in which the feed and its primaries stay the same; null: the ring or N is changing.</summary>
     public static ulong? TermOf(ClusterState state, string bucket, BucketOptions defaults) =>

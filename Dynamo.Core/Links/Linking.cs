@@ -117,8 +117,8 @@ internal static class Linking
             ?? (names.Length > MaxContacts || names.Any(name => name.Length is 0 or > NodeId.MaxLength)
                 ? $"name at most {MaxContacts} data centres, each by 1 to {NodeId.MaxLength} characters"
             : !names.IsEmpty && !names.Contains(self) ? $"the list lacks {self}: run the command in a data centre of the list"
-            : known is null && state.Links.Scopes.Count >= BucketChange.MaxBuckets
-                ? $"the limit of {BucketChange.MaxBuckets} buckets with a list of data centres is reached" : null);
+            : known is null && state.Links.Scopes.Count >= BucketTable.MaxBuckets
+                ? $"the limit of {BucketTable.MaxBuckets} buckets with a list of data centres is reached" : null);
         return reason is not null ? throw new LinkException(reason) : state.Links.With(
             bucket, new Revised<string>((known?.Version ?? 0) + 1, [.. names.Distinct().Order(StringComparer.Ordinal)]));
     }
@@ -140,9 +140,10 @@ internal static class Linking
         state = Seeding.MarkAbsent(OptionConflicts.SettleOverridden(state), self);
         foreach (var (bucket, shared) in state.Links.Buckets)
         {
-            var entry = state.Buckets.GetValueOrDefault(bucket) ?? new BucketEntry(0, defaults);
+            var record = state.BucketTable[bucket];
+            var entry = record.Entry ?? new BucketEntry(0, defaults);
             if (shared.Over(entry.Options) is var options && options != entry.Options)
-                state = state with { Buckets = state.Buckets.SetItem(bucket, entry with { Options = options }) };
+                state = state with { BucketTable = state.BucketTable.Set(bucket, record with { Entry = new(entry.Version, options) }) };
         }
         return state;
     }

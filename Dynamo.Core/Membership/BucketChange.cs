@@ -6,7 +6,7 @@ namespace Dynamo.Core.Membership;
 public static class BucketChange
 {
     /// <summary>Buckets with options of their own. Their options travel to every client in one message; other buckets need none.</summary>
-    public const int MaxBuckets = 10_000;
+    public const int MaxBuckets = BucketTable.MaxBuckets;
 
     /// <param name="self">The node that receives the change.</param>
     /// <param name="site">The cluster's name, which only a linked cluster needs.</param>

@@ -31,12 +31,12 @@ internal sealed record BucketMove(
     /// </summary>
     public static ClusterState Track(ClusterState before, ClusterState state, NodeId self, BucketOptions defaults)
     {
-        foreach (var bucket in state.Buckets.Keys.Union(state.Moves.Keys, StringComparer.Ordinal))
+        foreach (var (bucket, record) in state.BucketTable.Records)
         {
-            var (n, move) = (state.OptionsOf(bucket, defaults).Quorum.N, state.Moves.GetValueOrDefault(bucket, None));
+            var (n, move) = (state.OptionsOf(bucket, defaults).Quorum.N, record.Move ?? None);
             // A new node learns the existing buckets before it learns the ring.
             var used = before.Ring.To.IsNone ? n : before.OptionsOf(bucket, defaults).Quorum.N;
-            var former = move.IsOpen ? before.Moves.GetValueOrDefault(bucket, None).FormerNs : [];
+            var former = move.IsOpen ? before.OpenMoveOf(bucket)?.FormerNs ?? [] : [];
             move = move.Covering(n, used == n ? former : former.Add(used));
             if (!move.IsOpen) continue;
             state = NoteFormerW(before, state, bucket, move, defaults);
@@ -49,7 +49,7 @@ internal sealed record BucketMove(
 
     /// <summary>The lowest W under which the keys of a moving bucket may have been written; 1 if no node has recorded it.</summary>
     public static int FormerW(ClusterState state, string bucket) =>
-        state.Entries[EntryTag.FormerW, bucket].Version is var version && version / WsPerMove == state.Moves[bucket].Generation
+        state.Entries[EntryTag.FormerW, bucket].Version is var version && version / WsPerMove == state.MoveOf(bucket)?.Generation
             ? WsPerMove - (int)(version % WsPerMove) : 1;
 
     /// <summary>This move if it leads from all of these former Ns to this N; otherwise a successor that does.</summary>
@@ -85,7 +85,7 @@ internal sealed record BucketMove(
     private static ClusterState NoteFormerW(
         ClusterState before, ClusterState state, string bucket, BucketMove move, BucketOptions defaults)
     {
-        if (before.Ring.To.IsNone || before.Moves.GetValueOrDefault(bucket)?.Id == move.Id) return state;
+        if (before.Ring.To.IsNone || before.MoveOf(bucket)?.Id == move.Id) return state;
         var w = before.OptionsOf(bucket, defaults).Quorum.W;
         if (before.OpenMoveOf(bucket) is not null) w = Math.Min(w, FormerW(before, bucket));
         return state.With(state.Entries.With(EntryTag.FormerW, bucket, new(((move.Generation + 1) * WsPerMove) - w)));

@@ -4,17 +4,6 @@ using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Membership;
 
-/// <summary>A bucket's options with the number of times they were set. The higher number wins; of equal numbers, the greater options.</summary>
-public sealed record BucketEntry(long Version, BucketOptions Options)
-{
-    public static BucketEntry Later(BucketEntry a, BucketEntry b)
-    {
-        if (a.Version != b.Version) return a.Version > b.Version ? a : b;
-        // Two states that are merged nearly always agree, and text is slow to make.
-        return a.Options == b.Options || string.CompareOrdinal(a.Options.ToString(), b.Options.ToString()) >= 0 ? a : b;
-    }
-}
-
 /// <summary>
 /// The state that nodes agree on by gossip (section 4.8): members, ring, buckets and staged changes. <see cref="Merge"/> is commutative, associative
 /// and idempotent, so rounds in any order end in one state. Reachability is not in it: that is each node's own opinion.
@@ -23,46 +12,39 @@ public sealed record ClusterState(
     ImmutableSortedDictionary<NodeId, Member> Members, RingVersion Ring, ImmutableSortedDictionary<string, BucketEntry> Buckets,
     ImmutableSortedDictionary<NodeId, StagedChange> Changes)
 {
-    private static readonly ImmutableSortedDictionary<string, BucketMove> NoMoves =
-        ImmutableSortedDictionary.Create<string, BucketMove>(StringComparer.Ordinal);
-
-    private static readonly ImmutableSortedDictionary<string, StaleChoice> NoStaleChoices =
-        ImmutableSortedDictionary.Create<string, StaleChoice>(StringComparer.Ordinal);
-
-    private static readonly ImmutableSortedDictionary<string, FeedSetting> NoFeeds =
-        ImmutableSortedDictionary.Create<string, FeedSetting>(StringComparer.Ordinal);
-
-    // Buckets are in ordinal order: a node inside a user's program has that program's culture, and must still agree with the others.
     public static readonly ClusterState Empty = new(
-        ImmutableSortedDictionary<NodeId, Member>.Empty, RingVersion.None, ImmutableSortedDictionary.Create<string, BucketEntry>(StringComparer.Ordinal),
+        ImmutableSortedDictionary<NodeId, Member>.Empty, RingVersion.None, BucketTable.Empty.Entries,
         ImmutableSortedDictionary<NodeId, StagedChange>.Empty);
+
+    /// <summary>The buckets that have options of their own: a view of <see cref="BucketTable"/>.</summary>
+    public ImmutableSortedDictionary<string, BucketEntry> Buckets
+    {
+        get => BucketTable.Entries;
+        init => BucketTable = BucketTable.Map((_, bucket) => bucket with { Entry = null }).Merge(TableOf(value));
+    }
 
     public ClusterHeader Header { get; init; }
 
     /// <summary>Every member reads the formats of this level (docs/decisions/compatibility.md).</summary>
     public FeatureLevel Level => Header.Level ?? FeatureLevel.V050;
 
-    /// <summary>The last move of each bucket whose N has changed. Empty in a client.</summary>
-    internal ImmutableSortedDictionary<string, BucketMove> Moves { get; init; } = NoMoves;
+    internal BucketTable BucketTable { get; init; } = TableOf(Buckets);
 
-    /// <summary>The state is from a client's directory, so a bucket that <see cref="Moves"/> lacks may be moving.</summary>
+    /// <summary>
+    /// The state is from an application's directory, or from that of a node before 0.9.0. Besides the changes of N, it lacks
+    /// <see cref="Links"/>, <see cref="Site"/> and <see cref="Entries"/>.
+    /// </summary>
     internal bool LacksMoves { get; init; }
 
-    internal ImmutableSortedDictionary<string, StaleChoice> StaleChoices { get; init; } = NoStaleChoices;
-
-    /// <summary>Every bucket that has or had a feed.</summary>
-    internal ImmutableSortedDictionary<string, FeedSetting> FeedSettings { get; init; } = NoFeeds;
-
-    /// <summary>Empty in a client.</summary>
     internal LinkState Links { get; init; } = LinkState.Empty;
 
-    /// <summary>Empty in a client, and below feature level 0.7.0.</summary>
+    /// <summary>Empty below feature level 0.7.0.</summary>
     internal SiteState Site { get; init; } = SiteState.Empty;
 
-    /// <summary>Empty in a client, and below feature level 0.8.0.</summary>
+    /// <summary>Empty below feature level 0.8.0.</summary>
     internal TaggedEntries Entries { get; init; } = TaggedEntries.Empty;
 
-    internal IEnumerable<KeyValuePair<string, BucketMove>> OpenMoves => Moves.Where(move => move.Value.IsOpen);
+    internal IEnumerable<KeyValuePair<string, BucketMove>> OpenMoves => BucketTable.LastMoves.Where(move => move.Value.IsOpen);
 
     /// <summary>The nodes that are up or leaving by the ring, also those whose entry has not arrived.</summary>
     internal IEnumerable<NodeId> RingMembers => Ring.Standings.Keys.Where(node => !IsGone(node));
@@ -134,19 +116,20 @@ public sealed record ClusterState(
         return status == member.Status ? member : member with { Status = status };
     }
 
-    public ClusterState With(string bucket, BucketEntry entry) =>
-        this with { Buckets = Buckets.SetItem(bucket, Buckets.TryGetValue(bucket, out var known) ? BucketEntry.Later(known, entry) : entry) };
+    public ClusterState With(string bucket, BucketEntry entry) => With(bucket, new BucketState(entry));
 
-    internal ClusterState With(string bucket, BucketMove move) =>
-        this with { Moves = Moves.SetItem(bucket, Moves.TryGetValue(bucket, out var known) ? known.Merge(move) : move) };
+    internal ClusterState With(string bucket, BucketMove move) => With(bucket, new BucketState(Move: move));
 
-    internal ClusterState With(string bucket, StaleChoice choice) =>
-        this with { StaleChoices = StaleChoices.SetItem(bucket, StaleChoices.GetValueOrDefault(bucket).Merge(choice)) };
+    internal ClusterState With(string bucket, FeedSetting feed) => With(bucket, new BucketState(Feed: feed));
 
-    internal ClusterState With(string bucket, FeedSetting feed) =>
-        this with { FeedSettings = FeedSettings.SetItem(bucket, FeedSettings.GetValueOrDefault(bucket).Merge(feed)) };
+    internal ClusterState With(string bucket, BucketState record) => this with { BucketTable = BucketTable.With(bucket, record) };
 
-    internal BucketMove? OpenMoveOf(string bucket) => Moves.GetValueOrDefault(bucket) is { IsOpen: true } move ? move : null;
+    /// <summary>The bucket's last change of N, or <see cref="BucketMove.None"/>; null: unknown.</summary>
+    /// <remarks>The N of a bucket without options of its own has never changed.</remarks>
+    internal BucketMove? MoveOf(string bucket) =>
+        BucketTable[bucket].Move ?? (LacksMoves && BucketTable[bucket].Entry is not null ? null : BucketMove.None);
+
+    internal BucketMove? OpenMoveOf(string bucket) => BucketTable[bucket].Move is { IsOpen: true } move ? move : null;
 
     public ClusterState With(NodeId node, StagedChange change) =>
         this with { Changes = Changes.SetItem(node, Changes.TryGetValue(node, out var known) ? StagedChange.Later(known, change) : change) };
@@ -159,20 +142,13 @@ public sealed record ClusterState(
     public ClusterState Received(NodeId node, int partition, long epoch, ulong planId) =>
         Ring.Epoch == epoch && Ring.PlanId == planId ? With(Ring.With(node, partition)) : this;
 
-    public ClusterState Merge(ClusterState other)
-    {
-        var merged = With(other.Ring).With(other.Header).With(other.Links).With(other.Site).With(other.Entries);
-        foreach (var member in other.Members.Values) merged = merged.With(member);
-        foreach (var (name, entry) in other.Buckets) merged = merged.With(name, entry);
-        foreach (var (name, move) in other.Moves) merged = merged.With(name, move);
-        foreach (var (name, choice) in other.StaleChoices) merged = merged.With(name, choice);
-        foreach (var (name, feed) in other.FeedSettings) merged = merged.With(name, feed);
-        foreach (var (node, change) in other.Changes) merged = merged.With(node, change);
-        return merged;
-    }
+    public ClusterState Merge(ClusterState other) => StatePart.All.Aggregate(this, (merged, part) => part.Merge(merged, other));
 
-    public BucketOptions OptionsOf(string bucket, BucketOptions fallback) =>
-        Buckets.TryGetValue(bucket, out var entry) ? entry.Options : fallback;
+    public BucketOptions OptionsOf(string bucket, BucketOptions fallback) => BucketTable[bucket].Entry?.Options ?? fallback;
+
+    /// <summary>The distinct quorums of all buckets.</summary>
+    internal IEnumerable<QuorumRules> Quorums(BucketOptions fallback) =>
+        Buckets.Values.Select(bucket => bucket.Options.Quorum).Append(fallback.Quorum).Distinct();
 
     /// <summary>The treatment of concurrent writes of the key.</summary>
     public ConflictMode ModeOf(StorageKey key, BucketOptions fallback) => OptionsOf(key.Bucket, fallback).Conflicts;
@@ -181,17 +157,16 @@ public sealed record ClusterState(
     public int ReplicasOf(StorageKey key, BucketOptions fallback) => OptionsOf(key.Bucket, fallback).Quorum.N;
 
     /// <summary>The largest N of any bucket: the number of nodes that may hold keys of a partition.</summary>
-    public int MaxReplicas(BucketOptions fallback) => Buckets.Values.Select(b => b.Options.Quorum.N).Append(fallback.Quorum.N).Max();
+    public int MaxReplicas(BucketOptions fallback) => Quorums(fallback).Max(quorum => quorum.N);
 
     /// <summary>Each N in use, ascending.</summary>
-    internal int[] ReplicaCounts(BucketOptions fallback) =>
-        [.. Buckets.Values.Select(b => b.Options.Quorum.N).Append(fallback.Quorum.N).Distinct().Order()];
+    internal int[] ReplicaCounts(BucketOptions fallback) => [.. Quorums(fallback).Select(quorum => quorum.N).Distinct().Order()];
 
     public bool Equals(ClusterState? other) =>
-        other is not null && Ring.Equals(other.Ring) && Members.Values.SequenceEqual(other.Members.Values) && Buckets.SequenceEqual(other.Buckets)
-        && StaleChoices.SequenceEqual(other.StaleChoices) && FeedSettings.SequenceEqual(other.FeedSettings)
-        && Changes.SequenceEqual(other.Changes) && Header == other.Header && Moves.SequenceEqual(other.Moves)
-        && Links.Hash == other.Links.Hash && Site.Hash == other.Site.Hash && Entries.Hash == other.Entries.Hash;
+        other is not null && (ReferenceEquals(this, other) || StatePart.All.All(part => part.AreEqual(this, other)));
 
     public override int GetHashCode() => HashCode.Combine(Ring, Members.Count, Buckets.Count);
+
+    private static BucketTable TableOf(ImmutableSortedDictionary<string, BucketEntry> entries) =>
+        entries.Aggregate(BucketTable.Empty, (table, entry) => table.Set(entry.Key, new(entry.Value)));
 }

@@ -26,7 +26,8 @@ public sealed record ClusterView(NodeId Self, ClusterState State, ImmutableHashS
     public bool IsInDoubt { get; init; }
 
     /// <summary>The state as peers get it. Bucket moves stay local until every member can read them.</summary>
-    internal ClusterState Gossiped => Level >= FeatureLevel.V060 ? State : State with { Moves = State.Moves.Clear() };
+    internal ClusterState Gossiped => Level >= FeatureLevel.V060 ? State
+        : State with { BucketTable = State.BucketTable.Map((_, bucket) => bucket with { Move = null }) };
 
     /// <summary>The owners that serve each partition now.</summary>
     public HashRing Ring => State.Ring.Serving;

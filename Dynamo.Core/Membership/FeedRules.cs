@@ -15,14 +15,10 @@ internal static class FeedRules
     // A feed that is off stays listed.
     private const int MaxEntries = 1000;
 
-    public static FeedSetting FeedOf(this ClusterState state, string bucket) => state.FeedSettings.GetValueOrDefault(bucket);
-
-    /// <summary>Every bucket that has or had a feed.</summary>
-    public static IEnumerable<(string Bucket, FeedSetting Feed)> AllFeeds(this ClusterState state) =>
-        state.FeedSettings.Select(entry => (entry.Key, entry.Value));
+    public static FeedSetting FeedOf(this ClusterState state, string bucket) => state.BucketTable[bucket].Feed;
 
     public static IEnumerable<(string Bucket, FeedSetting Feed)> Feeds(this ClusterState state) =>
-        state.AllFeeds().Where(entry => entry.Feed.IsOn);
+        state.BucketTable.Feeds.Where(entry => entry.Feed.IsOn);
 
     /// <returns>Null: the cluster's nodes know feeds.</returns>
     public static string? WhyTooOld(FeatureLevel level) => level >= FeatureLevel.V070 ? null
@@ -66,7 +62,7 @@ internal static class FeedRules
     /// <summary>The feeds that a site tells a linked one.</summary>
     public static ImmutableArray<(string Bucket, FeedSetting Feed)> SharedWith(ClusterState state, string self, string peer) =>
     [
-        .. from entry in state.AllFeeds()
+        .. from entry in state.BucketTable.Feeds
            where state.Links.Shares(self, peer, entry.Bucket)
            select (entry.Bucket, SharedOf(state, entry.Bucket)),
     ];
@@ -141,7 +137,7 @@ internal static class FeedRules
         : retentionMs < 4 * maxSkew.TotalMilliseconds
             ? "the retention of a feed must be at least four times dynamo.clock.max-skew"
         : !feed.IsOn && state.Feeds().Count() >= MaxFeeds ? $"the limit of {MaxFeeds} feeds is reached"
-        : feed.Id == 0 && state.AllFeeds().Count() >= MaxEntries
+        : feed.Id == 0 && state.BucketTable.Feeds.Length >= MaxEntries
             ? $"the limit of {MaxEntries} buckets that have or had a feed is reached"
         : null;
 }

@@ -22,24 +22,9 @@ public sealed record StateMarks(ImmutableArray<ulong> Parts, ImmutableArray<Memb
 /// </summary>
 public static class GossipDigest
 {
-    // The parts of a state besides its members; each is sent whole when it differs.
-    private static readonly Func<ClusterState, ClusterState, ClusterState>[] Parts =
-    [
-        (into, from) => into with { Ring = from.Ring },
-        (into, from) => into with { Buckets = from.Buckets, Moves = from.Moves, Links = from.Links, Site = from.Site },
-        (into, from) => into with
-        {
-            StaleChoices = from.StaleChoices,
-            FeedSettings = from.FeedSettings,
-            Changes = from.Changes,
-            Header = from.Header,
-            Entries = from.Entries,
-        },
-    ];
-
-    // Places in Parts. The level decides whether buckets have moves.
+    // The level decides whether buckets have moves.
     // Bucket options precede the ring, since a node serves as soon as it has a ring. Members follow: who knows one knows the ring.
-    private static readonly int[] OrderToSend = [2, 1, 0];
+    private static readonly DigestGroup[] OrderToSend = [DigestGroup.Changes, DigestGroup.Buckets, DigestGroup.Ring];
 
     /// <summary>
     /// Without the tagged entries, which change with each roll call: clients fetch the directory when this hash changes.
@@ -48,7 +33,7 @@ public static class GossipDigest
     {
         var writer = new ByteWriter(1024);
         StateCodec.Write(writer, state);
-        LinkStateCodec.WriteTrailer(writer, state with { Entries = TaggedEntries.Empty });
+        SectionCodec.WriteTrailer(writer, state with { Entries = TaggedEntries.Empty });
         return Fingerprint.Of(writer);
     }
 
@@ -56,7 +41,7 @@ public static class GossipDigest
     public static StateMarks MarksOf(ClusterState state, int maxBytes = int.MaxValue, NodeId? after = null, NodeId? upTo = null)
     {
         var (writer, room) = (new ByteWriter(256), new ByteBudget(maxBytes));
-        var window = new StateMarks([.. Parts.Select(part => MarkOf(writer, part(ClusterState.Empty, state)))], [], after, upTo);
+        var window = new StateMarks([.. OrderToSend.Order().Select(group => MarkOf(writer, state, group))], [], after, upTo);
         var marks = ImmutableArray.CreateBuilder<MemberMark>();
         foreach (var (id, member) in state.Members)
         {
@@ -73,11 +58,11 @@ public static class GossipDigest
     {
         var (writer, room) = (new ByteWriter(1024), new ByteBudget(maxBytes));
         var difference = ClusterState.Empty;
-        foreach (var i in OrderToSend)
+        foreach (var group in OrderToSend)
         {
-            if (MarkOf(writer, Parts[i](ClusterState.Empty, mine)) == theirs.Parts.ElementAtOrDefault(i)) continue;
+            if (MarkOf(writer, mine, group) == theirs.Parts.ElementAtOrDefault((int)group)) continue;
             if (!room.TryTake(writer.Length)) return difference;
-            difference = Parts[i](difference, mine);
+            difference = Copy(difference, mine, group);
         }
         var marks = new Dictionary<NodeId, ulong>();
         foreach (var mark in theirs.Members) marks[mark.Id] = mark.Mark;
@@ -93,11 +78,15 @@ public static class GossipDigest
         return difference with { Members = members.ToImmutable() };
     }
 
-    private static ulong MarkOf(ByteWriter writer, ClusterState part)
+    private static ClusterState Copy(ClusterState into, ClusterState from, DigestGroup group) =>
+        StatePart.All.Aggregate(into, (state, part) => part.Copy(state, from, group));
+
+    private static ulong MarkOf(ByteWriter writer, ClusterState state, DigestGroup group)
     {
+        var part = Copy(ClusterState.Empty, state, group);
         writer.Clear();
         StateCodec.Write(writer, part);
-        LinkStateCodec.WriteTrailer(writer, part);
+        SectionCodec.WriteTrailer(writer, part);
         return Mark(writer.Written);
     }
 

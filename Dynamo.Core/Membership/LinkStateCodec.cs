@@ -14,31 +14,6 @@ internal static class LinkStateCodec
         return XxHash3.HashToUInt64(to.Written);
     }
 
-    /// <summary>
-    /// The parts of a state that only nodes get: links, site marks, tagged entries, then moves. Empty if it has none.
-    /// </summary>
-    public static void WriteTrailer(ByteWriter to, ClusterState state)
-    {
-        var sections = !state.Entries.IsEmpty ? 3 : !state.Site.IsEmpty ? 2 : !state.Links.IsEmpty ? 1 : 0;
-        for (var section = 0; section < sections; section++)
-        {
-            // A list of moves never begins with 0.
-            to.Byte(0);
-            if (section == 0) Write(to, state.Links);
-            else if (section == 1) SiteState.Write(to, state.Site);
-            else to.Append(state.Entries.ToBytes());
-        }
-        MoveCodec.Write(to, state);
-    }
-
-    public static ClusterState ReadTrailerInto(ClusterState state, ref ByteReader from)
-    {
-        if (from.TrySkip([0])) state = state with { Links = Read(ref from) };
-        if (from.TrySkip([0])) state = state with { Site = SiteState.Read(ref from) };
-        if (from.TrySkip([0])) state = state with { Entries = TaggedEntries.Read(ref from) };
-        return MoveCodec.ReadInto(state, ref from);
-    }
-
     public static void Write(ByteWriter to, SharedOptions options)
     {
         to.Count(options.Version);

@@ -10,8 +10,9 @@ public static class MoveCodec
     /// <summary>Writes nothing if there are no moves. The list must end its message.</summary>
     public static void Write(ByteWriter to, ClusterState state)
     {
-        if (!state.Moves.IsEmpty) to.Count(state.Moves.Count);
-        foreach (var (bucket, move) in state.Moves)
+        var moves = state.BucketTable.LastMoves;
+        if (!moves.IsEmpty) to.Count(moves.Count);
+        foreach (var (bucket, move) in moves)
         {
             to.Text(bucket);
             Write(to, move);
@@ -66,7 +67,7 @@ public static class MoveCodec
         for (var left = from.ListLength(); left > 0; left--)
         {
             var (bucket, min, max) = (from.Text(), from.Int(), from.Int());
-            var (n, known) = (state.OptionsOf(bucket, defaults).Quorum.N, state.Moves.GetValueOrDefault(bucket, BucketMove.None));
+            var (n, known) = (state.OptionsOf(bucket, defaults).Quorum.N, state.MoveOf(bucket)!);
             state = state.With(bucket, known.Covering(n, max == n ? [min] : [min, max]));
         }
         return state;

@@ -24,7 +24,7 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     internal static uint SettledId(ClusterState state) =>
         state.Level < FeatureLevel.V080 || state.Ring is not { IsSettled: true, To.IsNone: false } || state.OpenMoves.Any() ? 0
         : 1 | (uint)XxHash3.HashToUInt64(MemoryMarshal.AsBytes<long>(
-            [state.Ring.Epoch, (long)state.Ring.PlanId, state.Moves.Values.Sum(move => move.Generation)]));
+            [state.Ring.Epoch, (long)state.Ring.PlanId, state.BucketTable.LastMoves.Values.Sum(move => move.Generation)]));
 
     /// <summary>The partitions that a plan gives the node, and that it does not serve yet.</summary>
     internal static IEnumerable<int> IncomingPartitions(ClusterView of) =>
@@ -33,7 +33,8 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     /// <param name="state">Has a ring.</param>
     /// <param name="n">The N of the key's bucket.</param>
     public static ReplicaSet For(ClusterState state, StorageKey key, int n) =>
-        new(state.Ring, state.Ring.Serving.PartitionOf(key.Token), n, state.Moves.IsEmpty ? null : state.OpenMoveOf(key.Bucket));
+        new(state.Ring, state.Ring.Serving.PartitionOf(key.Token), n,
+            state.BucketTable.LastMoves.IsEmpty ? null : state.OpenMoveOf(key.Bucket));
 
     internal static ReplicaSet For(ClusterState state, string bucket, int partition, int n) =>
         new(state.Ring, partition, n, state.OpenMoveOf(bucket));
@@ -82,7 +83,7 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     /// primaries would have fewer than W copies without it.
     /// </summary>
     internal NodeId? AwaitedSourceOf(int partition) => (
-        from quorum in view.State.Buckets.Values.Select(bucket => bucket.Options.Quorum).Append(fallback.Quorum)
+        from quorum in view.State.Quorums(fallback)
         let replicas = For(view.State, partition, quorum.N)
         where replicas.Incoming.Contains(view.Self)
         let down = replicas.Primaries.ToArray().Where(node => !view.IsHealthy(node) && !view.State.IsGone(node))

@@ -31,7 +31,7 @@ internal static class Rebalancing
 
     // Primaries beyond a partition's list come from the walk, which ignores zones and weights.
     private static bool IsOutgrown(ClusterState state) =>
-        !state.Moves.IsEmpty && !state.OpenMoves.Any() && state.Moves.Values.Max(move => move.N) is var n
+        !state.OpenMoves.Any() && state.BucketTable.LastMoves.Values.Max(move => (int?)move.N) is { } n
         && n > state.Ring.To.Replicas && n < state.Ring.To.Nodes.Count
         && (Owners(state).DistinctBy(owner => owner.Weight).Skip(1).Any() || Spanning(state, n, fewerThan: n) > 0);
 

@@ -19,14 +19,13 @@ internal static class StaleReadRules
     public static bool Allow(this StaleReads asked, ClusterState state, string bucket) =>
         asked == StaleReads.Allowed || (asked == StaleReads.AsBucket && state.AllowsStale(bucket));
 
-    public static bool AllowsStale(this ClusterState state, string bucket) =>
-        state.StaleChoices.GetValueOrDefault(bucket).IsAllowed;
+    public static bool AllowsStale(this ClusterState state, string bucket) => state.BucketTable[bucket].Stale.IsAllowed;
 
     /// <summary>An operator has allowed stale reads of the bucket, now or earlier.</summary>
-    public static bool HasStaleChoice(this ClusterState state, string bucket) => state.StaleChoices.ContainsKey(bucket);
+    public static bool HasStaleChoice(this ClusterState state, string bucket) => state.BucketTable[bucket].Stale != default;
 
     public static IEnumerable<string> StaleBuckets(this ClusterState state) =>
-        state.StaleChoices.Where(choice => choice.Value.IsAllowed).Select(choice => choice.Key);
+        state.BucketTable.Records.Keys.Where(state.AllowsStale);
 
     /// <returns>The state after the change, and the reason why it is refused; null: it is accepted.</returns>
     public static (ClusterState State, string? Refused) Set(ClusterState state, string bucket, bool isAllowed)
@@ -34,8 +33,8 @@ internal static class StaleReadRules
         if (state.Level < FeatureLevel.V070)
             return (state, $"the cluster is at feature level {state.Level.Release()}, and stale reads need 0.7.0");
         if (state.AllowsStale(bucket) == isAllowed) return (state, null);
-        return !state.HasStaleChoice(bucket) && state.StaleChoices.Count >= BucketChange.MaxBuckets
-            ? (state, $"bucket {bucket}: the limit of {BucketChange.MaxBuckets} buckets with a choice of stale reads is reached")
-            : (state.With(bucket, state.StaleChoices.GetValueOrDefault(bucket).Switched()), null);
+        return !state.HasStaleChoice(bucket) && state.BucketTable.Records.Keys.Count(state.HasStaleChoice) >= BucketTable.MaxBuckets
+            ? (state, $"bucket {bucket}: the limit of {BucketTable.MaxBuckets} buckets with a choice of stale reads is reached")
+            : (state.With(bucket, new BucketState(Stale: state.BucketTable[bucket].Stale.Switched())), null);
     }
 }

@@ -30,10 +30,11 @@ public static class StateCodec
             Write(to, entry.Options);
         }
         var changes = state.Changes;
-        foreach (var (bucket, choice) in state.StaleChoices)
-            changes = changes.SetItem(new(StalePrefix + bucket), new(0, choice.Version, ChangeKind.None));
-        foreach (var (bucket, feed) in state.FeedSettings)
-            changes = changes.SetItem(new(FeedPrefix + bucket), new(feed.Id, feed.RetentionMs, ChangeKind.None));
+        foreach (var (bucket, (_, stale, feed, _)) in state.BucketTable.Records)
+        {
+            if (stale != default) changes = changes.SetItem(new(StalePrefix + bucket), new(0, stale.Version, ChangeKind.None));
+            if (feed != default) changes = changes.SetItem(new(FeedPrefix + bucket), new(feed.Id, feed.RetentionMs, ChangeKind.None));
+        }
         if (state.Header.Level is { } level) changes = changes.SetItem(LevelEntry, new(0, (long)level, ChangeKind.None));
         if (state.Header.FoundingId is > 0 and var id) changes = changes.SetItem(FoundingEntry, new(0, id, ChangeKind.None));
         if (state.Header.SplitMark is > 0 and var mark) changes = changes.SetItem(SplitEntry, new(0, mark, ChangeKind.None));
@@ -49,40 +50,22 @@ public static class StateCodec
             var member = ReadMember(ref from);
             members[member.Id] = member;
         }
-        var ring = ReadRing(ref from);
-        var buckets = ClusterState.Empty.Buckets.ToBuilder();
+        var state = ClusterState.Empty with { Members = members.ToImmutable(), Ring = ReadRing(ref from) };
         for (var left = from.ListLength(8); left > 0; left--)
-        {
-            var name = from.Text();
-            buckets[name] = new BucketEntry(from.Count(), ReadOptions(ref from));
-        }
-        var changes = ImmutableSortedDictionary.CreateBuilder<NodeId, StagedChange>();
-        for (var left = from.ListLength(5); left > 0; left--) changes[new NodeId(from.Text())] = ReadChange(ref from);
-        var header = new ClusterHeader(
-            changes.Remove(LevelEntry, out var level) ? (FeatureLevel)Math.Min(level.Version, int.MaxValue) : null,
-            changes.Remove(FoundingEntry, out var founding) ? founding.Version : 0)
-        {
-            SplitMark = changes.Remove(SplitEntry, out var split) ? split.Version : 0,
-        };
-        var stale = TakeEntries(changes, StalePrefix, entry => new StaleChoice(entry.Version));
-        var feeds = TakeEntries(changes, FeedPrefix, entry => new FeedSetting(entry.BaseEpoch, entry.Version));
-        return new ClusterState(members.ToImmutable(), ring, buckets.ToImmutable(), changes.ToImmutable())
-        {
-            Header = header,
-            StaleChoices = stale,
-            FeedSettings = feeds,
-        };
+            state = state.With(from.Text(), new BucketEntry(from.Count(), ReadOptions(ref from)));
+        for (var left = from.ListLength(5); left > 0; left--) state = With(state, new NodeId(from.Text()), ReadChange(ref from));
+        return state;
     }
 
-    // Removes the pseudo-nodes with a prefix from the changes, and returns their values by bucket.
-    private static ImmutableSortedDictionary<string, T> TakeEntries<T>(
-        ImmutableSortedDictionary<NodeId, StagedChange>.Builder changes, string prefix, Func<StagedChange, T> convert)
-    {
-        var entries = changes.Where(entry => entry.Key.Name.StartsWith(prefix, StringComparison.Ordinal)).ToArray();
-        changes.RemoveRange(entries.Select(entry => entry.Key));
-        return entries.ToImmutableSortedDictionary(
-            entry => entry.Key.Name[prefix.Length..], entry => convert(entry.Value), StringComparer.Ordinal);
-    }
+    private static ClusterState With(ClusterState state, NodeId node, StagedChange change) =>
+        node == LevelEntry ? state.With(new ClusterHeader((FeatureLevel)Math.Min(change.Version, int.MaxValue)))
+        : node == FoundingEntry ? state.With(new ClusterHeader(null, change.Version))
+        : node == SplitEntry ? state.With(new ClusterHeader { SplitMark = change.Version })
+        : node.Name.StartsWith(StalePrefix, StringComparison.Ordinal)
+            ? state.With(node.Name[StalePrefix.Length..], new BucketState(Stale: new(change.Version)))
+        : node.Name.StartsWith(FeedPrefix, StringComparison.Ordinal)
+            ? state.With(node.Name[FeedPrefix.Length..], new FeedSetting(change.BaseEpoch, change.Version))
+        : state.With(node, change);
 
     public static void Write(ByteWriter to, Member member)
     {

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Numerics;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
@@ -55,8 +54,8 @@ public sealed class GetCoordination : Coordination
         if (Replicas.Move is not null)
         {
             Widen(view, awaitsAll: true);
-            _former = BucketState.Of(view.State, key.Bucket, rules)
-                .Quorums(view, Replicas.Partition, isQueried ? ReadPurpose.QueriedGet : ReadPurpose.Get);
+            _former = ReadQuorums.Of(
+                view, key.Bucket, rules, Replicas.Partition, isQueried ? ReadPurpose.QueriedGet : ReadPurpose.Get);
         }
         JoinNextRing(Replicas, view);
         _known = new List<Known>(Participants.Length);

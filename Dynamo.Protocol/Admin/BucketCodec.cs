@@ -1,5 +1,5 @@
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol;
@@ -30,7 +30,7 @@ internal static class BucketCodec
     {
         to.Text(bucket.Name);
         to.Count(bucket.Entry.Version);
-        StateCodec.Write(to, bucket.Options);
+        StateCodec.Write(to, bucket.Entry.Options);
         to.Count(bucket.Stale.Version);
         to.Count(bucket.Feed.Id);
         to.Count(bucket.Feed.RetentionMs);
@@ -44,7 +44,7 @@ internal static class BucketCodec
 
     public static BucketStates ReadStates(ref ByteReader from) => new(from.List(15, ReadState));
 
-    private static BucketState ReadState(ref ByteReader from) => new(
+    private static BucketReport ReadState(ref ByteReader from) => new(
         from.Text(), new(from.Count(), StateCodec.ReadOptions(ref from)), new(from.Count()), new(from.Count(), from.Count()),
         from.Nullable((ref sites) => new Revised<string>(sites.Count(), sites.Texts())), from.Nullable(MoveCodec.ReadMove));
 }

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
-using Dynamo.Core.Buckets.State;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 
 namespace Dynamo.Protocol;
 
@@ -33,11 +35,15 @@ internal sealed record PatchBucket(BucketPatch Patch, bool IsDryRun = false) : I
     }
 }
 
-/// <summary>Asks a gossiper for the state of some buckets, including the parts that a directory lacks.</summary>
+/// <summary>Asks a gossiper for the state of some buckets, including the parts that a directory of 0.8.0 lacks.</summary>
 internal sealed record BucketStatesRequest(ImmutableArray<string> Buckets) : IWireMessage
 {
     /// <summary>A node ignores further names, so that its response fits a frame.</summary>
     public const int MaxBuckets = 50;
 }
 
-internal sealed record BucketStates(ImmutableArray<BucketState> Buckets) : IWireMessage;
+internal sealed record BucketStates(ImmutableArray<BucketReport> Buckets) : IWireMessage;
+
+/// <param name="Entry">Version 0 stands for the cluster's defaults.</param>
+internal sealed record BucketReport(
+    string Name, BucketEntry Entry, StaleChoice Stale, FeedSetting Feed, Revised<string>? Sites, BucketMove? Move);

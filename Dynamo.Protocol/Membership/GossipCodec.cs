@@ -55,14 +55,14 @@ internal static class GossipCodec
         StateCodec.Write(to, m.Difference);
         to.Bool(m.Marks is not null);
         if (m.Marks is not null) Write(to, m.Marks);
-        LinkStateCodec.WriteTrailer(to, m.Difference);
+        SectionCodec.WriteTrailer(to, m.Difference);
     }
 
     public static GossipDelta ReadDelta(ref ByteReader from)
     {
         var (origin, state) = (ReadOrigin(ref from), StateCodec.ReadState(ref from));
         var marks = from.Bool() ? ReadStateMarks(ref from) : null;
-        return new(origin, LinkStateCodec.ReadTrailerInto(state, ref from), marks);
+        return new(origin, SectionCodec.ReadTrailerInto(state, ref from), marks);
     }
 
     public static void Write(ByteWriter to, SpreadSuspicions m)

@@ -1,8 +1,8 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 
 namespace Dynamo.Tests.Checker;
 

@@ -4,8 +4,8 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -35,7 +35,7 @@ internal static class BucketCommand
             var bucket = call.Get(name)!;
             if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new UsageException(reason);
             var ((contact, cluster), asked) = (await call.FindAsync(), call.Get(quorum));
-            var former = BucketState.Of(cluster.Directory.State, bucket, cluster.Directory.Defaults);
+            var former = new ChangedBucket(cluster.Directory, bucket, []);
             if (Changed(former.Options) is var wanted && wanted.Quorum != former.Options.Quorum && wanted.WhyNot(bucket) is null)
                 confirm.Require(call, cluster.ShortfallOf((bucket, wanted.Quorum)), "Join more nodes first");
             var setsOptions = !asked.IsNone || call.Get(conflicts) is not null || call.Get(warn) is not null || call.Get(ttl) is not null;
@@ -46,10 +46,10 @@ internal static class BucketCommand
                 AllowsStale = call.Get(stale) is { } choice ? choice == "on" : null,
                 FeedRetentionMs = (long?)call.Get(feed)?.TotalMilliseconds,
             };
-            var result = patch.IsEmpty ? new ChangedBucket(former, []) : await call.Admin.PatchBucketAsync(
+            var result = patch.IsEmpty ? former : await call.Admin.PatchBucketAsync(
                 contact, patch, patch.Sites is null ? call.Timeout : call.GossipTimeout, setsOptions ? Changed : null, call.Cancellation);
             if (!patch.IsEmpty) call.Steps.Done($"{patch}");
-            await ShowAsync(call, contact, result);
+            await ShowAsync(call, contact, bucket, result);
             if (result.Options.Quorum.N != former.Options.Quorum.N && !call.IsJson)
                 Console.Out.WriteLine("keys stay readable while their replicas are adjusted: see 'dynamo admin status'");
             return ExitCodes.Done;
@@ -60,20 +60,20 @@ internal static class BucketCommand
         });
     }
 
-    private static async Task ShowAsync(AdminCall call, NodeAddress contact, ChangedBucket result)
+    private static async Task ShowAsync(AdminCall call, NodeAddress contact, string name, ChangedBucket result)
     {
-        var (bucket, here) = (result.State, await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation));
-        foreach (var warning in here.ScopeWarnings(bucket.Name))
+        var (bucket, here) = (result.State.BucketTable[name], await call.Admin.DatacenterAsync(contact, call.Timeout, call.Cancellation));
+        foreach (var warning in here.ScopeWarnings(name))
             await Console.Error.WriteLineAsync(TerminalText.Line($"dynamo: {warning}"));
         UnreachedNodes.Warn(result.Unreached);
-        var scope = here.Buckets.GetValueOrDefault(bucket.Name) ?? [];
+        var scope = here.Buckets.GetValueOrDefault(name) ?? [];
         long? retentionMs = bucket.Feed.IsOn ? bucket.Feed.RetentionMs : null;
         if (call.IsJson)
         {
-            PrintJson(bucket.Name, result.Version, result.Options, result.Unreached, scope, bucket.Stale.IsAllowed, retentionMs);
+            PrintJson(name, result.Version, result.Options, result.Unreached, scope, bucket.Stale.IsAllowed, retentionMs);
             return;
         }
-        Print(bucket.Name, result.Version, result.Options);
+        Print(name, result.Version, result.Options);
         if (bucket.Stale.IsAllowed) Console.Out.WriteLine("it allows stale reads");
         if (retentionMs is { } ms) Console.Out.WriteLine($"it has a feed with a retention of {Human.Life(ms)}");
         if (scope.Count > 0) Console.Out.WriteLine(TerminalText.Line($"it stays in {string.Join(", ", scope)}"));

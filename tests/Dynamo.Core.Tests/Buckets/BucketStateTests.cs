@@ -1,7 +1,7 @@
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Buckets.State;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -60,16 +60,17 @@ public sealed class BucketStateTests
         Assert.Single(Groups("other"));
 
         QuorumGroup[] Groups(string name) =>
-            BucketState.Of(directory, name, BucketOptions.Default).Quorums(_around.View, 0, ReadPurpose.Restore);
+            ReadQuorums.Of(_around.View with { State = directory }, name, QuorumRules.Default, 0, ReadPurpose.Restore);
     }
 
     [Fact]
     public void A_patch_sets_all_its_parts()
     {
-        var bucket = BucketState.Of(Whole.ApplyTo(Current, East).State, Bucket, BucketOptions.Default);
+        var state = Whole.ApplyTo(Current, East).State;
+        var bucket = state.BucketTable[Bucket];
         Assert.Equal(
             (2000, true, 60_000, "east"),
-            (bucket.Options.TtlMs, bucket.Stale.IsAllowed, bucket.Feed.RetentionMs, bucket.Sites?.Items.Single()));
+            (bucket.Entry!.Options.TtlMs, bucket.Stale.IsAllowed, bucket.Feed.RetentionMs, state.Links.Scopes[Bucket].Items.Single()));
     }
 
     [Fact]
@@ -124,5 +125,5 @@ public sealed class BucketStateTests
     }
 
     private QuorumGroup[] QuorumsOf(ReadPurpose purpose) =>
-        BucketState.Of(_around.View.State, Bucket, _around.Rules).Quorums(_around.View, 0, purpose);
+        ReadQuorums.Of(_around.View, Bucket, _around.Rules, 0, purpose);
 }

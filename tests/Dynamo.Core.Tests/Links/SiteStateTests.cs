@@ -28,11 +28,11 @@ public sealed class SiteStateTests
             var merged = parts.Aggregate(SiteState.Empty, (all, part) => all.Merge(part));
             random.Shuffle(parts);
             var to = new ByteWriter();
-            LinkStateCodec.WriteTrailer(
+            SectionCodec.WriteTrailer(
                 to, ClusterState.Empty with { Site = parts.Aggregate(merged, (all, part) => part.Merge(all)) });
             var from = new ByteReader(to.ToArray());
 
-            Assert.Equal(merged.Hash, LinkStateCodec.ReadTrailerInto(ClusterState.Empty, ref from).Site.Hash);
+            Assert.Equal(merged.Hash, SectionCodec.ReadTrailerInto(ClusterState.Empty, ref from).Site.Hash);
             Assert.Equal(merged.Hash, parts.Aggregate(SiteState.Empty, (all, part) => all.Merge(part)).Hash);
         }
     }

@@ -27,7 +27,7 @@ public sealed class BucketMoveTests
 
         Assert.All(states, state => Assert.Equal(states[0], state));
         if (used.Count == 1) return;
-        var move = states[0].Moves["x"];
+        var move = states[0].BucketTable.LastMoves["x"];
         Assert.Equal(states[0].Buckets["x"].Options.Quorum.N, move.N);
         Assert.Equal(used.Order(), move.FormerNs.Add(move.N).Order());
         Assert.Empty(move.Unaware(states[0]));
@@ -44,7 +44,7 @@ public sealed class BucketMoveTests
         Assert.Empty(Adopted(complete, complete.Merge(open)).OpenMoves);
 
         static ClusterState Reported(ClusterState state, NodeId[] nodes) =>
-            Adopted(state, state.With("x", nodes.Aggregate(state.Moves["x"], (move, node) => move.With(node, 1))));
+            Adopted(state, state.With("x", nodes.Aggregate(state.BucketTable.LastMoves["x"], (move, node) => move.With(node, 1))));
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class BucketMoveTests
     public void Moves_are_gossiped_with_their_buckets_once_the_level_is_raised(FeatureLevel level, int sent)
     {
         var view = new ClusterView(Nodes[0], Adopted(Start, WithN(Start, 1).With(new ClusterHeader(level))), []);
-        Assert.Equal(sent, GossipDigest.Difference(view.Gossiped, GossipDigest.MarksOf(Start)).Moves.Count);
+        Assert.Equal(sent, GossipDigest.Difference(view.Gossiped, GossipDigest.MarksOf(Start)).BucketTable.LastMoves.Count);
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class BucketMoveTests
         byte[] saved = [1, 1, (byte)'x', 1, 5];
         var from = new ByteReader(saved);
         var (state, to) = (MoveCodec.ReadResizesInto(WithN(Start, 2), Defaults, ref from), new ByteWriter());
-        Assert.Equal([1, 5], Adopted(state, state).Moves["x"].FormerNs.ToArray());
+        Assert.Equal([1, 5], Adopted(state, state).BucketTable.LastMoves["x"].FormerNs.ToArray());
         MoveCodec.WriteResizes(to, state);
         Assert.Equal(saved, to.ToArray());
     }

@@ -24,7 +24,7 @@ public sealed class ReleasedStateTests
             foreach (var state in new[] { one, merged, difference, new ClusterView(new("a"), merged, []).Gossiped })
             {
                 StateCodec.Write(all, state);
-                LinkStateCodec.WriteTrailer(all, state);
+                SectionCodec.WriteTrailer(all, state);
                 all.Fixed64(GossipDigest.HashOf(state));
                 all.Fixed32(Placement.SettledId(state));
                 foreach (var digest in GossipDigest.MarksOf(state).Parts) all.Fixed64(digest);
@@ -49,7 +49,7 @@ public sealed class ReleasedStateTests
                 2 => state.With(name, new BucketEntry(version, options)),
                 3 => state.With(name, BucketMove.None.Covering(n, [version]).With(new(name), n)),
                 4 => state.With(name, BucketMove.None with { Generation = version, N = n }),
-                5 => state.With(name, new StaleChoice(version)),
+                5 => state.With(name, new BucketState(Stale: new(version))),
                 6 => state.With(name, new FeedSetting(version, options.TtlMs)),
                 7 => state.Stage(new(name), (ChangeKind)n),
                 8 => state.With(state.Links.With(name, new Revised<string>(version, [$"site{n}"]))),

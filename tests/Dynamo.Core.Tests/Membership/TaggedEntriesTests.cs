@@ -29,11 +29,11 @@ public sealed class TaggedEntriesTests
     {
         var later = Raised.With(TaggedEntries.Empty.With(Unknown, "a", new(3, new byte[] { 9 })));
         var to = new ByteWriter();
-        LinkStateCodec.WriteTrailer(to, GossipDigest.Difference(later, GossipDigest.MarksOf(Raised)));
+        SectionCodec.WriteTrailer(to, GossipDigest.Difference(later, GossipDigest.MarksOf(Raised)));
         Assert.Equal("0000000000000001e8070161030109", Convert.ToHexStringLower(to.Written));
 
         var from = new ByteReader(to.ToArray());
-        Assert.Equal(later, Raised.Merge(LinkStateCodec.ReadTrailerInto(ClusterState.Empty, ref from)));
+        Assert.Equal(later, Raised.Merge(SectionCodec.ReadTrailerInto(ClusterState.Empty, ref from)));
         Assert.NotEqual(later, Raised);
         Assert.Equal(GossipDigest.HashOf(Raised), GossipDigest.HashOf(later));
     }

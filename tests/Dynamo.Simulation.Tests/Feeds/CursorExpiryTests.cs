@@ -73,7 +73,7 @@ public sealed class CursorExpiryTests
             cursor = CatchUp(cursor);
             s.Finish(site.Admin.SetFeedAsync(site.Contact, Bucket, TimeSpan.FromHours(hours), Limit));
             s.Wait(8);
-            Assert.All([s.East, s.West], any => Assert.Equal(hours * 3_600_000, any.Cluster.State.FeedSettings[Bucket].RetentionMs));
+            Assert.All([s.East, s.West], any => Assert.Equal(hours * 3_600_000, any.Cluster.State.BucketTable[Bucket].Feed.RetentionMs));
         }
         Assert.Throws<DynamoCursorExpiredException>(() => CatchUp(cursor));
 

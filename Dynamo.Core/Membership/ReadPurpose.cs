@@ -1,6 +1,6 @@
-namespace Dynamo.Core.Buckets.State;
+namespace Dynamo.Core.Membership;
 
-/// <summary>The kinds of read, by the replicas that they need: see <see cref="BucketState.Quorums"/>.</summary>
+/// <summary>The kinds of read, by the replicas that they need: see <see cref="ReadQuorums"/>.</summary>
 internal enum ReadPurpose
 {
     /// <summary>A get. Fallbacks count towards its R, so the get counts R and PR itself, and only former Ns add groups.</summary>

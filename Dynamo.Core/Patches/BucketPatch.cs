@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Buckets.State;
+namespace Dynamo.Core.Patches;
 
 /// <summary>The facts about the node that applies a <see cref="BucketPatch"/>.</summary>
 /// <param name="Site">The cluster's name.</param>
