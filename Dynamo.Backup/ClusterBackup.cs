@@ -96,7 +96,7 @@ public sealed class ClusterBackup(
                 .SelectMany(chain => chain.Layers)])
         {
             Doubts = isInDoubt ? doubts : [],
-            BucketDatacenters = BucketScopes.Of(site.Links),
+            BucketDatacenters = site.Links.SitesByBucket(),
             AllowStale = [.. cluster.State.StaleBuckets()],
             FeedRetentionsMs = cluster.State.Feeds().ToDictionary(entry => entry.Bucket, entry => entry.Feed.RetentionMs),
         };

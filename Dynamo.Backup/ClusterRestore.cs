@@ -81,7 +81,7 @@ public sealed class ClusterRestore(
         var contents = await ClusterContents.ReadAsync(admin, contact, cluster.Defaults.Quorum.W, timeout, cancellation);
         cluster = await DirectoryAsync();
         var plan = BucketPlan.Of(backup, survey.Buckets, cluster, contents.Buckets, options);
-        var links = await BucketScopes.LinksAsync(admin.Nodes, cluster, contact, timeout, cancellation);
+        var links = await admin.Nodes.LinksAsync(cluster, timeout, cancellation);
         var scopes = ScopePlan.Of(backup, survey.Buckets, cluster.ClusterName, links, options);
         options.Approve?.Invoke(plan.Adopted);
         var setup = new BucketSetup(new BucketPatcher(admin.Nodes, contact, timeout, cancellation), [.. plan.Patches(scopes)]);
@@ -96,10 +96,7 @@ public sealed class ClusterRestore(
         var reader = options.Bucket is null && contents.Buckets is { Count: 0 } ? null
             : new LiveRecords(admin.Nodes, contents.Down, timeout, cancellation);
         var resume = options.Bucket is null ? "Resume the restore with --merge" : "Run the restore again";
-        var tracker = new ClusterTracker(admin.Nodes, contact, cluster, resume, timeout, cancellation)
-        {
-            Buckets = [.. survey.Buckets.Select(bucket => options.Into ?? bucket)],
-        };
+        var tracker = new ClusterTracker(admin.Nodes, contact, cluster, resume, timeout, cancellation);
         var writer = new ReplicaWriter(admin.Nodes, tracker, contents.Down, resume, timeout, cancellation);
         var restorer = new RecordRestorer(options, survey, reader, writer, Random.NextInt64(1, 1L << 56));
         var step = options.IsDryRun ? "comparing" : "restoring";

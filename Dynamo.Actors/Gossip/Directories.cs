@@ -12,7 +12,10 @@ internal static class Directories
     public static IWireMessage Answer(DirectoryRequest request, DynamoSettings settings, ClusterView view, ulong hash, bool isDraining) => request.KnownHash == hash
         ? new DirectoryUnchanged([.. (isDraining ? view.Unreachable.Add(view.Self) : view.Unreachable).Order()])
         : new ClusterDirectory(
-            settings.Cluster.Name, view.Self, view.State, hash, [.. view.Unreachable.Order()], settings.Bucket, settings.Limits.Requests);
+            settings.Cluster.Name, view.Self, view.State, hash, [.. view.Unreachable.Order()], settings.Bucket, settings.Limits.Requests)
+        {
+            IsWhole = request == DirectoryRequest.Whole,
+        };
 
     public static BucketStates Answer(BucketStatesRequest request, DynamoSettings settings, ClusterState state) => new(
     [

@@ -13,9 +13,6 @@ internal sealed class ClusterTracker(
     private readonly Lock _gate = new();
     private (NodeAddress Contact, ClusterDirectory Directory) _latest = (contact, first with { StateHash = 0 });
 
-    /// <summary>The buckets whose changes of N the command must know. A node's directory lacks them.</summary>
-    public IReadOnlyCollection<string> Buckets { get; init; } = [];
-
     /// <returns>The same object as before if nothing has changed.</returns>
     /// <exception cref="BackupException">No member responds.</exception>
     public async Task<ClusterDirectory> RefreshAsync()
@@ -47,28 +44,7 @@ internal sealed class ClusterTracker(
     }).Merge(fresh);
 
     // The state's hash covers the moves, so an unchanged directory has unchanged moves.
-    private async Task<IWireMessage> AskAsync(NodeAddress node, DirectoryRequest request)
-    {
-        var response = await nodes.AskGossiperAsync<IWireMessage>(node, request, timeout, cancellation);
-        return response is ClusterDirectory { State: var state } directory && Buckets.Any(state.Buckets.ContainsKey)
-            ? directory with { State = await WithMovesAsync(node, state) } : response;
-    }
-
-    private async Task<ClusterState> WithMovesAsync(NodeAddress node, ClusterState state)
-    {
-        string[] buckets = [.. Buckets.Where(state.Buckets.ContainsKey)];
-        if (state.Level < FeatureLevel.V080)
-        {
-            var warnings = (await nodes.StatusAsync(node, timeout, cancellation)).Warnings;
-            return buckets.Where(bucket => !LegacyTexts.MayBackfill(bucket, warnings))
-                .Aggregate(state, (all, bucket) => all.With(bucket, BucketMove.None));
-        }
-        foreach (var names in buckets.Chunk(BucketStatesRequest.MaxBuckets))
-        {
-            var states = await nodes.AskGossiperAsync<BucketStates>(node, new BucketStatesRequest([.. names]), timeout, cancellation);
-            foreach (var bucket in states.Buckets)
-                if (bucket.Move is { } move) state = state.With(bucket.Name, bucket.Entry).With(bucket.Name, move);
-        }
-        return state;
-    }
+    private async Task<IWireMessage> AskAsync(NodeAddress node, DirectoryRequest request) =>
+        await nodes.AskGossiperAsync<IWireMessage>(node, request, timeout, cancellation) is DirectoryUnchanged unchanged ? unchanged
+        : await nodes.WithMovesAsync(await nodes.DirectoryAsync(node, timeout, cancellation), timeout, cancellation);
 }

@@ -1,5 +1,6 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Quorum;
 
 namespace Dynamo.Client.Indexes;
 
@@ -16,7 +17,7 @@ internal sealed class IndexStore<T>
 
     private IndexStore(DynamoClient client, IndexDefinition<T> definition, IndexLayout layout, int n, CancellationToken stop)
     {
-        var majority = (n / 2) + 1;
+        var majority = QuorumGroup.Majority(n);
         (_client, _definition, _stop, Layout) = (client, definition, stop, layout);
         Majority = Fresh with { R = majority, PR = majority, W = majority, PW = majority, Ttl = TimeSpan.Zero };
     }

@@ -3,6 +3,7 @@ using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 
@@ -82,7 +83,7 @@ internal sealed record FeedLayout(RingVersion Ring, ImmutableArray<int> Sizes, l
                 if (members.GetValueOrDefault(node) is not { } share || share.Layout != Id) continue;
                 if (share.Serves.Contains(partition) || (isJoint && share.Receives.Contains(partition))) had++;
             }
-            return ((primaries.Length / 2) + 1, had);
+            return (QuorumGroup.Majority(primaries.Length), had);
         }
     }
 

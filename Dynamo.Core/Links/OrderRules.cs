@@ -1,4 +1,5 @@
 using Dynamo.Core.Membership;
+using Dynamo.Core.Quorum;
 
 namespace Dynamo.Core.Links;
 
@@ -6,7 +7,7 @@ namespace Dynamo.Core.Links;
 internal static class OrderRules
 {
     /// <summary>An order on this many members survives the disk losses that a write survives, and any two such sets overlap.</summary>
-    public static int Quorum(int members, int defaultW) => Math.Min(members, Math.Max(defaultW, (members / 2) + 1));
+    public static int Quorum(int members, int defaultW) => Math.Min(members, Math.Max(defaultW, QuorumGroup.Majority(members)));
 
     /// <summary>Whether a state has every unlink and every list of sites that another has.</summary>
     public static bool HasOrdersOf(this LinkState links, LinkState other) =>

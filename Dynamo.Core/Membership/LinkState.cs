@@ -77,6 +77,9 @@ internal sealed class LinkState(
     /// <summary>Two nodes exchange records only while their hashes are equal.</summary>
     public ulong Hash => field != 0 ? field : field = LinkStateCodec.HashOf(this);
 
+    public Dictionary<string, IReadOnlyList<string>> SitesByBucket() => scopes.Where(scope => !scope.Value.Items.IsEmpty)
+        .ToDictionary(scope => scope.Key, IReadOnlyList<string> (scope) => scope.Value.Items);
+
     public bool IsLinked(string name) => datacenters.GetValueOrDefault(name) is { Status: not LinkStatus.Unlinked };
 
     public bool IsSeeding(string name) => datacenters.GetValueOrDefault(name) is { Status: LinkStatus.Seeding };

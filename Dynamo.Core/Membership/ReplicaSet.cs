@@ -59,7 +59,7 @@ public readonly struct ReplicaSet
     /// hold it. Anti-entropy then brings it to the others.
     /// </summary>
     internal bool IsSafeWithout(IReadOnlyCollection<NodeId> refusers, int w) =>
-        QuorumGroup.Shortfall(Groups(Math.Max(w, (Primaries.Length / 2) + 1)), node => !refusers.Contains(node)) is null;
+        QuorumGroup.Shortfall(Groups(Math.Max(w, QuorumGroup.Majority(Primaries.Length))), node => !refusers.Contains(node)) is null;
 
     /// <summary>The node holds the keys once the ring is settled.</summary>
     internal bool WillHold(NodeId node) => _ring.To.IsPrimary(node, Partition, MaxN);

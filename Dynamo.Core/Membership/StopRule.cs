@@ -27,37 +27,57 @@ internal sealed class StopRule(ClusterState state, BucketOptions defaults, IRead
     {
         var leavers = hints.Keys.Where(node => state.Members.GetValueOrDefault(node)?.Status == MemberStatus.Leaving);
         if (leavers.Any()) return leavers.Order().Select(node => $"{node} is still handing off");
-        var quorums = state.Buckets.Values.Select(bucket => bucket.Options.Quorum).Append(defaults.Quorum).Distinct();
         var obstacles =
-            from quorum in quorums
+            from quorum in state.Quorums(defaults)
             from partition in Enumerable.Range(0, state.Ring.Serving.PartitionCount)
             from table in Placement.For(state, partition, quorum.N).Groups(quorum.N)
             let stopping = table.Nodes.Where(hints.ContainsKey).Order().ToArray()
             where stopping.Length > 0
             from obstacle in Obstacles(stopping, table.Nodes.RemoveRange(stopping), partition, quorum, isVolatile)
             select obstacle;
-        return obstacles.Concat(hints.Where(n => isVolatile && n.Value > 0).Select(n => $"{n.Key} holds {n.Value} hints in memory"))
+        return obstacles.Concat(state.Buckets.Keys.SelectMany(bucket => MoveObstacles(bucket, hints.ContainsKey, isVolatile)))
+            .Concat(hints.Where(n => isVolatile && n.Value > 0).Select(n => $"{n.Key} holds {n.Value} hints in memory"))
             .Distinct().Order(StringComparer.Ordinal);
+    }
+
+    // Until a bucket has moved, its keys may be only on the primaries of a former N. Here waiting does help.
+    private IEnumerable<string> MoveObstacles(string bucket, Func<NodeId, bool> isStopping, bool isVolatile)
+    {
+        string[] changing = [$"the N of bucket {bucket} is still changing"];
+        if (state.MoveOf(bucket) is not { } move) return changing;
+        return
+            from partition in Enumerable.Range(0, move.IsOpen ? state.Ring.Serving.PartitionCount : 0)
+            from majority in ReadQuorums.FormerMajorities(state, move, partition)
+            where majority.Nodes.Any(isStopping)
+            let others = majority.Nodes.RemoveAll(node => isStopping(node))
+            from obstacle in others.Length < majority.Needed ? changing
+                : Incomplete(others, isVolatile ? others.Length : majority.Needed, partition)
+            select obstacle;
     }
 
     private IEnumerable<string> Obstacles(
         NodeId[] stopping, ImmutableArray<NodeId> others, int partition, QuorumRules quorum, bool isVolatile)
     {
         if (isVolatile && others.IsEmpty && stopping is [var node]) return [$"{node} holds the only copy of some keys in memory"];
-        var (first, last) = state.Ring.Serving.Tokens(partition);
         var (reads, writes) = isVolatile ? (quorum.N, quorum.N)
             : (Math.Max(quorum.R, quorum.PR), Math.Max(quorum.W, Math.Max(quorum.PW, quorum.DW)));
         if (Math.Min(Math.Max(reads, writes), others.Length + stopping.Length - 1) > others.Length)
             return [$"{string.Join(" and ", stopping)} hold replicas of the same partition"];
-        return Lacking(reads, health => Completeness.Counts(health.Gaps, first, last) ? null : "is refilling")
-            .Concat(Lacking(writes, health => health.RefusesWrites ? "refuses writes" : null));
+        return Incomplete(others, reads, partition)
+            .Concat(Lacking(others, writes, health => health.RefusesWrites ? "refuses writes" : null));
+    }
 
-        IEnumerable<string> Lacking(int needed, Func<ReplicaHealth, string?> fault)
-        {
-            return QuorumGroup.Shortfall([QuorumGroup.Of(others, needed)], other => WhyNot(other) is null) is null ? []
-                : others.Where(other => WhyNot(other) is not null).Select(other => $"{other} {WhyNot(other)}");
+    private IEnumerable<string> Incomplete(ImmutableArray<NodeId> others, int needed, int partition)
+    {
+        var (first, last) = state.Ring.Serving.Tokens(partition);
+        return Lacking(others, needed, health => Completeness.Counts(health.Gaps, first, last) ? null : "is refilling");
+    }
 
-            string? WhyNot(NodeId other) => members.TryGetValue(other, out var health) ? health.WhyAbsent ?? fault(health) : "is down";
-        }
+    private IEnumerable<string> Lacking(ImmutableArray<NodeId> others, int needed, Func<ReplicaHealth, string?> fault)
+    {
+        return QuorumGroup.Shortfall([QuorumGroup.Of(others, needed)], other => WhyNot(other) is null) is null ? []
+            : others.Where(other => WhyNot(other) is not null).Select(other => $"{other} {WhyNot(other)}");
+
+        string? WhyNot(NodeId other) => members.TryGetValue(other, out var health) ? health.WhyAbsent ?? fault(health) : "is down";
     }
 }

@@ -5,6 +5,9 @@ namespace Dynamo.Protocol;
 
 internal static class DirectoryCodec
 {
+    // Fits the smallest frame that a node may have. An administrator asks for the parts of a larger state one by one.
+    private const int MaxWholeBytes = 4 << 20;
+
     public static void Write(ByteWriter to, DirectoryRequest m) => to.Fixed64(m.KnownHash);
 
     public static DirectoryRequest ReadRequest(ref ByteReader from) => new(from.Fixed64());
@@ -19,11 +22,21 @@ internal static class DirectoryCodec
         StateCodec.Write(to, m.Defaults);
         to.Count(m.Limits.MaxKeyBytes);
         to.Count(m.Limits.MaxValueBytes);
+        if (!m.IsWhole) return;
+        var trailer = new ByteWriter();
+        trailer.Byte(1);
+        SectionCodec.WriteTrailer(trailer, m.State);
+        if (to.Length + trailer.Length <= MaxWholeBytes) to.Append(trailer.Written);
     }
 
-    public static ClusterDirectory ReadDirectory(ref ByteReader from) => new(
-        from.Text(), from.Node(), StateCodec.ReadState(ref from) with { LacksMoves = true }, from.Fixed64(), from.Nodes(),
-        StateCodec.ReadOptions(ref from), new RequestLimits(from.Int(), from.Int()));
+    public static ClusterDirectory ReadDirectory(ref ByteReader from)
+    {
+        var read = new ClusterDirectory(
+            from.Text(), from.Node(), StateCodec.ReadState(ref from), from.Fixed64(), from.Nodes(),
+            StateCodec.ReadOptions(ref from), new RequestLimits(from.Int(), from.Int()));
+        return from.TrySkip([1]) ? read with { State = SectionCodec.ReadTrailerInto(read.State, ref from), IsWhole = true }
+            : read with { State = read.State with { LacksMoves = true } };
+    }
 
     public static void Write(ByteWriter to, DirectoryUnchanged m) => to.Nodes(m.Unreachable);
 

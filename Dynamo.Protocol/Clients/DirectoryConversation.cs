@@ -8,12 +8,20 @@ namespace Dynamo.Protocol;
 
 /// <summary>Asks a node for the directory by which a client finds replicas.</summary>
 /// <param name="KnownHash">The asker's state hash; while it is current, the answer is <see cref="DirectoryUnchanged"/>.</param>
-public sealed record DirectoryRequest(ulong KnownHash) : IWireMessage;
+public sealed record DirectoryRequest(ulong KnownHash) : IWireMessage
+{
+    /// <summary>Asks for all parts of the state. A node before 0.9.0 takes this for an outdated hash, and sends its usual parts.</summary>
+    internal static readonly DirectoryRequest Whole = new(ulong.MaxValue);
+}
 
 /// <param name="Limits">The node's limits, so that a client can refuse a request before sending it.</param>
 public sealed record ClusterDirectory(
     string ClusterName, NodeId Node, ClusterState State, ulong StateHash, ImmutableArray<NodeId> Unreachable, BucketOptions Defaults, RequestLimits Limits)
-    : IWireMessage;
+    : IWireMessage
+{
+    /// <summary>The response to <see cref="DirectoryRequest.Whole"/>.</summary>
+    internal bool IsWhole { get; init; }
+}
 
 /// <param name="Unreachable">The nodes that requests should avoid: those that the node believes down, and itself while it is being drained.</param>
 public sealed record DirectoryUnchanged(ImmutableArray<NodeId> Unreachable) : IWireMessage;

@@ -14,8 +14,9 @@ internal static class BucketMutations
             case (WireMutation.PagesIgnorePR, ClientBatch batch):
                 return new ClientBatch([.. batch.Requests.Select(request =>
                     request is ListRequest or QueryRequest ? request with { Quorum = request.Quorum with { PR = 0 } } : request)]);
-            case (WireMutation.RestoresIgnoreMoves, BucketStates states):
-                return new BucketStates([.. states.Buckets.Select(bucket => bucket with { Move = BucketMove.None })]);
+            case (WireMutation.RestoresIgnoreMoves or WireMutation.StopsIgnoreMoves, ClusterDirectory { State: var state } directory):
+                var unmoved = state.BucketTable.Map((_, bucket) => bucket with { Move = null });
+                return directory with { State = state with { BucketTable = unmoved } };
             case (WireMutation.RefusedPatchesApply, PatchBucket { Patch: { Options: { } options } patch }):
                 NodePaths.GossiperAt(process.System!, new(process.Name, process.Port))
                     .Tell(new SetBucket(patch.Bucket, options), ActorRefs.Nobody);

@@ -232,4 +232,7 @@ public enum WireMutation
 
     /// <summary>Fallbacks count towards PW.</summary>
     PWIgnored,
+
+    /// <summary>can-stop sees no change of N.</summary>
+    StopsIgnoreMoves,
 }
