@@ -6,6 +6,7 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
@@ -97,6 +98,8 @@ public sealed class ClusterBackup(
         {
             Doubts = isInDoubt ? doubts : [],
             BucketDatacenters = site.Links.SitesByBucket(),
+            Options = [.. RegisterOption.BucketsIn(cluster.State).SelectMany(
+                bucket => RegisterOption.InForce(cluster.State, bucket), (bucket, set) => new SavedOption(bucket, set.Option.Name, set.Value))],
             AllowStale = [.. cluster.State.StaleBuckets()],
             FeedRetentionsMs = cluster.State.Feeds().ToDictionary(entry => entry.Bucket, entry => entry.Feed.RetentionMs),
         };

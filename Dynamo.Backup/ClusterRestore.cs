@@ -7,6 +7,7 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 using Dynamo.Protocol;
@@ -84,14 +85,19 @@ public sealed class ClusterRestore(
         var links = await admin.Nodes.LinksAsync(cluster, timeout, cancellation);
         var scopes = ScopePlan.Of(backup, survey.Buckets, cluster.ClusterName, links, options);
         options.Approve?.Invoke(plan.Adopted);
-        var setup = new BucketSetup(new BucketPatcher(admin.Nodes, contact, timeout, cancellation), [.. plan.Patches(scopes)]);
+        var patcher = new BucketPatcher(admin.Nodes, contact, timeout, cancellation);
+        var setup = new BucketSetup(patcher, [.. plan.Patches(scopes)]);
         await setup.ValidateAsync(cluster);
         if (!options.IsDryRun)
         {
             var owners = cluster.State.Present.Where(member => member.Status != MemberStatus.Joining);
             await setup.ApplyAsync([.. owners.Select(member => member.Id).Except(contents.Down)], steps);
-            plan = await TurnFeedsOnAsync(plan, steps);
         }
+        plan = await SetOptionalAsync(plan, async patch =>
+        {
+            await (options.IsDryRun ? patcher.ValidateAsync(cluster, patch) : patcher.RunAsync(patch, change: null));
+            if (!options.IsDryRun) steps.Done($"{patch}");
+        });
 
         var reader = options.Bucket is null && contents.Buckets is { Count: 0 } ? null
             : new LiveRecords(admin.Nodes, contents.Down, timeout, cancellation);
@@ -112,19 +118,18 @@ public sealed class ClusterRestore(
         };
     }
 
-    private async Task<BucketPlan> TurnFeedsOnAsync(BucketPlan plan, CommandSteps steps)
+    private static async Task<BucketPlan> SetOptionalAsync(BucketPlan plan, Func<BucketPatch, Task> set)
     {
-        foreach (var (bucket, retention) in plan.Feeds)
+        foreach (var patch in plan.Optional)
         {
             try
             {
-                await admin.SetFeedAsync(contact, bucket, retention, timeout, cancellation);
-                steps.Done($"the feed of bucket {bucket}");
+                await set(patch);
             }
             catch (DynamoBadRequestException)
             {
-                // Too many feeds, or a retention too short for this cluster's max-skew. The data is restored anyway.
-                plan = plan.WithoutFeed(bucket);
+                // Such as too many feeds, or a retention too short for this cluster's max-skew. The data is restored anyway.
+                plan = plan.Without(patch);
             }
         }
         return plan;

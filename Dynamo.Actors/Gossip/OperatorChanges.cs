@@ -14,7 +14,8 @@ internal static class OperatorChanges
         ClusterView view, Member self, DynamoSettings settings, IWireMessage change, DateTimeOffset now)
     {
         if (PatchBucket.Of(change) is { } order)
-            return Apply(view.State, order, new(self, settings.Cluster.Name, settings.Clock.MaxSkew, now.ToUnixTimeMilliseconds()));
+            return Apply(view.State, order, new(
+                self, settings.Cluster.Name, settings.Bucket, settings.Clock.MaxSkew, now.ToUnixTimeMilliseconds()));
         try
         {
             var state = change switch
@@ -36,8 +37,11 @@ internal static class OperatorChanges
 
     private static (ClusterState State, IWireMessage Answer) Apply(ClusterState state, PatchBucket order, PatchContext context)
     {
-        var (bucket, (changed, refused)) = (order.Patch.Bucket, order.Patch.ApplyTo(state, context));
-        var version = order.Patch.Options is null ? 0 : changed.Buckets.GetValueOrDefault(bucket)?.Version ?? 0;
+        var (patch, bucket) = (order.Patch, order.Patch.Bucket);
+        if (patch.IfVersion is { } expected && expected != (state.BucketTable[bucket].Entry?.Version ?? 0))
+            return (state, new BucketSet(bucket, 0));
+        var (changed, refused) = patch.ApplyTo(state, context);
+        var version = patch.SetsFields ? changed.BucketTable[bucket].Entry?.Version ?? 0 : 0;
         return (order.IsDryRun ? state : changed, refused is null ? new BucketSet(bucket, version) : new AdminRefused(refused));
     }
 }

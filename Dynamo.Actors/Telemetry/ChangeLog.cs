@@ -15,7 +15,7 @@ internal static class ChangeLog
     /// <param name="result">The answer that the sender gets.</param>
     public static void Add(ActorSystem system, ILoggingAdapter log, IActorRef sender, IWireMessage change, IWireMessage result)
     {
-        if (change is PatchBucket { IsDryRun: true }) return;
+        if (change is PatchBucket patch && !patch.WasTried(result)) return;
         var from = sender.Path.Address;
         if (from.HasLocalScope && !sender.Equals(system.DeadLetters)) return;
         var (what, outcome) = (InWords(change), result is AdminRefused refused ? $"refused: {refused.Reason}" : "done");

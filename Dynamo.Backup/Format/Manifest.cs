@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Patches;
 
 namespace Dynamo.Backup.Format;
 
@@ -24,6 +25,9 @@ public sealed record ManifestPart(int Partition, string Hash, long Records, long
 
 /// <summary>The records of a partition, as one whole part would have them.</summary>
 internal sealed record PartContent(string Hash, long Records, long Bytes);
+
+/// <summary>The value of a <see cref="RegisterOption"/>.</summary>
+internal sealed record SavedOption(string Bucket, string Name, long Value);
 
 /// <summary>Acknowledged writes that a backup may lack.</summary>
 /// <param name="Text">The doubt in words.</param>
@@ -70,6 +74,18 @@ public sealed record Manifest(
 
     /// <summary>The buckets that have a change feed, with its retention in milliseconds.</summary>
     public IReadOnlyDictionary<string, long> FeedRetentionsMs { get; init; } = ImmutableDictionary<string, long>.Empty;
+
+    /// <summary>The options that <see cref="Buckets"/> lacks. Releases before 0.9.0 know only the two lists above.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<SavedOption> Options
+    {
+        get => field ??
+        [
+            .. AllowStale.Select(bucket => new SavedOption(bucket, BucketOption.AllowStale.Name, 1)),
+            .. FeedRetentionsMs.Select(feed => new SavedOption(feed.Key, BucketOption.Feed.Name, feed.Value)),
+        ];
+        init;
+    }
 
     /// <summary>Not empty if the backup failed, and holds only what could be read. It is then restored only by name.</summary>
     public IReadOnlyList<ManifestDoubt> Doubts { get; init; } = [];

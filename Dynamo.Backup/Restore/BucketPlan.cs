@@ -11,30 +11,23 @@ namespace Dynamo.Backup.Restore;
 /// <param name="Kept">Buckets that keep options which differ from their own options in the backup.</param>
 internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Adopted, IReadOnlyList<string> Kept)
 {
-    /// <summary>The buckets that are to allow stale reads.</summary>
-    public IReadOnlyList<string> AllowStale { get; private init; } = [];
-
-    /// <summary>The feeds to turn on, with their retentions.</summary>
-    public IReadOnlyList<(string Bucket, TimeSpan Retention)> Feeds { get; private init; } = [];
+    /// <summary>One patch for each <see cref="RegisterOption"/>, because a restore goes on without a refused one.</summary>
+    public IReadOnlyList<BucketPatch> Optional { get; private init; } = [];
 
     /// <summary>The buckets that take any option from the backup.</summary>
-    public IEnumerable<string> Changed => Adopted.Keys.Union(AllowStale).Union(Feeds.Select(feed => feed.Bucket));
+    public IEnumerable<string> Changed => Adopted.Keys.Union(Optional.Select(patch => patch.Bucket));
 
-    /// <summary>One patch for each bucket. Feeds are set apart, because a restore goes on without a refused one.</summary>
+    /// <summary>One patch for each bucket, with the options that a restore needs.</summary>
     /// <param name="scopes">See <see cref="ScopePlan"/>.</param>
     public IEnumerable<BucketPatch> Patches(IReadOnlyDictionary<string, IReadOnlyList<string>> scopes) =>
-        scopes.Keys.Union(Adopted.Keys).Union(AllowStale).Select(bucket => new BucketPatch(bucket)
-        {
-            Options = Adopted.GetValueOrDefault(bucket),
-            AllowsStale = AllowStale.Contains(bucket) ? true : null,
-            Sites = scopes.GetValueOrDefault(bucket) is { } sites ? [.. sites] : null,
-        });
+        from bucket in scopes.Keys.Union(Adopted.Keys)
+        let sites = scopes.GetValueOrDefault(bucket)
+        select new BucketPatch(bucket) { Sites = sites is null ? null : [.. sites] }.With(Adopted.GetValueOrDefault(bucket));
 
-    /// <summary>The plan after the cluster has refused a bucket's feed.</summary>
-    public BucketPlan WithoutFeed(string bucket) => this with
+    public BucketPlan Without(BucketPatch refused) => this with
     {
-        Feeds = [.. Feeds.Where(feed => feed.Bucket != bucket)],
-        Kept = [.. Kept.Union([bucket]).Order(StringComparer.Ordinal)],
+        Optional = [.. Optional.Except([refused])],
+        Kept = [.. Kept.Union([refused.Bucket]).Order(StringComparer.Ordinal)],
     };
 
     /// <param name="saved">The buckets with records in the backup.</param>
@@ -62,26 +55,17 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
                 RequireSameMode(own ?? backup.Defaults, found, $"in the bucket {bucket}");
             if (own is not null && own != found) kept.Add(bucket);
         }
-        var stale = backup.AllowStale.Where(source => isWhole || source == options.Bucket).Select(source => options.Into ?? source)
-            .Where(bucket => !cluster.State.AllowsStale(bucket)).ToLookup(MayAllowStale);
-        var feeds = backup.FeedRetentionsMs.Where(source => isWhole || source.Key == options.Bucket)
-            .Select(source => (Bucket: options.Into ?? source.Key, RetentionMs: source.Value))
-            .Where(feed => feed.RetentionMs != cluster.State.FeedOf(feed.Bucket).RetentionMs)
-            .ToLookup(feed => MayTurnOn(feed.Bucket, feed.RetentionMs));
-        kept.AddRange(feeds[false].Select(feed => feed.Bucket));
-        return new BucketPlan(adopted, [.. kept.Union(stale[false]).Order(StringComparer.Ordinal)])
+        var optional = new List<BucketPatch>();
+        foreach (var (source, name, value) in backup.Options.Where(option => isWhole || option.Bucket == options.Bucket))
         {
-            AllowStale = [.. stale[true]],
-            Feeds = [.. feeds[true].Select(feed => (feed.Bucket, TimeSpan.FromMilliseconds(feed.RetentionMs)))],
-        };
-
-        // A feed that was turned off keeps its id, and stays off.
-        bool MayTurnOn(string bucket, long retentionMs) =>
-            cluster.State.Level >= FeatureLevel.V070 && cluster.State.FeedOf(bucket).Id == 0 && used?.Contains(bucket) == false
-            && retentionMs is >= FeedRules.MinRetentionMs and <= FeedRules.MaxRetentionMs;
-
-        bool MayAllowStale(string bucket) =>
-            cluster.State.Level >= FeatureLevel.V070 && !cluster.State.HasStaleChoice(bucket) && used?.Contains(bucket) == false;
+            var (bucket, option) = (options.Into ?? source, Array.Find(BucketOption.Registers, known => known.Name == name));
+            // An option that was turned off stays off.
+            var current = option?.Get(cluster.State, bucket);
+            if (option is not null && current is null && value > 0 && used?.Contains(bucket) == false)
+                optional.Add(new BucketPatch(bucket).With(option, value));
+            else if (current != value) kept.Add(bucket);
+        }
+        return new BucketPlan(adopted, [.. kept.Distinct().Order(StringComparer.Ordinal)]) { Optional = optional };
 
         bool HasData(string bucket) => used?.Contains(bucket) ?? throw new BackupException(
             $"too few nodes respond to tell whether the bucket {bucket} has data: start them, or set its options first");

@@ -3,7 +3,7 @@ using Dynamo.Client;
 
 namespace Dynamo.Cli.Options;
 
-/// <summary>The six quorum numbers as flags: of one request, or of a bucket.</summary>
+/// <summary>The six quorum numbers of one request, as flags.</summary>
 internal sealed class QuorumFlags
 {
     private readonly Option<int?> _n = CommandLine.Number("--n", "Replicas per key.");

@@ -22,8 +22,8 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
             for (var attempt = 0; ; attempt++, here = await spread.UntilAsync(Agree, timeout).ConfigureAwait(false))
             {
                 var bucket = new ChangedBucket(here, patch.Bucket, []);
-                var wanted = change?.Invoke(bucket.Options) ?? patch.Options;
-                if (attempt > 0 && (wanted is null || (wanted == bucket.Options && bucket.Version > 0)))
+                var next = change is null ? patch : patch.With(change(bucket.Options), bucket.Options) with { IfVersion = bucket.Version };
+                if (attempt > 0 && Holds(next, bucket))
                 {
                     var excluded = holders.Where(peer => !here.State.Links.Holds(peer, patch.Bucket));
                     var unaware = await UnawareAsync(here, excluded).ConfigureAwait(false);
@@ -31,10 +31,11 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
                 }
                 if (attempt == MaxAttempts)
                     throw new DynamoUnavailableException($"other commands keep changing the options of bucket {patch.Bucket}: try again");
-                await SendAsync(here, patch with { Options = wanted }, steps).ConfigureAwait(false);
+                await SendAsync(here, next, steps).ConfigureAwait(false);
             }
 
-            bool Agree(ClusterState one, ClusterState other) => SettingsIn(one) == SettingsIn(other);
+            bool Agree(ClusterState one, ClusterState other) => SettingsIn(one) == SettingsIn(other)
+                && BucketOption.Registers.All(option => option.Get(one, patch.Bucket) == option.Get(other, patch.Bucket));
 
             (BucketState, long?, string) SettingsIn(ClusterState state)
             {
@@ -47,12 +48,26 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
     /// <exception cref="DynamoBadRequestException">The cluster would refuse the patch.</exception>
     public Task ValidateAsync(ClusterDirectory here, BucketPatch patch)
     {
-        if (here.State.Level >= FeatureLevel.V080) return AskAsync(new PatchBucket(patch, IsDryRun: true));
-        if (patch.FeedRetentionMs is not null && FeedRules.WhyTooOld(here.State.Level) is { } tooOld)
+        if (here.State.Level >= FeatureLevel.V080) return AskAsync(OrderFor(here, patch) with { IsDryRun = true });
+        if (patch[BucketOption.Feed] is not null && FeedRules.WhyTooOld(here.State.Level) is { } tooOld)
             throw DynamoBadRequestException.Of(new(tooOld, Code: FailureCodes.Unsupported));
-        var context = new PatchContext(here.State.Members[here.Node], here.ClusterName, TimeSpan.Zero, NowMs: 0);
+        var context = new PatchContext(here.State.Members[here.Node], here.ClusterName, here.Defaults, TimeSpan.Zero, NowMs: 0);
         return patch.ApplyTo(here.State, context).Refused is { } reason
             ? throw new DynamoBadRequestException(reason) : Task.CompletedTask;
+    }
+
+    // A concurrent change at another node may have won the merge.
+    private static bool Holds(BucketPatch patch, ChangedBucket bucket) =>
+        (!patch.SetsFields || (bucket.Version > 0 && patch.Over(bucket.Options) == bucket.Options))
+        && BucketOption.Registers.All(option => patch[option] is not { } value || value == (option.Get(bucket.State, patch.Bucket) ?? 0));
+
+    private static PatchBucket OrderFor(ClusterDirectory here, BucketPatch patch)
+    {
+        var options = patch.SetsFields ? patch.Over(here.State.OptionsOf(patch.Bucket, here.Defaults)) : null;
+        // The wire has no negative numbers.
+        if (options?.WhyNot(patch.Bucket) is { } reason) throw new DynamoBadRequestException(reason);
+        return here.State.Level >= FeatureLevel.V090 ? new PatchBucket(patch)
+            : new PatchWholeBucket(patch.With(options) with { IfVersion = null });
     }
 
     // A removed node may still run, unaware of its removal, and coordinate writes under the former options.
@@ -71,24 +86,19 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
 
     private async Task SendAsync(ClusterDirectory here, BucketPatch patch, CommandSteps steps)
     {
-        // The wire has no negative numbers.
-        if (patch.Options?.WhyNot(patch.Bucket) is { } reason) throw new DynamoBadRequestException(reason);
-        var isAtomic = here.State.Level >= FeatureLevel.V080;
+        var (whole, isAtomic) = (OrderFor(here, patch), here.State.Level >= FeatureLevel.V080);
         if (!isAtomic) await ValidateAsync(here, patch).ConfigureAwait(false);
-        foreach (var order in isAtomic ? [new PatchBucket(patch)] : PatchBucket.LegacyOrders(patch))
-        {
-            await AskAsync(order).ConfigureAwait(false);
-            steps.Done($"{PatchBucket.Of(order)?.Patch}");
-        }
+        foreach (var order in isAtomic ? [whole] : PatchBucket.LegacyOrders(whole.Patch))
+            if (whole.WasTried(await AskAsync(order).ConfigureAwait(false))) steps.Done($"{PatchBucket.Of(order)?.Patch}");
     }
 
-    private async Task AskAsync(IWireMessage order)
+    private async Task<IWireMessage> AskAsync(IWireMessage order)
     {
         try
         {
-            if (PatchBucket.Of(order)?.Patch.Sites is null)
-                await nodes.AskGossiperAsync<BucketSet>(contact, order, timeout, cancellation).ConfigureAwait(false);
-            else await nodes.AskLinksAsync(contact, order, timeout, cancellation).ConfigureAwait(false);
+            return PatchBucket.Of(order)?.Patch.Sites is null
+                ? await nodes.AskGossiperAsync<BucketSet>(contact, order, timeout, cancellation).ConfigureAwait(false)
+                : await nodes.AskLinksAsync(contact, order, timeout, cancellation).ConfigureAwait(false);
         }
         catch (DynamoUnavailableException e) when (e.IsTimeout && PatchBucket.Of(order) is { IsDryRun: false, Patch: var patch })
         {

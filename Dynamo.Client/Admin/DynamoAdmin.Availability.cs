@@ -127,7 +127,7 @@ public sealed partial class DynamoAdmin
     public async Task<IReadOnlyList<NodeId>> SetStaleReadsAsync(
         NodeAddress contact, string bucket, bool isAllowed, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        var patch = new BucketPatch(bucket) { AllowsStale = isAllowed };
+        var patch = new BucketPatch(bucket).With(BucketOption.AllowStale, isAllowed ? 1 : 0);
         return (await PatchBucketAsync(contact, patch, timeout, cancellation: cancellation).ConfigureAwait(false)).Unreached;
     }
 

@@ -36,7 +36,8 @@ public sealed partial class DynamoAdmin
         NodeAddress node, string bucket, BucketOptions options, TimeSpan timeout, CancellationToken cancellation = default)
     {
         if (options.WhyNot(bucket) is { } reason) throw new DynamoBadRequestException(reason);
-        return (await ChangeBucketAsync(node, bucket, _ => options, timeout, cancellation).ConfigureAwait(false)).Version;
+        var patch = new BucketPatch(bucket).With(options);
+        return (await PatchBucketAsync(node, patch, timeout, cancellation: cancellation).ConfigureAwait(false)).Version;
     }
 
     /// <summary>Changes the newest options that a reachable node has, and waits until every reachable node uses them.</summary>

@@ -26,7 +26,7 @@ public sealed partial class DynamoAdmin
     {
         // The node refuses a retention below its limit, which must not turn into "off".
         var retentionMs = retention is { } given ? Math.Max(1, (long)given.TotalMilliseconds) : 0;
-        var patch = new BucketPatch(bucket) { FeedRetentionMs = retentionMs };
+        var patch = new BucketPatch(bucket).With(BucketOption.Feed, retentionMs);
         return (await PatchBucketAsync(contact, patch, timeout, cancellation: cancellation).ConfigureAwait(false)).Unreached;
     }
 

@@ -29,6 +29,7 @@ public sealed record BucketOptions(QuorumRules Quorum, ConflictMode Conflicts, i
     {
         if (StorageKey.WhyNotBucket(bucket) is { } reason) return reason;
         if (WhyNotTtl(TtlMs) is { } ttl) return $"bucket {bucket}: {ttl}";
+        if (!Enum.IsDefined(Conflicts)) return $"bucket {bucket}: {Conflicts} is no conflict mode";
         if (WarnSiblings < 1) return $"bucket {bucket}: warn-siblings = {WarnSiblings}, but the minimum is 1";
         try
         {

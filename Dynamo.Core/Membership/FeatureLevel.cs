@@ -7,6 +7,7 @@ public enum FeatureLevel
     V060 = 3,
     V070 = 4,
     V080 = 5,
+    V090 = 6,
 }
 
 public static class FeatureLevels
@@ -18,6 +19,7 @@ public static class FeatureLevels
         FeatureLevel.V060 => "0.6.0",
         FeatureLevel.V070 => "0.7.0",
         FeatureLevel.V080 => "0.8.0",
+        FeatureLevel.V090 => "0.9.0",
         _ => $"protocol {(int)level}",
     };
 }

@@ -39,6 +39,9 @@ internal enum EntryTag
 
     /// <summary>By bucket: see <see cref="BucketMove.FormerW"/>.</summary>
     FormerW = 16,
+
+    /// <summary>By option and bucket: the value of an option that is newer than 0.8.0.</summary>
+    BucketOption = 17,
 }
 
 /// <summary>A register: the higher version wins, then the greater bytes.</summary>

@@ -10,46 +10,59 @@ namespace Dynamo.Core.Patches;
 /// <param name="Site">The cluster's name.</param>
 /// <param name="MaxSkew">dynamo.clock.max-skew</param>
 /// <param name="NowMs">Milliseconds since 1970.</param>
-internal sealed record PatchContext(Member Self, string Site, TimeSpan MaxSkew, long NowMs);
+internal sealed record PatchContext(Member Self, string Site, BucketOptions Defaults, TimeSpan MaxSkew, long NowMs);
 
-/// <summary>An operator's change of a bucket. Parts that are null stay as they are.</summary>
+/// <summary>An operator's change of a bucket. The node applies it to its own state, and leaves other options alone.</summary>
 internal sealed record BucketPatch(string Bucket)
 {
-    public BucketOptions? Options { get; init; }
+    /// <summary>By <see cref="BucketOption.Name"/>.</summary>
+    public ImmutableSortedDictionary<string, long> Values { get; init; } =
+        ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal);
 
-    public bool? AllowsStale { get; init; }
-
-    /// <summary>0 turns the feed off.</summary>
-    public long? FeedRetentionMs { get; init; }
+    /// <summary>The version of the options that the values were computed from. A node with another one ignores the patch.</summary>
+    public long? IfVersion { get; init; }
 
     /// <summary>The bucket's data centres; empty: all.</summary>
     public ImmutableArray<string>? Sites { get; init; }
 
-    public bool IsEmpty => this is { Options: null, AllowsStale: null, FeedRetentionMs: null, Sites: null };
+    public bool IsEmpty => Values.IsEmpty && Sites is null;
+
+    public bool SetsFields => IfVersion is not null || BucketOption.Fields.Any(option => this[option] is not null);
+
+    public long? this[BucketOption option] => Values.TryGetValue(option.Name, out var value) ? value : null;
+
+    /// <param name="value">Null leaves the option alone.</param>
+    public BucketPatch With(BucketOption option, long? value) =>
+        value is { } given ? this with { Values = Values.SetItem(option.Name, given) } : this;
+
+    /// <summary>Sets the fields that differ from the former options, or all fields.</summary>
+    public BucketPatch With(BucketOptions? options, BucketOptions? former = null) => options is null ? this : BucketOption.Fields
+        .Where(option => former is null || option.Get(former) != option.Get(options))
+        .Aggregate(this, (patch, option) => patch.With(option, option.Get(options)));
+
+    public BucketOptions Over(BucketOptions options) =>
+        BucketOption.Fields.Aggregate(options, (all, option) => this[option] is { } value ? option.Set(all, value) : all);
 
     /// <summary>Applies all parts or none. Limits count all buckets, so the patch needs the whole cluster's state.</summary>
     /// <returns>The state after the change, and the reason why it is refused; null: it is accepted.</returns>
     public (ClusterState State, string? Refused) ApplyTo(ClusterState cluster, PatchContext at)
     {
         var (state, refused) = (cluster, BucketChange.WhyGone(at.Self) ?? StorageKey.WhyNotBucket(Bucket));
-        if (refused is null && Options is { } options) (state, refused) = BucketChange.Set(state, at.Self, Bucket, options, at.Site);
+        if (Values.Keys.Except(BucketOption.All.Select(option => option.Name)).FirstOrDefault() is { } unknown)
+            refused ??= $"node {at.Self.Id} knows no bucket option '{unknown}'";
+        if (refused is null && SetsFields)
+            (state, refused) = BucketChange.Set(state, at.Self, Bucket, Over(state.OptionsOf(Bucket, at.Defaults)), at.Site);
         if (refused is null && Sites is { } sites) (state, refused) = SetSites(state, at.Site, sites);
-        if (refused is null && AllowsStale is { } isAllowed) (state, refused) = StaleReadRules.Set(state, Bucket, isAllowed);
-        if (refused is null && FeedRetentionMs is { } ms) (state, refused) = FeedRules.Set(state, Bucket, ms, at.MaxSkew, at.NowMs);
+        foreach (var option in BucketOption.Registers)
+            if (refused is null && this[option] is { } value) (state, refused) = option.Set(state, Bucket, value, at);
         return (refused is null ? state : cluster, refused);
     }
 
     /// <summary>The patch in the words of the flags, for logs and errors.</summary>
     public override string ToString()
     {
-        string?[] parts =
-        [
-            Options is not { Quorum: var q } to ? null : $"n={q.N} r={q.R} w={q.W} pr={q.PR} pw={q.PW} dw={q.DW} "
-                + $"conflicts={ConflictWords.Of(to.Conflicts)} ttl={to.TtlMs}ms",
-            Sites is { } sites ? $"datacenters={string.Join(',', sites.DefaultIfEmpty("all"))}" : null,
-            AllowsStale is { } isAllowed ? $"allow-stale={(isAllowed ? "on" : "off")}" : null,
-            FeedRetentionMs is { } ms ? $"feed={(ms == 0 ? "off" : $"{ms}ms")}" : null,
-        ];
+        var parts = BucketOption.All.Select(option => this[option] is { } value ? $"{option.Name}={option.Format(value)}" : null)
+            .Append(Sites is { } sites ? $"datacenters={string.Join(',', sites.DefaultIfEmpty("all"))}" : null);
         return $"bucket {Bucket} ({string.Join(' ', parts.OfType<string>())})";
     }
 

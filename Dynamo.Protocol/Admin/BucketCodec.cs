@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Wire;
@@ -9,22 +11,39 @@ internal static class BucketCodec
     public static void Write(ByteWriter to, PatchBucket m)
     {
         to.Text(m.Patch.Bucket);
-        to.Nullable(m.Patch.Options, StateCodec.Write);
-        to.Optional(m.Patch.AllowsStale, (_, isAllowed) => to.Bool(isAllowed));
-        to.Optional(m.Patch.FeedRetentionMs, (_, ms) => to.Count(ms));
+        if (m is PatchWholeBucket)
+        {
+            to.Nullable(m.Patch.SetsFields ? m.Patch.Over(BucketOptions.Default) : null, StateCodec.Write);
+            to.Optional(m.Patch[BucketOption.AllowStale], (_, choice) => to.Bool(choice != 0));
+            to.Optional(m.Patch[BucketOption.Feed], (_, ms) => to.Count(ms));
+        }
+        else
+        {
+            to.List(m.Patch.Values, option =>
+            {
+                to.Text(option.Key);
+                to.Count(option.Value);
+            });
+            to.Optional(m.Patch.IfVersion, (_, version) => to.Count(version));
+        }
         to.Optional(m.Patch.Sites, (_, sites) => to.List(sites, to.Text));
         to.Bool(m.IsDryRun);
     }
 
-    public static PatchBucket ReadPatch(ref ByteReader from) => new(
-        new BucketPatch(from.Text())
-        {
-            Options = from.Nullable(StateCodec.ReadOptions),
-            AllowsStale = from.Optional((ref part) => part.Bool()),
-            FeedRetentionMs = from.Optional((ref part) => part.Count()),
-            Sites = from.Optional((ref part) => part.Texts()),
-        },
-        from.Bool());
+    public static PatchBucket ReadPatch(ref ByteReader from)
+    {
+        var patch = new BucketPatch(from.Text());
+        var values = patch.Values.SetItems(from.List(2, (ref option) => KeyValuePair.Create(option.Text(), option.Count())));
+        return new(patch with { Values = values, IfVersion = ReadNumber(ref from), Sites = ReadSites(ref from) }, from.Bool());
+    }
+
+    public static PatchWholeBucket ReadWholePatch(ref ByteReader from)
+    {
+        var patch = new BucketPatch(from.Text()).With(from.Nullable(StateCodec.ReadOptions))
+            .With(BucketOption.AllowStale, from.Optional((ref part) => part.Bool() ? 1 : 0))
+            .With(BucketOption.Feed, ReadNumber(ref from));
+        return new(patch with { Sites = ReadSites(ref from) }, from.Bool());
+    }
 
     public static void Write(ByteWriter to, BucketStates m) => to.List(m.Buckets, bucket =>
     {
@@ -47,4 +66,8 @@ internal static class BucketCodec
     private static BucketReport ReadState(ref ByteReader from) => new(
         from.Text(), new(from.Count(), StateCodec.ReadOptions(ref from)), new(from.Count()), new(from.Count(), from.Count()),
         from.Nullable((ref sites) => new Revised<string>(sites.Count(), sites.Texts())), from.Nullable(MoveCodec.ReadMove));
+
+    private static long? ReadNumber(ref ByteReader from) => from.Optional((ref part) => part.Count());
+
+    private static ImmutableArray<string>? ReadSites(ref ByteReader from) => from.Optional((ref part) => part.Texts());
 }

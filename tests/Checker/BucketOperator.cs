@@ -44,8 +44,8 @@ public sealed class BucketOperator(
         var patch = random.Next(3) switch
         {
             0 => new BucketPatch(Workload.Brief) { Sites = ["elsewhere"] },
-            1 => new BucketPatch(Workload.Brief) { FeedRetentionMs = 1, AllowsStale = true },
-            _ => new BucketPatch(Workload.Brief) { FeedRetentionMs = 1, Sites = [] },
+            1 => new BucketPatch(Workload.Brief).With(BucketOption.Feed, 1).With(BucketOption.AllowStale, 1),
+            _ => new BucketPatch(Workload.Brief) { Sites = [] }.With(BucketOption.Feed, 1),
         };
         await RunAsync(command, async contact =>
             (await admin.PatchBucketAsync(contact, patch, Timeout, options => WithTtl(options, ttl))).Unreached.Select(n => n.Name));

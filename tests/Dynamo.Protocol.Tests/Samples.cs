@@ -10,6 +10,7 @@ using Dynamo.Core.Links;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Measurement;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -247,8 +248,11 @@ internal static class Samples
         ["snapshot with items"] = new SnapshotState(new StoreId(7), 1, [], 0) { HasItems = true },
         ["commit note"] = new CommitNote(N1, new StoreId(7), new StoreId(8), 300),
         ["commit noted"] = new CommitNoted(300),
-        ["patch bucket"] = new PatchBucket(
-            new("b") { Options = BucketOptions.Default, AllowsStale = true, FeedRetentionMs = 60_000, Sites = ["east"] }, IsDryRun: true),
+        ["patch bucket"] = new PatchWholeBucket(
+            new BucketPatch("b") { Sites = ["east"] }.With(BucketOptions.Default).With(BucketOption.AllowStale, 1)
+                .With(BucketOption.Feed, 60_000),
+            IsDryRun: true),
+        ["patch of fields"] = new PatchBucket(new BucketPatch("b") { IfVersion = 3, Sites = ["east"] }.With(BucketOption.Feed, 7)),
         ["bucket states request"] = new BucketStatesRequest(["b"]),
         ["bucket states"] = new BucketStates(
             [new("b", new(2, BucketOptions.Default), new(1), new(7, 60_000), new(4, ["east"]), BucketMove.None.Covering(3, [1]))]),

@@ -47,7 +47,7 @@ internal sealed class AdminCall(
 
     public T? Get<T>(Option<T> option) => parsed.GetValue(option);
 
-    public RequestSettings Get(QuorumFlags quorum) => quorum.Of(parsed);
+    public long? Get(BucketFlag flag) => flag.ValueIn(parsed);
 
     /// <inheritdoc cref="ClusterOptions.FindAsync"/>
     public Task<(NodeAddress Contact, ClusterInfo Cluster)> FindAsync() => cluster.FindAsync(parsed, Admin, Cancellation);

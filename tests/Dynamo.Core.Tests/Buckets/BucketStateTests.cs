@@ -16,15 +16,11 @@ public sealed class BucketStateTests
     private static readonly ClusterState Current = ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V070, 1));
 
     private static readonly PatchContext East =
-        new(new Member(new("n1"), new("localhost", 1), 1, MemberStatus.Up, "", 1), "east", TimeSpan.FromSeconds(5), NowMs: 1000);
+        new(new Member(new("n1"), new("localhost", 1), 1, MemberStatus.Up, "", 1), "east", BucketOptions.Default,
+            TimeSpan.FromSeconds(5), NowMs: 1000);
 
-    private static readonly BucketPatch Whole = new(Bucket)
-    {
-        Options = BucketOptions.Default with { TtlMs = 2000 },
-        AllowsStale = true,
-        FeedRetentionMs = 60_000,
-        Sites = ["east"],
-    };
+    private static readonly BucketPatch Whole = new BucketPatch(Bucket) { Sites = ["east"] }
+        .With(BucketOptions.Default with { TtlMs = 2000 }).With(BucketOption.AllowStale, 1).With(BucketOption.Feed, 60_000);
 
     private readonly Surroundings _around = new();
 
@@ -74,11 +70,43 @@ public sealed class BucketStateTests
     }
 
     [Fact]
+    public void A_patch_of_one_field_leaves_the_others_alone()
+    {
+        var former = new BucketOptions(new(5, 2, 2, 2, 2, 2), ConflictMode.Siblings, 7, 9000);
+        foreach (var option in BucketOption.Fields)
+        {
+            var patch = new BucketPatch(Bucket).With(option, option.Get(former) + 1);
+
+            var changed = patch.ApplyTo(Current.With(Bucket, new BucketEntry(1, former)), East).State.Buckets[Bucket].Options;
+
+            Assert.All(BucketOption.Fields, any => Assert.Equal(any.Get(former) + (any == option ? 1 : 0), any.Get(changed)));
+        }
+    }
+
+    [Fact]
+    public void A_tagged_option_waits_for_its_level_and_its_later_value_wins_in_gossip()
+    {
+        var option = RegisterOption.Tagged("depth", "depth", OptionType.Number, "", "", FeatureLevel.V090, n => n > 9 ? "too deep" : null);
+        var unset = Current.With(new ClusterHeader(FeatureLevel.V090));
+        var first = option.Set(unset, "a b", 9, East).State;
+        var second = option.Set(first, "a b", 2, East).State;
+
+        Assert.Equal("bucket b: depth needs feature level 0.9.0", option.Set(Current, "b", 1, East).Refused);
+        Assert.Equal("bucket b: too deep", option.Set(unset, "b", 10, East).Refused);
+        Assert.Null(option.Get(unset, "a b"));
+        Assert.Equal(2, option.Get(first.Merge(GossipDigest.Difference(second, GossipDigest.MarksOf(first))), "a b"));
+        Assert.Equal(["a b"], RegisterOption.BucketsIn(second));
+    }
+
+    [Fact]
     public void A_patch_with_one_invalid_part_changes_nothing()
     {
-        AssertRefused("ttl", Current, Whole with { Options = BucketOptions.Default with { TtlMs = 1 } });
+        AssertRefused("ttl", Current, Whole.With(BucketOptions.Default with { TtlMs = 1 }));
         AssertRefused("lacks east", Current, Whole with { Sites = ["west"] });
-        AssertRefused("max-skew", Current, Whole with { FeedRetentionMs = 10_000 });
+        AssertRefused("max-skew", Current, Whole.With(BucketOption.Feed, 10_000));
+        AssertRefused("no bucket option 'colour'", Current, Whole with { Values = Whole.Values.Add("colour", 1) });
+        AssertRefused("no conflict mode", Current, Whole with { Values = Whole.Values.SetItem("conflicts", 256) });
+        AssertRefused("n must be", Current, Whole with { Values = Whole.Values.SetItem("n", (1L << 32) + 3) });
         AssertRefused("stale reads need", ClusterState.Empty, Whole with { Sites = null });
 
         static void AssertRefused(string reason, ClusterState before, BucketPatch patch)

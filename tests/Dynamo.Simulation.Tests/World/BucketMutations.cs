@@ -17,10 +17,12 @@ internal static class BucketMutations
             case (WireMutation.RestoresIgnoreMoves or WireMutation.StopsIgnoreMoves, ClusterDirectory { State: var state } directory):
                 var unmoved = state.BucketTable.Map((_, bucket) => bucket with { Move = null });
                 return directory with { State = state with { BucketTable = unmoved } };
-            case (WireMutation.RefusedPatchesApply, PatchBucket { Patch: { Options: { } options } patch }):
+            case (WireMutation.RefusedPatchesApply, PatchBucket { Patch: { SetsFields: true } patch }):
                 NodePaths.GossiperAt(process.System!, new(process.Name, process.Port))
-                    .Tell(new SetBucket(patch.Bucket, options), ActorRefs.Nobody);
+                    .Tell(new PatchBucket(patch with { Values = patch.Values.Remove("feed"), Sites = null, IfVersion = null }), ActorRefs.Nobody);
                 return message;
+            case (WireMutation.PatchesWriteBack, ClusterDirectory { State: var state } directory):
+                return directory with { State = state with { Header = state.Header with { Level = FeatureLevel.V080 } } };
             default: return message;
         }
     }

@@ -23,7 +23,7 @@ internal static class LinkMutations
         },
         (WireMutation.WaitsAlwaysSucceed, RemoteWaited waited) =>
             new RemoteWaited([.. waited.Reached, .. waited.Missing], []),
-        (WireMutation.ScopesIgnored, PatchBucket { Patch: { Sites: not null, Options: null } patch }) =>
+        (WireMutation.ScopesIgnored, PatchBucket { Patch: { Sites: not null, SetsFields: false } patch }) =>
             new PatchBucket(patch with { Sites = [] }),
         (WireMutation.SyncsProveNothing, ProofOrder) => new LinkReportRequest(false),
         (WireMutation.GivingUpNotSaid, GiveUpOrder order) => new UnlinkOrder(order.Name),

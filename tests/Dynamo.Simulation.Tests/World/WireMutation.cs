@@ -235,4 +235,7 @@ public enum WireMutation
 
     /// <summary>can-stop sees no change of N.</summary>
     StopsIgnoreMoves,
+
+    /// <summary>A command sends all options as it has read them, as below feature level 0.9.0.</summary>
+    PatchesWriteBack,
 }

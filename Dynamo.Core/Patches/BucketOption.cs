@@ -1,0 +1,107 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Core.Patches;
+
+/// <summary>How users write an option's value. In a patch it is a number: 1 is on, and durations are milliseconds.</summary>
+internal enum OptionType { Number, Switch, Conflicts, Ttl, Retention }
+
+/// <summary>The declaration of a bucket option. Its flag, JSON field, patch, log line and backup follow from it.</summary>
+/// <param name="Name">Of the flag, and in patches and backups. Never changed.</param>
+internal abstract record BucketOption(string Name, string JsonName, OptionType Type, string Help)
+{
+    public static readonly RegisterOption AllowStale = new(
+        "allow-stale", "allowStale", OptionType.Switch,
+        "on: gets and listings that miss their quorum are served from the replicas that respond.", "it allows stale reads",
+        (state, bucket) => !state.HasStaleChoice(bucket) ? null : state.AllowsStale(bucket) ? 1 : 0,
+        (state, bucket, value, _) => StaleReadRules.Set(state, bucket, value != 0));
+
+    public static readonly RegisterOption Feed = new(
+        "feed", "feedRetentionMs", OptionType.Retention,
+        "Keep a change feed with this retention, from 10s to 365d; or off. A shorter retention, or off, expires the consumers' cursors.",
+        "it has a feed with a retention of",
+        (state, bucket) => state.FeedOf(bucket) is { Id: > 0 } feed ? feed.RetentionMs : null,
+        (state, bucket, ms, at) => FeedRules.Set(state, bucket, ms, at.MaxSkew, at.NowMs));
+
+    public static readonly FieldOption[] Fields =
+    [
+        Quorum("n", "Replicas per key.", q => q.N, (q, n) => q with { N = n }),
+        Quorum("r", "Read quorum.", q => q.R, (q, r) => q with { R = r }),
+        Quorum("w", "Write quorum.", q => q.W, (q, w) => q with { W = w }),
+        Quorum("pr", "Primaries required in the read quorum.", q => q.PR, (q, pr) => q with { PR = pr }),
+        Quorum("pw", "Primaries required in the write quorum.", q => q.PW, (q, pw) => q with { PW = pw }),
+        Quorum("dw", "Nodes that must fsync a write before it is acknowledged.", q => q.DW, (q, dw) => q with { DW = dw }),
+        new("conflicts", "conflicts", OptionType.Conflicts, "siblings (keep concurrent writes) or last-write-wins (keep only the latest).",
+            o => (long)o.Conflicts, (o, mode) => o with { Conflicts = (ConflictMode)byte.CreateSaturating(mode) }),
+        new("warn-siblings", "warnSiblings", OptionType.Number, "Log a key with more siblings than this.",
+            o => o.WarnSiblings, (o, limit) => o with { WarnSiblings = int.CreateSaturating(limit) }),
+        new("ttl", "ttlMs", OptionType.Ttl, "Default TTL: a number with ms, s, m, h or d, or never.",
+            o => o.TtlMs, (o, ms) => o with { TtlMs = ms }),
+    ];
+
+    /// <summary>A new option is one more <see cref="RegisterOption.Tagged"/> in this list.</summary>
+    public static readonly RegisterOption[] Registers = [AllowStale, Feed];
+
+    public static IEnumerable<BucketOption> All => [.. Fields, .. Registers];
+
+    /// <summary>The value as its flag takes it.</summary>
+    public string Format(long value) => (Type, value) switch
+    {
+        (OptionType.Switch or OptionType.Retention, 0) => "off",
+        (OptionType.Switch, _) => "on",
+        (OptionType.Conflicts, _) => ConflictWords.Of((ConflictMode)value),
+        (OptionType.Number, _) => $"{value}",
+        _ => $"{value}ms",
+    };
+
+    private static FieldOption Quorum(string name, string help, Func<QuorumRules, int> get, Func<QuorumRules, int, QuorumRules> set) =>
+        new(name, name, OptionType.Number, help, o => get(o.Quorum), (o, n) => o with { Quorum = set(o.Quorum, int.CreateSaturating(n)) });
+}
+
+/// <summary>A field of <see cref="BucketOptions"/>. The fields are validated together, and share one version.</summary>
+internal sealed record FieldOption(
+    string Name, string JsonName, OptionType Type, string Help, Func<BucketOptions, long> Get,
+    Func<BucketOptions, long, BucketOptions> Set) : BucketOption(Name, JsonName, Type, Help);
+
+/// <summary>An option that merges by itself. Its default is 0, which means off.</summary>
+/// <param name="Description">Shown while the option is on, before any value.</param>
+/// <param name="Get">Takes the bucket's name. Null: the option was never set.</param>
+internal sealed record RegisterOption(
+    string Name, string JsonName, OptionType Type, string Help, string Description, Func<ClusterState, string, long?> Get,
+    Func<ClusterState, string, long, PatchContext, (ClusterState State, string? Refused)> Set)
+    : BucketOption(Name, JsonName, Type, Help)
+{
+    /// <summary>An option that is kept in a tagged entry, and so needs no codec and no merge of its own.</summary>
+    /// <param name="level">From which on every node obeys the option.</param>
+    /// <param name="whyNot">The reason why a value is invalid, or null.</param>
+    public static RegisterOption Tagged(
+        string name, string jsonName, OptionType type, string help, string description, FeatureLevel level,
+        Func<long, string?> whyNot)
+    {
+        return new(name, jsonName, type, help, description, Get, Set);
+
+        TaggedEntry EntryOf(ClusterState state, string bucket) => state.Entries[EntryTag.BucketOption, $"{name} {bucket}"];
+
+        long? Get(ClusterState state, string bucket) =>
+            EntryOf(state, bucket) is { Version: > 0 } entry ? new ByteReader(entry.Value).Count() : null;
+
+        (ClusterState, string?) Set(ClusterState state, string bucket, long value, PatchContext at)
+        {
+            if ((state.Level < level ? $"{name} needs feature level {level.Release()}" : whyNot(value)) is { } reason)
+                return (state, $"bucket {bucket}: {reason}");
+            var bytes = new ByteWriter();
+            bytes.Count(value);
+            var entry = new TaggedEntry(EntryOf(state, bucket).Version + 1, bytes.ToArray());
+            return (state.With(state.Entries.With(EntryTag.BucketOption, $"{name} {bucket}", entry)), null);
+        }
+    }
+
+    /// <summary>The buckets that have, or had, any of these options.</summary>
+    public static IEnumerable<string> BucketsIn(ClusterState state) => state.BucketTable.Records.Keys
+        .Union(state.Entries.All(EntryTag.BucketOption).Select(entry => entry.Name.Split(' ', 2)[^1]));
+
+    /// <summary>The options of a bucket that are on.</summary>
+    public static IEnumerable<(RegisterOption Option, long Value)> InForce(ClusterState state, string bucket) =>
+        Registers.Select(option => (option, Value: option.Get(state, bucket) ?? 0)).Where(set => set.Value != 0);
+}
