@@ -28,6 +28,7 @@ internal sealed class RequestAdmission
     private readonly RequestContext _context;
     private readonly LargePuts _largePuts;
     private readonly int _maxInFlight;
+    private readonly Func<ClientRequest, RequestFailed?>[] _checks;
 
     public RequestAdmission(RequestContext context)
     {
@@ -36,6 +37,16 @@ internal sealed class RequestAdmission
         _maxInFlight = request.PerCoordinator(context.Settings.Limits.InFlight);
         _largePuts = new LargePuts(request.PerCoordinator(Environment.ProcessorCount) * LargeBytesPerCpu);
         Capacity = new(Math.Min(MinInFlight, _maxInFlight), _maxInFlight, _maxInFlight, request.ReplicaTimeout);
+        var site = new SiteChecks(context);
+        // Refusals that every node would give come first, so that the client does not try the others.
+        _checks =
+        [
+            asked => WhyInvalid(asked) is { } invalid ? RequestFailed.Of(asked.Id, invalid) : null,
+            site.RefuseMisplaced,
+            asked => (WhyUnavailable(asked) ?? site.WhyUnavailable(asked)) is { } why
+                ? new(asked.Id, FailureKind.WrongNode, $"node {context.Settings.Node.Id} {why}") : null,
+            site.RefuseUnseeded,
+        ];
     }
 
     public bool IsDraining { get; set; }
@@ -60,8 +71,6 @@ internal sealed class RequestAdmission
 
     public int InFlight => Capacity.InFlight + Waiting.Count + Deferred.Count + Delegated.Count;
 
-    private SiteCompleteness Site => new(_context.Settings.Cluster.Name, _context.View.State);
-
     /// <returns>The call, if it may start now.</returns>
     public ClientCall? Admit(ClientRequest request, IActorRef client)
     {
@@ -71,9 +80,7 @@ internal sealed class RequestAdmission
         var deadline = Coordination.DeadlineOf(now, timeout, settings.Tombstones.Grace);
         var call = new ClientCall(request, client, now, deadline);
         if (request is PutRequest put) _context.Memory.Count(call, put);
-        if ((WhyInvalid(request) ?? WhyElsewhere(request) ?? WhyNoItems(request)) is { } invalid) Reject(call, invalid);
-        else if (WhyUnavailable(request) is { } why) Reject(call, FailureKind.WrongNode, $"node {settings.Node.Id} {why}");
-        else if (RefusalWhileSeeding(request) is { } seeding) Reject(call, seeding);
+        if (RefusalOf(request) is { } refusal) Reject(call, refusal);
         else if (InFlight >= Capacity.Limit) Reject(call, FailureKind.Overloaded, DescribeOverload());
         else if (request is GetRequest or QueryRequest && _context.Memory.MustWait(call)) WaitForMemory(call);
         // A relayed put has already waited at the first node.
@@ -152,6 +159,13 @@ internal sealed class RequestAdmission
         ((PutRequest)call.Request).Value.Length, LargePuts.LimitOf(call.ArrivedAt, call.Deadline), _context.Now)
         ? Waiting.Dequeue() : null;
 
+    private RequestFailed? RefusalOf(ClientRequest request)
+    {
+        foreach (var check in _checks)
+            if (check(request) is { } refusal) return refusal;
+        return null;
+    }
+
     private Violation? WhyInvalid(ClientRequest request)
     {
         var limits = _context.Settings.Limits.Requests;
@@ -171,14 +185,6 @@ internal sealed class RequestAdmission
             : new($"the bucket {put.Key.Bucket} keeps only the last write, and data types need siblings: use another bucket", "bucket");
     }
 
-    private Violation? WhyElsewhere(ClientRequest request) =>
-        !_context.View.State.Links.Scopes.IsEmpty && Site.WhyElsewhere(BucketOf(request)) is { } reason
-            ? new(reason, "bucket") : null;
-
-    private Violation? WhyNoItems(ClientRequest request) =>
-        request is PutRequest { Key.IsItem: true, IsDelete: false } && ItemSupport.WhyNotLinked(Site) is { } reason
-            ? new(reason, "sort", Code: FailureCodes.Unsupported) : null;
-
     private string? WhyUnavailable(ClientRequest request) =>
         IsDraining ? "is being drained"
         : _context.View.Ring.IsNone ? "has no ring yet"
@@ -187,31 +193,10 @@ internal sealed class RequestAdmission
         // The client has seen the higher level at another node.
         : _context.View.Level < FeatureLevel.V070 && request.Key.IsItem
             ? "is not at feature level 0.7.0 yet, which sort keys need"
-        : _context.View.State.Links.IsEmpty ? null
-        : Site.IsSeeding && Reads(request) ? Site.WhyUnready
-        : request is PutRequest && CleanStops.MustNotWriteAlone(_context.View, Site.Name)
-            && request.Quorum.ReplaceIn(_context.OptionsOf(request.Key.Bucket).Quorum) is { W: <= 1 } or { N: <= 1 }
-            ? "has restarted, and acknowledges no write alone until it has reached another node"
         : null;
-
-    // Fails like a read without a quorum: the client must not avoid the node, which serves other buckets.
-    private RequestFailed? RefusalWhileSeeding(ClientRequest request)
-    {
-        if (_context.View.State.Links.IsEmpty || !Reads(request) || !Site.RefusesReadsOf(BucketOf(request))) return null;
-        var reason = request is PutRequest ? $"{LegacyTexts.NotRead}: {Site.WhySeeding}" : $"{Site.WhySeeding}";
-        return new(request.Id, FailureKind.QuorumNotMet, reason, _context.OptionsOf(BucketOf(request)).Quorum.R, 0)
-        {
-            IsBeforeWrite = request is PutRequest,
-        };
-    }
 
     private bool SetsExpiry(ClientRequest request) => request is PutRequest { Terms: { Operation: not null } terms }
         && (terms.TtlMs ?? _context.OptionsOf(request.Key.Bucket).TtlMs) != 0;
-
-    private static bool Reads(ClientRequest request) =>
-        request is not PutRequest { Terms: null or { Condition: PutCondition.None, Operation: null } };
-
-    private static string BucketOf(ClientRequest request) => (request as ListRequest)?.Bucket ?? request.Key.Bucket;
 
     private string DescribeOverload() =>
         (_context.Settings.Request.Coordinators > 1 ? "a coordinator of " : "")

@@ -5,7 +5,6 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.FailureDetection;
-using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -15,7 +14,7 @@ namespace Dynamo.Actors.Gossip;
 
 /// <summary>
 /// Membership and failure detection (section 4.8 of the paper): a push-pull round with a random peer each interval, heartbeats, and this node's opinion of
-/// which peers are down. Sends <see cref="ViewChanged"/> to the node's other actors on each change. The rules are in Core/Membership and Core/FailureDetection.
+/// which peers are down. Sends <see cref="ViewChanged"/> to the node's other actors on each change. The rules are in Core/Gossip and Core/FailureDetection.
 /// </summary>
 public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 {
@@ -28,7 +27,6 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly ImmutableArray<AgreedSetting> _agreed;
     private readonly ClusterSeal _seal;
     private readonly ImmutableArray<IActorRef> _listeners;
-    private readonly IStorageEngine _engine;
     private readonly StateSaver _saver;
     private readonly Detection _detection;
     private readonly GossipRounds _rounds;
@@ -43,6 +41,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly Refusals _refusals;
     private readonly MismatchWatch _mismatches;
     private readonly NewStore _newStore;
+    private readonly Reconciler[] _reconcilers;
     private readonly RollCaller _rollCalls;
     private readonly StoreFence _fence = StoreFence.Of(Context.System);
     private readonly Clocks _clocks;
@@ -53,14 +52,12 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private ulong _hash;
     private Opinions _published = Opinions.None;
     private bool _isDraining;
-    private bool _isUnmarkedCopy;
     private bool _isStoreOld;
 
     public Gossiper(
         DynamoSettings settings, Member self, IStorageEngine engine, Random random, PeerTraffic traffic, ImmutableArray<IActorRef> listeners)
     {
         _settings = settings;
-        _engine = engine;
         _saver = new StateSaver(engine, Self, _log);
         _random = random;
         _listeners = listeners;
@@ -88,7 +85,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             this, settings.Cluster.Founders, _life, _warnings, peer => GossiperAt(peer).Tell(Syn()), Context);
         _admission = new PeerAdmission(
             this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals, _mismatches);
-        _isUnmarkedCopy = engine.IsCopy && saved.Links.PeersOf(settings.Cluster.Name).Any();
+        _reconcilers = Reconcilers.Of(settings, engine, saved, Context.System.Scheduler);
         _newStore = new NewStore(engine, isRestart: past is not null);
         _rollCalls = new RollCaller(this, settings, engine, Context, isNew: past is null);
         _clocks = new Clocks(self.Id, settings.Clock, Context.System.Scheduler, Context.Parent, _log);
@@ -162,25 +159,19 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case RefusalQuery query: Sender.Tell(new RefusalReport(_refusals.Between(query.Node, query.At))); break;
             case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
-            case RenewFeeds or BucketStatesRequest or LinksChanged or LastBackup when !_life.IsServing:
+            case ChangeState or BucketStatesRequest or LastBackup when !_life.IsServing:
             case DirectoryRequest when !_life.ShowsDirectory:
                 break;
-            case StageChange or StageSplit or ClearChanges or CommitPlan or CommitWhenPossible
-                or SetBucket or SetStaleReads or SetFeed or PatchBucket:
-                if (_life.IsServing) OnChange((IWireMessage)message);
-                break;
-            case RenewFeeds renew:
-                Change(FeedRules.Renew(_view.State, renew.Sizes, _settings.Bucket));
-                Sender.Tell(renew);
+            case IWireMessage order when OperatorChanges.Includes(order):
+                if (_life.IsServing) OnChange(order);
                 break;
             case PartitionReceived received: Change(_view.State.Received(_self.Id, received.Partition, received.Epoch, received.PlanId)); break;
             case HandedAllOff: Change(_view.State.With(_self = _self with { Status = MemberStatus.Left })); break;
             case BucketMoved moved: Change(_view.State.With(moved.Bucket, moved.Move)); break;
-            case LinksChanged changed:
-                Change(FeedRules.Adopt(_view.State.With(changed.Links).With(changed.Site), changed.Feeds));
-                Change(_view.State.With(changed.Entries));
-                if (!changed.Entries.IsEmpty) Publish();
-                Sender.Tell(changed);
+            case ChangeState change:
+                Change(change.Apply(_view.State));
+                Publish();
+                Sender.Tell(change);
                 break;
             case LastBackup backup: OnLastBackup(backup); break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
@@ -327,16 +318,10 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     {
         (_self, state) = OwnMember.Adopt(_self, state, _founding);
         if (state.Level > _view.Level && !_view.Ring.IsNone) _log.Info("the feature level is now {0}", state.Level.Release());
-        if (state.Level > _view.Level && !_view.Ring.IsNone) state = ItemSupport.DoubtPeers(state, _settings.Cluster.Name);
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
         _newStore.Settle(state);
-        if (_isUnmarkedCopy && state.Level >= FeatureLevel.V070)
-            (state, _isUnmarkedCopy) =
-                (Copies.Mark(state, _self.Id, Context.System.Scheduler.Now.ToUnixTimeMilliseconds()), false);
-        state = Linking.Conform(CleanStops.CloseEnded(state, _self.Id), _settings.Cluster.Name, _settings.Bucket);
-        state = BucketMove.Track(_view.State, state, _self.Id, _settings.Bucket);
-        state = FeedRules.RenewAfterRemovals(_view, state, _engine.Gaps, _settings.Bucket);
+        foreach (var reconcile in _reconcilers) state = reconcile(_view, state);
         foreach (var (bucket, _) in _view.State.OpenMoves.Where(open => state.OpenMoveOf(open.Key) is null))
             _log.Info("bucket {0}: the change of N is complete", bucket);
         _view = _view with { State = state };

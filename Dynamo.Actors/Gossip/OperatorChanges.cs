@@ -8,6 +8,10 @@ namespace Dynamo.Actors.Gossip;
 /// <summary>Applies an operator's messages about ring and buckets to the cluster state.</summary>
 internal static class OperatorChanges
 {
+    public static bool Includes(IWireMessage message) =>
+        message is StageChange or StageSplit or ClearChanges or CommitPlan or CommitWhenPossible
+            or SetBucket or SetStaleReads or SetFeed or PatchBucket;
+
     /// <param name="self">The node that received the message.</param>
     /// <returns>The new state (unchanged if refused) and the answer to send.</returns>
     public static (ClusterState State, IWireMessage Answer) Apply(

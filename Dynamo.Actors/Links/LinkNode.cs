@@ -152,13 +152,13 @@ internal sealed class LinkNode(
     public Task AdoptAsync(LinkState links) => AdoptAsync(View.State.With(links));
 
     public Task AdoptAsync(ImmutableArray<(string Bucket, FeedSetting Feed)> feeds) =>
-        AskAsync<LinksChanged>(Gossiper, new LinksChanged(LinkState.Empty, SiteState.Empty) { Feeds = feeds });
+        AskAsync<ChangeState>(Gossiper, new ChangeState(state => FeedRules.Adopt(state, feeds)));
 
     /// <summary>Merges the links, marks and tagged entries of a state into the cluster's.</summary>
     public async Task AdoptAsync(ClusterState state)
     {
         if (!Includes(Links, View.State.Site, state) || View.State.With(state.Entries).Entries != View.State.Entries)
-            await AskAsync<LinksChanged>(Gossiper, new LinksChanged(state.Links, state.Site) { Entries = state.Entries });
+            await AskAsync<ChangeState>(Gossiper, new ChangeState(own => own.With(state.Links).With(state.Site).With(state.Entries)));
     }
 
     /// <summary>Hurries the gossip of links and marks to the healthy members, for at most one request timeout.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -18,7 +17,6 @@ public sealed record HandedAllOff
 /// <summary>This node has handed off its keys of a bucket whose N has changed. The move has its report.</summary>
 internal sealed record BucketMoved(string Bucket, BucketMove Move);
 
-/// <summary>
-/// A majority of some replicas has lost data under these N. The gossiper returns the message once the feeds have new ids.
-/// </summary>
-internal sealed record RenewFeeds(ImmutableArray<int> Sizes);
+/// <summary>A feature's change of the cluster state. The gossiper returns the message once its view has the change.</summary>
+/// <param name="Apply">Runs in the gossiper, so it must capture only immutable values.</param>
+internal sealed record ChangeState(Func<ClusterState, ClusterState> Apply);

@@ -162,7 +162,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             case LinksMeasured links: _gauges.Links = links; break;
             case PrepareStop: Context.Child(NodePaths.Links).Forward(message); break;
             case ServesHttp serves: _http = serves.Address; break;
-            case RenewFeeds: Context.Child(NodePaths.Gossiper).Forward(message); break;
+            case ChangeState: Context.Child(NodePaths.Gossiper).Forward(message); break;
             case PartitionReceived or HandedAllOff or BucketMoved: Context.Child(NodePaths.Gossiper).Tell(message); break;
             case PartitionLags: Context.Child(Named(NodePaths.Transfers)).Tell(message); break;
             case MoveRateRaised:

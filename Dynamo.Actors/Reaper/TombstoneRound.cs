@@ -42,13 +42,13 @@ internal sealed class TombstoneRound(DynamoSettings settings, ActorSystem system
             try
             {
                 if ((await AskAsync<KeyStates>(keys.Key, request)).States is var states && states.Length == request.Keys.Length)
-                    return keys.Zip(states, (key, state) => (key, keys.Key, new HeldKey(state.Digest, state.HasHint)));
+                    return keys.Zip(states, (key, state) => (key, keys.Key, new HeldKey(state.Digest, state.IsVetoed)));
             }
             catch (AskTimeoutException)
             {
                 // The failure detector reports the node.
             }
-            return keys.Select(key => (key, keys.Key, new HeldKey(0, HasHint: true)));
+            return keys.Select(key => (key, keys.Key, new HeldKey(0, IsVetoed: true)));
         }
     }
 

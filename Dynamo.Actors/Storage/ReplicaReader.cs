@@ -18,6 +18,10 @@ internal sealed record ExplainHere(StorageKey Key, (long AgoMs, WriteCause Cause
 /// <summary>A read, listing or query whose response must say that the store refuses writes.</summary>
 internal sealed record WhileRefusing(IWireMessage Request);
 
+/// <summary>A reason to keep a tombstone.</summary>
+/// <param name="Applies">Takes the digest of this node's record: 0 without one, and null if it is unreadable.</param>
+internal sealed record ReapVeto(string Reason, Func<StorageKey, ulong?, bool> Applies);
+
 /// <summary>Answers for the storage replica whatever may have to wait for the disk: reads of records that are not in memory, and all that looks at many.</summary>
 internal sealed class ReplicaReader : UntypedActor
 {
@@ -27,6 +31,7 @@ internal sealed class ReplicaReader : UntypedActor
     private readonly HintsUnderWay _hintsUnderWay;
     private readonly DamagedRecords _damaged = new(Context.Parent);
     private readonly BackgroundFailures _failures = new(Context.GetLogger());
+    private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly RecordReads _reads;
     private readonly FeedRetention _retention;
     private readonly ExpiryClock _clock = new(Context.System.Scheduler);
@@ -114,19 +119,25 @@ internal sealed class ReplicaReader : UntypedActor
     private KeyStates StatesOf(KeyStatesRequest asked)
     {
         // Before the store is asked: a hint that reaches it meanwhile is found there.
-        var areUnderWay = asked.Keys.Select(_hintsUnderWay.Has).ToArray();
-        // A failed commit may hold a hint that shows only once the store has recovered.
-        var isInDoubt = _engine.Failure is not null || (asked.Basis is { } basis && !_basis.Supports(basis));
+        var inFlight = asked.Keys.Where(_hintsUnderWay.Has).ToHashSet();
+        var hasFailed = _engine.Failure is not null;
         var owners = _engine.HintCounts().Select(h => h.Owner).ToArray();
-        var states = ImmutableArray.CreateBuilder<KeyState>(asked.Keys.Length);
-        foreach (var (i, key) in _engine.Preloading(asked.Keys, key => new(new RecordKey(key), IsDigestOnly: true)).Index())
-        {
-            states.Add(_damaged.TryDigest(_engine, new RecordKey(key)) is { } digest
-                ? new KeyState(digest, isInDoubt || areUnderWay[i] || owners.Any(owner => HasHint(key, owner))
-                    || (digest != 0 && (_retention.Retains(key) || AwaitsRollCalls(key))))
-                : new KeyState(KeyReport.Unreadable, HasHint: true));
-        }
-        return new KeyStates(states.MoveToImmutable());
+        ReapVeto[] vetoes =
+        [
+            new("the record is unreadable", (_, digest) => digest is null),
+            new("a failed commit may hold a hint", (_, _) => hasFailed),
+            new("the reaper relies on outdated vouches", (_, _) => asked.Basis is { } basis && !_basis.Supports(basis)),
+            new("a hint is pending", (key, _) => inFlight.Contains(key) || owners.Any(owner => HasHint(key, owner))),
+            new("a feed retains the tombstone", (key, digest) => digest != 0 && _retention.Retains(key)),
+            new("the tombstone awaits roll calls", (key, digest) => digest != 0 && AwaitsRollCalls(key)),
+        ];
+        var states = (
+            from key in _engine.Preloading(asked.Keys, key => new(new RecordKey(key), IsDigestOnly: true))
+            let digest = _damaged.TryDigest(_engine, new RecordKey(key))
+            select (Digest: digest ?? KeyReport.Unreadable, Veto: Array.Find(vetoes, veto => veto.Applies(key, digest)))).ToArray();
+        foreach (var (reason, keys) in states.Select(state => state.Veto?.Reason).OfType<string>().CountBy(reason => reason))
+            _log.Debug("{0} keys may not be reaped: {1}", keys, reason);
+        return new KeyStates([.. states.Select(state => new KeyState(state.Digest, state.Veto is not null))]);
     }
 
     private bool AwaitsRollCalls(StorageKey key) =>

@@ -60,10 +60,10 @@ internal sealed class CompletenessActor(DynamoSettings settings, IStorageEngine 
     private void Accept(AcceptLosses request)
     {
         var (system, sender, accepted) = (Context.System, Sender, new LossesAccepted(losses.UpToN.Count));
-        var closed = new LinksChanged(LinkState.Empty, _view.State.Site.Close(MarkKind.Fill, MarkStage.Lost));
-        var seedings = closed.Site == _view.State.Site ? Task.CompletedTask
+        var closed = _view.State.Site.Close(MarkKind.Fill, MarkStage.Lost);
+        var seedings = closed == _view.State.Site ? Task.CompletedTask
             : NodePaths.GossiperAt(system, _view.AddressOf(_view.Self)!.Value)
-                .Ask<LinksChanged>(closed, settings.Request.Timeout);
+                .Ask<ChangeState>(new ChangeState(state => state.With(closed)), settings.Request.Timeout);
         Await(
             Task.WhenAll(losses.ClearAsync(), seedings), () => Reply(accepted),
             e => Reply(new AdminRefused(e.GetBaseException().Message)));

@@ -245,7 +245,8 @@ internal sealed class TransferActor : UntypedActor, IWithTimers
         var (fill, n) = commit;
         if (!commit.MajorityLost.IsEmpty)
         {
-            await node.Ask<RenewFeeds>(new RenewFeeds(commit.MajorityLost), _settings.Request.Timeout);
+            await node.Ask<ChangeState>(
+                new ChangeState(state => FeedRules.Renew(state, commit.MajorityLost, _settings.Bucket)), _settings.Request.Timeout);
             _log.Warning("partition {0}: a majority of its replicas had lost data, so feed cursors expire", fill.Partition);
         }
         if (n > 0)

@@ -6,8 +6,8 @@ namespace Dynamo.Core.Tombstones;
 
 /// <summary>A member's answer about one key.</summary>
 /// <param name="Digest">Of the set it holds; 0: it holds none.</param>
-/// <param name="HasHint">It holds a hint of the key, retains the record for a feed, or cannot tell.</param>
-public readonly record struct HeldKey(ulong Digest, bool HasHint);
+/// <param name="IsVetoed">It holds a hint of the key, retains the record for a feed, or cannot tell.</param>
+public readonly record struct HeldKey(ulong Digest, bool IsVetoed);
 
 /// <summary>
 /// Decides whether a tombstone may be removed for good. The key's first primary removes it, and only when all primaries
@@ -60,7 +60,7 @@ public sealed class Reaping(ClusterView view, BucketOptions fallback)
     {
         var primaries = Primaries(key).ToArray();
         return primaries.All(answers.ContainsKey)
-            && answers.All(a => !a.Value.HasHint && a.Value.Digest == (primaries.Contains(a.Key) ? digest : 0));
+            && answers.All(a => !a.Value.IsVetoed && a.Value.Digest == (primaries.Contains(a.Key) ? digest : 0));
     }
 
     private sealed record Vouched(VouchBasis Basis, (NodeId Member, PartitionSet Held)[] Vouches);

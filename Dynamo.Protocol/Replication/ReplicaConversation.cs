@@ -121,8 +121,8 @@ public sealed record KeyStatesRequest(ImmutableArray<StorageKey> Keys) : IWireMe
     internal Core.Tombstones.VouchBasis? Basis { get; init; }
 }
 
-/// <param name="HasHint">The node keeps a hint of the key for another node, or must keep its tombstone for now.</param>
-public readonly record struct KeyState(ulong Digest, bool HasHint);
+/// <param name="IsVetoed">The node keeps a hint of the key for another node, or must keep its tombstone for now.</param>
+public readonly record struct KeyState(ulong Digest, bool IsVetoed);
 
 public sealed record KeyStates(ImmutableArray<KeyState> States) : IWireMessage;
 

@@ -219,7 +219,7 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
             underWay.Remove(hint);
         };
         Sys.ActorOf(ReplicaReader.Props(Given.N1, _engine, underWay)).Tell(new KeyStatesRequest([A]), TestActor);
-        Assert.True(Assert.Single(ExpectMsg<KeyStates>(Given.Long).States).HasHint);
+        Assert.True(Assert.Single(ExpectMsg<KeyStates>(Given.Long).States).IsVetoed);
     }
 
     [Fact]
@@ -274,7 +274,7 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
         reader.Tell(new KeyStatesRequest([A, B]), TestActor);
         var states = ExpectMsg<KeyStates>(Given.Long).States;
         Assert.Equal(new KeyState(VersionCodec.Digest(A, Apple), false), states[0]);
-        Assert.True(states[1].HasHint && states[1].Digest is not 0 && states[1].Digest != VersionCodec.Digest(B, Apple));
+        Assert.True(states[1].IsVetoed && states[1].Digest is not 0 && states[1].Digest != VersionCodec.Digest(B, Apple));
         Assert.Equal("cannot be read", Explain(B).Clock);
 
         var met = new List<StorageKey>();

@@ -34,7 +34,7 @@ internal sealed class FeedMutations(SimWorld world, string name, Func<SimNode?> 
         (WireMutation.PeersRetainNothing, KeyStates states) when lastAsked?.Keys.Length == states.States.Length
             && own() is { Engine: { Figures.Hints: 0 } engine } =>
             new KeyStates([.. states.States.Zip(lastAsked.Keys, (state, key) =>
-                engine.Feeds.All.ContainsKey(key.Bucket) ? state with { HasHint = false } : state)]),
+                engine.Feeds.All.ContainsKey(key.Bucket) ? state with { IsVetoed = false } : state)]),
         _ => message,
     };
 

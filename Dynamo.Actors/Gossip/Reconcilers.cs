@@ -1,0 +1,37 @@
+using Akka.Actor;
+using Dynamo.Actors.Settings;
+using Dynamo.Core.Links;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Storage;
+
+namespace Dynamo.Actors.Gossip;
+
+/// <summary>Derives a feature's share of a state that the node is about to adopt, in place of its former view.</summary>
+internal delegate ClusterState Reconciler(ClusterView former, ClusterState state);
+
+internal static class Reconcilers
+{
+    /// <param name="saved">The state with which the node has started.</param>
+    /// <returns>In the order in which they must run.</returns>
+    public static Reconciler[] Of(DynamoSettings settings, IStorageEngine engine, ClusterState saved, ITimeProvider time)
+    {
+        var (site, defaults) = (settings.Cluster.Name, settings.Bucket);
+        var isUnmarkedCopy = engine.IsCopy && saved.Links.PeersOf(site).Any();
+        return
+        [
+            (former, state) => state.Level > former.Level && !former.Ring.IsNone ? ItemSupport.DoubtPeers(state, site) : state,
+            MarkCopyOnce,
+            (former, state) => CleanStops.CloseEnded(state, former.Self),
+            (_, state) => Linking.Conform(state, site, defaults),
+            (former, state) => BucketMove.Track(former.State, state, former.Self, defaults),
+            (former, state) => FeedRules.RenewAfterRemovals(former, state, engine.Gaps, defaults),
+        ];
+
+        ClusterState MarkCopyOnce(ClusterView former, ClusterState state)
+        {
+            if (!isUnmarkedCopy || state.Level < FeatureLevel.V070) return state;
+            isUnmarkedCopy = false;
+            return Copies.Mark(state, former.Self, time.Now.ToUnixTimeMilliseconds());
+        }
+    }
+}
