@@ -153,8 +153,8 @@ public sealed class ClusterRestore(
         var cluster = await DirectoryAsync();
         if (cluster.State.Ring.Serving.IsNone) throw new BackupException($"the cluster {cluster.ClusterName} has no ring yet: wait until its founders have met");
         if (merges || options.Bucket is not null) return cluster;
-        var (_, statuses) = await admin.Nodes.StatusesAsync(cluster, timeout, cancellation);
-        var keys = statuses.Max(s => s?.Keys ?? 0);
+        var statuses = await admin.Nodes.StatusesAsync(cluster, timeout, cancellation);
+        var keys = statuses.Values.Max(s => s?.Keys ?? 0);
         return keys == 0 ? cluster : throw new BackupException(
             $"the cluster {cluster.ClusterName} has data ({keys} keys on one node): use --bucket to undo deletes, or "
             + "--merge to resume a restore or merge into it; keys deleted since the backup may reappear");

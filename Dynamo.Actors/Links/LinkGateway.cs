@@ -127,13 +127,11 @@ internal sealed class LinkGateway(LinkNode node)
         for (var pause = FirstPoll; pause <= LastPoll && !replicas.IsWritten(holders, w); pause *= 2)
         {
             await node.PauseAsync(pause);
-            await Task.WhenAll(replicas.Recipients.Except(holders).Where(node.View.IsHealthy).Select(async replica =>
-            {
-                var held = await LinkNode.OrDefaultAsync(node.InTurn(LargeSets.ReadAsync(
-                    node.ActorOf(replica, NodePaths.Replica), write.Key, hintFor: null,
-                    node.Settings.Request.ReplicaTimeout)));
-                if (held is not null && held.Clock.Covers(write.Set.Clock)) holders.Add(replica);
-            }));
+            var held = await node.AskHealthyAsync(replicas.Recipients.Except(holders), async replica =>
+                await node.InTurn(LargeSets.ReadAsync(
+                    node.ActorOf(replica, NodePaths.Replica), write.Key, hintFor: null, node.Settings.Request.ReplicaTimeout))
+                ?? throw new LinkException($"node {replica} cannot read the record"));
+            holders.AddRange(held.Keys.Where(replica => held[replica]?.Clock.Covers(write.Set.Clock) == true));
         }
         return replicas.IsWritten(holders, w);
     }

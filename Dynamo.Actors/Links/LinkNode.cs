@@ -182,18 +182,22 @@ internal sealed class LinkNode(
             Gossiper.Tell(new Introduce(AddressOf(member)));
     }
 
+    /// <summary>Asks those of the members that are healthy. A transient failure counts as no response.</summary>
+    public Task<MemberResponses<T>> AskHealthyAsync<T>(IEnumerable<NodeId> members, Func<NodeId, Task<T>> ask)
+        where T : class => AskMembers.AllAsync(members.Where(View.IsHealthy), isDown: _ => false, member => OrDefaultAsync(ask(member)));
+
     /// <returns>The reports of the members that have responded.</returns>
     public async Task<List<(LinkReport Of, ClockShift Shift)>> ReportsAsync(IEnumerable<NodeId> members, IWireMessage request)
     {
-        var reports = new List<(LinkReport, ClockShift)>();
-        await Task.WhenAll(members.Where(View.IsHealthy).Select(async member =>
+        var reports = await AskHealthyAsync(members, async member =>
         {
             var sentAt = Now;
-            var response = await OrDefaultAsync(AskAsync<IWireMessage>(LinksOf(member), request));
-            if ((response as LinkReport ?? (response as SiteReport)?.Report) is { } report && report.Node == member)
-                reports.Add((report, ClockShift.Of(sentAt, report.Now, Now)));
-        }));
-        return reports;
+            var response = await AskAsync<IWireMessage>(LinksOf(member), request);
+            var report = (response as SiteReport)?.Report ?? Expect<LinkReport>(response);
+            return report.Node == member ? Tuple.Create(report, ClockShift.Of(sentAt, report.Now, Now))
+                : throw new LinkException($"{report.Node} has the address of {member}");
+        });
+        return [.. reports.Received.Select(report => report.ToValueTuple())];
     }
 
     /// <returns>Empty: the replica has not responded.</returns>

@@ -76,9 +76,9 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
     private async Task<bool> HasItemsAsync()
     {
         if (node.View.Level < FeatureLevel.V070) return false;
-        var reports = await Task.WhenAll(node.Members.Where(node.View.IsHealthy).Select(member =>
-            node.AskAsync<ItemsHeld>(node.ActorOf(member, NodePaths.Upkeep), ItemsHeldQuery.Instance)));
-        return reports.Any(report => report.HasItems);
+        var reports = await AskMembers.AllAsync<ItemsHeld>(node.Members, member => !node.View.IsHealthy(member),
+            async member => await node.AskAsync<ItemsHeld>(node.ActorOf(member, NodePaths.Upkeep), ItemsHeldQuery.Instance));
+        return reports.Received.Any(report => report.HasItems);
     }
 
     public async Task<IWireMessage> ConfirmAsync(ConfirmOrders request)

@@ -55,9 +55,9 @@ internal sealed class LinkUpkeep(LinkNode node, IReadOnlyDictionary<string, Link
     // A node with losses has no gaps, so it refills the other copies before its hold has spread.
     private async Task<bool> MayPeerHaveLossesAsync()
     {
-        var reports = await Task.WhenAll(node.Members.Where(node.View.IsHealthy).Select(member =>
-            LinkNode.OrDefaultAsync(node.AskAsync<GapsReport>(node.ActorOf(member, NodePaths.Refill), GapsRequest.Instance))));
-        return reports.Any(report => report is not { HasLosses: false });
+        var reports = await node.AskHealthyAsync(
+            node.Members, member => node.AskAsync<GapsReport>(node.ActorOf(member, NodePaths.Refill), GapsRequest.Instance));
+        return reports.Values.Any(report => report is not { HasLosses: false });
     }
 
     private async Task AdvanceAsync()

@@ -13,11 +13,8 @@ internal sealed record ClusterContents(IReadOnlySet<string>? Buckets, IReadOnlyL
         DynamoAdmin admin, NodeAddress contact, int defaultW, TimeSpan timeout, CancellationToken cancellation)
     {
         var cluster = await admin.ClusterAsync(contact, timeout, cancellation);
-        var members = cluster.Present.Where(member => member.Status != MemberState.Joining).ToArray();
-        var sizes = await Task.WhenAll(members.Select(member =>
-            NodeQuestions.MaybeAsync(() => admin.BucketSizesAsync(member, timeout, cancellation))));
-        NodeId[] down = [.. members.Where((_, i) => sizes[i] is null).Select(member => member.Id)];
-        var used = sizes.SelectMany(node => node ?? []).Where(size => size.Bytes > 0).Select(size => size.Bucket);
-        return new(down.Length < defaultW ? used.ToHashSet(StringComparer.Ordinal) : null, down);
+        var sizes = await admin.AllBucketSizesAsync(cluster, timeout, cancellation);
+        var used = sizes.Received.SelectMany(node => node).Where(size => size.Bytes > 0).Select(size => size.Bucket);
+        return new(sizes.Skipped.Length < defaultW ? used.ToHashSet(StringComparer.Ordinal) : null, sizes.Skipped);
     }
 }

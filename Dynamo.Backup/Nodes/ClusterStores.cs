@@ -12,6 +12,7 @@ namespace Dynamo.Backup.Nodes;
 internal sealed class ClusterStores : IDisposable
 {
     private readonly StoreReader[] _stores;
+    private readonly Task<NodeId[]> _down;
     // Nodes remove a snapshot that nobody asks for in ten minutes, and one node may be read for longer than that.
     private static readonly TimeSpan KeepEvery = TimeSpan.FromMinutes(1);
     private readonly ConcurrentDictionary<NodeId, string> _lost = [];
@@ -23,6 +24,7 @@ internal sealed class ClusterStores : IDisposable
     public ClusterStores(NodeQuestions nodes, ClusterDirectory cluster, TimeSpan timeout, CancellationToken cancellation)
     {
         Cluster = cluster;
+        _down = nodes.DownAsync(cluster, timeout, cancellation);
         var backup = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
         _stores = [.. cluster.State.Holders.Select(node => new StoreReader(nodes, node, backup, timeout, cancellation))];
         foreach (var node in Coverage.Holders(cluster.State).Except(_stores.Select(s => s.Node))) _lost[node] = "it is gone";
@@ -58,13 +60,15 @@ internal sealed class ClusterStores : IDisposable
     public async Task<T[]> AskAllAsync<T>(Func<StoreReader, Task<T>> ask)
         where T : class
     {
-        var answers = await Task.WhenAll(_stores.Where(s => !IsLost(s.Node)).Select(async store =>
+        var stores = _stores.ToDictionary(store => store.Node);
+        foreach (var node in (await _down).Where(stores.ContainsKey)) _lost.TryAdd(node, "it is down");
+        var responses = await AskMembers.AllAsync(stores.Keys, IsLost, async node =>
         {
-            T? answer = null;
-            await TryAsync(async () => answer = await ask(store));
-            return answer;
-        }));
-        return [.. answers.OfType<T>()];
+            T? response = null;
+            await TryAsync(async () => response = await ask(stores[node]));
+            return response;
+        });
+        return [.. responses.Received];
     }
 
     /// <summary>Does something with some of the stores, and again without those that are lost meanwhile.</summary>

@@ -28,9 +28,8 @@ internal sealed class NodeUsage : IDisposable
         // Closed again at once: the timers of its actor system would count as the client's CPU time.
         await using var admin = DynamoAdmin.Open(options);
         var cluster = await Contacts.FirstAsync(contacts, Limit, contact => admin.ClusterAsync(contact, Limit, cancellation));
-        var members = cluster.Present.ToArray();
-        var statuses = await Task.WhenAll(members.Select(m => admin.StatusOfAsync(m, Limit, cancellation)));
-        return new NodeUsage(statuses, Array.TrueForAll(members, m => HostReach.Of(m.Address.Host) == AddressReach.Loopback));
+        var statuses = await admin.Nodes.StatusesAsync(cluster.Directory, Limit, cancellation);
+        return new NodeUsage([.. statuses.Values], cluster.Present.All(m => HostReach.Of(m.Address.Host) == AddressReach.Loopback));
     }
 
     /// <summary>The sum over all nodes: without one of them it would mean nothing, and is unknown.</summary>

@@ -1,4 +1,5 @@
 using Dynamo.Core.Storage;
+using Dynamo.Protocol;
 
 namespace Dynamo.Client.Admin;
 
@@ -6,12 +7,10 @@ namespace Dynamo.Client.Admin;
 internal sealed record BucketUsage(string Bucket, long Keys, long Bytes)
 {
     /// <summary>Sums the nodes' counters and divides by N. Missing nodes count as holding the average.</summary>
-    /// <remarks>The sizes are those of each present member, in order; null if it did not respond.</remarks>
-    public static IEnumerable<BucketUsage> Of(ClusterInfo cluster, IReadOnlyList<IReadOnlyList<BucketSize>?> sizes)
+    public static IEnumerable<BucketUsage> Of(ClusterInfo cluster, MemberResponses<IReadOnlyList<BucketSize>> sizes)
     {
-        var owners = cluster.Present.Zip(sizes).Where(node => node.First.Status != MemberState.Joining).ToArray();
-        var (all, responding) = (Math.Max(1, owners.Length), Math.Max(1, owners.Count(n => n.Second is not null)));
-        return sizes.SelectMany(node => node ?? []).GroupBy(size => size.Bucket).Select(bucket =>
+        var (all, responding) = (sizes.Count, sizes.Received.Count());
+        return sizes.Received.SelectMany(node => node).GroupBy(size => size.Bucket).Select(bucket =>
         {
             var divisor = Math.Min(all, cluster.Bucket(bucket.Key).Options.Quorum.N) * responding;
             var (keys, bytes) = (bucket.Sum(size => size.Keys) * all, bucket.Sum(size => size.Bytes) * all);

@@ -3,7 +3,6 @@ using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
-using Wire = Dynamo.Protocol;
 
 namespace Dynamo.Client.Admin;
 
@@ -81,8 +80,8 @@ public sealed partial class DynamoAdmin
     private async Task<(string[] Obstacles, StopLeaseVote? Vote)> CheckStopAsync(
         ClusterDirectory directory, NodeId[] nodes, TimeSpan timeout, CancellationToken cancellation)
     {
-        var (members, statuses) = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
-        var running = members.Zip(statuses).Where(member => member.Second is not null).ToDictionary(m => m.First.Id, m => m.Second!);
+        var statuses = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
+        var running = statuses.Received.ToDictionary(status => status.Node);
         var vote = directory.State.Level < FeatureLevel.V080 ? null
             : new StopLeaseVote(_nodes, directory.State, [.. running.Keys], nodes[0], timeout, cancellation);
         var rivals = vote is null ? [] : await vote.RivalsAsync().ConfigureAwait(false);
@@ -93,7 +92,7 @@ public sealed partial class DynamoAdmin
         var isVolatile = own.Values.Concat(running.Values).FirstOrDefault(status => status is not null)?.Engine == "memory";
         return ([.. rule.Obstacles(own.ToDictionary(n => n.Key, n => n.Value?.HintsHeld ?? 0), isVolatile), .. rivals], vote);
 
-        async Task<ReplicaHealth> HealthAsync(Wire.NodeStatus status)
+        async Task<ReplicaHealth> HealthAsync(NodeStatus status)
         {
             if (status.RingEpoch == 0) return ReplicaHealth.Absent("does not serve yet");
             if (status.IsDraining) return ReplicaHealth.Absent("is drained");
@@ -107,9 +106,9 @@ public sealed partial class DynamoAdmin
     // Only the leaver can report that it has left. If it stopped first, it would stay a member that is leaving and down.
     private async Task<bool> PeerKnowsOfLeaveAsync(ClusterDirectory leaver, TimeSpan timeout, CancellationToken cancellation)
     {
-        var peers = await Task.WhenAll(leaver.State.Present.Select(peer =>
-            NodeQuestions.MaybeAsync(() => _nodes.DirectoryAsync(peer.Address, timeout, cancellation)))).ConfigureAwait(false);
-        return peers.Any(peer => peer is not null && peer.State.IsGone(leaver.Node));
+        var peers = await _nodes.AskAllAsync(leaver, peer => _nodes.DirectoryAsync(peer.Address, timeout, cancellation), cancellation)
+            .ConfigureAwait(false);
+        return peers.Received.Any(peer => peer.State.IsGone(leaver.Node));
     }
 
     /// <summary>
@@ -131,7 +130,7 @@ public sealed partial class DynamoAdmin
         return (await PatchBucketAsync(contact, patch, timeout, cancellation: cancellation).ConfigureAwait(false)).Unreached;
     }
 
-    private async Task<StoreGaps?> GapsAsync(ClusterState state, Wire.NodeStatus status, TimeSpan timeout, CancellationToken cancellation)
+    private async Task<StoreGaps?> GapsAsync(ClusterState state, NodeStatus status, TimeSpan timeout, CancellationToken cancellation)
     {
         if (state.Level < FeatureLevel.V070)
             return status.Warnings.Any(w => w.StartsWith("refilling ", StringComparison.Ordinal)) ? StoreGaps.OfNewStore : StoreGaps.None;

@@ -40,22 +40,18 @@ public sealed partial class DynamoAdmin
     {
         var directory = await _nodes.DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
         if (!directory.State.Feeds().Any()) return [];
-        Member[] members = [.. directory.State.Present];
-        var reports = members.Zip(await Task.WhenAll(members.Select(ReportOfAsync)).ConfigureAwait(false)).ToArray();
+        var reports = await _nodes.AskAllAsync(directory, member => _nodes.AskAsync<FeedsReport>(
+            member.Id, member.Address, NodePaths.Feeds, FeedsRequest.Instance, timeout, cancellation), cancellation).ConfigureAwait(false);
         return
         [
             .. from entry in directory.State.Feeds()
-               let indexes = reports.Where(report => report.Second is not null).Select(report =>
-                   (report.First.Id, Index: report.Second!.Indexes.FirstOrDefault(index => index.Bucket == entry.Bucket)))
+               let indexes = reports.Where(report => report.Value is not null).Select(report =>
+                   (Id: report.Key, Index: report.Value!.Indexes.FirstOrDefault(index => index.Bucket == entry.Bucket)))
                select new FeedInfo(
                    entry.Bucket, TimeSpan.FromMilliseconds(entry.Feed.RetentionMs),
                    indexes.Sum(node => node.Index?.Tombstones ?? 0),
                    [.. indexes.Where(node => node.Index is not { IsBuilt: true }).Select(node => node.Id)],
-                   [.. reports.Where(report => report.Second is null).Select(report => report.First.Id)]),
+                   reports.Skipped),
         ];
-
-        async Task<FeedsReport?> ReportOfAsync(Member member) => directory.Unreachable.Contains(member.Id) ? null
-            : await NodeQuestions.MaybeAsync(() => _nodes.AskAsync<FeedsReport>(
-                member, NodePaths.Feeds, FeedsRequest.Instance, timeout, cancellation)).ConfigureAwait(false);
     }
 }

@@ -16,13 +16,11 @@ public sealed partial class DynamoAdmin
     {
         var directory = await _nodes.DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
         if (directory.State.Level < FeatureLevel.V060) return new DatacenterInfo(directory.ClusterName, [], default);
-        var others = directory.State.Present.Where(m => m.Id != directory.Node && !directory.Unreachable.Contains(m.Id));
         var own = await ReportAsync(node, timeout).ConfigureAwait(false);
-        var reports = own.Item1.State.IsEmpty ? [] : await Task.WhenAll(others.Select(member => NodeQuestions.MaybeAsync(
-            () => ReportAsync(member.Address, timeout < LinkPollTimeout ? timeout : LinkPollTimeout)))).ConfigureAwait(false);
-        return new DatacenterInfo(
-            directory.ClusterName, [.. reports.Append(own).Where(r => r is not null).Select(r => r!.ToValueTuple())],
-            _nodes.Now);
+        var others = await NodeQuestions.AskReachableAsync(
+            directory, member => member.Id != directory.Node && !own.Item1.State.IsEmpty,
+            member => ReportAsync(member.Address, timeout < LinkPollTimeout ? timeout : LinkPollTimeout)).ConfigureAwait(false);
+        return new DatacenterInfo(directory.ClusterName, [.. others.Received.Append(own).Select(r => r.ToValueTuple())], _nodes.Now);
 
         async Task<Tuple<LinkReport, ClockShift>> ReportAsync(NodeAddress member, TimeSpan limit)
         {

@@ -59,6 +59,12 @@ public sealed partial class DynamoAdmin
         }
     }
 
+    /// <summary>The bucket sizes of each member that owns partitions.</summary>
+    internal Task<MemberResponses<IReadOnlyList<BucketSize>>> AllBucketSizesAsync(
+        ClusterInfo cluster, TimeSpan timeout, CancellationToken cancellation) => _nodes.AskAllAsync(
+            cluster.Directory, member => BucketSizesAsync(member, timeout, cancellation), cancellation,
+            cluster.Present.Where(member => member.Status != MemberState.Joining).Select(member => member.Id));
+
     /// <summary>Clears a node's record of partitions that lost every replica, so that backups succeed again.</summary>
     /// <returns>The number of those partitions.</returns>
     /// <inheritdoc cref="StatusAsync"/>

@@ -43,16 +43,8 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <param name="member">The member to ask.</param>
     /// <param name="timeout">How long to wait for the answer.</param>
     /// <param name="cancellation">Cancels the wait.</param>
-    public async Task<NodeStatus?> StatusOfAsync(MemberInfo member, TimeSpan timeout, CancellationToken cancellation = default) =>
-        await _nodes.StatusOfAsync(member.Id, member.Address, timeout, cancellation).ConfigureAwait(false) is { } status ? NodeStatus.Of(status) : null;
-
-    /// <inheritdoc cref="NodeQuestions.StatusesAsync"/>
-    internal async Task<Dictionary<NodeId, NodeStatus?>> StatusesAsync(
-        ClusterInfo cluster, TimeSpan timeout, CancellationToken cancellation)
-    {
-        var (members, statuses) = await _nodes.StatusesAsync(cluster.Directory, timeout, cancellation).ConfigureAwait(false);
-        return members.Zip(statuses).ToDictionary(m => m.First.Id, m => m.Second is { } status ? NodeStatus.Of(status) : null);
-    }
+    public Task<NodeStatus?> StatusOfAsync(MemberInfo member, TimeSpan timeout, CancellationToken cancellation = default) =>
+        NodeQuestions.MaybeAsync(() => _nodes.StatusOfAsync(member, timeout, cancellation));
 
     /// <summary>Gets the cluster's members, ring and buckets as the node sees them.</summary>
     /// <inheritdoc cref="StatusAsync"/>
@@ -84,10 +76,10 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     {
         var stored = DynamoClient.Stored(key);
         var directory = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
-        var members = directory.State.Present.ToArray();
-        var reports = await Task.WhenAll(members.Select(m => NodeQuestions.MaybeAsync(() =>
-            _nodes.AskAsync<KeyReport>(m, NodePaths.Replica, new ExplainRequest(stored), timeout, cancellation)))).ConfigureAwait(false);
-        var byNode = members.Zip(reports).ToDictionary(r => r.First.Id, r => r.Second is { } said ? ReplicaReport.Of(said) : null);
+        var reports = await _nodes.AskAllAsync(directory, member => _nodes.AskAsync<KeyReport>(
+            member.Id, member.Address, NodePaths.Replica, new ExplainRequest(stored), timeout, cancellation), cancellation)
+            .ConfigureAwait(false);
+        var byNode = reports.ToDictionary(r => r.Key, r => r.Value is { } report ? ReplicaReport.Of(report) : null);
         return Explanation.Of(stored, directory, byNode);
     }
 
@@ -103,9 +95,9 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     public async Task<Verification> VerifyAsync(NodeAddress contact, TimeSpan timeout, IProgress<int>? progress = null, CancellationToken cancellation = default)
     {
         var directory = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
-        var (members, statuses) = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
+        var statuses = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
         // A removed node may still be an owner; its data is unknown.
-        var silent = directory.State.Ring.Serving.Nodes.Except(members.Where((_, i) => statuses[i] is not null).Select(m => m.Id)).ToHashSet();
+        var silent = directory.State.Ring.Serving.Nodes.Except(statuses.Received.Select(s => s.Node)).ToHashSet();
         var verifier = new Verifier(
             directory, silent,
             (node, range) => _nodes.AskAsync<ScanPage>(node, NodePaths.Replica, range, timeout, cancellation),
@@ -120,7 +112,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
             await _system.Pause(BetweenLooks, cancellation).ConfigureAwait(false);
             await verifier.LookAgainAsync().ConfigureAwait(false);
         }
-        return verifier.Result(statuses.Sum(s => s?.HintsHeld ?? 0));
+        return verifier.Result(statuses.Received.Sum(s => s.HintsHeld));
     }
 
     /// <summary>Introduces a running node to the cluster and stages its join.</summary>
@@ -179,10 +171,10 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     public async Task<PlanReport> PlanAsync(NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var directory = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
-        var (_, statuses) = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
+        var statuses = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
         try
         {
-            return new PlanReport(directory, RingPlan.Of(directory.State, directory.Defaults, n => !directory.Unreachable.Contains(n)), statuses);
+            return new PlanReport(directory, RingPlan.Of(directory.State, directory.Defaults, n => !directory.Unreachable.Contains(n)), statuses.Received);
         }
         catch (PlanException e)
         {
@@ -242,15 +234,15 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     public async Task<IReadOnlyList<NodeTransfers>> TransfersAsync(NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var directory = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
-        var members = directory.State.Present.ToArray();
-        return await Task.WhenAll(members.Select(async m =>
+        var transfers = await _nodes.AskAllAsync(directory, async m =>
         {
             // Both at once: a silent node costs one timeout.
             var (receiving, handingOff) = (ReportsAsync(m, NodePaths.Transfers), ReportsAsync(m, NodePaths.HandOff));
             return new NodeTransfers(m.Id, await receiving.ConfigureAwait(false), await handingOff.ConfigureAwait(false));
-        })).ConfigureAwait(false);
+        }, cancellation).ConfigureAwait(false);
+        return [.. transfers.Select(member => member.Value ?? new NodeTransfers(member.Key, null, null))];
 
-        Task<PartitionTransfer[]?> ReportsAsync(Member node, string actor) =>
+        Task<PartitionTransfer[]?> ReportsAsync(MemberInfo node, string actor) =>
             NodeQuestions.MaybeAsync(() => _nodes.TransfersAsync(node, actor, timeout, cancellation));
     }
 

@@ -49,10 +49,9 @@ internal sealed class Introduction(NodeQuestions nodes, NodeAddress contact, Nod
     private async Task DemandReachAsync(ClusterDirectory ours, Member node)
     {
         var request = new ReachRequest(node.Id, node.Address, (int)Math.Min(ReachLimit.TotalMilliseconds, timeout.TotalMilliseconds / 2));
-        var others = ours.State.Present.Where(m => m.Id != node.Id && !ours.Unreachable.Contains(m.Id)).ToArray();
-        var reports = await Task.WhenAll(others.Select(m => NodeQuestions.MaybeAsync(() =>
-            nodes.AskGossiperAsync<ReachReport>(m.Address, request, timeout, cancellation)))).ConfigureAwait(false);
-        var cut = others.Zip(reports).Where(r => r.Second is { IsReached: false }).Select(r => r.First.Id).ToArray();
+        var reports = await NodeQuestions.AskReachableAsync(ours, m => m.Id != node.Id,
+            m => nodes.AskGossiperAsync<ReachReport>(m.Address, request, timeout, cancellation)).ConfigureAwait(false);
+        var cut = reports.Keys.Where(member => reports[member] is { IsReached: false }).ToArray();
         if (cut.Length > 0)
         {
             throw new DynamoBadRequestException(

@@ -76,35 +76,48 @@ internal sealed class NodeQuestions(ActorSystem system)
     public Task<Wire.NodeStatus> StatusAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
         AskRootAsync<Wire.NodeStatus>(node, StatusRequest.Instance, timeout, cancellation);
 
-    /// <summary>
-    /// The members that are there, and the status of each; null: it did not answer, or another node has its address now.
-    /// A member that is known to be down does not cost the timeout.
-    /// </summary>
-    public async Task<(Member[] Members, Wire.NodeStatus?[] Statuses)> StatusesAsync(ClusterDirectory directory, TimeSpan timeout, CancellationToken cancellation)
+    /// <summary>Reads from the given members, by default all present ones. Not for requests that change something.</summary>
+    public Task<MemberResponses<T>> AskAllAsync<T>(
+        ClusterDirectory directory, Func<MemberInfo, Task<T>> ask, CancellationToken cancellation, IEnumerable<NodeId>? members = null)
+        where T : class
     {
-        var members = directory.State.Present.ToArray();
-        var (began, asks) = (Now, members.Select(m => StatusOfAsync(m.Id, m.Address, timeout, cancellation)).ToArray());
-        await Task.WhenAll(asks.Where((_, i) => !directory.Unreachable.Contains(members[i].Id))).ConfigureAwait(false);
+        var began = Now;
         // A member that the contact believes down may only be cut off from it, so it gets twice the time of the others.
-        if (!asks.All(ask => ask.IsCompleted))
-            await Task.WhenAny(Task.WhenAll(asks), Pause(Now - began + DownGrace, cancellation)).ConfigureAwait(false);
-        cancellation.ThrowIfCancellationRequested();
-        return (members, await Task.WhenAll(asks.Select(ask => ask.IsCompleted ? ask : Task.FromResult<Wire.NodeStatus?>(null)))
-            .ConfigureAwait(false));
+        return AskMembers.AllAsync(
+            members ?? directory.State.Present.Select(member => member.Id), directory.Unreachable.Contains,
+            node => MaybeAsync(() => ask(MemberInfo.Of(directory.State.Members[node]))),
+            () => Pause(Now - began + DownGrace, cancellation));
     }
 
-    /// <returns>Null: the member did not answer, or another node has its address now.</returns>
-    public async Task<Wire.NodeStatus?> StatusOfAsync(NodeId member, NodeAddress address, TimeSpan timeout, CancellationToken cancellation) =>
-        await MaybeAsync(() => StatusAsync(address, timeout, cancellation)).ConfigureAwait(false) is { } status && status.Node == member ? status : null;
+    /// <summary>Asks the present members that pass a filter. Sends nothing to those that the contact believes down.</summary>
+    public static Task<MemberResponses<T>> AskReachableAsync<T>(
+        ClusterDirectory directory, Func<Member, bool> filter, Func<Member, Task<T>> ask)
+        where T : class => AskMembers.AllAsync(
+            directory.State.Present.Where(filter).Select(member => member.Id), directory.Unreachable.Contains,
+            node => MaybeAsync(() => ask(directory.State.Members[node])));
+
+    public Task<MemberResponses<NodeStatus>> StatusesAsync(
+        ClusterDirectory directory, TimeSpan timeout, CancellationToken cancellation, IEnumerable<NodeId>? members = null) =>
+        AskAllAsync(directory, member => StatusOfAsync(member, timeout, cancellation), cancellation, members);
+
+    /// <summary>The members that the contact believes down, and that do not respond to a probe either.</summary>
+    public async Task<NodeId[]> DownAsync(ClusterDirectory directory, TimeSpan timeout, CancellationToken cancellation) =>
+        (await StatusesAsync(directory, timeout, cancellation, directory.Unreachable.Where(directory.State.Members.ContainsKey))
+            .ConfigureAwait(false)).Skipped;
+
+    public async Task<NodeStatus> StatusOfAsync(MemberInfo member, TimeSpan timeout, CancellationToken cancellation) =>
+        await StatusAsync(member.Address, timeout, cancellation).ConfigureAwait(false) is var status && status.Node == member.Id
+            ? NodeStatus.Of(status) : throw new DynamoUnavailableException($"{status.Node} has the address of {member.Id}");
 
     /// <summary>The partitions that a node receives or hands off, in as many answers as it takes.</summary>
-    public async Task<PartitionTransfer[]> TransfersAsync(Member node, string actor, TimeSpan timeout, CancellationToken cancellation)
+    public async Task<PartitionTransfer[]> TransfersAsync(MemberInfo node, string actor, TimeSpan timeout, CancellationToken cancellation)
     {
         var all = new List<PartitionTransfer>();
         while (true)
         {
             var from = all is [.., var last] ? last.Partition + 1 : 0;
-            var page = await AskAsync<TransferReports>(node, actor, new TransfersRequest(from), timeout, cancellation).ConfigureAwait(false);
+            var page = await AskAsync<TransferReports>(node.Id, node.Address, actor, new TransfersRequest(from), timeout, cancellation)
+                .ConfigureAwait(false);
             // An answer that goes back would have no end.
             if (page.Reports is not [var first, ..] || first.Partition < from) return [.. all];
             all.AddRange(page.Reports.Select(PartitionTransfer.Of));

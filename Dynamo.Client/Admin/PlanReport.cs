@@ -28,11 +28,11 @@ public sealed class PlanReport
     private static readonly TimeSpan PerPartition = TimeSpan.FromMilliseconds(50);
     private readonly ClusterState _planned;
 
-    internal PlanReport(ClusterDirectory directory, RingPlan plan, IReadOnlyList<Protocol.NodeStatus?> statuses)
+    internal PlanReport(ClusterDirectory directory, RingPlan plan, IEnumerable<NodeStatus> statuses)
     {
         (Plan, _planned) = (plan, directory.State);
         var now = Splitting.Source(directory.State);
-        var held = statuses.Where(s => s is not null && now.PartitionsOwnedBy(s.Node) > 0).ToDictionary(s => s!.Node, s => s!.Bytes / now.PartitionsOwnedBy(s.Node));
+        var held = statuses.Where(s => now.PartitionsOwnedBy(s.Node) > 0).ToDictionary(s => s.Node, s => s.Bytes / now.PartitionsOwnedBy(s.Node));
         var average = held.Count == 0 ? 0 : (long)held.Values.Average();
         var staged = directory.State.Staged.ToDictionary();
         double places = Math.Max(1, plan.Target.Owners.Sum(o => o.Length));
@@ -50,7 +50,7 @@ public sealed class PlanReport
         MinBytes = plan.Moves.Length == 0 ? 0 : Bytes * Shares.Sum(s => Math.Max(0, s.After - s.Before)) / plan.Moves.Length;
         // Nodes receive in parallel, so the one that receives most finishes last.
         ExpectedTime = Shares.Select(s => (PerPartition * s.Receives) + TimeSpan.FromSeconds(s.Bytes / BytesPerSecond)).DefaultIfEmpty().Max();
-        var answering = statuses.Where(s => s is not null).Select(s => s!.Node).ToHashSet();
+        var answering = statuses.Select(s => s.Node).ToHashSet();
         Silent = [.. directory.State.Present.Where(m => !answering.Contains(m.Id)).Select(m => m.Id)];
         Owners = [.. plan.Target.Owners.Index().Where(o => !o.Item.AsSpan().SequenceEqual(now.Owners[o.Index].AsSpan())).Select(o => new PlannedOwners(o.Index, now.Owners[o.Index], o.Item))];
         // Removing dead nodes does no harm to a bucket that already lacks its quorum.

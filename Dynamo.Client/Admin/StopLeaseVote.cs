@@ -115,8 +115,8 @@ internal sealed class StopLeaseVote(
 
     private async Task<Dictionary<NodeId, StopLeases>> AskAllAsync(NodeId[] members, StopLease? lease)
     {
-        var responses = await Task.WhenAll(members.Select(member => AskAsync(member, lease))).ConfigureAwait(false);
-        return members.Zip(responses).Where(m => m.Second is not null).ToDictionary(m => m.First, m => m.Second!);
+        var responses = await AskMembers.AllAsync(members, isDown: _ => false, member => AskAsync(member, lease)).ConfigureAwait(false);
+        return responses.Where(m => m.Value is not null).ToDictionary(m => m.Key, m => m.Value!);
     }
 
     /// <returns>Null: the member did not respond, or its store failed.</returns>

@@ -13,7 +13,7 @@ internal sealed class ClusterReadings(NodeAccess node)
     public async Task<(ClusterInfo Cluster, NodeStatus?[] Statuses)> StatusesAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         var cluster = await ClusterAsync(timeout, cancellation);
-        var statuses = await node.Admin.StatusesAsync(cluster, timeout, cancellation);
+        var statuses = await node.Admin.Nodes.StatusesAsync(cluster.Directory, timeout, cancellation);
         return (cluster, [.. cluster.Present.Select(member => statuses[member.Id])]);
     }
 

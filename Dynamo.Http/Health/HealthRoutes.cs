@@ -1,5 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
@@ -70,9 +71,10 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
     private async Task<bool> HasWritablePeerAsync(CancellationToken aborted)
     {
         var cluster = await node.Admin.ClusterAsync(node.Self, Limit, aborted);
-        var peers = cluster.Present.Where(peer => peer.Status == MemberState.Up && !cluster.Unreachable.Contains(peer.Id));
-        var statuses = await Task.WhenAll(peers.Select(peer => node.Admin.StatusOfAsync(peer, Limit, aborted)));
-        return statuses.Any(status => status is { StoreFailure: "" } && WhyNot(name, status) is null);
+        var statuses = await NodeQuestions.AskReachableAsync(
+            cluster.Directory, peer => peer.Status == MemberStatus.Up,
+            peer => node.Admin.Nodes.StatusOfAsync(MemberInfo.Of(peer), Limit, aborted));
+        return statuses.Received.Any(status => status is { StoreFailure: "" } && WhyNot(name, status) is null);
     }
 
     private async Task CanStopAsync(HttpContext http)

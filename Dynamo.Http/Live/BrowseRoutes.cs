@@ -42,16 +42,14 @@ internal sealed class BrowseRoutes(NodeAccess node)
         _ = new QueryText(http.Request);
         var cluster = await node.Admin.ClusterAsync(node.Self, node.Timeout, http.RequestAborted);
         var feeds = node.Admin.FeedsAsync(node.Self, node.Timeout, http.RequestAborted);
-        var sizes = await Task.WhenAll(cluster.Present.Select(async m => cluster.Unreachable.Contains(m.Id)
-            ? null
-            : (await DynamoResult.OfAsync(node.Admin.BucketSizesAsync(m, node.Timeout, http.RequestAborted))).Value));
+        var sizes = await node.Admin.AllBucketSizesAsync(cluster, node.Timeout, http.RequestAborted);
         var configured = cluster.Directory.State.Buckets.Keys.Concat((await feeds).Select(feed => feed.Bucket));
         var buckets = BucketUsage.Of(cluster, sizes)
             .UnionBy(configured.Select(name => new BucketUsage(name, 0, 0)), b => b.Bucket)
             .OrderBy(usage => usage.Bucket, StringComparer.Ordinal)
             .Select(usage => BucketSizeDocument.Of(
                 usage, cluster.Bucket(usage.Bucket).Options, cluster.FeedRetentionOf(usage.Bucket)));
-        var silent = cluster.Present.Where((_, i) => sizes[i] is null).Select(member => member.Id.Name);
+        var silent = sizes.Skipped.Select(member => member.Name);
         await Answer.JsonAsync(http, new([.. buckets], [.. silent]), HttpJson.Plain.BucketSizesDocument);
     }
 

@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.World;
 
 namespace Dynamo.Simulation.Tests;
@@ -52,5 +53,40 @@ public sealed class FleetTests
         var obstacles = admin.StopObstaclesAsync(cluster.Nodes[0].Address, cluster.Nodes[1].Id, TimeSpan.FromSeconds(30));
 
         Assert.Equal([$"{cluster.Nodes[2].Id} is down"], cluster.Run(obstacles, TimeSpan.FromSeconds(2)));
+    }
+
+    [Fact]
+    public void Admin_calls_name_a_node_that_is_known_to_be_down_and_wait_no_timeout_for_it()
+    {
+        var world = new SimWorld(1, keepLog: false);
+        using var cluster = new SimCluster(world, new SimOptions(Nodes: 4, Partitions: 8));
+        var (admin, contact, dead) = (cluster.Admin("operator"), cluster.Nodes[0].Address, cluster.Nodes[2].Id);
+        world.RunFor(TimeSpan.FromSeconds(5));
+        cluster.Kill(cluster.Nodes[2], losesTail: false);
+        world.RunFor(TimeSpan.FromSeconds(15));
+        var info = Soon(admin.ClusterAsync(contact, Limit));
+
+        AssertNamed(Soon(admin.SetFeedAsync(contact, "default", TimeSpan.FromHours(1), Limit)));
+        AssertNamed(Soon(admin.FeedsAsync(contact, Limit))[0].Unreached);
+        AssertNamed(Soon(admin.Nodes.DownAsync(info.Directory, Limit, default)));
+        AssertNamed(Soon(admin.AllBucketSizesAsync(info, Limit, default)).Skipped);
+        AssertNamed(Soon(admin.TransfersAsync(contact, Limit)).Where(node => node.Receiving is null).Select(node => node.Node));
+        AssertNamed(Soon(Backup.Nodes.ClusterContents.ReadAsync(admin, contact, 2, Limit, default)).Down);
+        using var stores = new Backup.Nodes.ClusterStores(admin.Nodes, info.Directory, Limit, default);
+        Soon(stores.AskAllAsync(store => store.HintOwnersAsync()));
+        AssertNamed(stores.Lost.Keys);
+        Soon(admin.ExplainAsync(contact, new DynamoKey("key"), Limit));
+        Soon(admin.VerifyAsync(contact, Limit));
+        Soon(admin.ForceRemoveAsync(contact, dead, Limit));
+        AssertNamed(Soon(admin.SpreadAsync(contact, Limit)));
+        Soon(admin.PlanAsync(contact, Limit));
+
+        // A member that only the contact cannot reach is not skipped.
+        var mistaken = info.Directory with { Unreachable = [cluster.Nodes[1].Id, dead] };
+        AssertNamed(Soon(admin.Nodes.DownAsync(mistaken, Limit, default)));
+
+        T Soon<T>(Task<T> call) => cluster.Run(call, TimeSpan.FromSeconds(2));
+
+        void AssertNamed(IEnumerable<NodeId> skipped) => Assert.Equal(dead, Assert.Single(skipped));
     }
 }

@@ -14,11 +14,10 @@ internal static class PingCommand
         var nodes = new Argument<string[]>("nodes") { Description = "Node names. Default: all.", Arity = ArgumentArity.ZeroOrMore };
         return AdminCall.Make(new Command("ping", "Measures the round-trip time to each node; exits 3 if any is unreachable.") { nodes }, async call =>
         {
-            var asked = await TargetsAsync(call, call.Get(nodes) ?? []);
-            // The first round trip opens the connection. The second is measured, one node at a time; a node that did not answer the first has none.
-            var first = await Task.WhenAll(asked.Select(n => TryPingAsync(call, n.Address)));
+            // The first round trip opens the connection. The second is measured, one node at a time.
             var trips = new List<(string Name, NodeAddress Address, TimeSpan? Trip)>();
-            foreach (var ((name, address), met) in asked.Zip(first)) trips.Add((name, address, met is null ? null : await TryPingAsync(call, address)));
+            foreach (var (name, address, isUp) in await ConnectAsync(call, call.Get(nodes) ?? []))
+                trips.Add((name, address, isUp ? await TryPingAsync(call, address) : null));
             if (call.IsJson) PrintJson(trips);
             else PrintTable(trips);
             return trips.TrueForAll(t => t.Trip is not null) ? ExitCodes.Done : ExitCodes.Failed;
@@ -26,15 +25,19 @@ internal static class PingCommand
     }
 
     // If no node can name the members, fall back to the contacts.
-    private static async Task<(string Name, NodeAddress Address)[]> TargetsAsync(AdminCall call, string[] names)
+    private static async Task<(string Name, NodeAddress Address, bool IsUp)[]> ConnectAsync(AdminCall call, string[] names)
     {
         try
         {
-            return [.. AdminCall.Members(await call.ClusterAsync(), names).Select(m => (m.Id.Name, m.Address))];
+            var cluster = await call.ClusterAsync();
+            var members = AdminCall.Members(cluster, names);
+            var statuses = await call.Admin.Nodes.StatusesAsync(
+                cluster.Directory, call.Timeout, call.Cancellation, members.Select(m => m.Id));
+            return [.. members.Select(m => (m.Id.Name, m.Address, statuses[m.Id] is not null))];
         }
         catch (DynamoUnavailableException) when (names.Length == 0)
         {
-            return [.. (await call.ContactsAsync()).Select(c => ("?", c))];
+            return await Task.WhenAll((await call.ContactsAsync()).Select(async c => ("?", c, await TryPingAsync(call, c) is not null)));
         }
     }
 

@@ -32,7 +32,7 @@ internal static class StatusCommand
         var links = LinksAsync(call, contact);
         var feeds = NodeQuestions.MaybeAsync(() => call.Admin.FeedsAsync(contact, call.Timeout, call.Cancellation));
         var backupAge = BackupAgeAsync(call, contact);
-        var statuses = await call.Admin.StatusesAsync(cluster, call.Timeout, call.Cancellation);
+        var statuses = await call.Admin.Nodes.StatusesAsync(cluster.Directory, call.Timeout, call.Cancellation);
         return new Picture(cluster, statuses, await links, await feeds, await backupAge);
     }
 

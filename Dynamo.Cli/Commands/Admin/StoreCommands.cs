@@ -83,9 +83,7 @@ internal static partial class StoreCommands
         async call =>
         {
             var cluster = await call.ClusterAsync();
-            var members = AdminCall.Members(cluster, []);
-            var sizes = await Task.WhenAll(members.Select(async m =>
-                m.Status == MemberState.Joining ? [] : await call.Admin.BucketSizesAsync(m, call.Timeout, call.Cancellation)));
+            var sizes = await call.Admin.AllBucketSizesAsync(cluster, call.Timeout, call.Cancellation);
             var table = Tables.New(("bucket", false), ("n", true), ("keys", true), ("bytes", true));
             foreach (var (name, keys, bytes) in BucketUsage.Of(cluster, sizes))
             {
@@ -100,7 +98,8 @@ internal static partial class StoreCommands
                 });
             }
             if (!call.IsJson) Tables.Print(table);
-            return ExitCodes.Done;
+            UnreachedNodes.Warn(sizes.Skipped, "the sizes are estimated from the other nodes");
+            return sizes.Skipped.Length == 0 ? ExitCodes.Done : ExitCodes.Failed;
         });
 
     private static long ParseRate(string text) => RateText.Match(text) is { Success: true, Groups: var parts }
@@ -112,10 +111,13 @@ internal static partial class StoreCommands
     private static async Task<int> EachAsync(AdminCall call, string[] names, Func<MemberInfo, Task> run)
     {
         var status = ExitCodes.Done;
-        foreach (var node in AdminCall.Members(await call.ClusterAsync(), names))
+        var cluster = await call.ClusterAsync();
+        var down = await call.Admin.Nodes.DownAsync(cluster.Directory, call.Timeout, call.Cancellation);
+        foreach (var node in AdminCall.Members(cluster, names))
         {
             try
             {
+                if (down.Contains(node.Id)) throw new DynamoUnavailableException("skipped, because it is down");
                 await run(node);
             }
             catch (DynamoUnavailableException e)
