@@ -162,17 +162,16 @@ internal sealed class LinkNode(
     }
 
     /// <summary>Hurries the gossip of links and marks to the healthy members, for at most one request timeout.</summary>
-    public async Task SpreadAsync()
+    public Task SpreadAsync()
     {
-        var (state, deadline) = (View.State, Now + settings.Request.Timeout);
-        for (var unaware = Members; unaware.Length > 0 && Now < deadline;)
-        {
-            GossipWith(unaware);
-            await PauseAsync(settings.Links.Interval / 10);
-            var reports = await ReportsAsync(
-                unaware, state.Level < FeatureLevel.V070 ? new LinkReportRequest(true) : new SiteReportRequest());
-            unaware = [.. reports.Where(r => !Includes(r.Of.State, r.Of.Site, state)).Select(r => r.Of.Node)];
-        }
+        var (state, deadline, pause) = (View.State, Now + settings.Request.Timeout, settings.Links.Interval / 10);
+        IWireMessage request = state.Level < FeatureLevel.V070 ? new LinkReportRequest(true) : new SiteReportRequest();
+        NodeId[]? unaware = null;
+        return new UntilAllKnow(pause, pause, PauseAsync).RunAsync(PollAsync, _ => Now >= deadline, member => GossipWith([member]));
+
+        // Nobody is asked before the first round of gossip.
+        async Task<NodeId[]> PollAsync() => unaware = unaware is null ? Members
+            : [.. (await ReportsAsync(unaware, request)).Where(r => !Includes(r.Of.State, r.Of.Site, state)).Select(r => r.Of.Node)];
     }
 
     /// <summary>Starts a round of gossip with each of these members that is healthy.</summary>

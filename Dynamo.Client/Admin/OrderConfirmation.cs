@@ -19,11 +19,9 @@ internal sealed class OrderConfirmation(
     {
         if (level < FeatureLevel.V080) return null;
         var deadline = nodes.Now + (timeout < MaxWait ? timeout : MaxWait);
-        for (; ; await nodes.Pause(PollInterval, cancellation).ConfigureAwait(false))
-        {
-            var reason = await PollAsync(request).ConfigureAwait(false);
-            if (reason is null || nodes.Now >= deadline) return reason;
-        }
+        var reasons = await new UntilAllKnow(PollInterval, PollInterval, pause => nodes.Pause(pause, cancellation))
+            .RunAsync(() => PollAsync(request), _ => nodes.Now >= deadline).ConfigureAwait(false);
+        return reasons.FirstOrDefault();
     }
 
     /// <exception cref="DynamoUnavailableException">The site did not confirm. The message begins with the order's effect.</exception>
@@ -33,16 +31,16 @@ internal sealed class OrderConfirmation(
             throw new DynamoUnavailableException($"{effect}: {reason}") { MayHaveTakenEffect = true };
     }
 
-    private async Task<string?> PollAsync(ConfirmOrders request)
+    private async Task<string[]> PollAsync(ConfirmOrders request)
     {
         try
         {
             var saved = await nodes.AskLinksAsync<OrdersConfirmed>(contact, request, timeout, cancellation).ConfigureAwait(false);
-            return saved.Links.HasOrdersOf(ordered) ? null : $"{request.Site} does not know the change";
+            return saved.Links.HasOrdersOf(ordered) ? [] : [$"{request.Site} does not know the change"];
         }
         catch (DynamoException e)
         {
-            return e.Message;
+            return [e.Message];
         }
     }
 }

@@ -28,27 +28,29 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
     /// <returns>The contact's directory, once all agree or the pauses have added up to the limit.</returns>
     public async Task<ClusterDirectory> UntilAsync(Func<ClusterState, ClusterState, bool> agree, TimeSpan limit)
     {
-        for (var pause = FirstPause; ; limit -= pause, pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
+        ClusterDirectory? here = null;
+        await new UntilAllKnow(FirstPause, MaxPause, pause => nodes.Pause(pause, cancellation))
+            .RunAsync(DifferingAsync, paused => paused >= limit, address => nodes.Introduce(contact, address)).ConfigureAwait(false);
+        return here!;
+
+        async Task<NodeAddress[]> DifferingAsync()
         {
-            var here = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+            here = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
             here = here with { State = await CompleteAsync(here.State, contact, timeout).ConfigureAwait(false) };
             _silent.UnionWith(here.Unreachable.Concat(here.State.UnmetOwners));
-            Member[] asked = [.. here.State.Present.Where(member => member.Id != here.Node && !_silent.Contains(member.Id))];
-            var states = await Task.WhenAll(asked.Select(StateOfAsync)).ConfigureAwait(false);
-            _silent.UnionWith(asked.Where((_, i) => states[i] is null).Select(member => member.Id));
-            Member[] differing = [.. asked.Where((_, i) => states[i] is { } state && !agree(state, here.State))];
-            Unreached = [.. _silent.Where(node => !here.State.IsGone(node)).Union(differing.Select(m => m.Id)).Order()];
-            if (differing.Length == 0 || limit <= TimeSpan.Zero) return here;
-            foreach (var member in differing) nodes.Introduce(contact, member.Address);
-            await nodes.Pause(pause, cancellation).ConfigureAwait(false);
+            var states = await NodeQuestions.AskReachableAsync(
+                here, member => member.Id != here.Node && !_silent.Contains(member.Id), StateOfAsync).ConfigureAwait(false);
+            _silent.UnionWith(states.Skipped);
+            var differing = states.Keys.Where(node => states[node] is { } state && !agree(state, here.State)).ToArray();
+            Unreached = [.. _silent.Where(node => !here.State.IsGone(node)).Union(differing).Order()];
+            return [.. differing.Select(node => here.State.Members[node].Address)];
         }
     }
 
-    private async Task<ClusterState?> StateOfAsync(Member member) =>
-        await NodeQuestions.MaybeAsync(() => nodes.DirectoryAsync(member.Address, _memberTimeout, cancellation))
-            .ConfigureAwait(false) is { } directory && directory.Node == member.Id
-            ? await NodeQuestions.MaybeAsync(() => CompleteAsync(directory.State, member.Address, _memberTimeout)).ConfigureAwait(false)
-            : null;
+    private async Task<ClusterState> StateOfAsync(Member member) =>
+        await nodes.DirectoryAsync(member.Address, _memberTimeout, cancellation).ConfigureAwait(false) is var its && its.Node == member.Id
+            ? await CompleteAsync(its.State, member.Address, _memberTimeout).ConfigureAwait(false)
+            : throw new DynamoUnavailableException($"{its.Node} has the address of {member.Id}");
 
     // The directory of a node in this process has its links, and must compare like any other.
     private async Task<ClusterState> CompleteAsync(ClusterState state, NodeAddress node, TimeSpan limit) => state with
