@@ -273,7 +273,7 @@ public sealed class AntiEntropyActor : UntypedActor, IWithTimers
                 case ExchangeEffect.AskHashes asks: Ask(open, open.AntiEntropy, effect, new TreeNodes(asks.Partition, asks.Level, asks.Nodes)); break;
                 case ExchangeEffect.AskKeys asks: Ask(open, open.AntiEntropy, effect, LeavesOf(asks)); break;
                 case ExchangeEffect.Pull pull:
-                    LargeSets.ReadAsync(open.Scanner, pull.Keys, _settings.Request.Timeout)
+                    ReplicaReads.ReadAsync(open.Scanner, pull.Keys, _settings.Request.Timeout)
                         .PipeTo(Self, success: answers => new Answered(open, pull, answers), failure: _ => new Answered(open, pull, null));
                     break;
                 case ExchangeEffect.Move move: Move(open, move); break;

@@ -90,7 +90,7 @@ internal sealed class Listing(
 
     private async Task<bool> IsLiveAsync(StorageKey key)
     {
-        var sets = await Task.WhenAll(quorum.Senders.Select(replica => LargeSets.ReadAsync(replica, key, null, timeout)));
+        var sets = await Task.WhenAll(quorum.Senders.Select(replica => ReplicaReads.ReadAsync(replica, key, null, timeout)));
         if (sets.Any(set => set is null)) throw new StoreException($"a replica cannot read the key {key}");
         var merged = sets.OfType<VersionSet>().Aggregate(VersionSet.Empty, (all, set) => all.Merge(set, conflicts));
         return !merged.IsGone(nowMs);

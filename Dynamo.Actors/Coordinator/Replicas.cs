@@ -69,7 +69,7 @@ internal sealed class Replicas
         new(item, handle), item.Key.Encoded.Length + (item.HintFor?.Name.Length ?? 0) + 16, isAwaited);
 
     public void ReadInSlices(NodeId node, ReadItem item, ReadHandler handle) => _asks.Await(
-        item, With(node, NodePaths.Replica, replica => LargeSets.ReadAsync(replica, item.Key, item.HintFor, Timeout)),
+        item, With(node, NodePaths.Replica, replica => ReplicaReads.ReadAsync(replica, item.Key, item.HintFor, Timeout)),
         (set, failure) => handle(set is null ? null : new(set, 0), failure is AskTimeoutException, refusesWrites: false));
 
     public bool TryWrite(NodeId node, WriteItem item, WriteHandler? handle = null, bool isAwaited = false)

@@ -29,7 +29,7 @@ internal static class StaleGet
         {
             try
             {
-                return await LargeSets.ReadAsync(context.Replicas.ActorOf(node, NodePaths.Replica)!, key, hintFor: null, timeout);
+                return await ReplicaReads.ReadAsync(context.Replicas.ActorOf(node, NodePaths.Replica)!, key, hintFor: null, timeout);
             }
             catch (AskTimeoutException)
             {

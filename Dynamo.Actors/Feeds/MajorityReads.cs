@@ -90,7 +90,7 @@ internal sealed class MajorityReads(
     private async Task<Action> ReadAsync(IActorRef replica, NodeId node, ReplicaStep step, MajorityRead[] reads)
     {
         var response = await (step == ReplicaStep.ReadSet
-            ? LargeSets.ReadAsync(replica, [.. reads.Select(read => read.Key)], Timeout)
+            ? ReplicaReads.ReadAsync(replica, [.. reads.Select(read => read.Key)], Timeout)
             : replica.Ask<ReadAnswers>(new ReadBatch([.. reads.Select(read => new ReadItem(read.Key, null, true))]), Timeout));
         return () =>
         {

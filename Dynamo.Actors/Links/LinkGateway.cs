@@ -128,7 +128,7 @@ internal sealed class LinkGateway(LinkNode node)
         {
             await node.PauseAsync(pause);
             var held = await node.AskHealthyAsync(replicas.Recipients.Except(holders), async replica =>
-                await node.InTurn(LargeSets.ReadAsync(
+                await node.InTurn(ReplicaReads.ReadAsync(
                     node.ActorOf(replica, NodePaths.Replica), write.Key, hintFor: null, node.Settings.Request.ReplicaTimeout))
                 ?? throw new LinkException($"node {replica} cannot read the record"));
             holders.AddRange(held.Keys.Where(replica => held[replica]?.Clock.Covers(write.Set.Clock) == true));

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Dynamo.Client;
+using Akka.Actor;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -66,38 +66,21 @@ internal sealed class LiveRecords(
             for (var size = keys.Length; pending.Count > 0;)
             {
                 int[] asked = [.. Enumerable.Range(0, Math.Min(size, pending.Count)).Select(_ => pending.Dequeue())];
-                var request = new ReadBatch([.. asked.Select(i => new ReadItem(keys[i], null, DigestOnly: false))]);
-                var answers = (await AskAsync<ReadAnswers>(node, request)).Answers;
-                var fitted = answers.Count(answer => answer.Set is not null);
+                var answers = (await nodes.ReadAsync(node, asked.Select(i => keys[i]), timeout, cancellation)).Answers;
+                if (answers.Length != asked.Length) break;
                 foreach (var (i, answer) in asked.Zip(answers).Where(pair => !pair.Second.IsFailed))
                 {
-                    if (answer.Set is null && fitted > 0) pending.Enqueue(i);
-                    else sets[i] = answer.Set ?? await ReadSlicesAsync(node, keys[i]);
+                    if (answer.Set is null) pending.Enqueue(i);
+                    else sets[i] = answer.Set;
                 }
-                size = fitted + 1;
+                size = answers.Count(answer => answer.Set is not null) + 1;
             }
             _down.TryRemove(node.Id, out _);
         }
-        catch (DynamoUnavailableException)
+        catch (AskTimeoutException)
         {
             _down[node.Id] = true;
         }
         return sets;
     }
-
-    private async Task<VersionSet?> ReadSlicesAsync(Member node, StorageKey key)
-    {
-        var (whole, last) = (VersionSet.Empty, (Dot?)null);
-        do
-        {
-            var slice = await AskAsync<SetSlice>(node, new SliceRequest(key, null, last));
-            if (slice.Set is null) return null;
-            (whole, last) = (whole.Merge(slice.Set), slice.Last);
-        }
-        while (last is not null);
-        return whole;
-    }
-
-    private Task<T> AskAsync<T>(Member node, IWireMessage request) =>
-        nodes.AskAsync<T>(node, NodePaths.Replica, request, timeout, cancellation);
 }

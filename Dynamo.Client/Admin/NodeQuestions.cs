@@ -124,6 +124,10 @@ internal sealed class NodeQuestions(ActorSystem system)
         }
     }
 
+    /// <exception cref="AskTimeoutException">The node did not respond.</exception>
+    public Task<ReadAnswers> ReadAsync(Member node, IEnumerable<StorageKey> keys, TimeSpan timeout, CancellationToken stop) =>
+        system.Outside(ReplicaReads.ReadAsync(NodePaths.Of(system, node.Id, node.Address, NodePaths.Replica), [.. keys], timeout, stop));
+
     /// <summary>Sends one of the node's actors a message that is not answered.</summary>
     public void Tell(Member node, string actor, IWireMessage message) => NodePaths.Of(system, node.Id, node.Address, actor).Tell(message);
 
