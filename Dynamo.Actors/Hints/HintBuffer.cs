@@ -155,16 +155,13 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
         var stay = Enumerable.Range(0, hints.Count).Where(place => recipients[place].Any(h => _view.AddressOf(h) is null || !_view.IsHealthy(h))).ToHashSet();
         _handedTo[owner] = hints[^1].Key;
         if (stay.Count == hints.Count) return false;
-        var sends = hints.SelectMany((hint, place) => stay.Contains(place) ? [] : recipients[place].Select(recipient => (recipient, place, hint)))
-            .GroupBy(s => s.recipient, s => (s.place, s.hint)).ToArray();
-        var asks = sends.Select(async s =>
-        {
-            var replica = NodePaths.Of(Context.System, s.Key, _view.AddressOf(s.Key)!.Value, NodePaths.Replica);
-            var items = s.Select(h => new WriteItem(h.hint.Key, h.hint.Record.Versions, null, ModeOf(h.hint.Key), WriteCause.Hint)).ToArray();
-            var outcomes = await LargeSets.WriteAsync(replica, items, settings.Limits.BatchBytes, settings.Request.Timeout);
-            return s.Where((_, i) => outcomes[i] == WriteOutcome.Refused).Select(h => (Place: h.place, By: s.Key));
-        });
-        Await(Task.WhenAll(asks), refused => OnHandedOver(owner, hints, stay, Unsafe(refused.SelectMany(r => r))), e =>
+        var sending = ReplicaWrites.SendAsync(
+            [.. hints.Select(hint => new WriteItem(hint.Key, hint.Record.Versions, null, ModeOf(hint.Key), WriteCause.Hint))],
+            place => stay.Contains(place) ? [] : recipients[place],
+            (node, items) => LargeSets.WriteAsync(
+                NodePaths.Of(Context.System, node, _view.AddressOf(node)!.Value, NodePaths.Replica), items,
+                settings.Limits.BatchBytes, settings.Request.Timeout));
+        Await(sending, stored => OnHandedOver(owner, hints, stay, Unsafe(stored)), e =>
         {
             _handOvers.Failed(owner, e.GetBaseException().Message, Now);
             Rest();
@@ -172,15 +169,16 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
         return true;
 
         // A hint that went to all primaries need not wait for a full one.
-        HashSet<int> Unsafe(IEnumerable<(int Place, NodeId By)> refusals) =>
+        HashSet<int> Unsafe(ILookup<int, NodeId> stored) =>
         [
-            .. from refusal in refusals
-               group refusal.By by refusal.Place into refusers
-               let key = hints[refusers.Key].Key
+            .. from place in Enumerable.Range(0, hints.Count).Except(stay)
+               let refusers = recipients[place].Except(stored[place])
+               where refusers.Any()
+               let key = hints[place].Key
                let replicas = ReplicasOf(key)
-               where !replicas.Primaries.SequenceEqual(recipients[refusers.Key])
+               where !replicas.Primaries.SequenceEqual(recipients[place])
                    || !replicas.IsSafeWithout([.. refusers], _view.State.OptionsOf(key.Bucket, settings.Bucket).Quorum.W)
-               select refusers.Key,
+               select place,
         ];
     }
 

@@ -48,25 +48,21 @@ internal sealed class HintSharing(LinkNode node)
 
     private async Task<bool> ShareAsync(IReadOnlyList<StoredRecord> hints)
     {
-        var (view, unshared, isConfirmed) = (node.View, hints.Select(hint => hint.Key).ToHashSet(), true);
+        var (view, isConfirmed) = (node.View, true);
         var resumeAt = node.Now + node.Pace.Charge(hints.Count, hints.Sum(hint => hint.Record.Versions.Bytes), node.Now);
-        await Task.WhenAll(
-            from hint in hints
-            from primary in node.Owners.For(hint.Key).Primaries.ToArray()
-            where view.IsHealthy(primary)
-            let mode = view.State.ModeOf(hint.Key, node.Settings.Bucket)
-            group new WriteItem(hint.Key, hint.Record.Versions, null, mode, WriteCause.Hint) by primary into batch
-            select WriteAsync(batch.Key, [.. batch]));
-        if (unshared.Count > 0) throw new LinkException("no primary takes a hint");
+        var items = hints.Select(hint =>
+            new WriteItem(hint.Key, hint.Record.Versions, null, view.State.ModeOf(hint.Key, node.Settings.Bucket), WriteCause.Hint));
+        var stored = await ReplicaWrites.SendAsync(
+            [.. items], i => node.Owners.For(hints[i].Key).Primaries.ToArray().Where(view.IsHealthy), WriteAsync);
+        if (stored.Count < hints.Count) throw new LinkException("no primary takes a hint");
         await node.PauseAsync(resumeAt - node.Now);
         return isConfirmed;
 
-        async Task WriteAsync(NodeId primary, WriteItem[] items)
+        async Task<WriteOutcome[]> WriteAsync(NodeId primary, WriteItem[] batch)
         {
-            var outcomes = await node.WriteAsync(primary, items);
+            var outcomes = await node.WriteAsync(primary, batch);
             isConfirmed &= outcomes.Length > 0;
-            unshared.ExceptWith(
-                items.Zip(outcomes).Where(item => item.Second != WriteOutcome.Refused).Select(item => item.First.Key));
+            return outcomes;
         }
     }
 }

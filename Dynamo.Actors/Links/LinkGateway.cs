@@ -93,30 +93,12 @@ internal sealed class LinkGateway(LinkNode node)
     // No fallback takes part: the sender keeps the record, and a confirmed write must be readable.
     private async Task<ImmutableArray<bool>> StoreAsync(ImmutableArray<KeySet> items)
     {
-        var (view, settings) = (node.View, node.Settings);
-        var groups = Enumerable.Range(0, items.Length)
-            .GroupBy(i => (items[i].Key.Bucket, view.Ring.PartitionOf(items[i].Key.Token))).Select(group => group.ToArray())
-            .Select(places => (Places: places, Replicas: node.Owners.For(items[places[0]].Key))).ToArray();
-        var options = ImmutableArray.CreateRange(items, item => view.State.OptionsOf(item.Key.Bucket, settings.Bucket));
-        var (stored, results) = (ImmutableArray.CreateRange(items, _ => new List<NodeId>()), new bool[items.Length]);
-        await Task.WhenAll(
-            from same in groups
-            from replica in same.Replicas.Recipients
-            group same.Places by replica into batch
-            where view.IsHealthy(batch.Key)
-            select WriteAsync(batch.Key, [.. batch.SelectMany(places => places)]));
-        foreach (var (places, replicas) in groups)
-            foreach (var i in places) results[i] = replicas.IsWritten(stored[i], options[i].Quorum.W);
-        return [.. results];
-
-        async Task WriteAsync(NodeId replica, int[] places)
-        {
-            WriteItem[] writes =
-                [.. places.Select(
-                    i => new WriteItem(items[i].Key, items[i].Set, null, options[i].Conflicts, WriteCause.Link))];
-            foreach (var (i, outcome) in places.Zip(await node.WriteAsync(replica, writes)))
-                if (outcome != WriteOutcome.Refused) stored[i].Add(replica);
-        }
+        var replicas = ImmutableArray.CreateRange(items, item => node.Owners.For(item.Key));
+        var options = ImmutableArray.CreateRange(items, item => node.View.State.OptionsOf(item.Key.Bucket, node.Settings.Bucket));
+        var stored = await ReplicaWrites.SendAsync(
+            [.. items.Select((item, i) => new WriteItem(item.Key, item.Set, null, options[i].Conflicts, WriteCause.Link))],
+            i => replicas[i].Recipients.Where(node.View.IsHealthy), node.WriteAsync);
+        return [.. replicas.Select((set, i) => set.IsWritten([.. stored[i]], options[i].Quorum.W))];
     }
 
     // The write itself comes from its coordinator's journal, perhaps through another gateway.

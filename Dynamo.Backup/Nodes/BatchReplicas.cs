@@ -25,6 +25,8 @@ internal sealed class BatchReplicas
     public List<int> KeysOf(NodeId node) =>
         [.. Enumerable.Range(0, _keys.Length).Where(i => _keys[i].Recipients.Contains(node))];
 
+    public NodeId[] RecipientsOf(int index) => _keys[index].Recipients;
+
     public int WriteQuorum(int index) => Math.Min(_keys[index].W, _keys[index].Replicas.Primaries.Length);
 
     public bool IsChanging(int index) => _keys[index].Replicas.IsChanging;

@@ -38,13 +38,15 @@ internal sealed class ReplicaWriter(
     {
         var (asked, stored) = (NodesByItem(), NodesByItem());
         var placement = new BatchReplicas(cluster, items.Select(item => item.Key));
-        while (Unasked() is { Length: > 0 } requests)
+        while (Unasked() is var recipients && recipients.Any(unasked => unasked.Length > 0))
         {
-            var responses = await Task.WhenAll(requests.Select(r => StoredAsync(cluster, r.Node, items, r.Places)));
-            foreach (var ((node, places), storedPlaces) in requests.Zip(responses))
+            var writes = items.Select(item =>
+                new WriteItem(item.Key, item.Set, null, cluster.State.ModeOf(item.Key, cluster.Defaults), WriteCause.Transfer));
+            var holders = await ReplicaWrites.SendAsync([.. writes], i => recipients[i], (node, batch) => SendAsync(cluster, node, batch));
+            for (var i = 0; i < items.Count; i++)
             {
-                foreach (var i in places) asked[i].Add(node);
-                foreach (var i in storedPlaces) stored[i].Add(node);
+                asked[i].AddRange(recipients[i]);
+                stored[i].AddRange(holders[i]);
             }
             var latest = await tracker.RefreshAsync();
             if (!ReferenceEquals(latest, cluster)) (cluster, placement) = (latest, new(latest, items.Select(item => item.Key)));
@@ -63,41 +65,30 @@ internal sealed class ReplicaWriter(
         int FirstWithoutQuorum() => Enumerable.Range(0, items.Count).FirstOrDefault(i => !placement.IsWritten(i, stored[i]), -1);
 
         // Asking a node that is down costs a timeout, so it is the last resort.
-        (NodeId Node, List<int> Places)[] Unasked()
+        NodeId[][] Unasked()
         {
-            var byBehind = placement.Nodes
-                .Select(node => (Node: node, Places: placement.KeysOf(node).FindAll(i => !asked[i].Contains(node))))
-                .Where(request => request.Places.Count > 0).ToLookup(request => _behind.ContainsKey(request.Node));
-            return [.. byBehind[!byBehind.Contains(false) && FirstWithoutQuorum() >= 0]];
+            var all = asked.Select((done, i) => Array.FindAll(placement.RecipientsOf(i), node => !done.Contains(node))).ToArray();
+            var up = Array.ConvertAll(all, unasked => Array.FindAll(unasked, node => !_behind.ContainsKey(node)));
+            return up.Any(unasked => unasked.Length > 0) || FirstWithoutQuorum() < 0 ? up : all;
         }
     }
 
-    /// <returns>The places of the items that the node has stored.</returns>
-    private async Task<List<int>> StoredAsync(ClusterDirectory cluster, NodeId node, IReadOnlyList<BackupItem> items, List<int> places)
+    private async Task<WriteOutcome[]> SendAsync(ClusterDirectory cluster, NodeId node, WriteItem[] items)
     {
-        var stored = new List<int>();
+        var outcomes = Array.ConvertAll(items, _ => WriteOutcome.Refused);
         // A node that failed before is not waited for again.
-        for (var attempt = _behind.ContainsKey(node) ? Attempts : 1; ; attempt++)
+        for (var attempt = _behind.ContainsKey(node) ? Attempts : 1; attempt <= Attempts; attempt++)
         {
-            var outcomes = cluster.State.Members.TryGetValue(node, out var member)
-                ? await NodeQuestions.MaybeAsync(() => nodes.AskAsync<WriteAnswers>(member, NodePaths.Replica, BatchOf(cluster, places.Select(p => items[p])), timeout, cancellation)) : null;
-            var left = new List<int>();
-            for (var i = 0; i < places.Count; i++)
-            {
-                var isStored = outcomes?.Outcomes.Length == places.Count && outcomes.Outcomes[i] != WriteOutcome.Refused;
-                (isStored ? stored : left).Add(places[i]);
-            }
-            if (left.Count == 0) return stored;
-            if (attempt >= Attempts)
-            {
-                _behind[node] = true;
-                return stored;
-            }
-            places = left;
-            await nodes.Pause(attempt * Pause, cancellation);
+            int[] left = [.. Enumerable.Range(0, items.Length).Where(i => outcomes[i] == WriteOutcome.Refused)];
+            var response = !cluster.State.Members.TryGetValue(node, out var member) ? null
+                : await NodeQuestions.MaybeAsync(() => nodes.AskAsync<WriteAnswers>(
+                    member, NodePaths.Replica, new WriteBatch([.. left.Select(i => items[i])]), timeout, cancellation));
+            if (response?.Outcomes.Length == left.Length)
+                foreach (var (i, outcome) in left.Zip(response.Outcomes)) outcomes[i] = outcome;
+            if (!outcomes.Contains(WriteOutcome.Refused)) return outcomes;
+            if (attempt < Attempts) await nodes.Pause(attempt * Pause, cancellation);
         }
+        _behind[node] = true;
+        return outcomes;
     }
-
-    private static WriteBatch BatchOf(ClusterDirectory cluster, IEnumerable<BackupItem> items) =>
-        new([.. items.Select(i => new WriteItem(i.Key, i.Set, null, cluster.State.ModeOf(i.Key, cluster.Defaults), WriteCause.Transfer))]);
 }
