@@ -2,6 +2,9 @@ using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using Dynamo.Client.Documents;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Output;
@@ -23,6 +26,20 @@ internal static class JsonLine
             json.WriteEndObject();
         }
         return TerminalText.EscapeBidi(Encoding.UTF8.GetString(buffer.WrittenSpan));
+    }
+
+    public static void PrintDocument(object document) => Print(json => json.WriteFields(FieldsOf(document)));
+
+    public static JsonObject FieldsOf(object document) =>
+        JsonSerializer.SerializeToNode(document, document.GetType(), AdminJson.Default)!.AsObject();
+
+    public static void WriteFields(this Utf8JsonWriter json, JsonObject fields)
+    {
+        foreach (var (name, value) in fields)
+        {
+            json.WritePropertyName(name);
+            value!.WriteTo(json);
+        }
     }
 
     public static void WriteNodes(this Utf8JsonWriter json, string name, IEnumerable<NodeId> nodes) =>
@@ -48,3 +65,11 @@ internal static class JsonLine
         json.WriteEndArray();
     }
 }
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSerializable(typeof(StatusDocument))]
+[JsonSerializable(typeof(HintsDocument))]
+[JsonSerializable(typeof(RingDocument))]
+[JsonSerializable(typeof(TransferDocument))]
+[JsonSerializable(typeof(PlanDocument))]
+internal sealed partial class AdminJson : JsonSerializerContext;

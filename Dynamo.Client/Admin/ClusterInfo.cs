@@ -138,6 +138,9 @@ public sealed class ClusterInfo
 
     internal ClusterDirectory Directory { get; }
 
+    /// <summary>The staged changes are committed, and start once every member has been reached.</summary>
+    internal bool IsPlanWaiting => WaitingPlan.Of(Directory.State) is not null;
+
     /// <summary>Describes the quorums that the ring cannot meet once any change is complete; null: none.</summary>
     internal string? ShortfallOf(params IEnumerable<(string? Name, QuorumRules Quorum)> buckets) =>
         Directory.State.Ring.To is { IsNone: false } ring ? QuorumShortfall.Describe(buckets, ring.Nodes.Count) : null;

@@ -1,5 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Documents;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Http.Answers;

@@ -1,3 +1,4 @@
+using Dynamo.Client.Documents;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Requests;
@@ -31,10 +32,7 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
 
     private async Task StatusAsync(HttpContext http)
     {
-        var here = readings.DatacenterAsync(TimeoutOf(http), http.RequestAborted);
-        var feeds = readings.FeedsAsync(TimeoutOf(http), http.RequestAborted);
-        var (cluster, statuses) = await readings.StatusesAsync(TimeoutOf(http), http.RequestAborted);
-        var status = StatusDocument.Of(cluster, statuses, await here, await feeds);
+        var status = StatusDocument.Of(await readings.StatusAsync(TimeoutOf(http), http.RequestAborted));
         await Answer.JsonAsync(http, status, HttpJson.Plain.StatusDocument);
     }
 
@@ -42,9 +40,8 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
     {
         var cluster = await readings.ClusterAsync(TimeoutOf(http), http.RequestAborted);
         var (ring, risks) = (cluster.Ring, cluster.Risks.Select(r => r.Partition).ToHashSet());
-        var table = Enumerable.Range(0, ring.PartitionCount).Select(p => new PartitionDocument(
-            p, [.. ring.Owners(p).Select(n => n.Name)], [.. ring.Incoming(p).Select(n => n.Name)], risks.Contains(p)));
-        await Answer.JsonAsync(http, new RingDocument(ring.Epoch, ring.PartitionCount, ring.Replicas, ring.IsSettled, [.. table]), HttpJson.Plain.RingDocument);
+        var document = RingDocument.Of(ring, Enumerable.Range(0, ring.PartitionCount), risks.Contains);
+        await Answer.JsonAsync(http, document, HttpJson.Plain.RingDocument);
     }
 
     private async Task TransfersAsync(HttpContext http) =>

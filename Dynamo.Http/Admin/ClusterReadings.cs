@@ -1,5 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Documents;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Requests;
 
@@ -8,14 +9,9 @@ namespace Dynamo.Http.Admin;
 /// <summary>Asks the members of the cluster. Nodes that do not answer in time show as such.</summary>
 internal sealed class ClusterReadings(NodeAccess node)
 {
-    /// <returns>The cluster, and the status of each present member in its order; null: it did not answer.</returns>
     /// <exception cref="DynamoUnavailableException">This node itself did not answer in time.</exception>
-    public async Task<(ClusterInfo Cluster, NodeStatus?[] Statuses)> StatusesAsync(TimeSpan timeout, CancellationToken cancellation)
-    {
-        var cluster = await ClusterAsync(timeout, cancellation);
-        var statuses = await node.Admin.Nodes.StatusesAsync(cluster.Directory, timeout, cancellation);
-        return (cluster, [.. cluster.Present.Select(member => statuses[member.Id])]);
-    }
+    public async Task<ClusterStatus> StatusAsync(TimeSpan timeout, CancellationToken cancellation) =>
+        await ClusterStatus.ReadAsync(node.Admin, node.Self, await ClusterAsync(timeout, cancellation), timeout, cancellation);
 
     /// <exception cref="DynamoUnavailableException">This node itself did not answer in time.</exception>
     public async Task<TransfersDocument> TransfersAsync(TimeSpan timeout, CancellationToken cancellation)
@@ -29,41 +25,18 @@ internal sealed class ClusterReadings(NodeAccess node)
     }
 
     /// <exception cref="DynamoUnavailableException">This node itself did not answer in time.</exception>
-    public async Task<HintsDocument> HintsAsync(TimeSpan timeout, CancellationToken cancellation)
-    {
-        var cluster = await ClusterAsync(timeout, cancellation);
-        var held = await Task.WhenAll(cluster.Present.Select(async m => (m.Id, Hints: await MaybeAsync(node.Admin.HintsAsync(m, timeout, cancellation)))));
-        var nodes = held.Select(h => new HolderDocument(h.Id.Name, h.Hints is not null, (h.Hints ?? []).ToDictionary(c => c.Owner.Name, c => c.Hints)));
-        return new HintsDocument(held.Sum(h => h.Hints?.Sum(c => c.Hints) ?? 0), [.. nodes]);
-    }
+    public async Task<HintsDocument> HintsAsync(TimeSpan timeout, CancellationToken cancellation) =>
+        await HintsDocument.ReadAsync(node.Admin, await ClusterAsync(timeout, cancellation), timeout, cancellation);
 
     /// <returns>Of the nodes that answer.</returns>
     /// <exception cref="DynamoUnavailableException">This node itself did not answer in time.</exception>
     public async Task<IReadOnlyList<ExchangeDocument>> ExchangesAsync(TimeSpan timeout, CancellationToken cancellation)
     {
-        var members = (await ClusterAsync(timeout, cancellation)).Present.ToArray();
-        var states = await Task.WhenAll(members.Select(m => MaybeAsync(node.Admin.ExchangeAsync(m, timeout, cancellation))));
-        return [.. members.Zip(states).Where(m => m.Second is not null).Select(m => ExchangeDocument.Of(m.First, m.Second!))];
+        var exchanges = await node.Admin.Nodes.AskAllAsync(
+            (await ClusterAsync(timeout, cancellation)).Directory,
+            async member => ExchangeDocument.Of(member, await node.Admin.ExchangeAsync(member, timeout, cancellation)), cancellation);
+        return [.. exchanges.Received];
     }
-
-    public Task<DatacenterInfo?> DatacenterAsync(TimeSpan timeout, CancellationToken cancellation) =>
-        MaybeAsync(node.Admin.DatacenterAsync(node.Self, timeout, cancellation));
-
-    public Task<IReadOnlyList<FeedInfo>?> FeedsAsync(TimeSpan timeout, CancellationToken cancellation) =>
-        MaybeAsync(node.Admin.FeedsAsync(node.Self, timeout, cancellation));
 
     public Task<ClusterInfo> ClusterAsync(TimeSpan timeout, CancellationToken cancellation) => node.Admin.ClusterAsync(node.Self, timeout, cancellation);
-
-    private static async Task<T?> MaybeAsync<T>(Task<T> answer)
-        where T : class
-    {
-        try
-        {
-            return await answer;
-        }
-        catch (DynamoUnavailableException)
-        {
-            return null;
-        }
-    }
 }

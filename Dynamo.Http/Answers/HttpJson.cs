@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Dynamo.Client.Documents;
 using Dynamo.Http.Documents;
 
 namespace Dynamo.Http.Answers;

@@ -1,5 +1,4 @@
 using Dynamo.Client;
-using Dynamo.Client.Admin;
 
 namespace Dynamo.Http.Documents;
 
@@ -22,18 +21,6 @@ internal sealed record FeedLine(
     }
 
     public static FeedLine EndOf(FeedPage page) => new(Cursor: page.Cursor, CaughtUp: page.IsCaughtUp);
-}
-
-/// <param name="RetainedTombstones">Summed over the replicas.</param>
-/// <param name="Indexing">Nodes that are still adding the bucket's existing keys.</param>
-/// <param name="Unreached">Nodes that did not respond, and are not counted.</param>
-internal sealed record FeedDocument(
-    string Bucket, long RetentionMs, long RetainedTombstones, IReadOnlyList<string> Indexing,
-    IReadOnlyList<string> Unreached)
-{
-    public static FeedDocument Of(FeedInfo feed) => new(
-        feed.Bucket, (long)feed.Retention.TotalMilliseconds, feed.RetainedTombstones,
-        [.. feed.Indexing.Select(node => node.Name)], [.. feed.Unreached.Select(node => node.Name)]);
 }
 
 /// <param name="Retention">A duration such as 24h, or off.</param>

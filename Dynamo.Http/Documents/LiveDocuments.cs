@@ -1,4 +1,5 @@
 using Dynamo.Client.Admin;
+using Dynamo.Client.Documents;
 
 namespace Dynamo.Http.Documents;
 

@@ -1,5 +1,5 @@
 using Dynamo.Client;
-using Dynamo.Client.Admin;
+using Dynamo.Client.Documents;
 using Dynamo.Http.Admin;
 using Dynamo.Http.Documents;
 
@@ -14,14 +14,12 @@ internal sealed class Looks(ClusterReadings readings, TimeSpan limit)
     public async Task<LiveDocument> NextAsync()
     {
         var (members, transfers, hints, exchanges) = (
-            readings.StatusesAsync(limit, CancellationToken.None), readings.TransfersAsync(limit, CancellationToken.None),
+            readings.StatusAsync(limit, CancellationToken.None), readings.TransfersAsync(limit, CancellationToken.None),
             readings.HintsAsync(limit, CancellationToken.None), readings.ExchangesAsync(limit, CancellationToken.None));
-        var here = readings.DatacenterAsync(limit, CancellationToken.None);
-        var feeds = readings.FeedsAsync(limit, CancellationToken.None);
-        await Task.WhenAll(here, feeds, members, transfers, hints, exchanges);
-        var (cluster, statuses) = await members;
+        await Task.WhenAll(members, transfers, hints, exchanges);
+        var status = await members;
         return new LiveDocument(
-            cluster.Node.Name, StatusDocument.Of(cluster, statuses, await here, await feeds),
-            _traffic.Next(statuses.OfType<NodeStatus>()), await transfers, await hints, await exchanges);
+            status.Cluster.Node.Name, StatusDocument.Of(status), _traffic.Next(status.Statuses.Received),
+            await transfers, await hints, await exchanges);
     }
 }

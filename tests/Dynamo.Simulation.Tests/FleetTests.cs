@@ -1,4 +1,6 @@
 using Dynamo.Client;
+using Dynamo.Client.Admin;
+using Dynamo.Client.Documents;
 using Dynamo.Core.Ring;
 using Dynamo.Simulation.Tests.World;
 
@@ -75,6 +77,9 @@ public sealed class FleetTests
         using var stores = new Backup.Nodes.ClusterStores(admin.Nodes, info.Directory, Limit, default);
         Soon(stores.AskAllAsync(store => store.HintOwnersAsync()));
         AssertNamed(stores.Lost.Keys);
+        AssertNamed(Soon(ClusterStatus.ReadAsync(admin, contact, info, Limit, default)).Statuses.Skipped);
+        var hints = Soon(HintsDocument.ReadAsync(admin, info, Limit, default));
+        AssertNamed(hints.Nodes.Where(node => !node.Answers).Select(node => new NodeId(node.Node)));
         Soon(admin.ExplainAsync(contact, new DynamoKey("key"), Limit));
         Soon(admin.VerifyAsync(contact, Limit));
         Soon(admin.ForceRemoveAsync(contact, dead, Limit));

@@ -8,7 +8,9 @@ namespace Dynamo.Cli.Commands.Admin;
 /// <summary>Describes staged changes, and prints the answer of the commands that stage them.</summary>
 internal static class Changes
 {
-    public const string Next = "'dynamo admin plan' shows the effect, 'dynamo admin commit' applies it";
+    public static string Next(ClusterInfo cluster) => cluster.IsPlanWaiting
+        ? "the plan is committed and waits for members, 'dynamo admin clear' cancels it"
+        : "'dynamo admin plan' shows the effect, 'dynamo admin commit' applies it";
 
     public static string Sentence(StagedInfo staged) => staged.Change switch
     {
@@ -25,7 +27,7 @@ internal static class Changes
         UnreachedNodes.Warn(await call.Admin.SpreadAsync(contact, call.Timeout, call.Cancellation));
         var cluster = await call.Admin.ClusterAsync(contact, call.Timeout, call.Cancellation);
         if (call.IsJson) PrintJson(cluster);
-        else Console.Out.WriteLine($"staged: {All(cluster)}; {Next}");
+        else Console.Out.WriteLine($"staged: {All(cluster)}; {Next(cluster)}");
         return ExitCodes.Done;
     }
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client.Admin;
@@ -18,16 +17,4 @@ internal static class FeedStatus
     public static string RemedyFor(FeedInfo feed) => TerminalText.Line(
         $"deleted keys of {feed.Bucket} hold disk space for the retention of its feed. To free the space, which expires the "
         + $"cursors, run 'dynamo admin bucket {ShellQuoting.Quote(feed.Bucket)} --feed off'");
-
-    public static void WriteFeeds(this Utf8JsonWriter json, IReadOnlyList<FeedInfo> feeds)
-    {
-        foreach (var feed in json.Objects("feeds", feeds))
-        {
-            json.WriteString("bucket", feed.Bucket);
-            json.WriteNumber("retentionMs", (long)feed.Retention.TotalMilliseconds);
-            json.WriteNumber("retainedTombstones", feed.RetainedTombstones);
-            json.WriteNodes("indexing", feed.Indexing);
-            json.WriteNodes("unreached", feed.Unreached);
-        }
-    }
 }

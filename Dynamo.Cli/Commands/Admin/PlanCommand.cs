@@ -1,9 +1,9 @@
 using System.CommandLine;
-using System.Text.Json;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Documents;
 
 namespace Dynamo.Cli.Commands.Admin;
 
@@ -73,46 +73,14 @@ internal static class PlanCommand
 
     private static void PrintJson(ClusterInfo cluster, PlanReport plan) => JsonLine.Print(json =>
     {
-        json.WriteString("plan", plan.Id);
-        json.WriteNumber("baseEpoch", plan.BaseEpoch);
+        json.WriteFields(JsonLine.FieldsOf(PlanDocument.Of(plan)));
         json.WriteStaged(cluster);
-        foreach (var share in json.Objects("nodes", plan.Shares))
-        {
-            json.WriteString("node", share.Node.Name);
-            json.WriteString("change", RingChangeWords.Of(share.Change));
-            json.WriteNumber("before", share.Before);
-            json.WriteNumber("after", share.After);
-            json.WriteNumber("share", Math.Round(share.Share, 4));
-            json.WriteNumber("receives", share.Receives);
-            json.WriteNumber("bytes", share.Bytes);
-        }
-        json.WriteNumber("moves", plan.Moves);
-        json.WriteNumber("bytes", plan.Bytes);
-        json.WriteNumber("leastBytes", plan.MinBytes);
-        json.WriteNumber("expectedMs", (long)plan.ExpectedTime.TotalMilliseconds);
-        WriteDangers(json, plan);
         foreach (var (partition, now, afterwards) in json.Objects("owners", plan.Owners))
         {
             json.WriteNumber("partition", partition);
             json.WriteNodes("owners", now);
             json.WriteNodes("afterwards", afterwards);
         }
-        json.WriteNodes("removed", plan.Removed);
-        json.WriteNodes("silent", plan.Silent);
         if (plan.AdvisesSplit) json.WriteBoolean("advisesSplit", true);
     });
-
-    private static void WriteDangers(Utf8JsonWriter json, PlanReport plan)
-    {
-        if (plan.Shortfall is { } harm) json.WriteString("unavailable", harm);
-        foreach (var risk in json.Objects("risks", plan.Risks))
-        {
-            json.WriteNumber("partition", risk.Partition);
-            json.WriteNumber("nodes", risk.Nodes);
-            json.WriteNumber("zones", risk.Zones);
-        }
-        json.WriteStartArray("lost");
-        foreach (var partition in plan.Lost) json.WriteNumberValue(partition);
-        json.WriteEndArray();
-    }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Documents;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -18,7 +19,7 @@ internal static class RingCommand
             var only = call.Get(node) is { } name ? AdminCall.Members(cluster, [name])[0].Id : (NodeId?)null;
             var shown = Enumerable.Range(0, cluster.Ring.PartitionCount).Where(p => only is not { } id || cluster.Ring.IsOwner(id, p)).ToArray();
             var risks = cluster.Risks.ToDictionary(r => r.Partition);
-            if (call.IsJson) PrintJson(cluster.Ring, risks, shown);
+            if (call.IsJson) JsonLine.PrintDocument(RingDocument.Of(cluster.Ring, shown, risks.ContainsKey));
             else PrintTable(cluster.Ring, risks, shown);
             return ExitCodes.Done;
         });
@@ -37,19 +38,4 @@ internal static class RingCommand
         Tables.Print(table);
         Console.Out.WriteLine($"{shown.Length} partitions shown, {shown.Count(p => !ring.IsMoved(p))} still to move, {shown.Count(risks.ContainsKey)} at risk");
     }
-
-    private static void PrintJson(RingInfo ring, Dictionary<int, PartitionAtRisk> risks, int[] shown) => JsonLine.Print(json =>
-    {
-        json.WriteNumber("epoch", ring.Epoch);
-        json.WriteNumber("partitions", ring.PartitionCount);
-        json.WriteNumber("replicas", ring.Replicas);
-        json.WriteBoolean("settled", ring.IsSettled);
-        foreach (var p in json.Objects("table", shown))
-        {
-            json.WriteNumber("partition", p);
-            json.WriteNodes("owners", ring.Owners(p));
-            json.WriteNodes("toCome", ring.Incoming(p));
-            json.WriteBoolean("atRisk", risks.ContainsKey(p));
-        }
-    });
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using Dynamo.Cli.Output;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Documents;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;
@@ -73,20 +74,7 @@ internal static class TransfersCommand
         json.WriteNumber("left", ring.Moving);
         if (toGo is { } time) json.WriteNumber("remainingMs", (long)time.TotalMilliseconds);
         foreach (var (kind, node, report) in json.Objects("transfers", Rows(nodes)))
-        {
-            json.WriteString("node", node.Name);
-            json.WriteString("kind", kind == "receives" ? "receive" : "hand-off");
-            json.WriteNumber("partition", report.Partition);
-            if (report.From is { } from) json.WriteString("from", from.Name);
-            if (report.To is { } to) json.WriteString("to", to.Name);
-            json.WriteNumber("keys", report.Keys);
-            json.WriteNumber("bytes", report.Bytes);
-            json.WriteNumber("bytesPerSecond", report.BytesPerSecond);
-            json.WriteNumber("progress", Math.Round(report.Progress, 4));
-            json.WriteNumber("elapsedMs", (long)report.Elapsed.TotalMilliseconds);
-            if (report.Remaining is { } left) json.WriteNumber("remainingMs", (long)left.TotalMilliseconds);
-            json.WriteString("waiting", report.Waiting);
-        }
+            json.WriteFields(JsonLine.FieldsOf(TransferDocument.Of(node, kind == "receives" ? "receive" : "hand-off", report)));
         json.WriteNodes("silent", Silent(nodes));
     });
 }
