@@ -46,7 +46,19 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public Task<bool> CloseGapAsync(Token first, Token last, long generation) => inner.CloseGapAsync(first, last, generation);
 
+    public Task MarkAsOldCopyAsync() => inner.MarkAsOldCopyAsync();
+
+    public Task SyncAsync() => inner.SyncAsync();
+
     public StoreId Store => inner.Store;
+
+    public (StoreId Store, long Commit) OpenedAt => inner.OpenedAt;
+
+    public bool IsCopy => inner.IsCopy;
+
+    public string? Warning => inner.Warning;
+
+    public long SetAside => inner.SetAside;
 
     public bool IsSynced => inner.IsSynced;
 
@@ -158,6 +170,20 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     // It may be slow.
     public Record? Find(RecordKey key) => null;
+
+    public ulong? FindDigest(RecordKey key) => null;
+
+    // Through Read and ScanInOrder, so that their injected faults apply.
+    public ulong Digest(RecordKey key) => Read(key).Digest(key.Key);
+
+    public Task ListInOrder(KeyRange range, byte[] prefix, int max, Action<IReadOnlyList<KeySummary>> handOver) =>
+        ScanInOrder(range.First, range.First, null, 1, _ => handOver(ListKeys(range, prefix, max)));
+
+    public void NoteReads(int count) => inner.NoteReads(count);
+
+    public void Preload(IReadOnlyList<KeyRead> reads) => inner.Preload(reads);
+
+    public void PreloadSummaries(IReadOnlyList<(Token First, Token Last)> ranges) => inner.PreloadSummaries(ranges);
 
     public void Watch(Action<Committed> observer) => inner.Watch(observer);
 
