@@ -25,7 +25,7 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
                 var next = change is null ? patch : patch.With(change(bucket.Options), bucket.Options) with { IfVersion = bucket.Version };
                 if (attempt > 0 && Holds(next, bucket))
                 {
-                    var excluded = holders.Where(peer => !here.State.Links.Holds(peer, patch.Bucket));
+                    var excluded = holders.Where(peer => patch.Sites is not null && !here.State.Links.Holds(peer, patch.Bucket));
                     var unaware = await UnawareAsync(here, excluded).ConfigureAwait(false);
                     return new ChangedBucket(here, patch.Bucket, [.. spread.Unreached, .. StillWriting(here.State), .. unaware]);
                 }

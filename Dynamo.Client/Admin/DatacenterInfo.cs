@@ -22,8 +22,7 @@ public sealed class DatacenterInfo
                where link.Peer == peer && link.Generation == state.GenerationOf(name, peer)
                select (link, report.Shift),
         ]))];
-        Buckets = state.Scopes.Where(scope => !scope.Value.Items.IsEmpty)
-            .ToDictionary(scope => scope.Key, IReadOnlyList<string> (scope) => scope.Value.Items);
+        Buckets = state.SitesByBucket();
 
         static string[] Named(IEnumerable<string> buckets) =>
             [.. buckets.Distinct().Select(bucket => bucket == SiteCompleteness.AllBuckets ? "*" : bucket)];

@@ -80,6 +80,7 @@ public sealed partial class DynamoAdmin
     private async Task<(string[] Obstacles, StopLeaseVote? Vote)> CheckStopAsync(
         ClusterDirectory directory, NodeId[] nodes, TimeSpan timeout, CancellationToken cancellation)
     {
+        directory = await _nodes.WithMovesAsync(directory, timeout, cancellation).ConfigureAwait(false);
         var statuses = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
         var running = statuses.Received.ToDictionary(status => status.Node);
         var vote = directory.State.Level < FeatureLevel.V080 ? null

@@ -39,7 +39,7 @@ internal sealed class NodeQuestions(ActorSystem system)
         AskAsync<T>(NodePaths.LinksAt(system, node), node, request, timeout, stop);
 
     public Task<ClusterDirectory> DirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
-        AskGossiperAsync<ClusterDirectory>(node, new DirectoryRequest(0), timeout, cancellation);
+        AskGossiperAsync<ClusterDirectory>(node, DirectoryRequest.Whole, timeout, cancellation);
 
     /// <summary>The node's report with its links and marks, in the format that its cluster's level allows.</summary>
     public async Task<LinkReport> LinkReportAsync(
@@ -52,7 +52,7 @@ internal sealed class NodeQuestions(ActorSystem system)
     public async Task<SiteCompleteness> SiteAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
     {
         var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
-        if (directory.State.Level < FeatureLevel.V060) return new(directory.ClusterName, LinkState.Empty, SiteState.Empty);
+        if (directory.State is not { LacksMoves: true, Level: >= FeatureLevel.V060 }) return new(directory.ClusterName, directory.State);
         var report = await LinkReportAsync(node, directory.State.Level, timeout, cancellation).ConfigureAwait(false);
         return new(directory.ClusterName, report.State, report.Site);
     }

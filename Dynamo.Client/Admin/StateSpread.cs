@@ -16,7 +16,7 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
     // Not asked again, so that a dead node costs one timeout.
     private readonly HashSet<NodeId> _silent = [];
 
-    /// <summary>The states that are compared include the links, which a directory lacks.</summary>
+    /// <summary>The states that are compared include the links, which the directory of an older node lacks.</summary>
     public bool ReadsLinks { get; init; }
 
     /// <summary>The members that did not respond or did not agree.</summary>
@@ -36,7 +36,7 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
         async Task<NodeAddress[]> DifferingAsync()
         {
             here = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
-            here = here with { State = await CompleteAsync(here.State, contact, timeout).ConfigureAwait(false) };
+            here = here with { State = await CompleteAsync(here, timeout).ConfigureAwait(false) };
             _silent.UnionWith(here.Unreachable.Concat(here.State.UnmetOwners));
             var states = await NodeQuestions.AskReachableAsync(
                 here, member => member.Id != here.Node && !_silent.Contains(member.Id), StateOfAsync).ConfigureAwait(false);
@@ -49,13 +49,9 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
 
     private async Task<ClusterState> StateOfAsync(Member member) =>
         await nodes.DirectoryAsync(member.Address, _memberTimeout, cancellation).ConfigureAwait(false) is var its && its.Node == member.Id
-            ? await CompleteAsync(its.State, member.Address, _memberTimeout).ConfigureAwait(false)
+            ? await CompleteAsync(its, _memberTimeout).ConfigureAwait(false)
             : throw new DynamoUnavailableException($"{its.Node} has the address of {member.Id}");
 
-    // The directory of a node in this process has its links, and must compare like any other.
-    private async Task<ClusterState> CompleteAsync(ClusterState state, NodeAddress node, TimeSpan limit) => state with
-    {
-        Links = !ReadsLinks || state.Level < FeatureLevel.V060 ? LinkState.Empty
-            : (await nodes.AskLinksAsync(node, new LinkReportRequest(true), limit, cancellation).ConfigureAwait(false)).State,
-    };
+    private async Task<ClusterState> CompleteAsync(ClusterDirectory directory, TimeSpan limit) => !ReadsLinks ? directory.State
+        : directory.State with { Links = await nodes.LinksAsync(directory, limit, cancellation).ConfigureAwait(false) };
 }

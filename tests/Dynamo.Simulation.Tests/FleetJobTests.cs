@@ -27,9 +27,11 @@ public sealed class FleetJobTests(ITestOutputHelper output)
         var plan = run.Await(admin.PlanAsync(contact, Timeout));
 
         Assert.Throws<DynamoBadRequestException>(() => run.Cluster.Finish(admin.SubmitAsync(contact, plan, Timeout)));
+        Assert.False(run.Await(admin.ClusterAsync(contact, Timeout)).IsPlanWaiting);
         Assert.Equal([down.Id], run.Await(admin.CommitWhenPossibleAsync(contact, plan, Timeout)));
         run.Pass(5);
         Assert.Contains(run.Await(admin.StatusAsync(run.Nodes[1].Address, Timeout)).Warnings, text => text.Contains("waits for n4"));
+        Assert.True(run.Await(admin.ClusterAsync(contact, Timeout)).IsPlanWaiting);
         Assert.Equal((1, PlanFate.Pending), (run.Cluster.State.Ring.Epoch, plan.FateIn(run.Cluster.State)));
         Assert.Throws<DynamoBadRequestException>(() => run.Await(admin.LeaveAsync(contact, run.Nodes[1].Id, Timeout)));
 
