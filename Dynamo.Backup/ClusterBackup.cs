@@ -5,6 +5,7 @@ using Dynamo.Backup.Targets;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;

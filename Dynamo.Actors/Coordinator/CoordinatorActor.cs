@@ -3,6 +3,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;

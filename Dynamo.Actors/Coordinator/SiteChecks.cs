@@ -1,4 +1,5 @@
 using Dynamo.Core.Errors;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;

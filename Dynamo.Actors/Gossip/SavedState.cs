@@ -1,4 +1,5 @@
 using Dynamo.Actors.Settings;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Wire;

@@ -1,7 +1,6 @@
 using Akka.Event;
 using Dynamo.Actors.Storage;
 using Dynamo.Core.Links;
-using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Links;

@@ -1,4 +1,6 @@
 using Dynamo.Actors.Storage;
+using Dynamo.Core.Feeds;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Wire;

@@ -1,4 +1,5 @@
 using Akka.Event;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Tombstones;

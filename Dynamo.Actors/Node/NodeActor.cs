@@ -19,6 +19,7 @@ using Dynamo.Actors.Telemetry;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 using Dynamo.Remoting;

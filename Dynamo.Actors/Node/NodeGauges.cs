@@ -1,8 +1,11 @@
 using System.Diagnostics.Metrics;
 using Dynamo.Actors.Links;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Backup;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 using Dynamo.Remoting;

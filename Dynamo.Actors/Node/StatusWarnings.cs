@@ -2,6 +2,8 @@ using Dynamo.Actors.Coordinator;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 

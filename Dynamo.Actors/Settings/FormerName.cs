@@ -1,3 +1,4 @@
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Wire;
 using Dynamo.Storage.Store;

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;

@@ -9,6 +9,7 @@ using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Background;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;

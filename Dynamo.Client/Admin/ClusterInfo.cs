@@ -1,5 +1,7 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

@@ -1,5 +1,6 @@
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;

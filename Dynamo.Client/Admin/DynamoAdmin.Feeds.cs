@@ -1,3 +1,4 @@
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 using Wire = Dynamo.Protocol;

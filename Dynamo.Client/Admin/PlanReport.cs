@@ -1,4 +1,5 @@
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

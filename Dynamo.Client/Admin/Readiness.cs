@@ -1,4 +1,4 @@
-using Dynamo.Core.Membership;
+using Dynamo.Core.Gossip;
 
 namespace Dynamo.Client.Admin;
 

@@ -1,4 +1,4 @@
-using Dynamo.Core.Membership;
+using Dynamo.Core.Feeds;
 
 namespace Dynamo.Client.Admin;
 

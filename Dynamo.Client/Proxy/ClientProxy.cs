@@ -3,7 +3,7 @@ using Akka.Event;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Calls;
 using Dynamo.Core.Errors;
-using Dynamo.Core.Membership;
+using Dynamo.Core.Links;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;

@@ -7,7 +7,7 @@ namespace Dynamo.Core.Links;
 /// settled layout the members may do so one by one, as they come up.
 /// </summary>
 /// <param name="layout">The <see cref="Membership.Placement.SettledId"/>.</param>
-/// <param name="excused">See <see cref="Membership.CleanStops.Excused"/>.</param>
+/// <param name="excused">See <see cref="CleanStops.Excused"/>.</param>
 internal sealed class Gathering(TimeSpan start, uint layout, NodeId? excused, IEnumerable<NodeId> members)
 {
     private readonly SortedSet<NodeId> _open = [.. members];
@@ -24,7 +24,7 @@ internal sealed class Gathering(TimeSpan start, uint layout, NodeId? excused, IE
     /// <summary>Whether the reports so far serve a proof that must begin at a time or later.</summary>
     public bool Serves(TimeSpan? due, uint current) => layout != 0 && layout == current && start >= due;
 
-    /// <param name="stopped">The member that <see cref="Membership.CleanStops.Excused"/> names now.</param>
+    /// <param name="stopped">The member that <see cref="CleanStops.Excused"/> names now.</param>
     public void Resume(NodeId? stopped, IEnumerable<NodeId> present)
     {
         Excused = stopped == Excused ? stopped : null;

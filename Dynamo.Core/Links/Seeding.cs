@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Membership;
-using static Dynamo.Core.Membership.SiteCompleteness;
+using static Dynamo.Core.Links.SiteCompleteness;
 
 namespace Dynamo.Core.Links;
 

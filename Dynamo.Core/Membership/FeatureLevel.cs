@@ -29,7 +29,7 @@ public static class FeatureLevels
 /// <param name="FoundingId">Tells a rebuilt cluster from its predecessor; 0: founded before 0.6.0.</param>
 public readonly record struct ClusterHeader(FeatureLevel? Level, long FoundingId = 0)
 {
-    /// <summary>See <see cref="Splitting"/>.</summary>
+    /// <summary>See <see cref="Planning.Splitting"/>.</summary>
     internal long SplitMark { get; init; }
 
     public ClusterHeader Merge(ClusterHeader other) =>

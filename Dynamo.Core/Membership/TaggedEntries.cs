@@ -28,10 +28,10 @@ internal enum EntryTag
     /// <summary>By bucket: the last generation that shortened the feed's retention.</summary>
     FeedShortened = 12,
 
-    /// <summary>Without a name: see <see cref="BackupAge"/>.</summary>
+    /// <summary>Without a name: see <see cref="Backup.BackupAge"/>.</summary>
     LastBackup = 13,
 
-    /// <summary>Without a name: see <see cref="Membership.WaitingPlan"/>.</summary>
+    /// <summary>Without a name: see <see cref="Planning.WaitingPlan"/>.</summary>
     WaitingPlan = 14,
 
     /// <summary>By node: the last waiting plan that the node has heard of.</summary>

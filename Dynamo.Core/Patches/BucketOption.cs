@@ -1,4 +1,5 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Wire;
 

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 

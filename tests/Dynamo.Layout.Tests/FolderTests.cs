@@ -22,7 +22,7 @@ public sealed class FolderTests
     {
         var imports = new Imports(Repository.SourcesOf(project));
         foreach (var (importer, imported) in Allowed.Where(a => imports.Has(a.Importer, a.Imported))) imports.Remove(importer, imported);
-        var circle = imports.Circle();
+        var circle = imports.Circle() ?? imports.AmongTopFolders(project).Circle();
         Assert.True(circle is null, $"folders of {project} import each other: {circle}");
     }
 
@@ -30,7 +30,7 @@ public sealed class FolderTests
     [MemberData(nameof(Projects))]
     public void A_file_s_namespace_is_its_folder(string project) =>
         Assert.All(
-            Repository.SourcesOf(project).Where(source => source.Namespace is not null),
+            Repository.SourcesOf(project).Where(source => source is { Namespace: not null, KeepsReleasedNamespace: false }),
             source => Assert.Equal(OneNamespace.Contains(project) ? project : source.Folder, source.Namespace));
 
     [Theory]
@@ -75,4 +75,10 @@ public sealed class FolderTests
     [InlineData("using P.Inner; class Door { }", "namespace P.Inner; class Room;", null)]
     public void A_folder_imports_the_one_around_it_by_naming_its_types(string outer, string inner, string? circle) =>
         Assert.Equal(circle, new Imports([Source.Of("P", outer), Source.Of("P.Inner", inner)]).Circle());
+
+    [Fact]
+    public void A_subfolder_hides_no_circle() => Assert.Equal(
+        "P.A → P.B → P.A",
+        new Imports([Source.Of("P.A", ""), Source.Of("P.A.Inner", "using P.B;"), Source.Of("P.B", "using P.A;")])
+            .AmongTopFolders("P").Circle());
 }

@@ -13,6 +13,8 @@ internal sealed class Imports
         var folders = sources.Select(s => s.Folder).ToHashSet(StringComparer.Ordinal);
         var types = sources.ToLookup(s => s.Folder, s => s.Types, StringComparer.Ordinal).ToDictionary(f => f.Key, f => f.SelectMany(t => t).ToHashSet(StringComparer.Ordinal), StringComparer.Ordinal);
         foreach (var folder in folders) _of[folder] = new SortedSet<string>(StringComparer.Ordinal);
+        var moved = sources.Where(s => s.KeepsReleasedNamespace).SelectMany(s => s.Types, (home, type) => (home, type))
+            .ToLookup(pair => pair.type, pair => pair.home, StringComparer.Ordinal);
         foreach (var source in sources)
         {
             var around = AndAround(source.Folder).Skip(1).Where(folders.Contains).ToArray();
@@ -21,11 +23,25 @@ internal sealed class Imports
                 if (AndAround(word).FirstOrDefault(folders.Contains) is { } named) Add(source.Folder, named);
                 var first = word.Split('.')[0];
                 foreach (var outer in around.Where(outer => types[outer].Contains(first))) Add(source.Folder, outer);
+                foreach (var home in moved[first].Where(home => source.Text.Contains($" {home.Namespace};", StringComparison.Ordinal)))
+                    Add(source.Folder, home.Folder);
             }
         }
     }
 
     public void Remove(string importer, string imported) => _of[importer].Remove(imported);
+
+    /// <summary>Counts each subfolder as a part of its top folder.</summary>
+    public Imports AmongTopFolders(string project)
+    {
+        var top = new Imports([]);
+        foreach (var folder in _of.Keys) top._of.TryAdd(TopOf(folder), new SortedSet<string>(StringComparer.Ordinal));
+        foreach (var (importer, imports) in _of)
+            foreach (var imported in imports) top.Add(TopOf(importer), TopOf(imported));
+        return top;
+
+        string TopOf(string folder) => AndAround(folder).LastOrDefault(name => name.Length > project.Length, project);
+    }
 
     public bool Has(string importer, string imported) => _of.TryGetValue(importer, out var imports) && imports.Contains(imported);
 

@@ -6,6 +6,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.DataTypes;
 using Dynamo.Core.FailureDetection;
 using Dynamo.Core.Feeds;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Links;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Measurement;

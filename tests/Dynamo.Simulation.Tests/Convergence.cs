@@ -1,5 +1,6 @@
 using Dynamo.Client.DataTypes;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;

@@ -2,6 +2,7 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;

@@ -5,6 +5,7 @@ using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Cli.Commands.Admin;

@@ -1,3 +1,4 @@
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Core.Tests.Links;

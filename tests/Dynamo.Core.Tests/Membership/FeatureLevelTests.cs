@@ -1,4 +1,5 @@
 using Dynamo.Core.Calls;
+using Dynamo.Core.Gossip;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;

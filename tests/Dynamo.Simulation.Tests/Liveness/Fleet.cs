@@ -1,6 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Replicas;
 
 /// <summary>The state of one member, as far as the stop of another depends on it.</summary>
 /// <param name="WhyAbsent">Follows the member's name, as in "is down"; null: the member serves.</param>

@@ -1,6 +1,7 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Planning;
 
 /// <summary>
 /// Stages a doubling of the partition count. Both halves of a partition keep its owners, so no record moves

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Replicas;
 
 /// <summary>
 /// Says whether a node's copies are complete, and what completes them (docs/decisions/refills.md). Replicas, fills,

@@ -1,4 +1,5 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Membership;

@@ -1,4 +1,6 @@
-namespace Dynamo.Core.Membership;
+using Dynamo.Core.Membership;
+
+namespace Dynamo.Core.Links;
 
 /// <summary>The effects of a cluster's new name on its link state, which knows data centres by name.</summary>
 internal static class Renaming

@@ -1,6 +1,7 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Links;
 
 /// <summary>
 /// A node that is down may hold the only copy of an acknowledged write, unless it gave its peers all its records before

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Links;
 
 /// <summary>
 /// Says whether a data centre has the keys of its buckets, as <see cref="Completeness"/> does for a node's copies. Reads,

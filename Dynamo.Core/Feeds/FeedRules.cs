@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Feeds;
 
 /// <summary>The feeds in a cluster's state (docs/decisions/feed.md).</summary>
 internal static class FeedRules

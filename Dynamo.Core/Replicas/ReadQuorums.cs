@@ -1,7 +1,8 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Replicas;
 
 /// <summary>The one rule for which replicas suffice to read a bucket (docs/decisions/buckets.md).</summary>
 internal static class ReadQuorums

@@ -1,6 +1,7 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Wire;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Backup;
 
 /// <summary>The time at which the cluster's last complete backup began, in the gossiped state.</summary>
 internal static class BackupAge

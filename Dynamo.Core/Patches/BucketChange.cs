@@ -1,4 +1,5 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Links;
 
 namespace Dynamo.Core.Membership;
 

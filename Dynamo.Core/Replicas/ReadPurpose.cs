@@ -1,4 +1,4 @@
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Replicas;
 
 /// <summary>The kinds of read, by the replicas that they need: see <see cref="ReadQuorums"/>.</summary>
 internal enum ReadPurpose

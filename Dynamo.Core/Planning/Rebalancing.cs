@@ -1,7 +1,8 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Planning;
 
 /// <summary>Finds rings that ignore zones or weights, and commits the plans that need no operator.</summary>
 internal static class Rebalancing

@@ -1,4 +1,4 @@
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Planning;
 
 /// <summary>A gossiped counter with the ring's epoch in its high bits, so that a count for a later ring wins.</summary>
 internal static class EpochCount

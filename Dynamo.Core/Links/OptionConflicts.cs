@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Links;
 
 /// <summary>
 /// Of concurrent changes of a bucket's shared options in two data centres, the one that keeps data wins.

@@ -1,4 +1,6 @@
-namespace Dynamo.Core.Membership;
+using Dynamo.Core.Membership;
+
+namespace Dynamo.Core.Links;
 
 /// <summary>
 /// Items need feature level 0.7.0 here and in every linked site. A mark remembers each site's level, so that writes do not

@@ -1,4 +1,6 @@
-namespace Dynamo.Core.Membership;
+using Dynamo.Core.Membership;
+
+namespace Dynamo.Core.Planning;
 
 internal enum PlanFate
 {

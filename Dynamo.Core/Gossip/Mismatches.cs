@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>
 /// The peers whose configuration does not match this node's. Neither side knows which one is wrong, so a node stops

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.IO.Hashing;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Planning;
 
 /// <summary>
 /// An order to commit the staged changes once every member has heard of it (docs/decisions/ring-changes.md). It is no part

@@ -1,6 +1,7 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>Decides the feature level from the levels that peers announce (docs/decisions/compatibility.md).</summary>
 /// <param name="isHeld">The operator keeps the level from rising.</param>

@@ -1,7 +1,8 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Gossip;
 
 /// <summary>
 /// The commit numbers that other nodes have reported for their stores. A store that opens with a lower number than a peer

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Membership;
+namespace Dynamo.Core.Replicas;
 
 /// <summary>One member's promise to let no node but <paramref name="Node"/> stop (docs/decisions/stop-leases.md).</summary>
 /// <param name="Attempt">Random, so that a caller releases only its own grants.</param>
