@@ -14,6 +14,7 @@ using Microsoft.Extensions.Hosting;
 namespace Dynamo.Hosting.Tests;
 
 /// <summary>A node of today starts on the store that a node of a released version left, and serves every key in it.</summary>
+[Trait("Level", "Gate")]
 public sealed class OldStoreTests : IDisposable
 {
     private const string Keys = "keys.txt";

@@ -5,6 +5,7 @@ using Dynamo.Remoting;
 namespace Dynamo.Http.Tests;
 
 /// <summary>Idle and stalled feed streams against a node's memory budget, its drain and its stop.</summary>
+[Trait("Level", "Gate")]
 public sealed class FeedMemoryTests : IAsyncLifetime
 {
     private const int ValueBytes = 1_000_000;

@@ -4,6 +4,7 @@ using Akka.Configuration;
 namespace Dynamo.Http.Tests;
 
 /// <summary>An Akka.NET program of a stranger that reaches the node's port, without TLS.</summary>
+[Trait("Level", "Gate")]
 public sealed class HostileSystemTests(HttpNode node) : IClassFixture<HttpNode>
 {
     private static readonly Config Plain = """

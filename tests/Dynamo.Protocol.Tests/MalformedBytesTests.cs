@@ -33,6 +33,7 @@ public sealed class MalformedBytesTests(SerializerFixture fixture) : SerializerT
 
     [Theory]
     [MemberData(nameof(Names))]
+    [Trait("Level", "Gate")]
     public void Altered_bytes_are_refused_or_decode_to_another_message(string name)
     {
         var message = Samples.All[name];

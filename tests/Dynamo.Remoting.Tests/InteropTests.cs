@@ -5,6 +5,7 @@ using Dynamo.Remoting.Tests.Support;
 namespace Dynamo.Remoting.Tests;
 
 /// <summary>Whole actor systems, one of which has DotNetty's transport.</summary>
+[Trait("Level", "Gate")]
 public sealed class InteropTests(TestCertificate certificate) : IClassFixture<TestCertificate>
 {
     public enum Kind

@@ -7,6 +7,7 @@ namespace Dynamo.Remoting.Tests;
 public class StreamTests : TransportTest
 {
     [Fact]
+    [Trait("Level", "Soak")]
     public async Task A_million_frames_arrive_in_order_without_loss()
     {
         const int count = 1_000_000;

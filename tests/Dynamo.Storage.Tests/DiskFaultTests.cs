@@ -7,6 +7,7 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Storage.Tests;
 
 /// <summary>The real back ends on disks that fill up, rot and lose power.</summary>
+[Trait("Level", "Gate")]
 public abstract class DiskFaultTests(string engineName) : IDisposable
 {
     private readonly StoreFolder _folder = new(engineName);

@@ -8,6 +8,7 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Storage.Tests;
 
 /// <summary>A damaged table file of RocksDB is replaced in place.</summary>
+[Trait("Level", "Gate")]
 public sealed class RepairTests : IDisposable
 {
     private const int Keys = 3000;

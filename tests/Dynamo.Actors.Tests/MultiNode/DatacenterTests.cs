@@ -6,6 +6,7 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Actors.Tests.MultiNode;
 
+[Trait("Level", "Gate")]
 public sealed class DatacenterTests : MultiNodeTest
 {
     [Fact]

@@ -15,6 +15,7 @@ using Dynamo.Tests.Support;
 namespace Dynamo.Actors.Tests.MultiNode;
 
 /// <summary>Two live nodes with one name: the second one ends. A node that comes back at another address is no second one.</summary>
+[Trait("Level", "Gate")]
 public sealed class NameConflictTests : Akka.TestKit.Xunit2.TestKit
 {
     // A busy machine is no fault: a node that lives has this long, five times over, to say so.

@@ -3,6 +3,7 @@ using Dynamo.Backup.Format;
 namespace Dynamo.Backup.Tests.Sweep;
 
 /// <summary>Gives each call to the target in turn a fault, under a fixed sequence of backup, prune, verify and restore.</summary>
+[Trait("Level", "Soak")]
 public sealed class BackupSweepTests
 {
     [Theory]

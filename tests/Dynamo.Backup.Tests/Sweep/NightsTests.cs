@@ -6,6 +6,7 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Backup.Tests.Sweep;
 
 /// <summary>The sweep over many nights: long chains of deltas, damage beneath them, and a target of every size.</summary>
+[Trait("Level", "Soak")]
 public sealed class NightsTests : IDisposable
 {
     private const int Partitions = 4, Keys = 100;

@@ -37,6 +37,7 @@ public sealed class DataTypesTests
     });
 
     [Fact]
+    [Trait("Level", "Gate")]
     public void An_increment_that_was_sent_to_several_replicas_counts_once() => Seeds.Run(300, random =>
     {
         var replicas = new DataReplicas(4);

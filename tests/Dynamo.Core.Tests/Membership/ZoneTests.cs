@@ -14,6 +14,7 @@ public sealed class ZoneTests
     private static readonly Member[] TwoZones = [.. Enumerable.Range(1, 6).Select(i => Node(i, i <= 3 ? "east" : "west", 1))];
 
     [Fact]
+    [Trait("Level", "Gate")]
     public void Any_founding_and_any_plan_agree_with_the_oracle() => Seeds.Run(100, random =>
     {
         var (zones, maxWeight, next) = (random.Next(5), random.Next(1, 4), 0);

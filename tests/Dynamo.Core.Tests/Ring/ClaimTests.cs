@@ -7,6 +7,7 @@ namespace Dynamo.Core.Tests.Ring;
 public sealed class ClaimTests
 {
     [Fact]
+    [Trait("Level", "Gate")]
     public void Any_sequence_of_changes_keeps_to_the_rules() => Seeds.Run(1000, random =>
     {
         var partitions = 1 << random.Next(3, 7);
@@ -129,6 +130,7 @@ public sealed class ClaimTests
     }
 
     [Fact]
+    [Trait("Level", "Gate")]
     public void The_largest_ring_stays_balanced_as_it_grows()
     {
         var claimants = Enumerable.Range(0, 100).Select(i => new Claimant(new NodeId($"n{i:000}"), 1, $"z{i % 5}")).ToArray();

@@ -4,10 +4,10 @@ using Dynamo.Tests.Support;
 
 namespace Dynamo.Storage.Tests.Sweep;
 
+[Trait("Level", "Gate")]
 public sealed class SweepTests
 {
     [CompilerFact]
-    [Trait("Level", "Gate")]
     public async Task A_sample_of_the_sweep_passes()
     {
         await using var report = new StringWriter();
