@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Dynamo.Actors.Storage;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;

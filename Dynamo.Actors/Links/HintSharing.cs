@@ -1,4 +1,3 @@
-using Dynamo.Actors.Storage;
 using Dynamo.Core.Links;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Reaper;
-using Dynamo.Actors.Storage;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;

@@ -1,5 +1,4 @@
 using Dynamo.Core.Membership;
-using Dynamo.Core.Ring;
 
 namespace Dynamo.Actors.Membership;
 

@@ -4,7 +4,6 @@ using Dynamo.Actors.Settings;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
-using Dynamo.Core.Storage;
 using Dynamo.Core.Tombstones;
 using Dynamo.Core.Versioning;
 using Dynamo.Protocol;

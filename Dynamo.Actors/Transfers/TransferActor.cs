@@ -7,7 +7,6 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
-using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Background;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;

@@ -1,6 +1,5 @@
 using Dynamo.Backup.Format;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Protocol;
 

@@ -1,5 +1,4 @@
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 
 namespace Dynamo.Client.Indexes;
