@@ -42,7 +42,7 @@ internal sealed class FeedStart(DynamoWatch watch, FeedMembers members, TimeSpan
 
     private async Task<FeedCursor> NewCursorAsync(ulong scope)
     {
-        for (var (deadline, isFirst) = (members.Now + timeout, true); ; isFirst = false)
+        for (var (began, isFirst) = (members.Now, true); ; isFirst = false)
         {
             var cluster = members.Directory;
             var polls = cluster.State.Ring.Owners.Where(node => !cluster.State.IsGone(node)).Distinct().ToDictionary(
@@ -58,10 +58,10 @@ internal sealed class FeedStart(DynamoWatch watch, FeedMembers members, TimeSpan
                 .ToDictionary(pair => pair.First, pair => ((FeedPolled)pair.Second!).Report);
             var newest = reports.Values.MaxBy(report => (report.Feed.Id, report.Feed.RetentionMs));
             if (newest is { Feed.IsOn: true }) return CursorOf(scope, newest.Feed, reports);
-            var isLate = members.Now >= deadline;
-            // A node that refuses may be the only one that has heard of the feed.
-            if (newest is not null && (refusal is null || isLate)) throw NoFeed();
-            if (isLate) throw refusal is null ? members.NoAnswer(timeout) : new DynamoUnavailableException(refusal);
+            var waited = members.Now - began;
+            // A node that refuses may be the only one that has heard of the feed. But relays also refuse for a dead node.
+            if (newest is not null && (refusal is null || waited >= members.ReadTimeout(timeout))) throw NoFeed();
+            if (waited >= timeout) throw refusal is null ? members.NoAnswer(timeout) : new DynamoUnavailableException(refusal);
             await members.PauseAsync(RetryPause).ConfigureAwait(false);
         }
     }

@@ -27,6 +27,21 @@ public sealed class FeedDelayTests
     });
 
     [Fact]
+    public void A_dead_member_does_not_cost_the_whole_timeout_if_the_bucket_has_no_feed() => Run(s =>
+    {
+        s.SetFeed(null);
+        s.Settings = new(Timeout: TimeSpan.FromSeconds(45));
+        Assert.Throws<DynamoBadRequestException>(() => s.CatchUp());
+        s.Wait(10);
+        s.Cluster.Kill(s.Nodes[^1], losesTail: false);
+        s.Wait(10);
+        var began = s.Cluster.World.Now;
+        Assert.Throws<DynamoBadRequestException>(() => s.CatchUp());
+        // The lower bound shows that the consumer has asked the dead member.
+        Assert.InRange((s.Cluster.World.Now - began).TotalSeconds, 1, 6);
+    });
+
+    [Fact]
     public void A_key_that_cannot_be_settled_delays_no_other_key_and_is_not_skipped() => Run(s =>
     {
         s.CatchUp();
