@@ -128,7 +128,7 @@ public sealed class FleetJobTests(ITestOutputHelper output)
         east.Finish(admin.LinkAsync(east.Nodes[0].Address, west.Nodes[0].Address, 5 * Timeout));
         world.RunFor(TimeSpan.FromSeconds(5));
         var outages = new Outages(east, new History(east.Shape.Buckets, () => world.Now.TotalSeconds), new Random(1));
-        var (lags, began) = (new List<double>(), world.Now);
+        var lags = new List<double>();
 
         for (outages.Begin(); lags.Count < 35; world.RunFor(TimeSpan.FromSeconds(3)))
         {
@@ -137,8 +137,11 @@ public sealed class FleetJobTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"lags beside outages of {Outages.Length.TotalSeconds} s: {string.Join(' ', lags.Select(lag => $"{lag:0}"))}");
-        // A point that stands still would be as old as the run is long.
-        Assert.InRange(lags.Max(), 0, (world.Now - began).TotalSeconds / 2);
+        // A proof gathers, compares and reports, and each step may wait for an outage and for dynamo.links.timeout. The
+        // point is the start of the last finished proof, so its age moves between one and two proofs.
+        var proof = 3 * (Outages.Length.TotalSeconds + 3);
+        Assert.InRange(lags.Max(), 0, 2 * proof);
+        Assert.InRange(lags.Average(), 0, 1.5 * proof);
         return lags;
     });
 }
