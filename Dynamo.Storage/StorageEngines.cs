@@ -40,6 +40,7 @@ public static class StorageEngines
             IsDurable = true,
             SyncsCommits = disk.SyncsCommits,
             Rename = settings.Rename,
+            RequiresStore = settings.RequiresStore,
             IsCopy = File.Exists(folder.CopyMark),
             Witness = new SharedMemoryWitness(folder, options.Owner),
             MaxCommit = (disk.CommitWrites, Math.Min(disk.CommitBytes, memory.CommitBytes)),

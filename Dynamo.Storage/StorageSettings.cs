@@ -22,4 +22,7 @@ public sealed record StorageSettings(string Engine, SqliteSettings Sqlite)
 
     /// <summary>With less free disk space, new values are refused. Null: follows the size of the store.</summary>
     public long? ReserveBytes { get; init; }
+
+    /// <summary>A durable engine refuses a data directory without a store, unless it has the file start-empty.</summary>
+    public bool RequiresStore { get; init; }
 }

@@ -280,6 +280,7 @@ public sealed partial record DynamoSettings(
             storage.Number("queue-writes", 1, 10_000_000),
             storage.LongSize("queue-bytes", 1, 1L << 40)))
     {
+        RequiresStore = storage.OneOf("require-store", ("on", true), ("off", false)),
         CompactionRate = storage.LongSize("compaction-rate", 1 << 20, 1L << 40),
         ReserveBytes = storage.Text("reserve") == "auto" ? null : storage.LongSize("reserve", 0, 1L << 50),
     };

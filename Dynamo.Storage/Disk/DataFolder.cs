@@ -15,6 +15,9 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
     /// <summary>The operator's mark on a copy: the store starts with the commits that it has, under a new id.</summary>
     public string CopyMark => At("is-a-copy");
 
+    /// <summary>The operator's consent to one start without a store.</summary>
+    public string StartEmptyFlag => At("start-empty");
+
     /// <summary>Where the store that will replace this one is built.</summary>
     public DataFolder Staging => new(At("new-store.building"), memory);
 

@@ -14,6 +14,9 @@ internal sealed record StoreOptions(string Engine, StoreOwner Owner, Func<StoreI
     /// <summary>The operator has marked the store as a copy, which must not keep the id of its original.</summary>
     public bool IsCopy { get; init; }
 
+    /// <inheritdoc cref="StorageSettings.RequiresStore"/>
+    public bool RequiresStore { get; init; }
+
     public ClusterRename? Rename { get; init; }
 
     public ICommitWitness? Witness { get; init; }
