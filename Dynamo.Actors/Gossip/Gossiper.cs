@@ -162,7 +162,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case RefusalQuery query: Sender.Tell(new RefusalReport(_refusals.Between(query.Node, query.At))); break;
             case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
-            case ChangeState or BucketStatesRequest or LastBackup when !_life.IsServing:
+            case ChangeState or BucketStatesRequest or LastBackup or AdoptFoundings when !_life.IsServing:
             case DirectoryRequest when !_life.ShowsDirectory:
                 break;
             case IWireMessage order when OperatorChanges.Includes(order):
@@ -177,6 +177,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
                 Sender.Tell(change);
                 break;
             case LastBackup backup: OnLastBackup(backup); break;
+            case AdoptFoundings adopt: OnAdoptFoundings(adopt); break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
             case BucketStatesRequest request: Sender.Tell(Directories.Answer(request, _settings, _view.State)); break;
             case DirectoryRequest request: Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _isDraining)); break;
@@ -388,6 +389,13 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         var nowMs = Context.System.Scheduler.Now.ToUnixTimeMilliseconds();
         if (backup.AgeMs is { } ageMs) Change(BackupAge.Note(_view.State, ageMs, nowMs));
         Sender.Tell(new LastBackup(BackupAge.Of(_view.State, nowMs)));
+    }
+
+    private void OnAdoptFoundings(AdoptFoundings request)
+    {
+        var adopted = _view.Level < FeatureLevel.V090 ? [] : request.Ids.Take(AdoptFoundings.MaxIds).ToImmutableArray();
+        Change(Lineage.Adopt(_view.State, adopted));
+        Sender.Tell(new AdoptFoundings(adopted));
     }
 
     private void PublishOpinions()

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Dynamo.Actors.Settings;
+using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
@@ -26,6 +27,7 @@ internal static class Reconcilers
             (_, state) => Linking.Conform(state, site, defaults),
             (former, state) => BucketMove.Track(former.State, state, former.Self, defaults),
             (former, state) => FeedRules.RenewAfterRemovals(former, state, engine.Gaps, defaults),
+            (former, state) => Lineage.Track(former.State, state),
         ];
 
         ClusterState MarkCopyOnce(ClusterView former, ClusterState state)

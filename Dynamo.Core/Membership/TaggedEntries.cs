@@ -42,6 +42,9 @@ internal enum EntryTag
 
     /// <summary>By option and bucket: the value of an option that is newer than 0.8.0.</summary>
     BucketOption = 17,
+
+    /// <summary>By founding id, from feature level 0.9.0 on: see <see cref="Backup.Lineage"/>.</summary>
+    FormerFounding = 18,
 }
 
 /// <summary>A register: the higher version wins, then the greater bytes.</summary>

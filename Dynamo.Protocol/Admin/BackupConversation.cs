@@ -62,3 +62,12 @@ public sealed record DropSnapshot(ulong Id) : IWireMessage;
 /// </summary>
 /// <param name="AgeMs">Null: the request only asks, or the node knows of no backup.</param>
 internal sealed record LastBackup(long? AgeMs) : IWireMessage;
+
+/// <summary>
+/// To a gossiper, from feature level 0.9.0 on: a whole restore adds the backup's foundings to the cluster's
+/// <see cref="Lineage"/>. The response is the same message, with the ids that the node has accepted.
+/// </summary>
+internal sealed record AdoptFoundings(ImmutableArray<long> Ids) : IWireMessage
+{
+    public const int MaxIds = 256;
+}

@@ -116,6 +116,8 @@ internal static class CodecRegistry
         Form.Of<LastBackup>(
             "B10.1", (to, m) => to.Optional(m.AgeMs, static (age, ms) => age.Count(ms)),
             (ref from) => new(from.Optional(static (ref age) => age.Count()))),
+        Form.Of<AdoptFoundings>(
+            "B11.1", (to, m) => to.List(m.Ids, to.Count), (ref from) => new(from.List(static (ref id) => id.Count()))),
 
         Form.Of<LinkRequest>("L1.1", LinkCodec.Write, LinkCodec.ReadRequest),
         Form.Of<LinkResponse>("L2.1", (to, m) => to.Bytes(m.Body.Span), (ref from) => new(from.Bytes())),
