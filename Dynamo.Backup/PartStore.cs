@@ -8,7 +8,7 @@ namespace Dynamo.Backup;
 
 /// <summary>
 /// The parts in a target. What is there already, of former backups or of one that was interrupted, is reused if it is
-/// intact and no lifecycle rule affects it.
+/// intact, no lifecycle rule affects it, and enough of its Object Lock remains.
 /// </summary>
 internal sealed class PartStore
 {
@@ -37,6 +37,9 @@ internal sealed class PartStore
 
     private bool WritesDeltas { get; init; }
 
+    /// <summary>A reused part must be locked until then. Null: the target does not lock new files.</summary>
+    private DateTimeOffset? MinLockEnd { get; init; }
+
     /// <param name="cluster">The cluster whose newest backup the new one builds on.</param>
     /// <param name="writesDeltas">False: the parts are those of the formats before 0.8.0.</param>
     public static async Task<PartStore> OfAsync(
@@ -45,7 +48,13 @@ internal sealed class PartStore
         var files = await target.ListAsync(BackupCatalog.Parts, cancellation);
         var last = PartChain.Of(await LastAsync(new BackupCatalog(target), cluster, cancellation))
             .Where(chain => writesDeltas || chain.Layers.Length == 1);
-        return new PartStore(target, files.Keys, last, trustsFiles) { WritesDeltas = writesDeltas };
+        var lockEnd = files.Count == 0 ? null : await target.NewLockEndAsync(cancellation);
+        return new PartStore(target, files.Keys, last, trustsFiles)
+        {
+            WritesDeltas = writesDeltas,
+            // Half the retention period. No earlier part has all of it left, so more would soon mean only full backups.
+            MinLockEnd = lockEnd - ((lockEnd - TimeProvider.System.GetUtcNow()) / 2),
+        };
     }
 
     /// <summary>The parts that the target has of these copies of a partition; null: it has none.</summary>
@@ -158,9 +167,10 @@ internal sealed class PartStore
         _files.ContainsKey(hash) && await OrFalseAsync(async () =>
         {
             var stored = await _target.InspectAsync(BackupCatalog.Parts, hash, cancellation);
-            if (stored is { IsArchived: true }) _archived[hash] = true;
+            if (stored is { IsArchived: true } or { IsTemporaryCopy: true }) _archived[hash] = true;
             // A reused part keeps its age, and would expire before the backup that names it.
-            return stored is { IsArchived: false, Expires: null };
+            return stored is { IsArchived: false, IsTemporaryCopy: false, Expires: null }
+                && (MinLockEnd is null || stored.LockedUntil >= MinLockEnd);
         });
 
     // An unreadable part is written again. If the whole target is failing, that write reports it.

@@ -42,6 +42,9 @@ public interface IBackupTarget : IDisposable
     internal Task<IReadOnlyList<string>> ArchiveRulesAsync(CancellationToken cancellation) =>
         Task.FromResult<IReadOnlyList<string>>([]);
 
+    /// <summary>The end of the Object Lock retention of a file that is written now; null: it gets none.</summary>
+    internal Task<DateTimeOffset?> NewLockEndAsync(CancellationToken cancellation) => Task.FromResult<DateTimeOffset?>(null);
+
     /// <summary>Waits one second between two listings.</summary>
     internal Task PauseAsync(CancellationToken cancellation) => Task.Delay(TimeSpan.FromSeconds(1), cancellation);
 }

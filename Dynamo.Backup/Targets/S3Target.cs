@@ -76,8 +76,10 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
         try
         {
             using var response = await SendAsync((_, stop) => GetAsync(KeyOf(folder, name), "bytes=0-0", stop), cancellation);
-            return response?.Expiration?.ExpiryDate is { Year: > 1 } date
-                ? new StoredFile(Expires: new DateTimeOffset(date.ToUniversalTime())) : new StoredFile();
+            return new StoredFile(
+                Expires: TimeOf(response?.Expiration?.ExpiryDate),
+                IsTemporaryCopy: TimeOf(response?.RestoreExpiration) is not null,
+                LockedUntil: TimeOf(response?.ObjectLockRetainUntilDate));
         }
         catch (BackupException e) when (e.InnerException is AmazonServiceException failed)
         {
@@ -105,6 +107,22 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
         }
     }
 
+    // A probe shows the bucket's default retention exactly if the parts show theirs, and needs no further permission.
+    async Task<DateTimeOffset?> IBackupTarget.NewLockEndAsync(CancellationToken cancellation)
+    {
+        var probe = TargetLayout.NewProbeFile();
+        // One byte, because a ranged GET of an empty object fails.
+        await this.WriteAsync(TargetLayout.Manifests, probe, [0], cancellation);
+        try
+        {
+            return (await ((IBackupTarget)this).InspectAsync(TargetLayout.Manifests, probe, cancellation))?.LockedUntil;
+        }
+        finally
+        {
+            await this.TryRemoveAsync(TargetLayout.Manifests, probe);
+        }
+    }
+
     public string NewFile() => Path.Combine(_files.Value.FullName, Path.GetRandomFileName());
 
     public async Task StoreAsync(string folder, string name, string file, CancellationToken cancellation)
@@ -126,6 +144,9 @@ internal sealed class S3Target(IAmazonS3 s3, string bucket, string prefix) : IBa
         s3.Dispose();
         if (_files.IsValueCreated) _files.Value.Delete(recursive: true);
     }
+
+    private static DateTimeOffset? TimeOf(DateTime? header) =>
+        header is { Year: > 1 } time ? new DateTimeOffset(time.ToUniversalTime()) : null;
 
     private string KeyOf(string folder, string name) => prefix.Length == 0 ? $"{folder}/{name}" : $"{prefix}/{folder}/{name}";
 

@@ -71,6 +71,8 @@ internal sealed class MemoryTarget : IBackupTarget
     Task<StoredFile?> IBackupTarget.InspectAsync(string folder, string name, CancellationToken cancellation) =>
         Task.FromResult(_files.GetValueOrDefault((folder, name))?.State);
 
+    Task<DateTimeOffset?> IBackupTarget.NewLockEndAsync(CancellationToken cancellation) => Task.FromResult(NewFiles.LockedUntil);
+
     public void Dispose()
     {
     }

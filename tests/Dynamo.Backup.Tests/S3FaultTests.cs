@@ -124,6 +124,11 @@ public sealed class S3FaultTests : IDisposable
         Assert.Equal(
             new StoredFile(Expires: new DateTimeOffset(2030, 1, 2, 0, 0, 0, TimeSpan.Zero)),
             await InspectAsync($"x-amz-expiration: expiry-date=\"Wed, 02 Jan 2030 00:00:00 GMT\", rule-id=\"r\"\r\n{Body("a")}", 206));
+        Assert.Equal(new StoredFile(IsTemporaryCopy: true), await InspectAsync(
+            $"x-amz-restore: ongoing-request=\"false\", expiry-date=\"Wed, 02 Jan 2030 00:00:00 GMT\"\r\n{Body("a")}", 206));
+        Assert.Equal(
+            new StoredFile(LockedUntil: new DateTimeOffset(2030, 1, 2, 0, 0, 0, TimeSpan.Zero)),
+            await InspectAsync($"x-amz-object-lock-retain-until-date: 2030-01-02T00:00:00.000Z\r\n{Body("a")}", 206));
         await Assert.ThrowsAsync<BackupException>(() => InspectAsync(Error("AccessDenied", ""), 403, listed: "a"));
         Assert.Null(await InspectAsync(Error("AccessDenied", ""), 403, listed: "b"));
 

@@ -57,8 +57,14 @@ internal sealed class FaultyTarget(MemoryTarget files, TargetFault fault, int fa
     public Task RemoveAsync(string folder, string name, CancellationToken cancellation) =>
         ChangeAsync(() => files.RemoveAsync(folder, name, cancellation));
 
-    async Task<StoredFile?> IBackupTarget.InspectAsync(string folder, string name, CancellationToken cancellation) =>
-        (await CallAsync(() => ((IBackupTarget)files).InspectAsync(folder, name, cancellation))).Result;
+    async Task<StoredFile?> IBackupTarget.InspectAsync(string folder, string name, CancellationToken cancellation)
+    {
+        var (file, _) = await CallAsync(() => ((IBackupTarget)files).InspectAsync(folder, name, cancellation));
+        return mutation == TargetMutation.LifetimesUnseen && file is not null ? new(file.IsArchived, file.Expires) : file;
+    }
+
+    Task<DateTimeOffset?> IBackupTarget.NewLockEndAsync(CancellationToken cancellation) =>
+        Task.FromResult(mutation == TargetMutation.LifetimesUnseen ? null : files.NewFiles.LockedUntil);
 
     Task IBackupTarget.PauseAsync(CancellationToken cancellation) => OnPause();
 

@@ -37,4 +37,10 @@ public enum TargetMutation
 
     /// <summary>A backup reads earlier parts as they once were, as if it did not verify them.</summary>
     DamageUnseen,
+
+    /// <summary>The target reports neither temporary copies nor locks.</summary>
+    LifetimesUnseen,
+
+    /// <summary>Manifests have no founding ids, so that a cluster's name is its identity.</summary>
+    FoundingsNotStored,
 }
