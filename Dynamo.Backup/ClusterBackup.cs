@@ -88,6 +88,7 @@ public sealed class ClusterBackup(
         var isInDoubt = doubts.Length > 0 && !isPartial;
         var form = isInDoubt || saved.Any(chain => chain.Layers.Length > 1) ? Manifest.DeltasForm
             : hintParts.HasItems || copies.Any(copy => copy.State.HasItems) ? Manifest.ItemsForm : Manifest.CurrentForm;
+        var lineage = Lineage.Of(cluster.ClusterName, cluster.State);
         var backup = new Manifest(
             form, cluster.ClusterName, began, stores.Ring.PartitionCount, cluster.Defaults,
             cluster.State.Buckets.ToDictionary(b => b.Key, b => b.Value.Options),
@@ -97,6 +98,8 @@ public sealed class ClusterBackup(
             [.. hints.Concat(saved).OrderBy(chain => chain.Top.Partition).ThenBy(chain => chain.Top.Hash, StringComparer.Ordinal)
                 .SelectMany(chain => chain.Layers)])
         {
+            Founding = lineage.Founding,
+            FormerFoundings = lineage.Former is [] ? null : lineage.Former,
             Doubts = isInDoubt ? doubts : [],
             BucketDatacenters = site.Links.SitesByBucket(),
             Options = [.. RegisterOption.BucketsIn(cluster.State).SelectMany(

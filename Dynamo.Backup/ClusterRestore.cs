@@ -32,6 +32,8 @@ public sealed record RestoreReport(string Name, Manifest Backup, long Records, I
     /// <summary>Buckets that the restore limited to some data centres, with their names.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>> DatacentersSet { get; init; } =
         ImmutableDictionary<string, IReadOnlyList<string>>.Empty;
+
+    internal IReadOnlyList<string> Warnings { get; init; } = [];
 }
 
 /// <summary>
@@ -110,12 +112,16 @@ public sealed class ClusterRestore(
         var records = spool?.Complete((share, done) => progress?.Report(new BackupProgress(step, share, done)));
         await RestoreAsync(name, records ?? RecordsAsync(backup, options, step), restorer, tracker);
         if (!options.IsDryRun) await HoldRecoveryPointsAsync(resume);
+        // Last of all: after an interrupted restore, the cluster's backups must not displace the one that it still needs.
+        var isUnconfirmed = options is { IsDryRun: false, Bucket: null } && !await TryAdoptAsync(cluster, backup.Lineage);
         return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
         {
             Outcomes = restorer.Outcomes,
             DatacentersSet = scopes,
             OptionsSet = [.. plan.Changed.Order(StringComparer.Ordinal)],
             OptionsKept = plan.Kept,
+            Warnings = isUnconfirmed
+                ? ["the keys are restored, but no node has recorded their source, so pruning will skip its backups"] : [],
         };
     }
 
@@ -187,6 +193,22 @@ public sealed class ClusterRestore(
             if (await admin.TryDemandProofAsync(node, peer: "", cancellation)) return;
         throw new BackupException(
             $"the keys are restored, but no node has confirmed that linked data centres will get them. {resume}");
+    }
+
+    /// <summary>Makes the backups of a restored predecessor the cluster's own.</summary>
+    private async Task<bool> TryAdoptAsync(ClusterDirectory cluster, Lineage restored)
+    {
+        if (cluster.State.Level < FeatureLevel.V090 || restored.Cluster != cluster.ClusterName) return true;
+        var missing = restored.Foundings.Except(Lineage.Of(cluster.ClusterName, cluster.State).Foundings);
+        var request = new AdoptFoundings([.. missing.OrderDescending().Take(AdoptFoundings.MaxIds)]);
+        if (request.Ids.IsEmpty) return true;
+        foreach (var node in cluster.State.Present.Select(member => member.Address).Prepend(contact).Distinct())
+        {
+            var response = await DynamoResult.OfAsync(
+                admin.Nodes.AskGossiperAsync<AdoptFoundings>(node, request, timeout, cancellation));
+            if (response is { IsDone: true, Value.Ids.IsEmpty: false }) return true;
+        }
+        return false;
     }
 
     private async Task<BackupSurvey> SurveyAsync(

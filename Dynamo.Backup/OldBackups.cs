@@ -1,5 +1,6 @@
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
+using Dynamo.Core.Backup;
 
 namespace Dynamo.Backup;
 
@@ -10,6 +11,9 @@ public sealed record Removal(IReadOnlyList<string> Backups, int Parts)
 {
     /// <summary>Files that no backup names, and that were left for an interrupted backup to resume with.</summary>
     internal int Orphans { get; init; }
+
+    /// <summary>The backups that were kept because another cluster of the same name made them, oldest first.</summary>
+    internal IReadOnlyList<string> Unowned { get; init; } = [];
 }
 
 /// <summary>Removes old backups. A backup's list goes before its parts, so one that is still listed is whole, also after an interruption.</summary>
@@ -23,7 +27,11 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
     /// <summary>Removes only the parts of the backups that it removes.</summary>
     internal bool SparesOrphans { get; init; }
 
+    /// <summary>The cluster that prunes. Null: the one that made the spared backup, or else the newest.</summary>
+    internal Lineage? Owner { get; init; }
+
     /// <summary>Keeps the newest backups of a cluster, all of other clusters, and the parts that these name.</summary>
+    /// <remarks>Of several clusters with that name, it prunes the one that made the spared or else the newest backup.</remarks>
     /// <returns>Null: nothing was removed, for a backup or a restore is using the target.</returns>
     /// <exception cref="BackupException">The target failed. If a backup is unreadable or may be unlisted, nothing was removed.</exception>
     public Task<Removal?> RemoveAsync(string cluster, int keep) => RemoveAsync(cluster, keep, spared: null);
@@ -36,15 +44,19 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
     /// <param name="choose">Picks the cluster, given those that have backups in the target.</param>
     internal async Task<Removal?> RemoveAsync(Func<string[], string> choose, int keep, string? spared)
     {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(keep);
         await using var use = await BeforeRemovalAsync(TargetUse.TryBeginRemovalAsync(target, cancellation));
         if (use is null) return null;
         var catalog = new BackupCatalog(target);
         var all = new List<(string Name, Manifest Backup)>();
         foreach (var name in await BeforeRemovalAsync(catalog.AllNamesAsync(spared, cancellation)))
             all.Add((name, await BeforeRemovalAsync(catalog.ReadAsync(name, cancellation))));
-        var own = all.Where(b => TargetLayout.BackupName.IsMatch(b.Name)).OrderBy(b => b.Backup.Taken).ToArray();
-        var cluster = choose([.. own.Select(b => b.Backup.Cluster).Distinct().Order(StringComparer.Ordinal)]);
-        var old = Surplus(own, cluster, keep).Where(name => name != spared).ToArray();
+        var prunable = all.Where(b => TargetLayout.BackupName.IsMatch(b.Name)).OrderBy(b => b.Backup.Taken).ToArray();
+        var cluster = choose([.. prunable.Select(b => b.Backup.Cluster).Distinct().Order(StringComparer.Ordinal)]);
+        var named = prunable.Where(b => b.Backup.Cluster == cluster).ToArray();
+        var owner = Owner ?? named.OrderBy(b => b.Name == spared).Select(b => b.Backup.Lineage)
+            .LastOrDefault(new Lineage(cluster, Lineage.NoId, []));
+        var old = Surplus(named, owner, keep).Where(name => name != spared).ToArray();
         var needed = all.Where(b => !old.Contains(b.Name)).SelectMany(b => b.Backup.Parts).Select(p => p.Hash).ToHashSet();
         var unneeded = (await target.ListAsync(BackupCatalog.Parts, cancellation)).Keys
             .Where(p => TargetLayout.PartFile.IsMatch(p) && !needed.Contains(p)).ToArray();
@@ -57,7 +69,11 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
             use.ThrowIfLapsed();
             await target.RemoveAsync(BackupCatalog.Parts, part, cancellation);
         }, cancellation);
-        return new Removal(old, parts.Length) { Orphans = unneeded.Length - parts.Length };
+        return new Removal(old, parts.Length)
+        {
+            Orphans = unneeded.Length - parts.Length,
+            Unowned = [.. named.Where(b => !owner.Owns(b.Backup.Lineage)).Select(b => b.Name)],
+        };
     }
 
     private static async Task<T> BeforeRemovalAsync<T>(Task<T> step)
@@ -74,12 +90,17 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
 
     /// <summary>The backups that are too many. One that may lack writes counts for none, so that it never displaces a whole one.</summary>
     /// <param name="all">Oldest first.</param>
-    internal static IReadOnlyList<string> Surplus(IReadOnlyList<(string Name, Manifest Backup)> all, string cluster, int keep)
+    internal static IReadOnlyList<string> Surplus(IReadOnlyList<(string Name, Manifest Backup)> all, Lineage owner, int keep)
     {
-        var own = all.Where(b => b.Backup.Cluster == cluster).ToArray();
-        var whole = own.Where(b => !b.Backup.MayLackWrites).TakeLast(keep).ToArray();
-        var displaced = whole.Length < keep ? [] : own.TakeWhile(b => b.Name != whole[0].Name);
-        var wantedInDoubt = own.Reverse().TakeWhile(b => b.Backup.MayLackWrites).Where(b => b.Backup.IsInDoubt).Take(MaxInDoubt);
-        return [.. displaced.Union(own.Where(b => b.Backup.IsInDoubt).Except(wantedInDoubt)).Select(b => b.Name)];
+        var own = all.Where(b => owner.Owns(b.Backup.Lineage)).ToArray();
+        return [.. own.Where((b, at) => IsDisplaced(b.Backup, at)).Select(b => b.Name)];
+
+        bool IsDisplaced(Manifest backup, int at)
+        {
+            // A backup from before a restore lacks the restored data, so it never displaces that data's backups.
+            var newer = own.Skip(at + 1).Select(b => b.Backup).Where(b => b.Lineage.Owns(backup.Lineage)).ToArray();
+            var complete = newer.Count(b => !b.MayLackWrites);
+            return backup.IsInDoubt ? complete > 0 || newer.Count(b => b.IsInDoubt) >= MaxInDoubt : complete >= keep;
+        }
     }
 }

@@ -1,10 +1,11 @@
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
+using Dynamo.Core.Backup;
 
 namespace Dynamo.Backup;
 
 /// <summary>A backup that keeps a number of backups. It also prunes beforehand, or a full target would stay full.</summary>
-internal sealed class PrunedBackup(IBackupTarget target, string cluster, int keep, CancellationToken cancellation)
+internal sealed class PrunedBackup(IBackupTarget target, Lineage owner, int keep, CancellationToken cancellation)
 {
     private Removal _removed = new([], 0);
 
@@ -28,7 +29,7 @@ internal sealed class PrunedBackup(IBackupTarget target, string cluster, int kee
     /// <inheritdoc cref="OldBackups.RemoveAsync(string, int)" path="/exception"/>
     public async Task<(Removal Removed, bool IsInUse)> PruneAsync(string made)
     {
-        var removal = Add(await new OldBackups(target, cancellation).RemoveAsync(cluster, keep, made));
+        var removal = Add(await new OldBackups(target, cancellation).RemoveAsync(owner.Cluster, keep, made));
         return (_removed, removal is null);
     }
 
@@ -36,7 +37,8 @@ internal sealed class PrunedBackup(IBackupTarget target, string cluster, int kee
     {
         try
         {
-            return Add(await new OldBackups(target, cancellation) { SparesOrphans = sparesOrphans }.RemoveAsync(cluster, keep));
+            var pruning = new OldBackups(target, cancellation) { SparesOrphans = sparesOrphans, Owner = owner };
+            return Add(await pruning.RemoveAsync(owner.Cluster, keep));
         }
         catch (BackupException)
         {
@@ -47,7 +49,8 @@ internal sealed class PrunedBackup(IBackupTarget target, string cluster, int kee
 
     private Removal? Add(Removal? removal)
     {
-        if (removal is not null) _removed = new([.. _removed.Backups, .. removal.Backups], _removed.Parts + removal.Parts);
+        if (removal is null) return null;
+        _removed = removal with { Backups = [.. _removed.Backups, .. removal.Backups], Parts = _removed.Parts + removal.Parts };
         return removal;
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Patches;
 
@@ -90,6 +91,18 @@ public sealed record Manifest(
     /// <summary>Not empty if the backup failed, and holds only what could be read. It is then restored only by name.</summary>
     public IReadOnlyList<ManifestDoubt> Doubts { get; init; } = [];
 
+    /// <summary>The cluster's founding id. Absent below feature level 0.9.0.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal long Founding { get; init; }
+
+    /// <summary>The foundings that the cluster had merged with or restored when the backup began.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<long>? FormerFoundings { get; init; }
+
+    internal Lineage Lineage => new(Cluster, Founding, FormerFoundings ?? []);
+
     [JsonIgnore]
     public long Records => PartChain.Of(Parts).Sum(chain => chain.Content.Records);
 
@@ -119,7 +132,8 @@ public sealed record Manifest(
                     throw new BackupException(
                         $"the backup {name} has format {form}, newer than this program's {DeltasForm}: use a newer program");
             }
-            return JsonSerializer.Deserialize<Manifest>(content, Json)!;
+            var backup = JsonSerializer.Deserialize<Manifest>(content, Json)!;
+            return backup.Lineage.Foundings.All(id => id >= 0) ? backup : throw new FormatException("negative founding id");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
         {

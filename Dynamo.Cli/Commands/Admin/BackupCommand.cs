@@ -5,6 +5,7 @@ using Dynamo.Backup.Targets;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
+using Dynamo.Core.Backup;
 
 namespace Dynamo.Cli.Commands.Admin;
 
@@ -55,7 +56,8 @@ internal static class BackupCommand
             if (call.Get(verify)) return await VerifyAsync(call, catalog, await FindAsync(call, catalog, call.Get(name)));
             if (call.Get(prune)) return await BackupPruning.RunAsync(call, files, call.Get(keep), call.Get(cluster));
             var (contact, info) = await call.FindAsync();
-            var pruned = call.Get(keep) is { } count ? new PrunedBackup(files, info.Name, count, call.Cancellation) : null;
+            var owner = Lineage.Of(info.Name, info.Directory.State);
+            var pruned = call.Get(keep) is { } count ? new PrunedBackup(files, owner, count, call.Cancellation) : null;
             var report = await (pruned?.RunAsync(BackUpAsync) ?? BackUpAsync());
             if (call.IsJson) PrintJson(report);
             else Print(report);
@@ -179,5 +181,6 @@ internal static class BackupCommand
         json.WriteStrings("missing", backup.Missing);
         json.WriteBoolean("mayLackWrites", backup.MayLackWrites);
         json.WriteStrings("doubts", backup.Doubts.Select(doubt => doubt.Text));
+        json.WriteNumber("founding", backup.Founding);
     }
 }

@@ -27,12 +27,18 @@ internal static class BackupPruning
 
     public static void Print(AdminCall call, Removal removal, bool isInUse)
     {
+        if (removal.Unowned.Count > 0)
+        {
+            LiveLine.Warn($"warning: {removal.Unowned.Count} backups were not pruned, because another cluster of the same "
+                + "name made them: see --list. If this cluster was rebuilt and lacks their data, restore it");
+        }
         if (call.IsJson)
         {
             JsonLine.Print(json =>
             {
                 json.WriteStrings("removed", removal.Backups);
                 json.WriteBoolean("targetInUse", isInUse);
+                json.WriteStrings("unowned", removal.Unowned);
             });
             return;
         }

@@ -7,6 +7,7 @@ using Dynamo.Backup.Targets;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
+using Dynamo.Core.Backup;
 
 namespace Dynamo.Cli.Commands.Admin;
 
@@ -53,7 +54,13 @@ internal static class RestoreCommand
             var catalog = new BackupCatalog(files);
             var backup = await BackupCommand.FindAsync(call, catalog, call.Get(name));
             var (contact, cluster) = await call.FindAsync();
-            if (call.Get(name) is null) backup = await NewestOwnAsync(catalog, cluster.Name, call.Cancellation) ?? backup;
+            IReadOnlyList<string> warnings = [];
+            if (call.Get(name) is null)
+            {
+                (backup, warnings) = DefaultBackup.Choose(
+                    await ReadAllAsync(catalog, call.Cancellation), Lineage.Of(cluster.Name, cluster.Directory.State));
+            }
+            foreach (var warning in warnings) LiveLine.Warn($"warning: {warning}");
             options = options with
             {
                 Approve = adopted => confirm.Require(
@@ -66,32 +73,28 @@ internal static class RestoreCommand
                 var restore = new ClusterRestore(call.Admin, contact, files, call.Timeout, call.Get(merge), progress, call.Cancellation);
                 report = await restore.RunAsync(backup, options);
             }
-            if (call.IsJson) PrintJson(report, options.IsDryRun);
+            foreach (var warning in report.Warnings) LiveLine.Warn($"warning: {warning}");
+            if (call.IsJson) PrintJson(report with { Warnings = [.. warnings, .. report.Warnings] }, options.IsDryRun);
             else Print(report, options.IsDryRun);
             return ExitCodes.Done;
         });
     }
 
-    /// <returns>Null: the cluster has no backup in the target.</returns>
-    /// <exception cref="FailedException">It has only failed ones, which another cluster's backup must not replace unasked.</exception>
-    private static async Task<string?> NewestOwnAsync(BackupCatalog catalog, string cluster, CancellationToken cancellation)
+    private static async Task<List<(string, Manifest)>> ReadAllAsync(BackupCatalog catalog, CancellationToken cancellation)
     {
-        string? failed = null;
-        foreach (var name in (await catalog.NamesWithDoubtsAsync(cancellation)).Reverse())
+        var all = new List<(string, Manifest)>();
+        foreach (var name in await catalog.NamesWithDoubtsAsync(cancellation))
         {
             try
             {
-                var backup = await catalog.ReadAsync(name, cancellation);
-                if (backup.Cluster == cluster && !backup.IsInDoubt) return name;
-                if (backup.Cluster == cluster) failed ??= name;
+                all.Add((name, await catalog.ReadAsync(name, cancellation)));
             }
             catch (BackupException e)
             {
                 LiveLine.Warn($"warning: {e.Message}");
             }
         }
-        return failed is null ? null : throw new FailedException(
-            $"every backup of the cluster {cluster} has failed, and may lack writes: to use the newest, pass --backup {failed}");
+        return all;
     }
 
     private static void Print(RestoreReport report, bool isDryRun)
@@ -124,5 +127,6 @@ internal static class RestoreCommand
         json.WriteStartObject("datacentersSet");
         foreach (var (bucket, sites) in report.DatacentersSet) json.WriteStrings(bucket, sites);
         json.WriteEndObject();
+        json.WriteStrings("warnings", report.Warnings);
     });
 }

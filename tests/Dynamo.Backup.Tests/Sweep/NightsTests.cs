@@ -105,7 +105,7 @@ public sealed class NightsTests : IDisposable
             for (var i = 0; i < changes; i++) records[$"{partition}-{_random.Next(Keys)}"] = NewValue();
             if (_random.Next(4) == 0) records.Remove($"{partition}-{_random.Next(Keys)}");
         }
-        var pruned = new PrunedBackup(target, Records.Cluster, keep, default);
+        var pruned = new PrunedBackup(target, Records.Owner, keep, default);
         var name = await pruned.RunAsync(async () =>
             await new BackupCatalog(target).WriteAsync(await Records.SavePartsAsync(target, _night++, _records), default));
         _made[name] = [.. _records.Select(records => records.ToDictionary())];

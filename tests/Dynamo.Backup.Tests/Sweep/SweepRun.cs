@@ -75,7 +75,7 @@ internal sealed class SweepRun(MemoryTarget files, TargetMutation mutation)
 
     private async Task BackUpAndPruneAsync(FaultyTarget target, int number, bool trustsParts)
     {
-        var pruned = new PrunedBackup(target, Records.Cluster, Keep, default);
+        var pruned = new PrunedBackup(target, Records.Owner, Keep, default);
         var name = await pruned.RunAsync(async () =>
         {
             await using var use = await TargetUse.BeginAsync(target, default);

@@ -1,0 +1,75 @@
+using Dynamo.Backup.Format;
+using Dynamo.Backup.Restore;
+using Dynamo.Core.Backup;
+using Dynamo.Core.Buckets;
+
+namespace Dynamo.Backup.Tests.Sweep;
+
+/// <summary>Runs every short sequence of writes (w), backups (b), losses of the cluster (l) and restores (r).</summary>
+public sealed class SuccessorTests
+{
+    private const int Steps = 7;
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void No_write_is_pruned_from_all_backups_or_skipped_without_a_warning(int keep) =>
+        Assert.Empty(Violations(keep, TargetMutation.None));
+
+    [Theory]
+    [InlineData("pruned")]
+    [InlineData("skipped")]
+    public void The_sweep_catches_a_name_that_stands_for_an_identity(string violation) => Assert.Contains(
+        Violations(keep: 2, TargetMutation.FoundingsNotStored), found => found.EndsWith(violation, StringComparison.Ordinal));
+
+    private static IEnumerable<string> Violations(int keep, TargetMutation mutation) => Enumerable.Range(0, 1 << (2 * Steps))
+        .Select(number => "wb" + string.Concat(Enumerable.Range(0, Steps).Select(at => "wblr"[(number >> (2 * at)) & 3])))
+        .Select(steps => Run(steps, keep, mutation)).OfType<string>();
+
+    private static string? Run(string steps, int keep, TargetMutation mutation)
+    {
+        var (cluster, writes) = (Found(0), new HashSet<int>());
+        var (target, contents) = (new List<(string Name, Manifest Backup)>(), new Dictionary<string, int[]>());
+        foreach (var (at, step) in steps.Index())
+        {
+            switch (step)
+            {
+                case 'w': writes.Add(at); break;
+                case 'l': (cluster, writes) = (Found(at), []); break;
+                case 'b':
+                    if (!PrunesSafely()) return $"{steps}: pruned";
+                    target.Add(($"{at}", ManifestOf(cluster, writes.Count)));
+                    contents[$"{at}"] = [.. writes];
+                    if (!PrunesSafely()) return $"{steps}: pruned";
+                    break;
+                default:
+                    var (name, warnings) = DefaultBackup.Choose(target, cluster);
+                    if (contents[name] is [] || (warnings is [] && !HasAll(contents[name]))) return $"{steps}: skipped";
+                    writes.UnionWith(contents[name]);
+                    var restored = target.Single(b => b.Name == name).Backup.Lineage;
+                    cluster = cluster with { Former = [.. cluster.Former.Union(restored.Foundings)] };
+                    break;
+            }
+        }
+        return null;
+
+        Lineage Found(int at) => new(Records.Cluster, mutation == TargetMutation.FoundingsNotStored ? Lineage.NoId : at + 1, []);
+
+        bool HasAll(IEnumerable<int> some) => !contents.Values.SelectMany(saved => saved).Except(some).Any();
+
+        bool PrunesSafely()
+        {
+            var surplus = OldBackups.Surplus(target, cluster, keep);
+            target.RemoveAll(b => surplus.Contains(b.Name));
+            return HasAll(target.SelectMany(b => contents[b.Name]));
+        }
+    }
+
+    private static Manifest ManifestOf(Lineage cluster, int records) => new(
+        Manifest.CurrentForm, cluster.Cluster, DateTimeOffset.UnixEpoch, 1, BucketOptions.Default,
+        new Dictionary<string, BucketOptions>(), [], [], MayLackWrites: false, [new(0, "", records, records, [])])
+    {
+        Founding = cluster.Founding,
+        FormerFoundings = cluster.Former,
+    };
+}
