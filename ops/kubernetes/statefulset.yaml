@@ -33,6 +33,7 @@ kind: StatefulSet
 metadata: { name: dynamo }
 spec:
   serviceName: dynamo
+  # Update this whenever you scale. Do not remove it: 'kubectl apply' would then scale to one pod.
   replicas: 3
   podManagementPolicy: Parallel
   selector: { matchLabels: { app: dynamo } }
