@@ -10,7 +10,6 @@ namespace Dynamo.Actors.Gossip;
 public static class SavedState
 {
     private const string Name = "cluster";
-    private const string EntriesName = "entries";
 
     // The open moves for 0.5.0, before an upgrade or after a rollback.
     private const string ResizesName = "resizes";
@@ -48,7 +47,7 @@ public static class SavedState
     }
 
     internal static Task SaveAsync(IStorageEngine engine, TaggedEntries entries) =>
-        entries.IsEmpty ? Task.CompletedTask : engine.SetMetaAsync(EntriesName, entries.ToBytes());
+        entries.IsEmpty ? Task.CompletedTask : engine.SetMetaAsync(SectionCodec.EntriesName, entries.ToBytes());
 
     public static Task SaveAsync(IStorageEngine engine, ClusterState state)
     {

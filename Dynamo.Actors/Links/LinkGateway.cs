@@ -84,8 +84,7 @@ internal sealed class LinkGateway(LinkNode node)
         await node.ReconcileAsync(partition, owners);
         node.DemandComplete(partition, store);
         var state = node.View.State;
-        var quorums = state.Quorums(node.Settings.Bucket);
-        if (!quorums.Distinct().All(quorum => Placement.For(state, partition, quorum.N).IsWritten(owners, quorum.W)))
+        if (!state.Quorums(node.Settings.Bucket).All(quorum => Placement.For(state, partition, quorum.N).IsWritten(owners, quorum.W)))
             throw new LinkException($"too few replicas of a partition are up in {node.Name}");
     }
 

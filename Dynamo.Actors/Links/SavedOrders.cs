@@ -1,4 +1,3 @@
-using Dynamo.Actors.Settings;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Wire;
@@ -14,7 +13,7 @@ internal static class SavedOrders
     /// <summary>The links in this node's store, which may lag behind its view.</summary>
     public static LinkState Read(LinkNode node)
     {
-        if (node.Engine.GetMeta(FormerName.SavedLinks) is not { } saved) return LinkState.Empty;
+        if (node.Engine.GetMeta(SectionCodec.LinksName) is not { } saved) return LinkState.Empty;
         var from = new ByteReader(saved);
         return LinkStateCodec.Read(ref from);
     }

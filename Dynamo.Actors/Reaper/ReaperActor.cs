@@ -68,7 +68,7 @@ public sealed class ReaperActor(DynamoSettings settings, IStorageEngine engine, 
     private void NextPage()
     {
         _bucket = _cursor is not null ? _bucket
-            : _view.State.BucketTable.Feeds.Select(entry => entry.Bucket).Order(StringComparer.Ordinal)
+            : _view.State.BucketTable.Feeds.Select(entry => entry.Bucket)
                 .FirstOrDefault(bucket => string.CompareOrdinal(bucket, _bucket) > 0);
         Continue(_cursor is null && _bucket is null ? Interval : TimeSpan.Zero);
     }

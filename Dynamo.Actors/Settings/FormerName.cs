@@ -8,15 +8,12 @@ namespace Dynamo.Actors.Settings;
 /// <summary>The setting dynamo.cluster.former-name.</summary>
 internal static class FormerName
 {
-    /// <summary>The name of the store's value that holds the link state.</summary>
-    public const string SavedLinks = "links";
-
     public static ClusterRename? Read(SettingsReader cluster)
     {
         var (former, name) = (cluster.Text("former-name"), cluster.Text("name"));
         return former.Length == 0 ? null : new ClusterRename(former, saved =>
         {
-            if (!saved.TryGetValue(SavedLinks, out var links)) return null;
+            if (!saved.TryGetValue(SectionCodec.LinksName, out var links)) return null;
             var from = new ByteReader(links);
             return Renaming.WhyNot(LinkStateCodec.Read(ref from), former, name);
         });

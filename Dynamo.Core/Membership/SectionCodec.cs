@@ -9,14 +9,16 @@ namespace Dynamo.Core.Membership;
 internal sealed record SectionCodec(
     string Name, Func<ClusterState, bool> IsEmpty, Action<ByteWriter, ClusterState> Write, SectionCodec.Reader ReadInto)
 {
+    public const string LinksName = "links", EntriesName = "entries";
+
     /// <summary>In the order of the trailer.</summary>
     public static readonly SectionCodec[] All =
     [
-        new("links", state => state.Links.IsEmpty, (to, state) => LinkStateCodec.Write(to, state.Links),
+        new(LinksName, state => state.Links.IsEmpty, (to, state) => LinkStateCodec.Write(to, state.Links),
             (state, ref from) => state with { Links = LinkStateCodec.Read(ref from) }),
         new("site", state => state.Site.IsEmpty, (to, state) => SiteState.Write(to, state.Site),
             (state, ref from) => state with { Site = SiteState.Read(ref from) }),
-        new("entries", state => state.Entries.IsEmpty, (to, state) => to.Append(state.Entries.ToBytes()),
+        new(EntriesName, state => state.Entries.IsEmpty, (to, state) => to.Append(state.Entries.ToBytes()),
             (state, ref from) => state with { Entries = TaggedEntries.Read(ref from) }),
         new("moves", state => state.BucketTable.LastMoves.IsEmpty, MoveCodec.Write, MoveCodec.ReadInto),
     ];
