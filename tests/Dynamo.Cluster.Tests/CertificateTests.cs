@@ -40,7 +40,7 @@ public sealed partial class CertificateTests : IDisposable
         Assert.IsType<AdminRefused>(await WrappedAsync(ClearChanges.Instance, tls.Replace("n1.p12", "shop.p12", StringComparison.Ordinal)));
 
         Assert.Equal(0, (await AsAsync("ops", "admin bucket shop --r 1")).Status);
-        await _node.AwaitLineAsync("ops at 127.0.0.1: bucket shop (n=1 r=1 w=1");
+        await _node.AwaitLineAsync("ops at 127.0.0.1: bucket shop (r=1): done");
         Assert.DoesNotContain(": clear: ", (await _node.KilledAsync()).Output, StringComparison.Ordinal);
     }
 
