@@ -103,7 +103,8 @@ public sealed class ClusterBackup(
             Doubts = isInDoubt ? doubts : [],
             BucketDatacenters = site.Links.SitesByBucket(),
             Options = [.. RegisterOption.BucketsIn(cluster.State).SelectMany(
-                bucket => RegisterOption.InForce(cluster.State, bucket), (bucket, set) => new SavedOption(bucket, set.Option.Name, set.Value))],
+                bucket => RegisterOption.InForce(cluster.State, bucket),
+                (bucket, set) => new SavedOption(bucket, set.Option.Name, set.Value))],
             AllowStale = [.. cluster.State.StaleBuckets()],
             FeedRetentionsMs = cluster.State.Feeds().ToDictionary(entry => entry.Bucket, entry => entry.Feed.RetentionMs),
         };

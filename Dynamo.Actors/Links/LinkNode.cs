@@ -185,7 +185,8 @@ internal sealed class LinkNode(
 
     /// <summary>Asks those of the members that are healthy. A transient failure counts as no response.</summary>
     public Task<MemberResponses<T>> AskHealthyAsync<T>(IEnumerable<NodeId> members, Func<NodeId, Task<T>> ask)
-        where T : class => AskMembers.AllAsync(members.Where(View.IsHealthy), isDown: _ => false, member => OrDefaultAsync(ask(member)));
+        where T : class =>
+            AskMembers.AllAsync(members.Where(View.IsHealthy), isDown: _ => false, member => OrDefaultAsync(ask(member)));
 
     /// <returns>The reports of the members that have responded.</returns>
     public async Task<List<(LinkReport Of, ClockShift Shift)>> ReportsAsync(IEnumerable<NodeId> members, IWireMessage request)

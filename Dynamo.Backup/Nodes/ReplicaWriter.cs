@@ -42,7 +42,8 @@ internal sealed class ReplicaWriter(
         {
             var writes = items.Select(item =>
                 new WriteItem(item.Key, item.Set, null, cluster.State.ModeOf(item.Key, cluster.Defaults), WriteCause.Transfer));
-            var holders = await ReplicaWrites.SendAsync([.. writes], i => recipients[i], (node, batch) => SendAsync(cluster, node, batch));
+            var holders = await ReplicaWrites.SendAsync(
+                [.. writes], i => recipients[i], (node, batch) => SendAsync(cluster, node, batch));
             for (var i = 0; i < items.Count; i++)
             {
                 asked[i].AddRange(recipients[i]);

@@ -23,7 +23,8 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
             for (var attempt = 0; ; attempt++, here = await spread.UntilAsync(Agree, timeout).ConfigureAwait(false))
             {
                 var bucket = new ChangedBucket(here, patch.Bucket, []);
-                var next = change is null ? patch : patch.With(change(bucket.Options), bucket.Options) with { IfVersion = bucket.Version };
+                var next = change is null ? patch
+                    : patch.With(change(bucket.Options), bucket.Options) with { IfVersion = bucket.Version };
                 if (attempt > 0 && Holds(next, bucket))
                 {
                     var excluded = holders.Where(peer => patch.Sites is not null && !here.State.Links.Holds(peer, patch.Bucket));
@@ -60,7 +61,8 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
     // A concurrent change at another node may have won the merge.
     private static bool Holds(BucketPatch patch, ChangedBucket bucket) =>
         (!patch.SetsFields || (bucket.Version > 0 && patch.Over(bucket.Options) == bucket.Options))
-        && BucketOption.Registers.All(option => patch[option] is not { } value || value == (option.Get(bucket.State, patch.Bucket) ?? 0));
+        && BucketOption.Registers.All(option =>
+            patch[option] is not { } value || value == (option.Get(bucket.State, patch.Bucket) ?? 0));
 
     private static PatchBucket OrderFor(ClusterDirectory here, BucketPatch patch)
     {

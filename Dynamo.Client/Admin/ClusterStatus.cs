@@ -49,7 +49,8 @@ internal sealed record ClusterStatus(
         }
     }
 
-    public NodeId[] UnseenBy(NodeId node) => [.. Statuses.Where(s => s.Value?.Unreachable.Contains(node) == true).Select(s => s.Key).Order()];
+    public NodeId[] UnseenBy(NodeId node) =>
+        [.. Statuses.Where(s => s.Value?.Unreachable.Contains(node) == true).Select(s => s.Key).Order()];
 
     /// <summary>It answers neither this command nor some other node.</summary>
     public bool IsDown(NodeId node) => Statuses[node] is null && UnseenBy(node).Length > 0;

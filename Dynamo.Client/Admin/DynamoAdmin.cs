@@ -175,7 +175,8 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         var statuses = await _nodes.StatusesAsync(directory, timeout, cancellation).ConfigureAwait(false);
         try
         {
-            return new PlanReport(directory, RingPlan.Of(directory.State, directory.Defaults, n => !directory.Unreachable.Contains(n)), statuses.Received);
+            return new PlanReport(
+                directory, RingPlan.Of(directory.State, directory.Defaults, n => !directory.Unreachable.Contains(n)), statuses.Received);
         }
         catch (PlanException e)
         {

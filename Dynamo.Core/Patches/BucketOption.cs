@@ -20,7 +20,8 @@ internal abstract record BucketOption(string Name, string JsonName, OptionType T
 
     public static readonly RegisterOption Feed = new(
         "feed", "feedRetentionMs", OptionType.Retention,
-        "Keep a change feed with this retention, from 10s to 365d; or off. A shorter retention, or off, expires the consumers' cursors.",
+        "Keep a change feed with this retention, from 10s to 365d; or off. "
+            + "A shorter retention, or off, expires the consumers' cursors.",
         "it has a feed with a retention of",
         (state, bucket) => state.FeedOf(bucket) is { Id: > 0 } feed ? feed.RetentionMs : null,
         (state, bucket, ms, at) => FeedRules.Set(state, bucket, ms, at.MaxSkew, at.NowMs));
@@ -33,7 +34,8 @@ internal abstract record BucketOption(string Name, string JsonName, OptionType T
         Quorum("pr", "Primaries required in the read quorum.", q => q.PR, (q, pr) => q with { PR = pr }),
         Quorum("pw", "Primaries required in the write quorum.", q => q.PW, (q, pw) => q with { PW = pw }),
         Quorum("dw", "Nodes that must fsync a write before it is acknowledged.", q => q.DW, (q, dw) => q with { DW = dw }),
-        new("conflicts", "conflicts", OptionType.Conflicts, "siblings (keep concurrent writes) or last-write-wins (keep only the latest).",
+        new("conflicts", "conflicts", OptionType.Conflicts,
+            "siblings (keep concurrent writes) or last-write-wins (keep only the latest).",
             o => (long)o.Conflicts, (o, mode) => o with { Conflicts = (ConflictMode)byte.CreateSaturating(mode) }),
         new("warn-siblings", "warnSiblings", OptionType.Number, "Log a key with more siblings than this.",
             o => o.WarnSiblings, (o, limit) => o with { WarnSiblings = int.CreateSaturating(limit) }),
@@ -57,7 +59,8 @@ internal abstract record BucketOption(string Name, string JsonName, OptionType T
     };
 
     private static FieldOption Quorum(string name, string help, Func<QuorumRules, int> get, Func<QuorumRules, int, QuorumRules> set) =>
-        new(name, name, OptionType.Number, help, o => get(o.Quorum), (o, n) => o with { Quorum = set(o.Quorum, int.CreateSaturating(n)) });
+        new(name, name, OptionType.Number, help, o => get(o.Quorum),
+            (o, n) => o with { Quorum = set(o.Quorum, int.CreateSaturating(n)) });
 }
 
 /// <summary>A field of <see cref="BucketOptions"/>. The fields are validated together, and share one version.</summary>

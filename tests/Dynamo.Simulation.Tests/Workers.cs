@@ -20,7 +20,8 @@ internal static class Workers
 
     /// <param name="done">Called for one run after the other, as they end.</param>
     /// <exception cref="OperationCanceledException">Cancelled: the runs that had begun are done.</exception>
-    public static void Run(IEnumerable<(string Scenario, int Seed)> asked, Action<string, SimulationRun> done, CancellationToken cancellation = default)
+    public static void Run(
+        IEnumerable<(string Scenario, int Seed)> asked, Action<string, SimulationRun> done, CancellationToken cancellation = default)
     {
         // One at a time: some runs take ten times as long as others.
         var partitions = Partitioner.Create(asked, EnumerablePartitionerOptions.NoBuffering);

@@ -87,7 +87,8 @@ public sealed class BucketStateTests
     [Fact]
     public void A_tagged_option_waits_for_its_level_and_its_later_value_wins_in_gossip()
     {
-        var option = RegisterOption.Tagged("depth", "depth", OptionType.Number, "", "", FeatureLevel.V090, n => n > 9 ? "too deep" : null);
+        var option = RegisterOption.Tagged(
+            "depth", "depth", OptionType.Number, "", "", FeatureLevel.V090, n => n > 9 ? "too deep" : null);
         var unset = Current.With(new ClusterHeader(FeatureLevel.V090));
         var first = option.Set(unset, "a b", 9, East).State;
         var second = option.Set(first, "a b", 2, East).State;

@@ -19,7 +19,8 @@ internal static class BucketMutations
                 return directory with { State = state with { BucketTable = unmoved } };
             case (WireMutation.RefusedPatchesApply, PatchBucket { Patch: { SetsFields: true } patch }):
                 NodePaths.GossiperAt(process.System!, new(process.Name, process.Port))
-                    .Tell(new PatchBucket(patch with { Values = patch.Values.Remove("feed"), Sites = null, IfVersion = null }), ActorRefs.Nobody);
+                    .Tell(new PatchBucket(patch with { Values = patch.Values.Remove("feed"), Sites = null, IfVersion = null }),
+                        ActorRefs.Nobody);
                 return message;
             case (WireMutation.PatchesWriteBack, ClusterDirectory { State: var state } directory):
                 return directory with { State = state with { Header = state.Header with { Level = FeatureLevel.V080 } } };
