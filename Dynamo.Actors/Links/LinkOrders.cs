@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Links;
@@ -25,17 +26,20 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
         var excused = CleanStops.Excused(node.Owners);
         foreach (var member in node.Members.Where(member => (needsAll && member != excused) || node.View.IsHealthy(member)))
         {
+            if (!node.View.IsHealthy(member)) throw Silent(member);
             var upkeep = node.ActorOf(member, NodePaths.Upkeep);
             for (var after = ""; after is not null;)
             {
                 var page =
                     await LinkNode.OrDefaultAsync(node.AskAsync<BucketSizesPage>(upkeep, new BucketSizesRequest(after)))
-                    ?? throw new LinkException($"node {member} of {node.Name} does not respond");
+                    ?? throw Silent(member);
                 inUse.UnionWith(page.Buckets.Select(size => size.Bucket));
                 after = page.Buckets is [.., var last] ? last.Bucket : null;
             }
         }
         return new(node.Name, node.Agreed, node.View.State, [.. inUse]);
+
+        LinkException Silent(NodeId member) => new($"node {member} of {node.Name} does not respond");
     }
 
     // The host has its own entry first. If the response to the invitation is lost, the newcomer's heartbeats finish the link.
