@@ -156,4 +156,7 @@ internal static unsafe partial class Native
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]
     public static partial void rocksdb_set_options_cf(
         nint db, nint family, int count, string[] names, string[] values, ref nint error);
+
+    [LibraryImport(Library)]
+    public static partial void rocksdb_disable_file_deletions(nint db, ref nint error);
 }

@@ -11,7 +11,7 @@ namespace Dynamo.Storage.RocksDb;
 /// </summary>
 internal sealed unsafe partial class RocksDbBackend : IBackend
 {
-    private const uint CompactionReason = 1;
+    private const uint CompactionReason = 1, ManifestReason = 4, ManifestWithoutLogReason = 6;
     private static readonly Table[] Tables = Enum.GetValues<Table>();
     private static readonly string[] FamilyNames =
         Array.ConvertAll(Tables, table => table == Table.Meta ? "default" : table.ToString().ToLowerInvariant());
@@ -198,14 +198,27 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         nint error = 0;
         rocksdb_status_ptr_get_error(status, ref error);
         if (error == 0) return;
-        if (reason != CompactionReason)
+        var failure = backend.ToException(error);
+        var isOfManifest = reason is ManifestReason or ManifestWithoutLogReason
+            || failure.Message.Contains("MANIFEST-", StringComparison.Ordinal);
+        if (isOfManifest) backend.KeepFilesUntilReopen();
+        if (isOfManifest || reason != CompactionReason)
         {
-            backend._backgroundError = backend.ToException(error);
+            backend._backgroundError = failure;
             return;
         }
         // A failed compaction has changed nothing, so writes go on.
-        backend._compactionError = backend.ToException(error);
+        backend._compactionError = failure;
         rocksdb_reset_status(status);
+    }
+
+    // A failed manifest write may still have recorded new table files. RocksDB spares them only until the next change of
+    // an option, and the store would not open without them. The failed job protects its files until this call returns.
+    private void KeepFilesUntilReopen()
+    {
+        nint error = 0;
+        if (_db != 0) rocksdb_disable_file_deletions(_db, ref error);
+        rocksdb_free(error);
     }
 
     private byte[]? Get(nint options, Table table, byte[] key)

@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
 using Dynamo.Core.Storage;
+using Dynamo.Storage.Backend;
+using Dynamo.Storage.RocksDb;
 using Dynamo.Tests.Support;
 
 namespace Dynamo.Storage.Tests.Sweep;
@@ -30,6 +32,27 @@ internal static partial class CallSweep
         }
         return cases;
     }
+
+    /// <summary>The workload meets this order of events only in a race.</summary>
+    public static SweepCase OptionAfterManifestFailure { get; } = new("rocksdb sets an option after a failed manifest sync", () =>
+    {
+        using var folder = new StoreFolder();
+        folder.Open().Dispose();
+        using (var rows = new RocksDbBackend(folder.Data, new(512 << 20), OpenMode.Writable))
+        {
+            var batch = new RowBatch();
+            batch.Values.Byte(7);
+            batch.Put(Table.Meta, [255]);
+            rows.Write(batch, sync: true);
+            faults_arm(folder.At("MANIFEST"), Call.Sync, 1, 1, Error.EIO);
+            Assert.Throws<StoreException>(rows.Compact);
+            faults_lift();
+            rows.SetCompactions(CompactionMode.Manual);
+        }
+        using var reopened = new RocksDbBackend(folder.Data, new(512 << 20), OpenMode.ReadOnly);
+        Assert.Equal([7], reopened.Get(Table.Meta, [255]));
+        return Task.FromResult("whole");
+    });
 
     private static async Task<string> RunAsync(string engine, Call call, int nth, bool lasts, Error error)
     {

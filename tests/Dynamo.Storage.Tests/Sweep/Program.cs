@@ -17,7 +17,8 @@ internal static class Program
         if (Environment.GetEnvironmentVariable(PreloadedVariable) is null)
             return await RunPreloadedAsync(args, Console.Out, CancellationToken.None);
         var sample = int.TryParse(args.FirstOrDefault(), out var count) ? count : int.MaxValue;
-        var (filter, failed) = (args.ElementAtOrDefault(1) ?? "", 0);
+        var filter = args.ElementAtOrDefault(1) ?? "";
+        var failed = await RunAsync([CallSweep.OptionAfterManifestFailure], sample, filter);
         foreach (var engine in (string[])["rocksdb", "sqlite"])
         {
             using var folder = new StoreFolder(engine);
