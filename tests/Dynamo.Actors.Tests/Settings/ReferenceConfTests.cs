@@ -76,6 +76,7 @@ public class ReferenceConfTests
         ["background.busy-pause"] = "0s",
         ["storage.engine"] = "memory",
         ["storage.data-dir"] = "elsewhere",
+        ["storage.require-store"] = "on",
         ["storage.durability"] = "os",
         ["storage.commit-writes"] = "1",
         ["storage.commit-bytes"] = "1KiB",
