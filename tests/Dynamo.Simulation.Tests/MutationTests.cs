@@ -72,6 +72,10 @@ public sealed class MutationTests(ITestOutputHelper output)
 
     public static TheoryData<string> Scripted => [.. Courses.ByMutation.Keys];
 
+    /// <summary>A scenario that exercises the rule.</summary>
+    internal static string ScenarioOf(Rule rule) => Mutations.Where(row => (Rule)row[0] == rule)
+        .Select(row => ((string)row[1]).Split('+')[0]).FirstOrDefault("everything");
+
     [Theory]
     [MemberData(nameof(Scripted))]
     public void A_scripted_course_breaks_the_rule_only_with_the_mutation(string mutation)

@@ -27,6 +27,8 @@ public sealed class ScenarioTests(ITestOutputHelper output) : Judging(output)
         var tally = Tally.Sum(Scenario.Names.SelectMany(Judged).Select(run => run.Judged));
 
         Output.WriteLine($"{tally}");
-        if (!Simulation.IsOne) Assert.Empty(tally.IdleRules);
+        // Two seeds can miss a rare case, such as the seeding of a site.
+        foreach (var rule in tally.IdleRules)
+            AssertReached(MutationTests.ScenarioOf(rule), run => run.Judged.ContainsKey($"{rule}"), $"the rule {rule}");
     }
 }
