@@ -102,7 +102,7 @@ public sealed class ClusterBackup(
             FormerFoundings = lineage.Former is [] ? null : lineage.Former,
             Doubts = isInDoubt ? doubts : [],
             BucketDatacenters = site.Links.SitesByBucket(),
-            Options = [.. RegisterOption.BucketsIn(cluster.State).SelectMany(
+            Options = [.. cluster.State.BucketTable.Records.Keys.SelectMany(
                 bucket => RegisterOption.InForce(cluster.State, bucket),
                 (bucket, set) => new SavedOption(bucket, set.Option.Name, set.Value))],
             AllowStale = [.. cluster.State.StaleBuckets()],

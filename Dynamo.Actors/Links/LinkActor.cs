@@ -244,6 +244,8 @@ internal sealed class LinkActor : BackgroundJob
             SiteQuery query => Answer(query, request.LinksHash == _node.Links.Hash, link),
             _ when request.LinksHash != _node.Links.Hash || link is null =>
                 throw new LinkException($"{name} has other links or options"),
+            RegistersQuery query => RegisterExchange.Compare(_node, request.From, query),
+            RegistersOffer offer => await RegisterExchange.AdoptAsync(_node, request.From, offer),
             _ when link.Channel.Life.WhyNotReceive(_node.Agreed) is { } drift => throw new LinkException(drift),
             var body => await _gateway.ServeAsync(body),
         };

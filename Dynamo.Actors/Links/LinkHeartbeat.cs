@@ -11,6 +11,7 @@ namespace Dynamo.Actors.Links;
 /// <param name="ownFacts">This node's facts for the peer.</param>
 internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<SiteFacts> ownFacts)
 {
+    private readonly RegisterExchange _registers = new(node, channel);
     private SiteFacts? _told;
     private SerialQuery? _vetted;
     private TimeSpan? _probedAt;
@@ -41,6 +42,7 @@ internal sealed class LinkHeartbeat(LinkNode node, LinkChannel channel, Func<Sit
                 await ShowSerialAsync();
                 if (channel.Life.AreFactsDue || !ownFacts().IsLike(_told)) await QueryAsync(demandsProof: false);
                 await GreetAsync();
+                await _registers.OfferAsync(channel.Life.AreFactsDue);
             }
             catch (Exception e) when (LinkNode.IsTransient(e))
             {

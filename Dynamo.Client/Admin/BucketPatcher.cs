@@ -36,8 +36,7 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
                 await SendAsync(here, next, steps).ConfigureAwait(false);
             }
 
-            bool Agree(ClusterState one, ClusterState other) => SettingsIn(one) == SettingsIn(other)
-                && BucketOption.Registers.All(option => option.Get(one, patch.Bucket) == option.Get(other, patch.Bucket));
+            bool Agree(ClusterState one, ClusterState other) => SettingsIn(one) == SettingsIn(other);
 
             (BucketState, long?, string) SettingsIn(ClusterState state)
             {
@@ -69,6 +68,13 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
         var options = patch.SetsFields ? patch.Over(here.State.OptionsOf(patch.Bucket, here.Defaults)) : null;
         // The wire has no negative numbers.
         if (options?.WhyNot(patch.Bucket) is { } reason) throw new DynamoBadRequestException(reason);
+        // The older formats would drop the newer parts silently.
+        if (here.State.Level < FeatureLevel.V090 && patch.NewerPart is { } part)
+        {
+            throw DynamoBadRequestException.Of(new(
+                $"bucket {patch.Bucket}: {part} needs feature level 0.9.0, and the cluster is at {here.State.Level.Release()}",
+                Code: FailureCodes.Unsupported));
+        }
         return here.State.Level >= FeatureLevel.V090 ? new PatchBucket(patch)
             : new PatchWholeBucket(patch.With(options) with { IfVersion = null });
     }

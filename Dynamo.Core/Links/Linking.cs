@@ -117,8 +117,7 @@ internal static class Linking
             ?? (names.Length > MaxContacts || names.Any(name => name.Length is 0 or > NodeId.MaxLength)
                 ? $"name at most {MaxContacts} data centres, each by 1 to {NodeId.MaxLength} characters"
             : !names.IsEmpty && !names.Contains(self) ? $"the list lacks {self}: run the command in a data centre of the list"
-            : known is null && state.Links.Scopes.Count >= BucketTable.MaxBuckets
-                ? $"the limit of {BucketTable.MaxBuckets} buckets with a list of data centres is reached" : null);
+            : BucketTable.WhyFull(bucket, state.Links.Scopes.Keys, "a list of data centres"));
         return reason is not null ? throw new LinkException(reason) : state.Links.With(
             bucket, new Revised<string>((known?.Version ?? 0) + 1, [.. names.Distinct().Order(StringComparer.Ordinal)]));
     }

@@ -21,9 +21,14 @@ internal sealed record BucketState(
 {
     public static readonly BucketState None = new();
 
+    public BucketRegisters Registers { get; init; } = BucketRegisters.Empty;
+
     public BucketState Merge(BucketState other) => new(
         Entry is null || other.Entry is null ? Entry ?? other.Entry : BucketEntry.Later(Entry, other.Entry),
         Stale.Merge(other.Stale),
         Feed.Merge(other.Feed),
-        Move is null || other.Move is null ? Move ?? other.Move : Move.Merge(other.Move));
+        Move is null || other.Move is null ? Move ?? other.Move : Move.Merge(other.Move))
+    {
+        Registers = Registers.Merge(other.Registers),
+    };
 }

@@ -24,7 +24,17 @@ internal sealed class BucketTable(ImmutableSortedDictionary<string, BucketState>
     public (string Bucket, FeedSetting Feed)[] Feeds => field ??=
         [.. records.Where(record => record.Value.Feed != default).Select(record => (record.Key, record.Value.Feed))];
 
+    public NamedRegister[] Registers => field ??=
+        [.. records.SelectMany(record => record.Value.Registers.ByName, (of, entry) => new NamedRegister(of.Key, entry.Key, entry.Value))];
+
     public BucketState this[string name] => records.TryGetValue(name, out var record) ? record : BucketState.None;
+
+    /// <summary>Enforces <see cref="MaxBuckets"/>.</summary>
+    /// <param name="holders">The buckets that have or had the setting.</param>
+    /// <returns>Null: the bucket may have the setting.</returns>
+    public static string? WhyFull(string bucket, IEnumerable<string> holders, string setting) =>
+        holders.Contains(bucket) || holders.Count() < MaxBuckets ? null
+            : $"bucket {bucket}: the limit of {MaxBuckets} buckets with {setting} is reached";
 
     /// <summary>Replaces a record, without a merge.</summary>
     public BucketTable Set(string name, BucketState record) =>

@@ -122,6 +122,9 @@ public sealed record ClusterState(
 
     internal ClusterState With(string bucket, FeedSetting feed) => With(bucket, new BucketState(Feed: feed));
 
+    internal ClusterState With(NamedRegister named) =>
+        With(named.Bucket, new BucketState { Registers = BucketRegisters.Empty.With(named.Name, named.Register) });
+
     internal ClusterState With(string bucket, BucketState record) => this with { BucketTable = BucketTable.With(bucket, record) };
 
     /// <summary>The bucket's last change of N, or <see cref="BucketMove.None"/>; null: unknown.</summary>

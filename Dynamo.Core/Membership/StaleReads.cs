@@ -33,8 +33,8 @@ internal static class StaleReadRules
         if (state.Level < FeatureLevel.V070)
             return (state, $"the cluster is at feature level {state.Level.Release()}, and stale reads need 0.7.0");
         if (state.AllowsStale(bucket) == isAllowed) return (state, null);
-        return !state.HasStaleChoice(bucket) && state.BucketTable.Records.Keys.Count(state.HasStaleChoice) >= BucketTable.MaxBuckets
-            ? (state, $"bucket {bucket}: the limit of {BucketTable.MaxBuckets} buckets with a choice of stale reads is reached")
+        var holders = state.BucketTable.Records.Keys.Where(state.HasStaleChoice);
+        return BucketTable.WhyFull(bucket, holders, "a choice of stale reads") is { } full ? (state, full)
             : (state.With(bucket, new BucketState(Stale: state.BucketTable[bucket].Stale.Switched())), null);
     }
 }

@@ -40,9 +40,6 @@ internal enum EntryTag
     /// <summary>By bucket: see <see cref="BucketMove.FormerW"/>.</summary>
     FormerW = 16,
 
-    /// <summary>By option and bucket: the value of an option that is newer than 0.8.0.</summary>
-    BucketOption = 17,
-
     /// <summary>By founding id, from feature level 0.9.0 on: see <see cref="Backup.Lineage"/>.</summary>
     FormerFounding = 18,
 }

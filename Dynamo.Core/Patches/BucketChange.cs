@@ -16,8 +16,7 @@ public static class BucketChange
         ClusterState state, Member self, string bucket, BucketOptions options, string site)
     {
         if ((WhyGone(self) ?? options.WhyNot(bucket)) is { } reason) return (state, reason);
-        if (!state.Buckets.ContainsKey(bucket) && state.Buckets.Count >= MaxBuckets)
-            return (state, $"bucket {bucket}: the limit of {MaxBuckets} buckets with custom options is reached");
+        if (BucketTable.WhyFull(bucket, state.Buckets.Keys, "custom options") is { } full) return (state, full);
         var version = (state.Buckets.TryGetValue(bucket, out var entry) ? entry.Version : 0) + 1;
         if (!state.Links.Datacenters.IsEmpty) state = OptionConflicts.Publish(state, site, bucket, options);
         return (state.With(bucket, new BucketEntry(version, options)), null);

@@ -1,7 +1,7 @@
+using System.Globalization;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.Patches;
 
@@ -76,7 +76,7 @@ internal sealed record RegisterOption(
     Func<ClusterState, string, long, PatchContext, (ClusterState State, string? Refused)> Set)
     : BucketOption(Name, JsonName, Type, Help)
 {
-    /// <summary>An option that is kept in a tagged entry, and so needs no codec and no merge of its own.</summary>
+    /// <summary>An option that is kept in the <see cref="BucketRegisters"/>, and so needs no codec and no merge of its own.</summary>
     /// <param name="level">From which on every node obeys the option.</param>
     /// <param name="whyNot">The reason why a value is invalid, or null.</param>
     public static RegisterOption Tagged(
@@ -85,25 +85,19 @@ internal sealed record RegisterOption(
     {
         return new(name, jsonName, type, help, description, Get, Set);
 
-        TaggedEntry EntryOf(ClusterState state, string bucket) => state.Entries[EntryTag.BucketOption, $"{name} {bucket}"];
-
         long? Get(ClusterState state, string bucket) =>
-            EntryOf(state, bucket) is { Version: > 0 } entry ? new ByteReader(entry.Value).Count() : null;
+            long.TryParse(state.BucketTable[bucket].Registers[name].Value, CultureInfo.InvariantCulture, out var value) ? value : null;
 
         (ClusterState, string?) Set(ClusterState state, string bucket, long value, PatchContext at)
         {
             if ((state.Level < level ? $"{name} needs feature level {level.Release()}" : whyNot(value)) is { } reason)
                 return (state, $"bucket {bucket}: {reason}");
-            var bytes = new ByteWriter();
-            bytes.Count(value);
-            var entry = new TaggedEntry(EntryOf(state, bucket).Version + 1, bytes.ToArray());
-            return (state.With(state.Entries.With(EntryTag.BucketOption, $"{name} {bucket}", entry)), null);
+            var holders = from named in state.BucketTable.Registers where named.Name == name select named.Bucket;
+            if (BucketTable.WhyFull(bucket, holders, $"the option {name}") is { } full) return (state, full);
+            var next = state.BucketTable[bucket].Registers[name].Next(value.ToString(CultureInfo.InvariantCulture), at.NowMs);
+            return (state.With(new NamedRegister(bucket, name, next)), null);
         }
     }
-
-    /// <summary>The buckets that have, or had, any of these options.</summary>
-    public static IEnumerable<string> BucketsIn(ClusterState state) => state.BucketTable.Records.Keys
-        .Union(state.Entries.All(EntryTag.BucketOption).Select(entry => entry.Name.Split(' ', 2)[^1]));
 
     /// <summary>The options of a bucket that are on.</summary>
     public static IEnumerable<(RegisterOption Option, long Value)> InForce(ClusterState state, string bucket) =>

@@ -51,6 +51,15 @@ internal sealed record SiteAnswer(SiteFacts Facts) : IWireMessage;
 /// <param name="Pair">See <see cref="LinkState.PairOf"/>.</param>
 internal sealed record SerialQuery(ulong Pair, long Number, long Floor) : IWireMessage;
 
+/// <summary>
+/// Asks whether the receiver has the same <see cref="SharedRegisters"/>. Below feature level 0.9.0 there is no result, and a
+/// node of 0.8.0 refuses the message.
+/// </summary>
+internal sealed record RegistersQuery(ulong Hash) : IWireMessage;
+
+/// <summary>Follows a <see cref="RegistersQuery"/> that found a difference. Answered by empty results.</summary>
+internal sealed record RegistersOffer(ImmutableArray<NamedRegister> Registers) : IWireMessage;
+
 internal enum SetsPurpose : byte
 {
     /// <summary>Merge each set through a write quorum.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Dynamo.Core.Links;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Protocol;
@@ -136,6 +137,9 @@ internal static class CodecRegistry
         Form.Of<LineageHello>("K12.1", LinkCodec.Write, LinkCodec.ReadLineageHello),
         Form.Of<LineageWelcome>("K13.1", LinkCodec.Write, LinkCodec.ReadLineageWelcome),
         Form.Of<SerialQuery>("K14.1", LinkCodec.Write, (ref from) => new(from.Fixed64(), from.Count(), from.Count())),
+        Form.Of<RegistersQuery>("K60.1", (to, m) => to.Fixed64(m.Hash), (ref from) => new(from.Fixed64())),
+        Form.Of<RegistersOffer>(
+            "K61.1", (to, m) => SharedRegisters.Write(to, m.Registers), (ref from) => new(SharedRegisters.Read(ref from))),
         Form.Of<LinkOrder>("M10.1", LinkAdminCodec.Write, LinkAdminCodec.ReadLink),
         Form.Of<UnlinkOrder>("M11.1", (to, m) => to.Text(m.Name), (ref from) => new(from.Text())),
         Form.Of<ScopeOrder>("M12.1", LinkAdminCodec.Write, LinkAdminCodec.ReadScope),

@@ -207,6 +207,8 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         stamped request       | R20.1 | 07ac02020500636172740000
         incomplete write      | R4.2  | 01030100
         serial query          | K14.1 | 01000000000000000302
+        registers query       | K60.1 | 0100000000000000
+        registers offer       | K61.1 | 010162016e020131
         set-aside order       | A40.1 | 010162050063617274
         set-aside page        | A41.1 | 0200
         bucket sizes request  | A16.1 | 0161

@@ -271,6 +271,8 @@ internal static class Samples
         ["stamped request"] = new SliceRequest(Cart, null, null) { Stamp = new(7, 300) },
         ["incomplete write"] = new WriteAnswers([WriteOutcome.Synced]) { IsIncomplete = true },
         ["serial query"] = new SerialQuery(1, 3, 2),
+        ["registers query"] = new RegistersQuery(1),
+        ["registers offer"] = new RegistersOffer([new("b", "n", new(2, "1"))]),
         ["set-aside order"] = new SetAsideOrder(Restores: true, "b", Cart),
         ["set-aside page"] = new SetAsidePage(2, null),
         ["losses accepted"] = new LossesAccepted(3),

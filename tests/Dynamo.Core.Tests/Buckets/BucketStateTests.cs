@@ -1,5 +1,6 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Quorum;
@@ -97,7 +98,34 @@ public sealed class BucketStateTests
         Assert.Equal("bucket b: too deep", option.Set(unset, "b", 10, East).Refused);
         Assert.Null(option.Get(unset, "a b"));
         Assert.Equal(2, option.Get(first.Merge(GossipDigest.Difference(second, GossipDigest.MarksOf(first))), "a b"));
-        Assert.Equal(["a b"], RegisterOption.BucketsIn(second));
+
+        var directory = new ByteWriter();
+        StateCodec.Write(directory, second);
+        var from = new ByteReader(directory.ToArray());
+        Assert.Equal(second, StateCodec.ReadState(ref from));
+        Assert.NotEqual(GossipDigest.HashOf(first), GossipDigest.HashOf(second));
+    }
+
+    [Fact]
+    public void A_tagged_option_has_the_limit_of_buckets()
+    {
+        var option = RegisterOption.Tagged("depth", "depth", OptionType.Number, "", "", FeatureLevel.V070, _ => null);
+        var full = Enumerable.Range(0, BucketTable.MaxBuckets)
+            .Aggregate(Current, (state, i) => state.With(new NamedRegister($"b{i}", "depth", new(1, "1"))));
+
+        Assert.Null(option.Set(full, "b7", 2, East).Refused);
+        Assert.Equal("bucket c: the limit of 10000 buckets with the option depth is reached", option.Set(full, "c", 2, East).Refused);
+    }
+
+    [Fact]
+    public void A_linked_site_at_their_level_takes_the_registers_of_the_buckets_that_it_holds()
+    {
+        var west = Current.With(new ClusterHeader(FeatureLevel.V090)).With(Linking.Scope(Current, "east", "local", ["east"]));
+        NamedRegister shared = new("shared", "depth", new(2, "1")), local = shared with { Bucket = "local" };
+
+        Assert.Equal(shared, Assert.Single(SharedRegisters.Of(west.With(shared).With(local), "east", "west")));
+        Assert.Equal(west.With(shared), SharedRegisters.Adopt(west, "west", "east", [shared, local, shared with { Name = "a b" }]));
+        Assert.Equal(Current, SharedRegisters.Adopt(Current, "west", "east", [shared]));
     }
 
     [Fact]

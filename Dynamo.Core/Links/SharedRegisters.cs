@@ -1,0 +1,40 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Core.Links;
+
+/// <summary>The <see cref="BucketRegisters"/> that cross a link: those of the buckets that both sites hold.</summary>
+internal static class SharedRegisters
+{
+    public static ImmutableArray<NamedRegister> Of(ClusterState state, string self, string peer) =>
+        [.. state.BucketTable.Registers.Where(named => state.Links.Shares(self, peer, named.Bucket))];
+
+    /// <summary>A site below feature level 0.9.0 takes none, and is offered them again later.</summary>
+    public static ClusterState Adopt(ClusterState state, string self, string peer, IEnumerable<NamedRegister> theirs) =>
+        state.Level < FeatureLevel.V090 ? state : theirs
+            .Where(named => IsValid(named) && state.Links.Shares(self, peer, named.Bucket))
+            .Aggregate(state, (merged, named) => merged.With(named));
+
+    public static ulong HashOf(ImmutableArray<NamedRegister> registers)
+    {
+        var bytes = new ByteWriter();
+        Write(bytes, registers);
+        return Fingerprint.Of(bytes);
+    }
+
+    public static void Write(ByteWriter to, ImmutableArray<NamedRegister> registers) => to.List(registers, named =>
+    {
+        to.Text(named.Bucket);
+        to.Text(named.Name);
+        to.Count(named.Register.Version);
+        to.Text(named.Register.Value);
+    });
+
+    public static ImmutableArray<NamedRegister> Read(ref ByteReader from) =>
+        from.List(4, static (ref item) => new NamedRegister(item.Text(), item.Text(), new(item.Count(), item.Text())));
+
+    private static bool IsValid(NamedRegister named) => StorageKey.WhyNotBucket(named.Bucket) is null
+        && !named.Name.Contains(' ', StringComparison.Ordinal) && named.Register.Version < long.MaxValue / 2;
+}
