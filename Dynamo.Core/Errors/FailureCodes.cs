@@ -7,6 +7,7 @@ public static class FailureCodes
     public const string ValueTooLarge = "value-too-large";
     public const string RecordTooLarge = "record-too-large";
     public const string Unsupported = "unsupported";
+    public const string Forbidden = "forbidden";
     public const string BadContext = "bad-context";
     public const string BadCursor = "bad-cursor";
     public const string CursorExpired = "cursor-expired";

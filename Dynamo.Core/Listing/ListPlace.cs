@@ -11,4 +11,8 @@ public readonly record struct ListPlace(Token From, StorageKey? After)
 
     /// <summary>Where the listing resumes. After a split, its partition may begin after <see cref="From"/>.</summary>
     internal Token Token => After is { } key && key.Token.Value > From.Value ? key.Token : From;
+
+    /// <returns>Null: the token is the last of the ring.</returns>
+    internal static ListPlace? Past(Token token) =>
+        token.Value == ulong.MaxValue ? null : new(new Token(token.Value + 1), null);
 }

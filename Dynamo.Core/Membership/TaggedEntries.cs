@@ -42,6 +42,12 @@ internal enum EntryTag
 
     /// <summary>By founding id, from feature level 0.9.0 on: see <see cref="Backup.Lineage"/>.</summary>
     FormerFounding = 18,
+
+    /// <summary>By credential and target, from feature level 0.9.0 on: see <see cref="Access.GrantEntries"/>.</summary>
+    Grant = 30,
+
+    /// <summary>Without a name: whether a credential without grants is refused.</summary>
+    DefaultAccess = 31,
 }
 
 /// <summary>A register: the higher version wins, then the greater bytes.</summary>

@@ -67,6 +67,19 @@ internal static partial class SortKeyFormat
         return parts.Select(part => part.ToArray());
     }
 
+    /// <returns>Null: no separator ends the first part, or the part is malformed.</returns>
+    public static byte[]? FirstOfSeveral(ReadOnlySpan<byte> tuple)
+    {
+        try
+        {
+            return tuple.IndexOf(Separator) is >= 0 and var end ? Split(tuple[..end]).Single() : null;
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
+    }
+
     private static string Complement(string digits) => string.Concat(digits.Select(digit => (char)('9' - digit + '0')));
 
     // Both patterns take linear time, so they need no timeout.

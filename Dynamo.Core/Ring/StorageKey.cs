@@ -150,7 +150,7 @@ public readonly struct StorageKey : IEquatable<StorageKey>
 
     private static byte[] Checked(ReadOnlySpan<byte> encoded) => IsEncoded(encoded) ? encoded.ToArray() : throw new Wire.MalformedBytesException("not an encoded key");
 
-    private static string KeyText(ReadOnlySpan<byte> key)
+    internal static string KeyText(ReadOnlySpan<byte> key)
     {
         var text = Encoding.UTF8.GetString(key);
         return text.Any(c => char.IsControl(c) || c == '\uFFFD') ? "0x" + Convert.ToHexStringLower(key) : text;

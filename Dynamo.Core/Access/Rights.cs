@@ -1,0 +1,50 @@
+using Dynamo.Core.Ring;
+
+namespace Dynamo.Core.Access;
+
+/// <summary>What one confined credential may do. Every endpoint decides by <see cref="Allows"/>.</summary>
+internal sealed class Rights(string credential, Grant[] grants, string indexBucket)
+{
+    private readonly Dictionary<string, AccessRight> _buckets = grants.Where(grant => grant.Scope == GrantScope.Bucket)
+        .ToDictionary(grant => grant.Name, grant => grant.Right, StringComparer.Ordinal);
+
+    private readonly Grant[] _prefixes = Array.FindAll(grants, grant => grant.Scope == GrantScope.Prefix);
+
+    /// <summary>Null: the credential may read the metrics.</summary>
+    public string? WhyNotMetrics =>
+        Array.Exists(grants, grant => grant is { Scope: GrantScope.Metrics, Right: AccessRight.Read })
+        ? null : $"{credential} has no read access to the metrics";
+
+    /// <param name="key">The first bytes of all keys that the request may touch.</param>
+    public bool Allows(AccessRight right, string bucket, ReadOnlySpan<byte> key = default) =>
+        Covers(right, bucket) || (SourceOf(bucket, key) is { } source && Covers(right, source));
+
+    /// <returns>Null: the request is allowed.</returns>
+    /// <inheritdoc cref="Allows"/>
+    public string? WhyNot(AccessRight right, string bucket, ReadOnlySpan<byte> key = default) =>
+        Allows(right, bucket, key) ? null
+        : $"{credential} has no {Grant.WordOf(right)} access to bucket {SourceOf(bucket, key) ?? bucket}";
+
+    /// <summary>The refusal of a request that no grant can allow.</summary>
+    public string Refuse(string request) => $"{credential} is confined by grants, which do not allow {request}";
+
+    /// <summary>Whether the credential may learn the bucket's name and options.</summary>
+    public bool Sees(string bucket) => bucket == indexBucket || Covers(AccessRight.Read, bucket);
+
+    private string? SourceOf(string bucket, ReadOnlySpan<byte> key) =>
+        bucket == indexBucket ? IndexBucket.SourceOf(key) : null;
+
+    private bool Covers(AccessRight right, string bucket)
+    {
+        if (_buckets.TryGetValue(bucket, out var granted) && granted >= right) return true;
+        // A prefix such as "in" must not open the index entries of all buckets, of this site or of a linked one.
+        var isShared = bucket.StartsWith(IndexBucket.Prefix, StringComparison.Ordinal);
+        foreach (var grant in _prefixes)
+        {
+            if (grant.Right >= right
+                && (isShared ? grant.Name.Length == 0 : bucket.StartsWith(grant.Name, StringComparison.Ordinal)))
+                return true;
+        }
+        return false;
+    }
+}
