@@ -4,6 +4,7 @@ using Dynamo.Backup.Nodes;
 using Dynamo.Backup.Targets;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Access;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
@@ -99,6 +100,8 @@ public sealed class ClusterBackup(
                 .SelectMany(chain => chain.Layers)])
         {
             Founding = lineage.Founding,
+            Grants = GrantEntries.All(cluster.State.Entries).ToArray() is [_, ..] grants ? grants : null,
+            DeniesByDefault = GrantEntries.DeniesByDefault(cluster.State.Entries),
             FormerFoundings = lineage.Former is [] ? null : lineage.Former,
             Doubts = isInDoubt ? doubts : [],
             BucketDatacenters = site.Links.SitesByBucket(),
@@ -114,6 +117,7 @@ public sealed class ClusterBackup(
             [.. LifecycleWarnings.Of(catalog.Expires, parts.Archived, await target.ArchiveRulesAsync(cancellation))];
         if (!backup.MayLackWrites && HasNewFormat(cluster) && !await TryAnnounceAsync(stores, admin.Nodes.Now - startedAt))
             warnings.Add("no node has confirmed this backup, so status may show the age of an older one");
+        if (GrantKeeper.WhyUnreadable(cluster) is { } unreadable) warnings.Add($"{unreadable}, so the backup has none");
         var report = new BackupReport(
             name, backup, parts.Written, partitions.BytesRead, stores.Lost, copies.Sum(c => c.State.Unreadable))
         {

@@ -59,11 +59,14 @@ public sealed class ClusterRestore(
     public async Task<RestoreReport> RunAsync(string name, RestoreOptions options)
     {
         if (options.WhyInvalid() is { } invalid) throw new ArgumentException(invalid, nameof(options));
+        var audit = new AuditedCommand(
+            admin.Nodes, contact, $"restore {name}{options.Flags}{(merges ? " --merge" : "")}", timeout, cancellation);
         return await CommandSteps.RunAsync(async steps =>
         {
             try
             {
-                return await RunAsync(name, options, steps);
+                return await audit.FinishAsync(
+                    RunAsync(name, options, steps, audit), report => $"{report.Outcomes[RestoreOutcome.Restored]} keys");
             }
             catch (BackupException e) when (steps.HasEffect)
             {
@@ -72,7 +75,7 @@ public sealed class ClusterRestore(
         });
     }
 
-    private async Task<RestoreReport> RunAsync(string name, RestoreOptions options, CommandSteps steps)
+    private async Task<RestoreReport> RunAsync(string name, RestoreOptions options, CommandSteps steps, AuditedCommand audit)
     {
         await using var use = await MarkAsync();
         var backup = await new BackupCatalog(target).ReadAsync(name, cancellation);
@@ -81,7 +84,8 @@ public sealed class ClusterRestore(
         var survey = await SurveyAsync(name, backup, options, cluster.Limits, spool);
 
         // The cluster is inspected after the survey, which may take long.
-        await CheckDatacenterAsync(survey.Buckets.Select(bucket => options.Into ?? bucket), survey.HasItems);
+        string[] destinations = [.. survey.Buckets.Select(bucket => options.Into ?? bucket)];
+        await CheckDatacenterAsync(destinations, survey.HasItems);
         var contents = await ClusterContents.ReadAsync(admin, contact, cluster.Defaults.Quorum.W, timeout, cancellation);
         cluster = await DirectoryAsync();
         var plan = BucketPlan.Of(backup, survey.Buckets, cluster, contents.Buckets, options);
@@ -91,16 +95,18 @@ public sealed class ClusterRestore(
         var patcher = new BucketPatcher(admin.Nodes, contact, timeout, cancellation);
         var setup = new BucketSetup(patcher, [.. plan.Patches(scopes)]);
         await setup.ValidateAsync(cluster);
+        if (options.IsDryRun && Protection.WhyNot(cluster.State, destinations) is { } refusal)
+            throw new DynamoBadRequestException(refusal);
+        var warnings = new List<string>();
         if (!options.IsDryRun)
         {
+            await audit.StartAsync(cluster.State, destinations);
+            var grants = new GrantRestore(new(admin.Nodes, contact, timeout, cancellation), new(target), cancellation);
+            if (options.Bucket is null) warnings.AddRange(await grants.RunAsync(name, backup, steps));
             var owners = cluster.State.Present.Where(member => member.Status != MemberStatus.Joining);
             await setup.ApplyAsync([.. owners.Select(member => member.Id).Except(contents.Down)], steps);
         }
-        plan = await SetOptionalAsync(plan, async patch =>
-        {
-            await (options.IsDryRun ? patcher.ValidateAsync(cluster, patch) : patcher.RunAsync(patch, change: null));
-            if (!options.IsDryRun) steps.Done($"{patch}");
-        });
+        plan = await SetOptionalAsync(plan, SetAsync, protects: false);
 
         var reader = options.Bucket is null && contents.Buckets is { Count: 0 } ? null
             : new LiveRecords(admin.Nodes, contents.Down, timeout, cancellation);
@@ -112,22 +118,30 @@ public sealed class ClusterRestore(
         var records = spool?.Complete((share, done) => progress?.Report(new BackupProgress(step, share, done)));
         await RestoreAsync(name, records ?? RecordsAsync(backup, options, step), restorer, tracker);
         if (!options.IsDryRun) await HoldRecoveryPointsAsync(resume);
+        // Any earlier, protection would keep an interrupted restore from resuming.
+        plan = await SetOptionalAsync(plan, SetAsync, protects: true);
         // Last of all: after an interrupted restore, the cluster's backups must not displace the one that it still needs.
-        var isUnconfirmed = options is { IsDryRun: false, Bucket: null } && !await TryAdoptAsync(cluster, backup.Lineage);
+        if (options is { IsDryRun: false, Bucket: null } && !await TryAdoptAsync(cluster, backup.Lineage))
+            warnings.Add("the keys are restored, but no node has recorded their source, so pruning will skip its backups");
         return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
         {
             Outcomes = restorer.Outcomes,
             DatacentersSet = scopes,
             OptionsSet = [.. plan.Changed.Order(StringComparer.Ordinal)],
             OptionsKept = plan.Kept,
-            Warnings = isUnconfirmed
-                ? ["the keys are restored, but no node has recorded their source, so pruning will skip its backups"] : [],
+            Warnings = warnings,
         };
+
+        async Task SetAsync(BucketPatch patch)
+        {
+            await (options.IsDryRun ? patcher.ValidateAsync(cluster, patch) : patcher.RunAsync(patch, change: null));
+            if (!options.IsDryRun) steps.Done($"{patch}");
+        }
     }
 
-    private static async Task<BucketPlan> SetOptionalAsync(BucketPlan plan, Func<BucketPatch, Task> set)
+    private static async Task<BucketPlan> SetOptionalAsync(BucketPlan plan, Func<BucketPatch, Task> set, bool protects)
     {
-        foreach (var patch in plan.Optional)
+        foreach (var patch in plan.Optional.Where(patch => patch[BucketOption.Protected].HasValue == protects))
         {
             try
             {

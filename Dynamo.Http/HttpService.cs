@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Configuration;
+using Dynamo.Actors.Access;
 using Dynamo.Actors.Node;
 using Dynamo.Actors.Settings;
 using Dynamo.Client;
@@ -10,7 +11,6 @@ using Dynamo.Core.Membership;
 using Dynamo.Http.Requests;
 using Dynamo.Http.Server;
 using Dynamo.Protocol;
-using Dynamo.Remoting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -38,7 +38,7 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
         {
             _app = HttpApp.Build(
                 new NodeAccess(_client, DynamoAdmin.In(system), self, settings.Limits.Requests.MaxValueBytes, settings.Request.Timeout),
-                settings, InFlightBudget.Of(system), loggers);
+                settings, system, loggers);
             await _app.StartAsync(cancellationToken);
         }
         catch (Exception e) when (e is not OperationCanceledException)
@@ -47,6 +47,7 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
             throw new HttpStartException($"node {settings.Node.Id} could not start: {Reason(e)}", e);
         }
         running.Address = _app.Urls.First();
+        AccessControl.Of(system).ServesHttpWithoutTokens = settings.Http.Tokens.Length == 0;
         var isOpen = settings.Http.Tokens.Length == 0 && HostReach.Of(settings.Http.Hostname) != AddressReach.Loopback;
         if (isOpen) IsOpen(loggers.CreateLogger<HttpService>(), settings.Http.Hostname);
         if (AddressForOthers(new Uri(running.Address), self) is { } reachable) NodePaths.Of(system, self).Tell(new ServesHttp(reachable));

@@ -61,14 +61,11 @@ internal sealed class Listing(
             foreach (var (key, isLive) in chunk.Zip(await Task.WhenAll(chunk.Select(key => IsLiveAsync(key.Key)))))
                 if (!isLive) dead.Add(key.Key);
         }
-        var next = merged.IsEnd ? Past(last) : new ListPlace(first, merged.ScannedTo);
+        var next = merged.IsEnd ? ListPlace.Past(last) : new ListPlace(first, merged.ScannedTo);
         var page = new ListReply(request.Id, [.. merged.Keys.Select(key => key.Key).Except(dead)], next)
         { MayBeStale = quorum.MayBeStale };
         return request.KnowsItems ? page : WithoutItems(page);
     }
-
-    private static ListPlace? Past(Token token) =>
-        token.Value == ulong.MaxValue ? null : new(new Token(token.Value + 1), null);
 
     // An older client cannot decode an item. It needs only the bucket of a key that stands for one.
     private ClientReply WithoutItems(ListReply page)
@@ -83,7 +80,7 @@ internal sealed class Listing(
         return page with
         {
             Keys = [.. page.Keys.Select(key => key.IsItem ? key.WithSortKey([]) : key)],
-            Next = page.Next?.After is { IsItem: true } after ? Past(after.Token) : page.Next,
+            Next = page.Next?.After is { IsItem: true } after ? ListPlace.Past(after.Token) : page.Next,
         };
     }
 

@@ -45,7 +45,10 @@ internal sealed class Query
         Outcome outcome = failed is null
             ? new Outcome.Found(VersionSet.Empty, _rules.R) : new Outcome.NotMet(failed.Reason, failed.Needed, failed.Had);
         _context.Node.Meter.Answered(_request, outcome, _context.Now - _call.ArrivedAt);
-        return failed ?? (ClientReply)PageOf([.. _quorum.Pages.Select(page => page.Items)]);
+        var reply = failed ?? (ClientReply)PageOf([.. _quorum.Pages.Select(page => page.Items)]);
+        _context.Top.AddRequest(
+            _request.Key.WithSortKey([]), Replies.SizeOf(reply), recordBytes: 0, siblings: 0, _context.Now);
+        return reply;
     }
 
     private QueryReply PageOf(ReplicaItems[] replicas)

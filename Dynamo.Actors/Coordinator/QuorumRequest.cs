@@ -73,6 +73,7 @@ internal abstract class QuorumRequest(RequestContext context, ClientCall call) :
     protected void Reply(Outcome outcome, ClientReply? reply = null)
     {
         Context.Node.Meter.Answered(Call.Request, outcome, Context.Now - Call.ArrivedAt);
+        if (!outcome.IsRefusal) AddToTop(outcome);
         var held = outcome is Outcome.ConditionFailed failed ? Seal(failed.Held) : [];
         Context.Replies.Add(Call, reply ?? Context.Replies.FailureOf(Call.Request.Id, outcome, held));
     }
@@ -94,5 +95,19 @@ internal abstract class QuorumRequest(RequestContext context, ClientCall call) :
         if (span is not null) TraceParent.End(span, isFailed ? "timed out or rejected" : null);
         Context.Current = this;
         return !Coordination.IsOver;
+    }
+
+    private void AddToTop(Outcome outcome)
+    {
+        var record = (outcome as Outcome.Found)?.Merged ?? (Coordination as PutCoordination)?.Stored ?? VersionSet.Empty;
+        var (size, siblings) = outcome is Outcome.TooLarge full
+            ? (full.Bytes, full.Siblings) : (record.ValueBytes, record.Siblings.Length);
+        var bytes = Call.Request switch
+        {
+            PutRequest put => put.Terms?.Operation?.Bytes ?? put.Value.Length,
+            GetRequest { IsContextOnly: true } => 0,
+            _ => size,
+        };
+        Context.Top.AddRequest(Key, bytes, size, siblings, Context.Now);
     }
 }

@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using Dynamo.Actors.Access;
 using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Measurement;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
@@ -42,6 +44,7 @@ internal sealed class RequestContext : IDisposable
         (Node, Parent, System, Log) = (node, actor.Parent, actor.System, actor.GetLogger());
         View = new ClusterView(Settings.Node.Id, ClusterState.Empty, []);
         Clock = new ExpiryClock(System.Scheduler);
+        Top = AccessControl.Of(System).Top;
         Tokens = new ContextToken(Settings.Cluster.Secret.AsSpan());
         Asks = new PendingAsks(actor.Self);
         Stores = new StoreTimes(node, System.Scheduler, Asks);
@@ -62,6 +65,8 @@ internal sealed class RequestContext : IDisposable
     public ILoggingAdapter Log { get; }
     public ClusterView View { get; set; }
     public ExpiryClock Clock { get; }
+    public TopSketch Top { get; }
+
     public ContextToken Tokens { get; }
     public RequestAdmission Admission { get; }
     public IndexedSet<QuorumRequest> Quorums { get; } = new();

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using Dynamo.Actors.Access;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
@@ -48,6 +49,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly RollCaller _rollCalls;
     private readonly StoreFence _fence = StoreFence.Of(Context.System);
     private readonly Clocks _clocks;
+    private readonly AccessControl _access = AccessControl.Of(Context.System);
     private readonly Random _random;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private Member _self;
@@ -178,6 +180,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
                 break;
             case LastBackup backup: OnLastBackup(backup); break;
             case AdoptFoundings adopt: OnAdoptFoundings(adopt); break;
+            case EnforcementQuery query: OnEnforcementQuery(query); break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
             case BucketStatesRequest request: Sender.Tell(Directories.Answer(request, _settings, _view.State)); break;
             case DirectoryRequest request: Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _isDraining)); break;
@@ -185,6 +188,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         }
         _detection.Settle(Sender);
         PublishOpinions();
+        _access.SetCurrent(!_view.Ring.IsNone && (_access.Policy.IsOpen ? _life.ShowsDirectory : _life.IsServing));
         if (!wasServing) Publish();
         else if (!_life.IsServing) Tell(_view with { IsInDoubt = true });
     }
@@ -329,7 +333,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         foreach (var (bucket, _) in _view.State.OpenMoves.Where(open => state.OpenMoveOf(open.Key) is null))
             _log.Info("bucket {0}: the change of N is complete", bucket);
         _view = _view with { State = state };
-        _hash = GossipDigest.HashOf(_view.Gossiped);
+        _access.Use(state.Entries, _settings.Cluster.Name);
+        // The grants decide which buckets a directory shows, so clients must fetch it again when they change.
+        _access.StateHash = _hash = GossipDigest.HashOf(_view.Gossiped) ^ _access.Policy.Hash;
         _saver.Save(_view);
         _fence.Use(state);
         _detection.StateChanged(_self);
@@ -350,7 +356,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             _isStoreOld = true;
             Context.Parent.Tell(new StoreIsOld(state));
         }
-        else if (_view.State.Equals(state with { Entries = _view.State.Entries }))
+        else if (_view.State.Equals(state with { Entries = _view.State.Entries }) && _access.Has(state.Entries))
         {
             // Each answer to a roll call gets here. The next round publishes the entries.
             _view = _view with { State = state };
@@ -380,14 +386,23 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     {
         var (state, answer) = OperatorChanges.Apply(_view, _self, _settings, change, Context.System.Scheduler.Now);
         Change(state);
-        Sender.Tell(answer);
         ChangeLog.Add(Context.System, _log, Sender, change, answer);
+        Sender.Tell(answer);
+    }
+
+    private void OnEnforcementQuery(EnforcementQuery query)
+    {
+        var response = new Enforcement(
+            _access.Policy.Hash, [.. AccessWarnings.Of(Context.System, _view.State, _settings.Cluster.Name)]);
+        if (!query.Saves) Sender.Tell(response);
+        else _saver.SaveEntriesAsync(_view).PipeTo(Sender, Self, () => response, _ => response with { Hash = 0 });
     }
 
     private void OnLastBackup(LastBackup backup)
     {
         var nowMs = Context.System.Scheduler.Now.ToUnixTimeMilliseconds();
         if (backup.AgeMs is { } ageMs) Change(BackupAge.Note(_view.State, ageMs, nowMs));
+        if (backup.AgeMs is not null) ChangeLog.Add(Context.System, _log, Sender, backup, backup);
         Sender.Tell(new LastBackup(BackupAge.Of(_view.State, nowMs)));
     }
 

@@ -5,18 +5,25 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Gossip;
 
-/// <summary>Applies an operator's messages about ring and buckets to the cluster state.</summary>
+/// <summary>Applies an operator's messages about ring, buckets and grants to the cluster state.</summary>
 internal static class OperatorChanges
 {
     public static bool Includes(IWireMessage message) =>
         message is StageChange or StageSplit or ClearChanges or CommitPlan or CommitWhenPossible
-            or SetBucket or SetStaleReads or SetFeed or PatchBucket;
+            or SetBucket or SetStaleReads or SetFeed or PatchBucket or ChangeGrants or AuditNote;
 
     /// <param name="self">The node that received the message.</param>
     /// <returns>The new state (unchanged if refused) and the answer to send.</returns>
     public static (ClusterState State, IWireMessage Answer) Apply(
         ClusterView view, Member self, DynamoSettings settings, IWireMessage change, DateTimeOffset now)
     {
+        if (change is ChangeGrants(var grants))
+        {
+            return Acknowledge(
+                BucketChange.WhyGone(self) is { } gone
+                    ? (view.State, gone) : grants.ApplyTo(view.State, now.ToUnixTimeMilliseconds()));
+        }
+        if (change is AuditNote note) return Acknowledge((view.State, Protection.WhyNot(view.State, note.Buckets)));
         if (PatchBucket.Of(change) is { } order)
             return Apply(view.State, order, new(
                 self, settings.Cluster.Name, settings.Bucket, settings.Clock.MaxSkew, now.ToUnixTimeMilliseconds()));
@@ -38,6 +45,9 @@ internal static class OperatorChanges
             return (view.State, new AdminRefused(e.Message));
         }
     }
+
+    private static (ClusterState State, IWireMessage Answer) Acknowledge((ClusterState State, string? Refused) result) =>
+        (result.State, result.Refused is { } reason ? new AdminRefused(reason) : new Acknowledged());
 
     private static (ClusterState State, IWireMessage Answer) Apply(ClusterState state, PatchBucket order, PatchContext context)
     {

@@ -21,7 +21,9 @@ internal sealed class StateSaver(IStorageEngine engine, IActorRef gossiper, ILog
     public void Save(ClusterView view) =>
         Report(SavedState.SaveAsync(engine, view.State), _isTroubled ? () => new StateSaved(null) : null);
 
-    public void SaveEntries(ClusterView view) => Report(SavedState.SaveAsync(engine, view.State.Entries), success: null);
+    public void SaveEntries(ClusterView view) => Report(SaveEntriesAsync(view), success: null);
+
+    public Task SaveEntriesAsync(ClusterView view) => SavedState.SaveAsync(engine, view.State.Entries);
 
     public void Note(StateSaved saved) => _isDue = _isTroubled = !_failures.Note("saving the cluster's state", saved.Failure);
 

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Actors.Access;
 using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Receptionist;
 using Dynamo.Actors.Settings;
@@ -30,6 +31,7 @@ public static class DynamoNode
         }
         StoreFence.Of(system).Use(SavedState.Load(engine, settings));
         InFlightBudget.Of(system).Limit = settings.Storage.MemoryBytes / 8;
+        MessageGates.Of(system).Open = holder => new ClientGate(system, holder);
         var extended = (ExtendedActorSystem)system;
         var address = extended.Provider.DefaultAddress;
         var status = settings.Cluster.Founders.Contains(settings.Node.Id) ? MemberStatus.Up : MemberStatus.Joining;

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
+using Dynamo.Actors.Access;
 using Dynamo.Actors.AntiEntropy;
 using Dynamo.Actors.Background;
 using Dynamo.Actors.Backup;
@@ -155,6 +156,10 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             case NodeFailed failed: Fail(failed.Words, null); break;
             case NodeGone gone: CoordinatedShutdown.Get(Context.System).Run(gone); break;
             case StatusRequest: Sender.Tell(Status()); break;
+            case TopRequest:
+                Sender.Tell(
+                    new TopReport(AccessControl.Of(Context.System).Top.Read(Context.System.Scheduler.MonotonicClock)));
+                break;
             case GaugesDue:
                 _pace.Tick();
                 _siblingWarnings.Tick(NowMs);
@@ -375,6 +380,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             StatusWarnings.OfSetAside(_self.Id, _engine.SetAside, hasLosses: !_losses.UpToN.IsEmpty),
             StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),
             StatusWarnings.OfPlan(_last?.View),
+            .. AccessWarnings.Of(Context.System, _last?.View.State, _settings.Cluster.Name),
         ];
         return new NodeStatus(
             _self.Id, ProductVersion.Text, Environment.ProcessId, (long)uptime.TotalMilliseconds, _engine.Name,

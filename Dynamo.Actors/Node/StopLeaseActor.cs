@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
+using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Wire;
@@ -39,6 +41,9 @@ internal sealed class StopLeaseActor(IStorageEngine engine, long run, long start
         var before = _last is { } last ? StopLease.Aged(last.Grants, nowMs - last.AtMs) : Load();
         var response = new StopLeases(run, nowMs - startedAtMs, lease?.ApplyTo(before) ?? before);
         _last = (response.Grants, nowMs);
+        // Callers poll and renew, so only a new grant is logged.
+        if (response.Grants.Length > before.Length)
+            ChangeLog.Add(Context.System, Context.GetLogger(), Sender, new StopLeaseRequest(lease), response);
         if (lease is null) Sender.Tell(response);
         else SaveAsync(response.Grants).PipeTo(Sender, Self, () => response, e => new AdminRefused(e.GetBaseException().Message));
     }

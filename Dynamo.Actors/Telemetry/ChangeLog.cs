@@ -8,7 +8,7 @@ namespace Dynamo.Actors.Telemetry;
 
 /// <summary>
 /// One line in the log for each change of the cluster that an administrator asks this node for: who, what, and the result. What comes over HTTP is asked for
-/// within the node, and the HTTP server logs it with its user.
+/// within the node, and the HTTP server adds a line with its user.
 /// </summary>
 internal static class ChangeLog
 {
@@ -17,10 +17,12 @@ internal static class ChangeLog
     {
         if (change is PatchBucket patch && !patch.WasTried(result)) return;
         var from = sender.Path.Address;
-        if (from.HasLocalScope && !sender.Equals(system.DeadLetters)) return;
-        var (what, outcome) = (InWords(change), result is AdminRefused refused ? $"refused: {refused.Reason}" : "done");
-        TransportCommands.Identify(
-            system, from, who => log.Info("{0}: {1}: {2}", who ?? from.ToString(), what, outcome));
+        var outcome = result is AdminRefused refused ? $"refused: {refused.Reason}"
+            : (change as AuditNote)?.Outcome ?? "done";
+        if (from.HasLocalScope && !sender.Equals(system.DeadLetters)) Write("this process");
+        else TransportCommands.Identify(system, from, Write);
+
+        void Write(string? who) => log.Info("{0}: {1}: {2}", who ?? from.ToString(), InWords(change), outcome);
     }
 
     private static string InWords(IWireMessage change) => change switch
@@ -40,6 +42,10 @@ internal static class ChangeLog
         UnlinkOrder unlink => $"unlink {unlink.Name}",
         GiveUpOrder lost => $"force-unlink {lost.Name}",
         MergeOrder => "sync --merge",
+        ChangeGrants grants => $"{grants.Change}",
+        AuditNote note => note.Command,
+        LastBackup => "backup",
+        StopLeaseRequest { Lease: { } lease } => $"can-stop {lease.Node} --lease",
         _ => PatchBucket.Of(change)?.Patch.ToString() ?? change.GetType().Name,
     };
 }

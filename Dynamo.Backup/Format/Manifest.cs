@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Dynamo.Core.Access;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Patches;
@@ -101,6 +102,15 @@ public sealed record Manifest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<long>? FormerFoundings { get; init; }
 
+    /// <summary>With the revoked ones. Absent if the cluster has none.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<Grant>? Grants { get; init; }
+
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool DeniesByDefault { get; init; }
+
     internal Lineage Lineage => new(Cluster, Founding, FormerFoundings ?? []);
 
     [JsonIgnore]
@@ -133,6 +143,7 @@ public sealed record Manifest(
                         $"the backup {name} has format {form}, newer than this program's {DeltasForm}: use a newer program");
             }
             var backup = JsonSerializer.Deserialize<Manifest>(content, Json)!;
+            if (backup.Grants?.Any(grant => grant is null) == true) throw new FormatException("a grant is null");
             return backup.Lineage.Foundings.All(id => id >= 0) ? backup : throw new FormatException("negative founding id");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)

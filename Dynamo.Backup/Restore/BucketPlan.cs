@@ -60,7 +60,8 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
             var (bucket, option) = (options.Into ?? source, Array.Find(BucketOption.Registers, known => known.Name == name));
             // An option that was turned off stays off.
             var current = option?.Get(cluster.State, bucket);
-            if (option is not null && current is null && value > 0 && used?.Contains(bucket) == false)
+            if (option is not null && current is null && value > 0
+                && (option == BucketOption.Protected ? isWhole : used?.Contains(bucket) == false))
                 optional.Add(new BucketPatch(bucket).With(option, value));
             else if (current != value) kept.Add(bucket);
         }

@@ -24,6 +24,10 @@ public sealed record RestoreOptions
     /// <summary>Receives the bucket options that the restore is about to set, and may throw to stop it.</summary>
     internal Action<IReadOnlyDictionary<string, BucketOptions>>? Approve { get; init; }
 
+    /// <summary>The selection, for the audit log.</summary>
+    internal string Flags => (Bucket is null ? "" : $" --bucket {Bucket}")
+        + (Prefix.IsEmpty ? "" : $" --prefix {StorageKey.KeyText(Prefix.Span)}") + (Into is null ? "" : $" --into {Into}");
+
     /// <returns>Null if the options are valid.</returns>
     internal string? WhyInvalid() => Bucket is not null
         ? StorageKey.WhyNotBucket(Bucket) ?? StorageKey.WhyNotBucket(Into ?? Bucket)

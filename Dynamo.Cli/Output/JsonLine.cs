@@ -69,6 +69,8 @@ internal static class JsonLine
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(StatusDocument))]
 [JsonSerializable(typeof(HintsDocument))]
+[JsonSerializable(typeof(TopDocument))]
+[JsonSerializable(typeof(GrantsDocument))]
 [JsonSerializable(typeof(RingDocument))]
 [JsonSerializable(typeof(TransferDocument))]
 [JsonSerializable(typeof(PlanDocument))]

@@ -80,7 +80,7 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
     }
 
     // A removed node may still run, unaware of its removal, and coordinate writes under the former options.
-    private static IEnumerable<NodeId> StillWriting(ClusterState state) =>
+    public static IEnumerable<NodeId> StillWriting(ClusterState state) =>
         state.Members.Values.Where(m => m.Status == MemberStatus.Removed && !state.IsFenced(m)).Select(m => m.Id);
 
     // A site that is left out takes the bucket's writes until all its nodes know. It is named like an unreached node.

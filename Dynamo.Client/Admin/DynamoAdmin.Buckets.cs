@@ -65,7 +65,11 @@ public sealed partial class DynamoAdmin
         CancellationToken cancellation = default)
     {
         var cluster = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
-        var drop = new BucketDrop(_nodes, cluster, client, bucket, timeout, onDeleted, cancellation);
-        return await drop.RunAsync().ConfigureAwait(false);
+        var deleted = 0L;
+        var drop = new BucketDrop(
+            _nodes, cluster, client, bucket, timeout, onDeleted + (() => Interlocked.Increment(ref deleted)), cancellation);
+        var audit = new AuditedCommand(_nodes, contact, $"drop-bucket {bucket}", timeout, cancellation);
+        await audit.StartAsync(cluster.State, bucket).ConfigureAwait(false);
+        return await audit.FinishAsync(drop.RunAsync(), _ => $"{deleted} keys").ConfigureAwait(false);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class FeedStart(DynamoWatch watch, FeedMembers members, TimeSpan
     public static string? RefusalIn(IWireMessage? response) => response switch
     {
         FeedRefused { IsFinal: true } invalid => throw new DynamoBadRequestException(invalid.Reason),
-        AdminRefused forbidden => throw new DynamoBadRequestException(forbidden.Reason),
+        AdminRefused forbidden => throw DynamoBadRequestException.Of(new(forbidden.Reason, Code: FailureCodes.Forbidden)),
         _ => (response as FeedRefused)?.Reason,
     };
 

@@ -26,6 +26,10 @@ internal abstract record BucketOption(string Name, string JsonName, OptionType T
         (state, bucket) => state.FeedOf(bucket) is { Id: > 0 } feed ? feed.RetentionMs : null,
         (state, bucket, ms, at) => FeedRules.Set(state, bucket, ms, at.MaxSkew, at.NowMs));
 
+    public static readonly RegisterOption Protected = RegisterOption.Tagged(
+        "protected", "protected", OptionType.Switch, "on: refuse drop-bucket, a restore into the bucket, and a shorter TTL.",
+        "it is protected", FeatureLevel.V090, whyNot: _ => null);
+
     public static readonly FieldOption[] Fields =
     [
         Quorum("n", "Replicas per key.", q => q.N, (q, n) => q with { N = n }),
@@ -44,7 +48,7 @@ internal abstract record BucketOption(string Name, string JsonName, OptionType T
     ];
 
     /// <summary>A new option is one more <see cref="RegisterOption.Tagged"/> in this list.</summary>
-    public static readonly RegisterOption[] Registers = [AllowStale, Feed];
+    public static readonly RegisterOption[] Registers = [AllowStale, Feed, Protected];
 
     public static IEnumerable<BucketOption> All => [.. Fields, .. Registers];
 

@@ -54,6 +54,7 @@ internal sealed record BucketPatch(string Bucket)
         var (state, refused) = (cluster, BucketChange.WhyGone(at.Self) ?? StorageKey.WhyNotBucket(Bucket));
         if (Values.Keys.Except(BucketOption.All.Select(option => option.Name)).FirstOrDefault() is { } unknown)
             refused ??= $"node {at.Self.Id} knows no bucket option '{unknown}'";
+        refused ??= Protection.WhyNot(state, this, at.Defaults);
         if (refused is null && SetsFields)
             (state, refused) = BucketChange.Set(state, at.Self, Bucket, Over(state.OptionsOf(Bucket, at.Defaults)), at.Site);
         if (refused is null && Sites is { } sites) (state, refused) = SetSites(state, at.Site, sites);

@@ -40,19 +40,22 @@ internal sealed partial class TokenGuard(Func<TokenList>? tokens, TimeProvider t
         : new[] { "/buckets", "/metrics", "/openapi", "/docs" }.Any(start => path.StartsWithSegments(start, Routed)) ? AccessRole.Client
         : AccessRole.Admin;
 
-    // An event stream, a listing or a slow upload must not outlive its token.
+    // An event stream, a listing or a slow upload must not outlive its token or its grant.
     private ITimer? AbortWhenWithdrawn(HttpContext http)
     {
         if (tokens is null) return null;
         var needed = RoleFor(http.Request.Path);
         if (needed == AccessRole.Nobody) return null;
         var given = TokenIn(http.Request.Headers.Authorization.ToString()) ?? "";
+        var caller = Caller.Of(http);
         return time.CreateTimer(Recheck, null, RecheckInterval, RecheckInterval);
 
         void Recheck(object? state)
         {
             var token = tokens().Find(given);
-            if (token is null || token.Expiry <= time.GetUtcNow() || token.Role < needed) http.Abort();
+            if (token is null || token.Expiry <= time.GetUtcNow() || token.Role < needed
+                || caller?.IsRevoked?.Invoke() == true)
+                http.Abort();
         }
     }
 
@@ -75,6 +78,7 @@ internal sealed partial class TokenGuard(Func<TokenList>? tokens, TimeProvider t
             http.Response.Headers.WWWAuthenticate = "Basic realm=\"AkkaDynamo: the password is a token\", charset=\"UTF-8\"";
             throw Refusal(http, 401, given is null ? "missing token: send the header 'Authorization: Bearer TOKEN'" : token is null ? "the token is unknown" : $"the token {token.Name} has expired");
         }
+        http.Features.Set(new Caller(token));
         return token.Role >= needed ? token.Name : throw Refusal(http, 403, $"the token {token.Name} has the client role, but admin is required");
     }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Dynamo.Core.Access;
 
 namespace Dynamo.Http.Access;
 
@@ -67,4 +68,7 @@ internal enum AccessRole
 
 /// <param name="Expiry">From this moment on it is refused.</param>
 /// <param name="Hash">SHA-256 of the token: the file tells it to nobody.</param>
-internal sealed record Token(AccessRole Role, DateTimeOffset Expiry, string Name, byte[] Hash);
+internal sealed record Token(AccessRole Role, DateTimeOffset Expiry, string Name, byte[] Hash)
+{
+    public string Credential { get; } = Credentials.OfToken(Name);
+}

@@ -46,7 +46,7 @@ internal sealed class AdminOrders(NodeAccess node)
         },
     ];
 
-    private static Route Of(string order, string summary, Type type, RequestDelegate handler) => new("POST", $"/admin/{order}", order, "admin", summary, handler)
+    public static Route Of(string order, string summary, Type type, RequestDelegate handler) => new("POST", $"/admin/{order}", order, "admin", summary, handler)
     {
         Parameters = RequestOptions.Timeout,
         Answers =
@@ -155,7 +155,7 @@ internal sealed class AdminOrders(NodeAccess node)
     }
 
     // The request is right, but the cluster's state does not allow it.
-    private static async Task<T> DoAsync<T>(Task<T> order)
+    public static async Task<T> DoAsync<T>(Task<T> order)
     {
         try
         {

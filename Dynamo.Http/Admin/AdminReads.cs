@@ -1,4 +1,5 @@
 using Dynamo.Client.Documents;
+using Dynamo.Core.Measurement;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Requests;
@@ -12,6 +13,10 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
 {
     private static readonly string[] Parameters = ["timeout"];
 
+    private static readonly RouteParameter Rows = new(
+        "limit", ParameterPlace.Query, typeof(int),
+        $"Rows per list, 1 to {TopLists.MaxRows}. Default {TopDocument.DefaultRows}.");
+
     public IEnumerable<Route> All =>
     [
         Of("/admin/status", "getStatus",
@@ -20,11 +25,13 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
         Of("/admin/ring", "getRing", "The current and future owners of each partition", typeof(RingDocument), RingAsync),
         Of("/admin/transfers", "getTransfers", "Partitions in transfer, and what each waits for", typeof(TransfersDocument), TransfersAsync),
         Of("/admin/hints", "getHints", "Pending hints by holder and owner", typeof(HintsDocument), HintsAsync),
+        Of("/admin/top", "getTop", "The busiest and largest keys of the last minute", typeof(TopDocument), TopAsync)
+            with { Parameters = [Rows, .. RequestOptions.Timeout] },
         Of("/admin/explain/{bucket}/{key}", "explainKey", "A key's replicas, and what a get would return", typeof(ExplanationDocument), ExplainAsync)
             with { Parameters = [.. Names.KeyOrItem, .. RequestOptions.Timeout] },
     ];
 
-    private static Route Of(string pattern, string name, string summary, Type type, RequestDelegate handler) => new("GET", pattern, name, "admin", summary, handler)
+    public static Route Of(string pattern, string name, string summary, Type type, RequestDelegate handler) => new("GET", pattern, name, "admin", summary, handler)
     {
         Parameters = RequestOptions.Timeout,
         Answers = [new(200, "Success.", type, MediaTypes.Json), Failures.Problem(400, "Invalid name or parameter."), Failures.Problem(504, "The node timed out.")],
@@ -49,6 +56,16 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
 
     private async Task HintsAsync(HttpContext http) =>
         await Answer.JsonAsync(http, await readings.HintsAsync(TimeoutOf(http), http.RequestAborted), HttpJson.Plain.HintsDocument);
+
+    private async Task TopAsync(HttpContext http)
+    {
+        var query = new QueryText(http.Request, [.. Parameters, Rows.Name]);
+        var rows = query.Number(Rows.Name, 1, TopLists.MaxRows) ?? TopDocument.DefaultRows;
+        var timeout = RequestOptions.TimeoutOf(query) ?? node.Timeout;
+        var cluster = await readings.ClusterAsync(timeout, http.RequestAborted);
+        var top = await TopDocument.ReadAsync(node.Admin, cluster, rows, timeout, http.RequestAborted);
+        await Answer.JsonAsync(http, top, HttpJson.Plain.TopDocument);
+    }
 
     private async Task ExplainAsync(HttpContext http)
     {

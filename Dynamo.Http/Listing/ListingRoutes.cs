@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Text.Json;
 using Dynamo.Client;
+using Dynamo.Core.Access;
 using Dynamo.Core.Listing;
+using Dynamo.Http.Access;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Batches;
 using Dynamo.Http.Documents;
@@ -54,7 +56,9 @@ internal sealed class ListingRoutes(NodeAccess node)
         var settings = RequestOptions.Of(new QueryText(http.Request, Buckets));
         http.Response.Headers.Vary = "Accept";
         var isLines = MediaTypes.Preferred(http.Request, MediaTypes.Json, MediaTypes.Lines) == MediaTypes.Lines;
-        await using var names = node.Client.ListBucketsAsync(settings, http.RequestAborted).GetAsyncEnumerator(http.RequestAborted);
+        var rights = Caller.Of(http)?.Rights;
+        await using var names = node.Client.ListBucketsAsync(settings, http.RequestAborted)
+            .Where(name => rights?.Allows(AccessRight.Read, name) != false).GetAsyncEnumerator(http.RequestAborted);
         // A listing that fails at once is a problem with a status of its own.
         var isMore = await names.MoveNextAsync();
         http.Response.ContentType = isLines ? MediaTypes.Lines : MediaTypes.Json;

@@ -1,4 +1,5 @@
 using System.Net;
+using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Http.Access;
 using Dynamo.Http.Admin;
@@ -36,8 +37,9 @@ internal static class HttpApp
     private static readonly TimeSpan HeadersTimeout = TimeSpan.FromSeconds(10);
 
     /// <exception cref="Akka.Configuration.ConfigurationException">The tokens or the certificate cannot be read.</exception>
-    public static WebApplication Build(NodeAccess node, DynamoSettings settings, InFlightBudget budget, ILoggerFactory loggers)
+    public static WebApplication Build(NodeAccess node, DynamoSettings settings, ActorSystem system, ILoggerFactory loggers)
     {
+        var budget = InFlightBudget.Of(system);
         var address = IPAddress.Parse(settings.Http.Hostname);
         var door = new Door(settings.Http, loggers.CreateLogger<Door>());
         var memory = new MemoryGuard(budget, settings.Request.Timeout);
@@ -96,7 +98,8 @@ internal static class HttpApp
         app.UsePage();
         app.UseRouting();
         var routes = RoutesOf(node, settings, budget, app.Lifetime.ApplicationStopping).Concat(MetricsRoutes.All(app));
-        foreach (var route in routes) Map(app, route);
+        var grants = new GrantGuard(system, settings.Request.Timeout, loggers.CreateLogger<TokenGuard>());
+        foreach (var route in routes) Map(app, route, door.Tokens is null ? route.Handler : grants.Guarding(route));
         app.MapOpenApi();
         app.MapApiReference();
         return app;
@@ -112,16 +115,17 @@ internal static class HttpApp
             .. new DataRoutes(node).All, .. new ListingRoutes(node).All, .. new AdminReads(node, readings).All, .. new AdminOrders(node).All,
             .. new FeedRoutes(node, new FeedShare(budget), stopping).All,
             .. new LiveRoutes(new ClusterWatch(readings), stopping).All,
+            .. new GrantRoutes(node).All,
             .. new HealthRoutes(node, settings.Node.Id.Name, expectsPeers: settings.Cluster.Founders.Length > 1).All,
             .. new BrowseRoutes(node).All,
         ];
     }
 
-    private static void Map(WebApplication app, Route route)
+    private static void Map(WebApplication app, Route route, RequestDelegate handler)
     {
         // The document's generator looks at a handler's method.
-        app.MapMethods(route.Pattern, [route.Method], route.Handler).WithMetadata(route, route.Handler.Method);
-        if (route.HasHead) app.MapMethods(route.Pattern, [HttpMethods.Head], route.Handler).ExcludeFromDescription();
+        app.MapMethods(route.Pattern, [route.Method], handler).WithMetadata(route, route.Handler.Method);
+        if (route.HasHead) app.MapMethods(route.Pattern, [HttpMethods.Head], handler).ExcludeFromDescription();
     }
 
     /// <summary>The program that the node runs in obeys signals; this application stops when it is told to.</summary>

@@ -16,7 +16,7 @@ internal static class OpenApiText
     private static readonly RouteAnswer[] Refusals =
     [
         Failures.Problem(401, "The token is missing, unknown or expired."),
-        Failures.Problem(403, "The token lacks the role, or a browser sent a cross-site request."),
+        Failures.Problem(403, "The token lacks the role or a grant, or a browser sent a cross-site request."),
     ];
 
     public static void Set(OpenApiOptions options, bool hasTokens)

@@ -20,7 +20,7 @@ internal sealed class DirectDelivery(ExtendedActorSystem system)
     /// <param name="frame">Valid only during the call.</param>
     /// <param name="kept">The same bytes, if they have a buffer that the message may keep.</param>
     /// <returns>False: the frame was not delivered.</returns>
-    public bool TryDeliver(ReadOnlySpan<byte> frame, ByteString? kept)
+    public bool TryDeliver(ReadOnlySpan<byte> frame, ByteString? kept, ConnectionGate? gate = null)
     {
         if (!MessageFrame.TryRead(frame, out var read) || SerializerOf(read.Serializer) is not { } serializer) return false;
         if (_paths.Resolve(read.Recipient) is not IActorRefScope { IsLocal: true } recipient) return false;
@@ -36,7 +36,8 @@ internal sealed class DirectDelivery(ExtendedActorSystem system)
             // Akka.Remote will fail to read it as well, and log that.
             return false;
         }
-        ((IActorRef)recipient).Tell(message, read.Sender.IsEmpty ? ActorRefs.NoSender : _paths.Resolve(read.Sender));
+        if ((gate is null ? message : gate.Admit(message, read.Sender)) is not { } admitted) return true;
+        ((IActorRef)recipient).Tell(admitted, read.Sender.IsEmpty ? ActorRefs.NoSender : _paths.Resolve(read.Sender));
         return true;
     }
 

@@ -36,6 +36,7 @@ internal sealed class DirectRef(DirectRefProvider provider, Address local, Actor
     {
         if (message is null || Connection is not { } connection
             || provider.Transport.System.Serialization.FindSerializerFor(message) is not IDirectSerializer serializer) return false;
+        message = connection.Gate?.Redact(message) ?? message;
         string manifest;
         DirectBytes content;
         try

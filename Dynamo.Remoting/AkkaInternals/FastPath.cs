@@ -14,6 +14,9 @@ internal interface IDirectConnection
     /// <summary>Bytes that wait to be sent to a client; null for a node.</summary>
     long? ClientBacklog { get; }
 
+    /// <summary>Null: the other end has no client's certificate.</summary>
+    ConnectionGate? Gate { get; }
+
     /// <returns>False: the message must go through Akka.Remote, where later messages can overtake it.</returns>
     bool TryWrite(OutgoingFrame frame);
 }
@@ -43,7 +46,7 @@ internal sealed class FastPath(DirectDelivery delivery, IDirectConnection connec
     {
         // A response to the first request could reach Akka.Remote before it has registered this connection, and make it
         // dial another. A write proves the registration; a read-only connection is trusted after a number of frames.
-        if (_hasWritten || _slowPathFrames >= FramesUntilSettled) return delivery.TryDeliver(frame, kept);
+        if (_hasWritten || _slowPathFrames >= FramesUntilSettled) return delivery.TryDeliver(frame, kept, connection.Gate);
         _slowPathFrames++;
         return false;
     }

@@ -11,6 +11,7 @@ internal readonly record struct Envelope(string Path, string Manifest, string Se
     // WireFormats.proto: AkkaProtocolMessage.payload = 1; AckAndEnvelopeContainer.envelope = 2; RemoteEnvelope { recipient = 1; message = 2;
     // sender = 4; fixed64 seq = 5 }; ActorRefData.path = 1; Payload { message = 1; serializerId = 2; messageManifest = 3 }.
     private const int ProtocolPayload = 1, Inner = 2, Recipient = 1, Message = 2, From = 4, ActorPath = 1, MessageManifest = 3;
+    private const int MessageBytes = 1, MessageSerializer = 2;
 
     /// <returns>Null: the frame has no message, but a handshake, a heartbeat or an acknowledgement.</returns>
     /// <exception cref="InvalidDataException">The frame is none that Akka.Remote writes.</exception>
@@ -27,6 +28,23 @@ internal readonly record struct Envelope(string Path, string Manifest, string Se
         {
             throw new InvalidDataException(e.Message, e);
         }
+    }
+
+    /// <summary>The whole message of a frame that <see cref="Of"/> accepts. The paths have their addresses.</summary>
+    /// <inheritdoc cref="Of"/>
+    public static (string Recipient, string Sender, int Serializer, string Manifest, ByteString Bytes)? ContentOf(
+        ByteString frame)
+    {
+        if (Field(frame, ProtocolPayload) is not { } payload || Field(payload, Inner) is not { } envelope) return null;
+        var (message, serializer) = (Field(envelope, Message) ?? ByteString.Empty, 0);
+        var from = message.CreateCodedInput();
+        for (uint tag; (tag = from.ReadTag()) != 0;)
+        {
+            if (tag == WireFormat.MakeTag(MessageSerializer, WireFormat.WireType.Varint)) serializer = from.ReadInt32();
+            else from.SkipLastField();
+        }
+        return (PathIn(envelope, Recipient), PathIn(envelope, From), serializer,
+            Field(message, MessageManifest)?.ToStringUtf8() ?? "", Field(message, MessageBytes) ?? ByteString.Empty);
     }
 
     private static string PathIn(ByteString envelope, int actor) => Field(envelope, actor) is { } data ? Field(data, ActorPath)?.ToStringUtf8() ?? "" : "";

@@ -17,6 +17,11 @@ internal sealed class CertificateGuard(TlsSettings tls, X509Certificate2 certifi
     // system@host:port/
     private string _guest = "";
 
+    /// <summary>Null: the other end is a node, or roles are off.</summary>
+    public CertificateHolder? Client => _role is null or { IsFree: true } or { Name: Role.Link } ? null : new(
+        certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: true),
+        certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false), IsAdmin: _role.Name == Role.Admin);
+
     /// <summary>The other end has said who it is, and is no node.</summary>
     public void Knows(Address guest) => _guest = $"{guest.HostPort()}/";
 

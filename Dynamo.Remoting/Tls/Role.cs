@@ -13,6 +13,8 @@ internal sealed record Role(string Name, IReadOnlyList<string> Sends)
 
     public const string Client = "client";
 
+    public const string Admin = "admin";
+
     public bool IsFree { get; } = Sends.Contains(All);
 
     public bool May(Envelope message) => IsFree

@@ -29,11 +29,14 @@ internal sealed record TlsSettings(
 
     public Func<X509Certificate2> Own => () => Chain().TargetCertificate;
 
+    public static bool NamesCertificate(Config ssl) =>
+        ssl.GetString("certificate.path", "").Length > 0 || OwnCertificate.IsByThumbprint(ssl);
+
     /// <exception cref="ConfigurationException">There is no usable certificate with a private key, or another file cannot be read.</exception>
     public static TlsSettings From(ActorSystem system, Config config)
     {
         var setup = system.Settings.Setup.Get<DotNettySslSetup>();
-        if (setup.HasValue && config.GetString("certificate.path", "").Length == 0 && !OwnCertificate.IsByThumbprint(config))
+        if (setup.HasValue && !NamesCertificate(config))
         {
             var given = setup.Value;
             var chain = new Lazy<SslStreamCertificateContext>(() => CertificateChain.Of(given.Certificate));

@@ -37,7 +37,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnec
     /// <param name="budget">Counts the unsent responses and unfinished requests of a <see cref="Guest"/>.</param>
     public SocketAssociationHandle(
         Address local, Address remote, bool isDialled, Wire wire, SocketTransportSettings settings, RemotingMetrics metrics, ILoggingAdapter log,
-        Greetings greetings, DirectDelivery? direct, InFlightBudget budget, SlowTransfers transfers)
+        Greetings greetings, DirectDelivery? direct, InFlightBudget budget, SlowTransfers transfers, ActorSystem system)
         : base(local, remote)
     {
         _awaitsHandshake = !isDialled && settings.DialOnly.Count > 0;
@@ -48,6 +48,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnec
         _greetings = greetings;
         _fastPath = direct is null ? null : new FastPath(direct, this);
         _guard = settings.Tls is { } tls && wire.Certificate is { } certificate ? new CertificateGuard(tls, certificate, log) : null;
+        Gate = _guard?.Client is { } client ? new ConnectionGate(system, client, Refuse) : null;
         _budget = budget;
         _reader = new FrameReader(wire, settings, metrics, _awaitsHandshake)
         {
@@ -78,6 +79,8 @@ internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnec
     /// <summary>The same for a <see cref="Guest"/>, without a lock; null for a node.</summary>
     public long? ClientBacklog => _writer.Lease?.Bytes;
 
+    public ConnectionGate? Gate { get; }
+
     public void Start()
     {
         _metrics.Opened();
@@ -92,6 +95,8 @@ internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnec
     public override bool Write(ByteString payload)
     {
         if (_guard?.LetsOut(payload) == false) return true;
+        if ((Gate is null ? payload : Gate.RedactFrame(payload)) is not { } redacted) return true;
+        payload = redacted;
         if (payload.Length <= _settings.MaximumFrameSize)
         {
             _fastPath?.OnWrite(payload);
@@ -166,8 +171,7 @@ internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnec
         ByteString? refusal = null;
         if (_guard?.LetsIn(payload, kept, out refusal) == false)
         {
-            // Not through Write, which would register this connection under an address that the peer chose.
-            if (refusal is not null) _writer.Write(OutgoingFrame.Of(refusal.Memory), _settings.HighWaterMark);
+            if (refusal is not null) Refuse(refusal);
             return;
         }
         if (_awaitsHandshake)
@@ -183,11 +187,17 @@ internal sealed class SocketAssociationHandle : AssociationHandle, IDirectConnec
         }
         // Only heartbeats can follow a handshake that has no response yet.
         if (_leaving || _awaitsGreeting || _fastPath?.TryDeliver(payload, kept) == true) return;
-        _listener?.Notify(new InboundPayload(kept ?? ByteString.CopyFrom(payload)));
+        var frame = kept ?? ByteString.CopyFrom(payload);
+        if ((Gate is null ? frame : Gate.AdmitFrame(frame)) is { } admitted) _listener?.Notify(new InboundPayload(admitted));
     }
+
+    // Not through Write, which would register this connection under an address that the peer chose.
+    private void Refuse(ByteString response) => _writer.Write(OutgoingFrame.Of(response.Memory), _settings.HighWaterMark);
 
     private void Greet(Address guest, ByteString handshake)
     {
+        if (Gate?.TryClaim(guest, Closed) == false)
+            throw new FrameRefusedException($"a client with another certificate has its address {guest.HostPort()}");
         (_guest, _awaitsGreeting) = (guest, true);
         (_reader.Lease, _writer.Lease) = (_budget.Open(), _budget.Open());
         _guard?.Knows(guest);

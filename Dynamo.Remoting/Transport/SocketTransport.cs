@@ -195,7 +195,7 @@ public sealed class SocketTransport : Transport
         var local = Addresses.Of(SchemeIdentifier, System.Name, wire.LocalEndPoint, _settings.Hostname);
         var handle = new SocketAssociationHandle(
             local, remote, isDialled, wire, _settings, _metrics, _log, _greetings, _direct, InFlightBudget.Of(System),
-            SlowTransfers.Of(System));
+            SlowTransfers.Of(System), System);
         _handles.TryAdd(handle, isDialled);
         handle.Closed.ContinueWith(
             (_, closed) => _handles.TryRemove((SocketAssociationHandle)closed!, out var _), handle,

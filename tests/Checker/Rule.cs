@@ -26,6 +26,7 @@ public enum Rule
     TrueLookups,
     OptionsHold,
     DropHolds,
+    GrantsHold,
     BackupHolds,
     BackupEnds,
     RestoreHolds,

@@ -136,7 +136,7 @@ public sealed class AccessTests : IAsyncLifetime
 
     private static string Line(string role, string expiry, string token) => $"{role} {expiry} {token}-name {Hash(token)}";
 
-    private static string Hash(string token) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
+    internal static string Hash(string token) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
 
     private sealed class Clock : TimeProvider
     {

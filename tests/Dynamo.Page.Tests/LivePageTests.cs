@@ -40,6 +40,18 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
     }
 
     [BrowserFact]
+    public async Task Top_keys_stay_text()
+    {
+        const string key = "<img src=top>";
+        await cluster.DoAsync("put", key, new string('x', 20_000));
+        var page = await OpenAsync();
+        await page.Locator("#top-details summary").PressAsync("Enter");
+        await Expect(page.Locator("#top-lists table", new() { HasText = "Largest records" })).ToContainTextAsync(key);
+        await Expect(page.Locator("img")).ToHaveCountAsync(0);
+        Assert.Empty(_errors);
+    }
+
+    [BrowserFact]
     public async Task Fallbacks_are_named_only_if_the_ring_has_a_spare_node()
     {
         var page = await OpenAsync();

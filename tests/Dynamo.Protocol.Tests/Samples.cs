@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Text;
+using Dynamo.Core.Access;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.DataTypes;
@@ -260,6 +261,14 @@ internal static class Samples
         ["stop lease query"] = new StopLeaseRequest(null),
         ["stop lease request"] = new StopLeaseRequest(new(new("n1"), Attempt: 7, Run: 4, DurationMs: 300)),
         ["stop leases"] = new StopLeases(Run: 3, UptimeMs: 9, [new(new("n1"), Attempt: 7, Run: 4, DurationMs: 300, AgeMs: 5)]),
+        ["change grants"] =
+            new ChangeGrants(new([new("token:a", AccessRight.Write, "b", GrantScope.Prefix)], DeniesByDefault: true)),
+        ["enforcement query"] = new EnforcementQuery(Saves: true),
+        ["enforcement"] = new Enforcement(0x0707070707070707, ["w"]),
+        ["audit note"] = new AuditNote("c", "o", ["b"]),
+        ["acknowledged"] = new Acknowledged(),
+        ["top request"] = new TopRequest(),
+        ["top report"] = new TopReport(new([new(Cart, 3)], [], [new(Cart, 4)], [], [new("b", 5)], [new("c", 6)], [])),
         ["set stale reads"] = new SetStaleReads("logs", IsAllowed: true),
         ["read answers of a full node"] = new ReadAnswers([ReadAnswer.Failed]) { RefusesWrites = true },
         ["keys page of a full node"] = new KeysPage(new([], null, true)) { RefusesWrites = true },

@@ -49,6 +49,8 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.BackupHolds, "restores+SnapshotsLackAPartition" },
         { Rule.BackupEnds, "restores+BackupsNeedEveryNode" },
         { Rule.Sessions, "sessions+ReplacesUnseen" },
+        { Rule.GrantsHold, "grants+RefusedRequestsRun" },
+        { Rule.GrantsHold, "grants+ResponsesNotRedacted" },
         { Rule.Available, "lasting+EveryCrashLosesTail" },
         { Rule.Available, "lasting+StaleNotAllowed" },
         { Rule.Progress, "full-disks+FullNodesBlockFills" },

@@ -25,6 +25,7 @@ public sealed record Scenario
         ["backups"] = new() { BacksUp = true, ChangesRing = true, ChangesN = true },
         ["restores"] = new() { BacksUp = true, ChangesRing = true, ChangesN = true, Faults = [Fault.SlowDisk, Fault.Crash] },
         ["sessions"] = new() { HasSessions = true },
+        ["grants"] = new() { Nodes = 4, HasTenant = true },
         ["locks"] = new() { Nodes = 3, Focus = Step.Lock, Faults = [Fault.Crash, Fault.FullDisk, Fault.Cut] },
         ["refills"] = new() { Nodes = 3, Faults = [Fault.LostDisk, Fault.Crash, Fault.Cut] },
         ["sheds-load"] = new() { Focus = Step.Race, Faults = [Fault.Overload] },
@@ -120,6 +121,9 @@ public sealed record Scenario
 
     public bool HasSessions { get; init; }
 
+    /// <inheritdoc cref="Tenant"/>
+    public bool HasTenant { get; init; }
+
     /// <inheritdoc cref="IndexUser"/>
     public bool HasIndex { get; init; }
 
@@ -194,7 +198,7 @@ public sealed record Scenario
         : this;
 
     /// <summary>An idle cluster takes most of a run's CPU time, so more workers cost little, unless their steps are large.</summary>
-    public int Workers => HasIndex || Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
+    public int Workers => HasTenant || HasIndex || Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
 
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 

@@ -127,6 +127,7 @@ public static class Simulation
         cluster.MakeBuckets();
         var (index, indexing) = Indexes.IndexUsers.Start(cluster, workload, scenario, chaos);
 
+        var tenant = scenario.HasTenant ? Access.Tenants.Of(cluster, workload) : null;
         // Two that do not know of each other, so that their plans may conflict.
         RingOperator[] operators =
         [
@@ -138,6 +139,7 @@ public static class Simulation
         ];
         var operating = Task.WhenAll(operators.Select(o => o.RunAsync()).Append(buckets.RunAsync()));
         if (scenario.SplitsViews) operating = Task.WhenAll(operating, new ViewSplitter(cluster, workload).RunAsync());
+        if (tenant is not null) operating = Task.WhenAll(operating, tenant.RunAsync());
         var restarts = scenario.RestartsNodes ? new RollingRestart(cluster, workload) : null;
         if (restarts is not null) operating = Task.WhenAll(operating, restarts.RunAsync());
         var fleet = scenario.IsFleet ? new Fleet(cluster, workload, buckets, world.Stream("fleet")) : null;
@@ -174,6 +176,8 @@ public static class Simulation
         string[] faults = [.. refusals.Select(v => $"{v}"), .. Check(cluster, workload, mirror, scenario, volume)];
         if (index is not null && faults.Length == 0) cluster.Finish(index.CheckAsync());
         faults = [.. faults, .. index?.Violations.Select(violation => $"{violation}") ?? []];
+        if (tenant is not null && faults.Length == 0) cluster.Finish(tenant.CheckAsync());
+        faults = [.. faults, .. tenant?.Violations.Select(violation => $"{violation}") ?? []];
         return Summary(world, history, backups?.Check(faults) ?? faults) with
         {
             RingChanges = operators.Sum(o => o.Commits),

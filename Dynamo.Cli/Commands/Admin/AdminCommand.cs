@@ -13,5 +13,6 @@ internal static class AdminCommand
         StoreCommands.Buckets(), DropBucketCommand.Create(), StoreCommands.Compact(), StoreCommands.Rate(),
         StoreCommands.AcceptLosses(), StoreCommands.OldRecords(), LinkCommands.Link(), LinkCommands.Sync(), LinkCommands.Unlink(),
         LinkCommands.ForceUnlink(), CanStopCommand.Create(), ReadyCommand.Create(), SplitCommand.Create(),
+        GrantCommands.Give(), GrantCommands.Revoke(), GrantCommands.List(), TopCommand.Create(),
     };
 }

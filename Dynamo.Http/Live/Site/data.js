@@ -158,7 +158,7 @@ const code = character => character.charCodeAt(0).toString(16).padStart(2, '0');
 
 const hex = (base64, prefix) => [...atob(base64)].map(byte => prefix + code(byte)).join('');
 
-const visible = (text, kept = '') => text.replace(/\p{Cc}/gu, c => kept.includes(c) ? c : `\\x${code(c)}`)
+export const visible = (text, kept = '') => text.replace(/\p{Cc}/gu, c => kept.includes(c) ? c : `\\x${code(c)}`)
   .replace(/\p{Bidi_Control}/gu, c => `\\u${code(c).padStart(4, '0')}`);
 
 const keyName = key => key.base64 ? `0x${hex(key.base64, '')}` : visible(key);

@@ -12,6 +12,7 @@ import { count, ms } from './words.js';
 import { listen } from './stream.js';
 import { nodeTable } from './node-table.js';
 import { sitesTable } from './sites.js';
+import { watchTop } from './top.js';
 
 let [live, ring, explained] = [null, null, null];
 
@@ -104,3 +105,4 @@ for (const details of document.querySelectorAll('details')) details.addEventList
 new ResizeObserver(() => live && show()).observe(byId('plots'));
 listen(heard, silent);
 browse();
+watchTop();

@@ -128,6 +128,7 @@ public sealed class SimCluster : IDisposable
         node.Engine = new SimEngine(node.Process, node.Disk, _options.SyncsCommits);
         node.HadTrees |= node.Engine.LoadTrees() is not null;
         node.Root = DynamoNode.Start(system, settings, node.Engine, () => _options.Processors);
+        MutantGate.Install(system, World.Mutation);
         World.Note($"start {node.Id}");
     }
 

@@ -1,5 +1,6 @@
 using Akka.Remote.Transport;
 using Dynamo.Remoting;
+using Dynamo.Tests.Checker;
 using Google.Protobuf;
 
 namespace Dynamo.Simulation.Tests.World;
@@ -35,6 +36,9 @@ internal sealed class SimHandle : AssociationHandle, IDirectConnection
         _end = _awaitsGuest ? DisassociateInfo.Shutdown : DisassociateInfo.Unknown;
         Process = from.Process;
         _world = from.Process.World;
+        // The simulation has no TLS: a process of this name stands for the holder of a client's certificate.
+        Gate = remote.Host != Tenant.Name ? null
+            : new(from.System, new(Tenant.Issuer, Tenant.Name, IsAdmin: false), refusal => Send(refusal, TimeSpan.Zero));
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>();
     }
 
@@ -48,6 +52,8 @@ internal sealed class SimHandle : AssociationHandle, IDirectConnection
     public Task Closed => _closed.Task;
 
     public long? ClientBacklog => null;
+
+    public ConnectionGate? Gate { get; }
 
     private bool IsCut => _world.Network.IsCut(Process, _peer.Process);
 
@@ -74,10 +80,13 @@ internal sealed class SimHandle : AssociationHandle, IDirectConnection
         }
         bytes.Write(frame.Content.Written[copied..]);
         bytes.Write(frame.After);
-        return Write(UnsafeByteOperations.UnsafeWrap(bytes.GetBuffer()));
+        return Transmit(UnsafeByteOperations.UnsafeWrap(bytes.GetBuffer()));
     }
 
-    public override bool Write(ByteString payload)
+    public override bool Write(ByteString payload) =>
+        (Gate is null ? payload : Gate.RedactFrame(payload)) is not { } redacted || Transmit(redacted);
+
+    private bool Transmit(ByteString payload)
     {
         if (!_isOpen) return false;
         _fastPath?.OnWrite(payload);
@@ -196,7 +205,8 @@ internal sealed class SimHandle : AssociationHandle, IDirectConnection
         void Deliver()
         {
             _awaitsGreeting = false;
-            WhenRead(listener => listener.Notify(new InboundPayload(frame)));
+            if ((Gate is null ? frame : Gate.AdmitFrame(frame)) is { } admitted)
+                WhenRead(listener => listener.Notify(new InboundPayload(admitted)));
         }
     }
 

@@ -233,6 +233,12 @@ public enum WireMutation
     /// <summary>Fallbacks count towards PW.</summary>
     PWIgnored,
 
+    /// <summary>A request that is refused for lack of a grant runs all the same.</summary>
+    RefusedRequestsRun,
+
+    /// <summary>A confined client gets whole directories and listings.</summary>
+    ResponsesNotRedacted,
+
     /// <summary>can-stop sees no change of N.</summary>
     StopsIgnoreMoves,
 

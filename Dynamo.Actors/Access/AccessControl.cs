@@ -1,0 +1,46 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Dynamo.Core.Access;
+using Dynamo.Core.Measurement;
+using Dynamo.Core.Membership;
+
+namespace Dynamo.Actors.Access;
+
+/// <summary>The grants in force at a node. Only its gossiper writes them; its endpoints read them on any thread.</summary>
+internal sealed class AccessControl
+{
+    private static readonly ConditionalWeakTable<ActorSystem, AccessControl> BySystem = [];
+
+    private volatile AccessPolicy _policy = new(TaggedEntries.Empty, site: "");
+    private volatile TaskCompletionSource _current = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public AccessPolicy Policy => _policy;
+
+    /// <summary>Pending while the node is starting or in doubt, and so may have missed a revocation.</summary>
+    public Task WhenCurrent => _current.Task;
+
+    /// <summary>For the replies to refused requests.</summary>
+    public ulong StateHash { get; set; }
+
+    public bool ServesHttpWithoutTokens { get; set; }
+
+    /// <summary>Endpoints add the callers, and coordinators the keys.</summary>
+    public TopSketch Top { get; } = new();
+
+    public static AccessControl Of(ActorSystem system) => BySystem.GetOrCreateValue(system);
+
+    public bool Has(TaggedEntries entries) => GrantEntries.HashOf(entries) == _policy.Hash;
+
+    public void Use(TaggedEntries entries, string site)
+    {
+        if (!Has(entries)) _policy = new(entries, site);
+    }
+
+    /// <summary>Without grants, a node that was current once keeps serving HTTP through its peers.</summary>
+    public void SetCurrent(bool isCurrent)
+    {
+        if (isCurrent == WhenCurrent.IsCompleted) return;
+        if (isCurrent) _current.SetResult();
+        else if (!_policy.IsOpen) _current = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}

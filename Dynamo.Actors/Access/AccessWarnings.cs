@@ -1,0 +1,38 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Dynamo.Core.Membership;
+using Dynamo.Remoting;
+
+namespace Dynamo.Actors.Access;
+
+/// <summary>The ways around a node's grants, for its status and for the commands that change grants.</summary>
+internal static class AccessWarnings
+{
+    private const string Tcp = "akka.remote.dot-netty.tcp";
+
+    public static IEnumerable<string> Of(ActorSystem system, ClusterState? state, string site)
+    {
+        var access = AccessControl.Of(system);
+        if (access.Policy.IsOpen) yield break;
+        if (WhyUnenforced(system.Settings.Config) is { } cause)
+            yield return $"grants are not enforced for the .NET client and the CLI, because {cause}";
+        if (access.ServesHttpWithoutTokens)
+            yield return "grants are not enforced over HTTP, because dynamo.http.tokens is not set";
+        if (state?.Links.PeersOf(site).ToArray() is [_, ..] peers)
+        {
+            yield return $"grants hold only in {site}: the same credentials may be valid in {string.Join(", ", peers)}, "
+                + "so grant and revoke there too";
+        }
+    }
+
+    private static string? WhyUnenforced(Config config) =>
+        TransportCommands.IsStock(config) ? $"the stock transport identifies no caller ({Tcp}.transport-class)"
+        : !config.IsOn($"{Tcp}.enable-ssl") ? $"TLS is off ({Tcp}.enable-ssl)"
+        : !config.IsOn($"{Tcp}.ssl.require-mutual-authentication", usual: true) ? "ssl.require-mutual-authentication is off"
+        : !config.IsOn($"{Tcp}.ssl.use-roles") ? "ssl.use-roles is off"
+        : config.IsOn($"{Tcp}.ssl.suppress-validation") ? "ssl.suppress-validation is on"
+        : !TlsSettings.NamesCertificate(config.GetConfig($"{Tcp}.ssl")) ? "a certificate that is given in code has no roles"
+        : config.GetStringList($"{Tcp}.dial-only", []).Count == 0
+            ? "a client can take a node's address while dial-only is empty"
+        : null;
+}

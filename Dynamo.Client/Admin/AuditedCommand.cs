@@ -1,0 +1,45 @@
+using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
+using Dynamo.Protocol;
+
+namespace Dynamo.Client.Admin;
+
+/// <summary>
+/// Puts a command that nodes see only as reads and writes into a node's audit log. Nodes below feature level 0.9.0 can
+/// neither log it nor protect a bucket.
+/// </summary>
+internal sealed class AuditedCommand(
+    NodeQuestions nodes, NodeAddress contact, string command, TimeSpan timeout, CancellationToken cancellation)
+{
+    private bool _isLogged;
+
+    /// <summary>Call before the first change, with the buckets that the command changes.</summary>
+    /// <exception cref="DynamoException">A bucket is protected, or the node did not respond.</exception>
+    public async Task StartAsync(ClusterState state, params IEnumerable<string> buckets)
+    {
+        if (state.Level < FeatureLevel.V090) return;
+        // One protected bucket is enough for a refusal, and the names of all might not fit a message.
+        var suspects = buckets.OrderBy(bucket => Protection.WhyNot(state, bucket) is null).Take(1);
+        await NoteAsync("started", suspects).ConfigureAwait(false);
+        _isLogged = true;
+    }
+
+    /// <summary>Awaits the command, and logs its result if it has started and the node still responds.</summary>
+    public async Task<T> FinishAsync<T>(Task<T> work, Func<T, string> describe)
+    {
+        try
+        {
+            var result = await work.ConfigureAwait(false);
+            if (_isLogged) await NodeQuestions.MaybeAsync(() => NoteAsync($"done, {describe(result)}")).ConfigureAwait(false);
+            return result;
+        }
+        catch (Exception e) when (_isLogged && !cancellation.IsCancellationRequested)
+        {
+            await NodeQuestions.MaybeAsync(() => NoteAsync($"failed: {e.Message}")).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private Task<Acknowledged> NoteAsync(string outcome, params IEnumerable<string> buckets) =>
+        nodes.AskGossiperAsync<Acknowledged>(contact, new AuditNote(command, outcome, [.. buckets]), timeout, cancellation);
+}

@@ -1,0 +1,19 @@
+using Dynamo.Core.Access;
+using Microsoft.AspNetCore.Http;
+
+namespace Dynamo.Http.Access;
+
+/// <summary>The holder of a request's token.</summary>
+internal sealed class Caller(Token token)
+{
+    public Token Token => token;
+
+    /// <summary>Null: the caller was not confined when the request began.</summary>
+    public Rights? Rights { get; set; }
+
+    /// <summary>Checks the request against the current grants, on any thread.</summary>
+    public Func<bool>? IsRevoked { get; set; }
+
+    /// <returns>Null: the request needed no token.</returns>
+    public static Caller? Of(HttpContext http) => http.Features.Get<Caller>();
+}
