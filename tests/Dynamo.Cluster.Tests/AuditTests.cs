@@ -38,7 +38,7 @@ public sealed class AuditTests : IDisposable
         ("commit --wait", "commit "),
         ("can-stop n2 --lease 1s", "can-stop n2 --lease: done"),
         ("leave n2", "leave n2: done"),
-        ("force-remove n2", "force-remove n2: done"),
+        ("force-remove n2 --yes", "force-remove n2: done"),
     ];
 
     private readonly Cli _dynamo = new();
