@@ -18,9 +18,10 @@ public static class DynamoCacheServices
     {
         if (StorageKey.WhyNotBucket(bucket) is { } reason) throw new ArgumentException(reason, nameof(bucket));
         return services.AddSingleton<IDistributedCache>(provider => new DynamoCache(
-            clientKey is null
-                ? provider.GetRequiredService<IDynamoClient>()
-                : provider.GetRequiredKeyedService<IDynamoClient>(clientKey),
-            bucket, provider.GetService<TimeProvider>() ?? TimeProvider.System));
+            provider.ClientOf(clientKey), bucket, provider.GetService<TimeProvider>() ?? TimeProvider.System));
     }
+
+    internal static IDynamoClient ClientOf(this IServiceProvider provider, object? key) => key is null
+        ? provider.GetRequiredService<IDynamoClient>()
+        : provider.GetRequiredKeyedService<IDynamoClient>(key);
 }

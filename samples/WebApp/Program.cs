@@ -1,7 +1,9 @@
+using System.Security.Claims;
 using Dynamo.Caching;
 using Dynamo.Client;
 using Dynamo.Client.Indexes;
 using Dynamo.Client.Typed;
+using Microsoft.AspNetCore.DataProtection;
 using Microsoft.Extensions.Caching.Hybrid;
 using WebApp;
 
@@ -10,6 +12,8 @@ builder.Services.AddDynamoClient(builder.Configuration.GetSection("ConnectionStr
 builder.Services.AddDynamoCache();
 builder.Services.AddSession();
 builder.Services.AddHybridCache();
+builder.Services.AddDataProtection().SetApplicationName("shop").PersistKeysToDynamo();
+builder.Services.AddAuthentication().AddCookie();
 builder.Services.AddHostedService<PriceInvalidation>();
 builder.Services.AddSingleton(services => services.GetRequiredService<IDynamoClient>().Bucket(
     "customers", DynamoCodec.WebJson<Customer>(), ConflictResolver.LastWriter((Customer customer) => customer.Updated)));
@@ -31,6 +35,10 @@ app.MapGet("/visits", async (HttpContext http) =>
 // An instance computes the price only if neither its own memory nor the cluster has it.
 app.MapGet("/prices/{item}", (string item, HybridCache cache) =>
     cache.GetOrCreateAsync($"price:{item}", _ => ValueTask.FromResult(Random.Shared.Next())));
+
+// Every instance accepts the cookie. A real login would check a password first.
+app.MapPost("/login", (string name) => Results.SignIn(new(new ClaimsIdentity([new(ClaimTypes.Name, name)], "sample"))));
+app.MapGet("/me", (ClaimsPrincipal user) => user.Identity?.Name is { } name ? Results.Text(name) : Results.Unauthorized());
 
 // PriceInvalidation tells the other instances.
 app.MapPut("/prices/{item}", (string item, int price, HybridCache cache) => cache.SetAsync($"price:{item}", price));

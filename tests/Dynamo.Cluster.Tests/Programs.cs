@@ -15,6 +15,10 @@ internal static class Programs
     /// <summary>Release or Debug, as this test was built.</summary>
     public static string Configuration { get; } = AppContext.BaseDirectory.Contains("Release", StringComparison.Ordinal) ? "Release" : "Debug";
 
+    /// <summary>The built assembly of a sample.</summary>
+    public static string Sample(string name, [CallerFilePath] string test = "") =>
+        Path.GetFullPath($"{test}/../../../samples/{name}/bin/{Configuration}/net10.0/{name}.dll");
+
     /// <summary>Processes of tests live for seconds: compiling their methods again, as for processes that live for months, would be half of their CPU.</summary>
     [ModuleInitializer]
     internal static void CompileOnce()

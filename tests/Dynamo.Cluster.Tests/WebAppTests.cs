@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
@@ -52,7 +51,10 @@ public sealed class WebAppTests : IDisposable
         Assert.Equal(Enumerable.Range(1, 25).Reverse().Select(item => $"{item}"), items);
 
         // A new process has nothing in memory.
-        Assert.Equal(price, await http.GetStringAsync($"{await StartAppAsync(contacts)}/prices/apple"));
+        var second = await StartAppAsync(contacts);
+        Assert.Equal(price, await http.GetStringAsync($"{second}/prices/apple"));
+        (await http.PostAsync($"{first}/login?name=ada", null)).EnsureSuccessStatusCode();
+        Assert.Equal("ada", await http.GetStringAsync($"{second}/me"));
     }
 
     [Fact]
@@ -115,11 +117,9 @@ public sealed class WebAppTests : IDisposable
         _dynamo.Dispose();
     }
 
-    private static string Here([CallerFilePath] string path = "") => path;
-
     private async Task<string> StartAppAsync(IEnumerable<string> contacts)
     {
-        var dll = Path.GetFullPath($"{Here()}/../../../samples/WebApp/bin/{Programs.Configuration}/net10.0/WebApp.dll");
+        var dll = Programs.Sample("WebApp");
         var app = Process.Start(new ProcessStartInfo("dotnet", [dll, "--urls", "http://127.0.0.1:0"])
         {
             UseShellExecute = false,
@@ -127,8 +127,8 @@ public sealed class WebAppTests : IDisposable
             Environment =
             {
                 ["ConnectionStrings__dynamo"] = $"{string.Join(',', contacts)},Timeout=6s",
-                // For the keys that protect the session cookie.
-                ["HOME"] = _dynamo.Folder,
+                // Instances must not share Data Protection keys through their home folder.
+                ["HOME"] = Path.Combine(_dynamo.Folder, $"home{_apps.Count}"),
             },
         })!;
         _apps.Add(app);
