@@ -26,6 +26,7 @@ public sealed record Scenario
         ["restores"] = new() { BacksUp = true, ChangesRing = true, ChangesN = true, Faults = [Fault.SlowDisk, Fault.Crash] },
         ["sessions"] = new() { HasSessions = true },
         ["grants"] = new() { Nodes = 4, HasTenant = true },
+        ["journals"] = new() { HasJournals = true },
         ["locks"] = new() { Nodes = 3, Focus = Step.Lock, Faults = [Fault.Crash, Fault.FullDisk, Fault.Cut] },
         ["refills"] = new() { Nodes = 3, Faults = [Fault.LostDisk, Fault.Crash, Fault.Cut] },
         ["sheds-load"] = new() { Focus = Step.Race, Faults = [Fault.Overload] },
@@ -119,6 +120,9 @@ public sealed record Scenario
 
     public bool ChangesN { get; init; }
 
+    /// <inheritdoc cref="Journals.JournalUsers"/>
+    public bool HasJournals { get; init; }
+
     public bool HasSessions { get; init; }
 
     /// <inheritdoc cref="Tenant"/>
@@ -194,11 +198,13 @@ public sealed record Scenario
         // A changed N may be four.
         : RestartsNodes && random.Next(3, 6) is var nodes
             ? this with { Nodes = nodes, ChangesN = nodes > 3, IsVolatile = random.Next(4) > 0 }
+        : HasJournals ? this with { Nodes = random.Next(4, 6), Reaps = random.Next(3) == 0, ChangesRing = random.Next(2) == 0 }
         : IsCrowded ? this with { Nodes = 3, Focus = Step.Modify, Faults = [Fault.LostTail, Fault.Cut, Fault.CutOff] }
         : this;
 
     /// <summary>An idle cluster takes most of a run's CPU time, so more workers cost little, unless their steps are large.</summary>
-    public int Workers => HasTenant || HasIndex || Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
+    public int Workers => HasJournals ? 2
+        : HasTenant || HasIndex || Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
 
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 

@@ -150,11 +150,13 @@ public static class Simulation
         if (backups is not null) operating = Task.WhenAll(operating, backups.RunAsync());
         var mirror = Feeds.Mirrors.Of(cluster, workload, scenario, chaos.MayHaveLostMajority);
         operating = Task.WhenAll(operating, mirror.RunAsync(), indexing);
+        var journals = scenario.HasJournals ? new Journals.JournalUsers(cluster, workload) : null;
+        if (journals is not null) operating = Task.WhenAll(operating, journals.RunAsync());
         var working = Task.WhenAll(Enumerable.Range(0, scenario.Workers)
             .Select(i => new Worker(workload, i, world.Stream($"worker {i}")).RunAsync()));
         FirstViolation.Watch(world, scenario, () => workload.IsOver ? null
             : HistoryChecker.CheckSoFar(history).Concat(mirror.Copy.Violations).Concat(restarts?.UnsafeStops ?? [])
-                .Concat(index?.Violations ?? []));
+                .Concat(index?.Violations ?? []).Concat(journals?.Violations ?? []));
         world.RunFor(scenario.Length);
         workload.IsOver = true;
         if (fleet is null) chaos.Heal();
@@ -178,6 +180,8 @@ public static class Simulation
         faults = [.. faults, .. index?.Violations.Select(violation => $"{violation}") ?? []];
         if (tenant is not null && faults.Length == 0) cluster.Finish(tenant.CheckAsync());
         faults = [.. faults, .. tenant?.Violations.Select(violation => $"{violation}") ?? []];
+        if (journals is not null && faults.Length == 0) cluster.Finish(journals.CheckAsync());
+        faults = [.. faults, .. journals?.Violations.Select(violation => $"{violation}") ?? []];
         return Summary(world, history, backups?.Check(faults) ?? faults) with
         {
             RingChanges = operators.Sum(o => o.Commits),

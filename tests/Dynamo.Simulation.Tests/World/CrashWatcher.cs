@@ -17,9 +17,14 @@ internal sealed class CrashWatcher(SimProcess process, ExtendedActorSystem syste
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is Error { Cause: { } cause } error && !IsFault(cause))
+        if (message is Error { Cause: { } cause } error && !IsFault(cause) && !IsFailedCleanup(error))
             process.World.Crashes.Add($"at {process.World.Now.TotalSeconds:0.000} s, {process.Name}: {error.Message}: {cause}");
     }
+
+    // Akka.Persistence deletes a snapshot that it could not save, and logs if the same fault fails that too.
+    private static bool IsFailedCleanup(Error error) =>
+        error is { Message: "DeleteAsync operation after SaveSnapshot failure failed.", Cause.InnerException: { } cause }
+        && Journals.Incarnation.IsExpected(cause);
 
     // Faults of the disk and the network are part of the run. Akka.Remote's exceptions have no public base class.
     private static bool IsFault(Exception cause) => cause is ActorInitializationException or AggregateException

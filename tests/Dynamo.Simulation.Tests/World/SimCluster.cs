@@ -133,7 +133,7 @@ public sealed class SimCluster : IDisposable
     }
 
     // No message outlives the grace: the limits of hocon/wire.conf, in about the same proportion to it.
-    private string Links => $$"""
+    public string Links => $$"""
         akka.remote {
           handshake-timeout = {{_options.Grace.TotalMilliseconds / 12:0}}ms
           sim.connection-timeout = {{_options.Grace.TotalMilliseconds / 12:0}}ms

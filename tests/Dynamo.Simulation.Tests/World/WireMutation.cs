@@ -224,6 +224,15 @@ public enum WireMutation
     /// <summary>No vouch arrives, so reaping needs all members at once.</summary>
     VouchesIgnored,
 
+    /// <summary>The persistence journal reads and writes one replica.</summary>
+    JournalsUseOneReplica,
+
+    /// <summary>Of the journal's batches with one sequence number, a replay sees only the first.</summary>
+    OldestEpochsWin,
+
+    /// <summary>A journal ignores writer-check-interval = 0.</summary>
+    WritersNotChecked,
+
     /// <summary>On the fast path, a put keeps its value in the receive buffer, which is then overwritten.</summary>
     FastPathKeepsBuffer,
 

@@ -1,0 +1,43 @@
+using Akka.Actor;
+using Akka.Persistence;
+using Dynamo.Client;
+using Dynamo.Persistence.Store;
+
+namespace Dynamo.Persistence;
+
+/// <summary>What a journal shares with its snapshot store and its read journal.</summary>
+internal sealed class Backend
+{
+    public Backend(ExtendedActorSystem system, IDynamoClient client, JournalSettings settings)
+    {
+        Records = new(client, new(settings.Bucket), system);
+        Writers = new(Records, settings.WriterCheckInterval);
+        Snapshots = new(Records, settings.ValueBytes);
+        Codec = new(system, settings);
+    }
+
+    public MajorityRecords Records { get; }
+
+    public Writers Writers { get; }
+
+    public Snapshots Snapshots { get; }
+
+    public EventCodec Codec { get; }
+
+    public EventLog LogOf(string id) => new(Records, id);
+
+    /// <summary>The health of a plugin's circuit breaker, unless the cluster fails a read.</summary>
+    public async Task<PersistenceHealthCheckResult> CheckHealthAsync(
+        Task<PersistenceHealthCheckResult> breaker, CancellationToken cancellation)
+    {
+        try
+        {
+            await Records.PingAsync(cancellation).ConfigureAwait(false);
+            return await breaker.ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is DynamoException or InvalidDataException)
+        {
+            return new(PersistenceHealthStatus.Unhealthy, e.Message, e);
+        }
+    }
+}

@@ -1,0 +1,62 @@
+using System.Text.Json;
+using Akka.Configuration;
+using Akka.Hosting;
+using Akka.Persistence.Hosting;
+
+namespace Dynamo.Persistence;
+
+/// <summary>Sets up persistence in an Akka.Hosting application.</summary>
+public static class DynamoPersistenceHosting
+{
+    /// <summary>Adds the journal and the snapshot store with their health checks, and the read journal.</summary>
+    /// <param name="builder">The actor system's builder.</param>
+    /// <param name="connectionString">For a client of the journal's own; null: that of <c>AddDynamoClient</c>.</param>
+    /// <param name="bucket">Holds the events and snapshots; null: as HOCON says, by default "persistence".</param>
+    /// <param name="journal">Adds event adapters.</param>
+    /// <param name="isDefault">False: only the actors that name the plugins' ids use them.</param>
+    public static AkkaConfigurationBuilder WithDynamoPersistence(
+        this AkkaConfigurationBuilder builder, string? connectionString = null, string? bucket = null,
+        Action<AkkaPersistenceJournalBuilder>? journal = null, bool isDefault = true)
+    {
+        Set("connection-string", connectionString);
+        Set("bucket", bucket);
+        return builder
+            .WithJournalAndSnapshot(
+                new Journal(isDefault), new Snapshots(isDefault), Configure, snapshots => snapshots.WithHealthCheck())
+            .AddHocon(DynamoPersistence.DefaultConfig, HoconAddMode.Append)
+            .WithActors((system, _) =>
+            {
+                // A wrong setting fails the host's start, and not the first recovery.
+                Backends.Of(system).For(system.Settings.Config.GetConfig(DynamoPersistence.JournalId));
+            });
+
+        void Configure(AkkaPersistenceJournalBuilder plugin)
+        {
+            plugin.WithHealthCheck();
+            journal?.Invoke(plugin);
+        }
+
+        void Set(string name, string? value)
+        {
+            if (value is null) return;
+            var line = $"{DynamoPersistence.JournalId}.{name} = \"{JsonEncodedText.Encode(value)}\"";
+            builder.AddHocon(line, HoconAddMode.Prepend);
+        }
+    }
+
+    private sealed class Journal(bool isDefault) : JournalOptions(isDefault)
+    {
+        public override string Identifier { get; set; } = "dynamo";
+
+        protected override Config InternalDefaultConfig =>
+            DynamoPersistence.DefaultConfig.GetConfig(DynamoPersistence.JournalId);
+    }
+
+    private sealed class Snapshots(bool isDefault) : SnapshotOptions(isDefault)
+    {
+        public override string Identifier { get; set; } = "dynamo";
+
+        protected override Config InternalDefaultConfig =>
+            DynamoPersistence.DefaultConfig.GetConfig(DynamoPersistence.SnapshotStoreId);
+    }
+}

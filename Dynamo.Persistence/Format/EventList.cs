@@ -1,0 +1,60 @@
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Persistence.Format;
+
+/// <summary>An event or a snapshot, as one of Akka's serializers has written it.</summary>
+internal readonly record struct Payload(int SerializerId, string Manifest, byte[] Bytes)
+{
+    public static Payload Read(ref ByteReader from) =>
+        new((int)from.Fixed32(), from.Text(), from.BytesInPlace().ToArray());
+
+    public void Write(ByteWriter to)
+    {
+        to.Fixed32((uint)SerializerId);
+        to.Text(Manifest);
+        to.Bytes(Bytes);
+    }
+}
+
+internal readonly record struct StoredEvent(
+    long SequenceNr, long Ticks, string AdapterManifest, Payload Payload, string[] Tags);
+
+/// <summary>The events of one atomic write.</summary>
+internal sealed record EventList(string WriterGuid, StoredEvent[] Events)
+{
+    private const int MinEventBytes = 17;
+
+    public static EventList Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var from = new ByteReader(bytes);
+        var list = new EventList(from.Text(), new StoredEvent[from.ListLength(MinEventBytes)]);
+        foreach (ref var stored in list.Events.AsSpan())
+            stored = new(from.Count(), (long)from.Fixed64(), from.Text(), Payload.Read(ref from), ReadTags(ref from));
+        from.End();
+        return list;
+    }
+
+    public byte[] Encode()
+    {
+        var to = new ByteWriter();
+        to.Text(WriterGuid);
+        to.Count(Events.Length);
+        foreach (var stored in Events)
+        {
+            to.Count(stored.SequenceNr);
+            to.Fixed64((ulong)stored.Ticks);
+            to.Text(stored.AdapterManifest);
+            stored.Payload.Write(to);
+            to.Count(stored.Tags.Length);
+            foreach (var tag in stored.Tags) to.Text(tag);
+        }
+        return to.ToArray();
+    }
+
+    private static string[] ReadTags(ref ByteReader from)
+    {
+        var tags = from.ListLength() is > 0 and var count ? new string[count] : [];
+        foreach (ref var tag in tags.AsSpan()) tag = from.Text();
+        return tags;
+    }
+}

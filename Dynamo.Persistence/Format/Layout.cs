@@ -1,0 +1,61 @@
+using System.Globalization;
+using System.Text;
+using Dynamo.Client;
+
+namespace Dynamo.Persistence.Format;
+
+/// <summary>The keys of a journal's bucket. They are permanent: see docs/internals/persistence-format.md.</summary>
+internal sealed record Layout(string Bucket)
+{
+    public const long SegmentLength = 100_000;
+    public const string EventsPrefix = "events ";
+    public const string IdPrefix = "id ";
+
+    public DynamoKey Marker => new("format", Bucket);
+
+    public static long SegmentOf(long sequenceNr) => sequenceNr / SegmentLength;
+
+    /// <summary>Selects the items whose sort keys begin with a sequence number within the inclusive bounds.</summary>
+    public static DynamoQuery Range(DynamoKey collection, long from, long to) =>
+        new(collection) { From = $"{Math.Max(0, from):D19}", To = $"{to:D19}~" };
+
+    /// <summary>The persistence id in a key of <see cref="Id"/> or <see cref="Segment"/>, or null.</summary>
+    public static string? IdIn(DynamoKey key)
+    {
+        var text = Encoding.UTF8.GetString(key.Bytes.Span);
+        if (text.StartsWith(IdPrefix, StringComparison.Ordinal)) return text[IdPrefix.Length..];
+        return text.StartsWith(EventsPrefix, StringComparison.Ordinal) ? text.Split(' ', 3).ElementAtOrDefault(2) : null;
+    }
+
+    public DynamoKey Id(string id) => new(IdPrefix + id, Bucket);
+
+    public DynamoKey Segment(string id, long segment) => new($"{EventsPrefix}{segment} {id}", Bucket);
+
+    /// <summary>The head shares a partition with the first segment, so that a backup copies both together.</summary>
+    public DynamoKey HeadOf(string id) => Segment(id, 0) with { Sort = "head" };
+
+    public DynamoKey KeyOf(string id, Batch batch) =>
+        Segment(id, SegmentOf(batch.First)) with { Sort = $"{batch.First:D19} {batch.Epoch}" };
+
+    public DynamoKey Snapshots(string id) => new($"snapshots {id}", Bucket);
+
+    public DynamoKey Snapshot(string id, SnapshotName name) => Snapshots(id) with { Sort = $"{name}" };
+
+    public DynamoKey Parts(string id) => new($"parts {id}", Bucket);
+
+    public DynamoKey Part(string id, SnapshotName name, ulong hash, int index) =>
+        Parts(id) with { Sort = $"{name} {hash:x16} {index}" };
+}
+
+/// <summary>The start of the sort keys of a snapshot and its parts.</summary>
+internal readonly record struct SnapshotName(long SequenceNr, long Ticks)
+{
+    public static SnapshotName Of(DynamoItem item) =>
+        item.Sort.ToString().Split(' ') is [var first, var second, ..]
+        && long.TryParse(first, CultureInfo.InvariantCulture, out var sequenceNr)
+        && long.TryParse(second, CultureInfo.InvariantCulture, out var ticks)
+            ? new(sequenceNr, ticks)
+            : throw new InvalidDataException($"{item.Key} is not the key of a snapshot");
+
+    public override string ToString() => $"{SequenceNr:D19} {Ticks:D19}";
+}

@@ -1,0 +1,64 @@
+using Dynamo.Client;
+using Dynamo.Persistence.Format;
+
+namespace Dynamo.Persistence.Store;
+
+/// <summary>
+/// What the journal needs from its surroundings. A read sees every write that succeeded before the read began. A write
+/// that failed may be seen by any read, and missed by the next.
+/// </summary>
+internal interface IRecords
+{
+    Layout Layout { get; }
+
+    /// <summary>A monotonic clock.</summary>
+    TimeSpan Now { get; }
+
+    Task<GetResult> GetAsync(DynamoKey key);
+
+    Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context);
+
+    Task DeleteAsync(DynamoKey key, DynamoContext context);
+
+    Task<QueryPage> QueryAsync(DynamoQuery query, string token);
+
+    /// <summary>Waits for a random time that grows with the attempt.</summary>
+    Task BackOffAsync(int attempt);
+
+    void Warn(string message);
+}
+
+internal static class Records
+{
+    /// <summary>The number of requests that one operation has in flight.</summary>
+    public const int Window = 32;
+
+    private const int MaxPageItems = 1000;
+
+    /// <summary>The pages of a query, some of which may be empty. Its limit is the size of the first page.</summary>
+    public static async IAsyncEnumerable<QueryPage> PagesAsync(this IRecords records, DynamoQuery query)
+    {
+        var size = query.Limit ?? MaxPageItems;
+        for (var token = ""; token is not null; size = Math.Min(8 * size, MaxPageItems))
+        {
+            var page = await records.QueryAsync(query with { Limit = size }, token).ConfigureAwait(false);
+            yield return page;
+            token = page.Next;
+        }
+    }
+
+    public static async Task DeleteAsync(this IRecords records, IEnumerable<DynamoItem> items)
+    {
+        foreach (var window in items.Chunk(Window))
+        {
+            var deletes = window.Select(item => records.DeleteAsync(item.Key, item.Result.Context));
+            await Task.WhenAll(deletes).ConfigureAwait(false);
+        }
+    }
+
+    public static async Task OverwriteAsync(this IRecords records, DynamoKey key, ReadOnlyMemory<byte> value)
+    {
+        var got = await records.GetAsync(key).ConfigureAwait(false);
+        await records.PutAsync(key, value, got.Context).ConfigureAwait(false);
+    }
+}

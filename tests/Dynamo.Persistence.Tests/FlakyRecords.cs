@@ -1,0 +1,120 @@
+using System.Buffers.Text;
+using Dynamo.Client;
+using Dynamo.Persistence.Format;
+using Dynamo.Persistence.Store;
+
+namespace Dynamo.Persistence.Tests;
+
+/// <summary>
+/// The weakest store that <see cref="IRecords"/> allows, in virtual time. Nothing repairs a failed write, so each read
+/// sees it or not, for ever. Pages may be short or empty.
+/// </summary>
+internal sealed class FlakyRecords(Random random) : IRecords
+{
+    private readonly PriorityQueue<TaskCompletionSource, TimeSpan> _timers = new();
+    private readonly Dictionary<DynamoKey, List<Write>> _records = [];
+    private readonly List<Write[]> _contexts = [];
+
+    public Layout Layout { get; } = new("persistence");
+
+    public TimeSpan Now { get; private set; }
+
+    public double FailureRate { get; set; }
+
+    /// <summary>Selects puts that are acknowledged and not stored, given a key and whether it has that value.</summary>
+    public Func<DynamoKey, bool, bool> Drops { get; set; } = (_, _) => false;
+
+    public List<string> Warnings { get; } = [];
+
+    public IEnumerable<DynamoKey> Keys => _records.Keys.Where(key => Read(key).IsFound);
+
+    public void Run(Func<Task> test)
+    {
+        var outer = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        var running = test();
+        while (_timers.TryDequeue(out var timer, out var due))
+        {
+            Now = due;
+            timer.SetResult();
+        }
+        SynchronizationContext.SetSynchronizationContext(outer);
+        Assert.True(running.IsCompleted, "the test hangs");
+        running.GetAwaiter().GetResult();
+    }
+
+    public Task PauseAsync(double ms)
+    {
+        var timer = new TaskCompletionSource();
+        _timers.Enqueue(timer, Now + TimeSpan.FromMilliseconds(ms));
+        return timer.Task;
+    }
+
+    public async Task<GetResult> GetAsync(DynamoKey key)
+    {
+        await TravelAsync();
+        var got = Read(key);
+        await TravelAsync();
+        return got;
+    }
+
+    public Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context) =>
+        WriteAsync(key, value.ToArray(), context);
+
+    public Task DeleteAsync(DynamoKey key, DynamoContext context) => WriteAsync(key, null, context);
+
+    public async Task<QueryPage> QueryAsync(DynamoQuery query, string token)
+    {
+        await TravelAsync();
+        var (order, sign) = (StringComparer.Ordinal, query.Descending ? -1 : 1);
+        var keys = _records.Keys.Where(key => key.Bytes.Span.SequenceEqual(query.Collection.Bytes.Span))
+            .Select(key => (Key: key, Sort: $"{key.Sort}"))
+            .Where(k => order.Compare(k.Sort, $"{query.From}") >= 0 && order.Compare(k.Sort, $"{query.To}") <= 0)
+            .Where(k => token == "" || sign * order.Compare(k.Sort, token) > 0).ToList();
+        keys.Sort((a, b) => sign * order.Compare(a.Sort, b.Sort));
+        var size = Math.Min(query.Limit!.Value, random.Next(1, 20));
+        DynamoItem[] items = [.. keys.Take(size).Select(k => new DynamoItem(k.Key, Read(k.Key)))];
+        await TravelAsync();
+        return new([.. items.Where(item => item.Result.IsFound)], size < keys.Count ? keys[size - 1].Sort : null);
+    }
+
+    public Task BackOffAsync(int attempt) => PauseAsync(random.Next(10 << Math.Min(attempt, 5)));
+
+    public void Warn(string message) => Warnings.Add(message);
+
+    private Task TravelAsync() => PauseAsync(random.NextDouble() * (random.Next(25) == 0 ? 100 : 1));
+
+    private async Task<PutResult> WriteAsync(DynamoKey key, byte[]? value, DynamoContext context)
+    {
+        var seen = context.IsNone ? [] : _contexts[BitConverter.ToInt32(Base64Url.DecodeFromChars($"{context}"))];
+        var write = new Write(value, seen);
+        await TravelAsync();
+        if (!_records.TryGetValue(key, out var writes)) _records[key] = writes = [];
+        if (Drops(key, seen.Any(other => other.Value.AsSpan().SequenceEqual(value)))) return new(default, 2, []);
+        writes.Add(write);
+        await TravelAsync();
+        if (random.NextDouble() < FailureRate) throw new DynamoQuorumException("one replica has the write", 2, 1);
+        write.IsOnMajority = true;
+        writes.RemoveAll(seen.Contains);
+        return new(default, 2, []);
+    }
+
+    private GetResult Read(DynamoKey key)
+    {
+        Write[] seen = [.. _records.GetValueOrDefault(key, []).Where(w => w.IsOnMajority || random.Next(2) == 0)];
+        Write[] replaced = [.. seen.SelectMany(write => write.Replaces).Where(_records.GetValueOrDefault(key, []).Contains)];
+        _contexts.Add([.. seen.Union(replaced)]);
+        return new(
+            [.. seen.Except(replaced).Select(write => write.Value).OfType<byte[]>()],
+            DynamoContext.Parse(Base64Url.EncodeToString(BitConverter.GetBytes(_contexts.Count - 1))), 2);
+    }
+
+    private sealed class Write(byte[]? value, Write[] replaces)
+    {
+        public byte[]? Value => value;
+
+        public Write[] Replaces => replaces;
+
+        public bool IsOnMajority { get; set; }
+    }
+}

@@ -1,0 +1,133 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Dynamo.Client;
+using Dynamo.Persistence;
+using Dynamo.Protocol;
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Simulation.Tests.Journals;
+
+/// <summary>
+/// Runs persistent actors on the real plugins, in three processes that crash, pause and lose links. The actors move
+/// while their writes are in flight, others recover only to read, and some ids have two writers at once.
+/// </summary>
+internal sealed class JournalUsers
+{
+    private const int Ids = 4;
+    private const int SharedIds = 2;
+
+    private readonly SimCluster _cluster;
+    private readonly Workload _workload;
+    private readonly Random _random;
+    private readonly bool _checksEachWrite;
+    private readonly SimProcess[] _apps;
+    private readonly JournalHistory[] _histories;
+
+    public JournalUsers(SimCluster cluster, Workload workload)
+    {
+        (_cluster, _workload, _random) = (cluster, workload, cluster.Stream("journals"));
+        _checksEachWrite = _random.Next(2) == 0;
+        _apps = [.. Enumerable.Range(1, 3).Select(i => cluster.World.Network.Add($"app{i}"))];
+        _histories = [.. Enumerable.Range(0, Ids).Select(i => new JournalHistory($"entity {i}", cluster.World.Tally)
+        {
+            HasLostNode = () => workload.History.Periods.Any(period => period.Name == History.Removal),
+        })];
+        foreach (var app in _apps) Start(app);
+    }
+
+    public IEnumerable<Violation> Violations => _histories.SelectMany(history => history.Violations);
+
+    public Task RunAsync() => Task.WhenAll(
+    [
+        .. _histories.Select((history, i) => RepeatAsync(() => LiveAsync(history, isAlone: i >= SharedIds))),
+        .. _histories.Take(SharedIds).Select(history => RepeatAsync(() => LiveAsync(history, isAlone: false))),
+        RepeatAsync(() => LiveAsync(_histories[_random.Next(Ids)], isAlone: false, life => life.HasRecovered, writes: false)),
+        RepeatAsync(StrikeAsync),
+    ]);
+
+    /// <summary>Call once the replicas have converged. Each actor must recover and persist again.</summary>
+    public async Task CheckAsync()
+    {
+        foreach (var history in _histories)
+        {
+            var life = await LiveAsync(history, isAlone: true, life => life.HasPersisted);
+            history.Require(life.HasPersisted, () => $"or a write fails after all faults: {life.Failure?.Message}");
+            await LiveAsync(history, isAlone: true, life => life.HasRecovered, writes: false);
+        }
+    }
+
+    private async Task RepeatAsync(Func<Task> step)
+    {
+        while (!_workload.IsOver)
+        {
+            await step();
+            await PauseAsync(_random.Next(2) * 0.5);
+        }
+    }
+
+    private async Task<Incarnation> LiveAsync(
+        JournalHistory history, bool isAlone, Func<Incarnation, bool>? isDone = null, bool writes = true)
+    {
+        var app = _apps[_random.Next(_apps.Length)];
+        var life = new Incarnation(history, writes || _random.Next(2) == 0, isAlone || _checksEachWrite);
+        var (process, actor) = (app.Life, app.System!.ActorOf(Props.Create<Entity>(life, _random)));
+        isDone ??= _ => _workload.IsOver || _random.Next(12) == 0;
+        while (IsAlive() && !isDone(life))
+        {
+            await PauseAsync(0.6);
+            if (writes && life.HasRecovered && IsAlive()) actor.Tell(Entity.Step, ActorRefs.NoSender);
+            await PauseAsync(0.003);
+        }
+        if (IsAlive()) app.System!.Stop(actor);
+        while (IsAlive()) await PauseAsync(0.003);
+        return life;
+
+        bool IsAlive() => app.Life == process && !life.HasStopped;
+    }
+
+    private async Task StrikeAsync()
+    {
+        await PauseAsync(5);
+        var (app, network) = (_apps[_random.Next(_apps.Length)], _cluster.World.Network);
+        var node = _cluster.Nodes[_random.Next(_cluster.Nodes.Count)].Id.Name;
+        if (_random.Next(2) == 0) app.Pause();
+        else network.Cut(app.Name, node);
+        await PauseAsync(3);
+        network.Heal(app.Name, node);
+        app.Resume();
+        if (_random.Next(2) == 0) return;
+        app.Kill();
+        Start(app);
+    }
+
+    private void Start(SimProcess app)
+    {
+        var checks = _checksEachWrite && _cluster.World.Mutation != WireMutation.WritersNotChecked;
+        // A circuit breaker times its calls by the wall clock.
+        var config = ConfigurationFactory.ParseString($$"""
+            {{_cluster.Links}}
+            akka { log-dead-letters = off, remote.retry-gate-closed-for = 100ms }
+            akka.persistence {
+              journal.plugin = "{{DynamoPersistence.JournalId}}"
+              snapshot-store.plugin = "{{DynamoPersistence.SnapshotStoreId}}"
+              journal.dynamo { value-bytes = {{Entity.ValueBytes}}B, writer-check-interval = {{(checks ? 0 : 1)}}s }
+              journal.dynamo.circuit-breaker.call-timeout = infinite
+              snapshot-store.dynamo.circuit-breaker.call-timeout = infinite
+            }
+            """);
+        var system = app.Start(
+            config.WithFallback(DynamoPersistence.DefaultConfig).WithFallback(WireConfig.Fallback)
+                .WithFallback(Akka.Persistence.Persistence.DefaultConfig()),
+            $"dynamo-client-{app.Name}-{app.Life}");
+        var options = new DynamoClientOptions
+        {
+            Contacts = [.. _cluster.Nodes.Select(node => node.Address)],
+            ResendsPuts = _random.Next(2) == 0,
+        };
+        DynamoPersistence.UseClient(system, DynamoClient.In(system, options, _cluster.Stream(system.Name)));
+    }
+
+    private Task PauseAsync(double maxSeconds) =>
+        _workload.PauseAsync(TimeSpan.FromSeconds(maxSeconds * _random.NextDouble()));
+}

@@ -1,0 +1,22 @@
+using Dynamo.Protocol;
+
+namespace Dynamo.Simulation.Tests.World;
+
+/// <summary>Breaks the rules of the persistence journal in the messages that a process receives.</summary>
+internal static class JournalMutations
+{
+    public static object Apply(WireMutation mutation, object message) => (mutation, message) switch
+    {
+        (WireMutation.JournalsUseOneReplica, ClientBatch batch) => new ClientBatch([.. batch.Requests.Select(request =>
+            request is { Quorum.PR: > 0, Key.Bucket: "persistence" } ? request with { Quorum = new(R: 1, W: 1) } : request)]),
+        (WireMutation.OldestEpochsWin, ClientReplies replies) => replies with
+        {
+            Replies = [.. replies.Replies.Select(reply =>
+                reply is QueryReply page ? page with { Items = [.. page.Items.DistinctBy(SequenceNrOf)] } : reply)],
+        },
+        _ => message,
+    };
+
+    private static string SequenceNrOf(QueriedItem item) =>
+        Convert.ToHexString(item.SortKey.Span[..Math.Min(19, item.SortKey.Length)]);
+}
