@@ -22,7 +22,8 @@ public static class DynamoPersistenceHosting
         Set("bucket", bucket);
         return builder
             .WithJournalAndSnapshot(
-                new Journal(isDefault), new Snapshots(isDefault), Configure, snapshots => snapshots.WithHealthCheck())
+                new JournalPlugin(isDefault), new SnapshotPlugin(isDefault), Configure,
+                snapshots => snapshots.WithHealthCheck())
             .AddHocon(DynamoPersistence.DefaultConfig, HoconAddMode.Append)
             .WithActors((system, _) =>
             {
@@ -44,7 +45,7 @@ public static class DynamoPersistenceHosting
         }
     }
 
-    private sealed class Journal(bool isDefault) : JournalOptions(isDefault)
+    private sealed class JournalPlugin(bool isDefault) : JournalOptions(isDefault)
     {
         public override string Identifier { get; set; } = "dynamo";
 
@@ -52,7 +53,7 @@ public static class DynamoPersistenceHosting
             DynamoPersistence.DefaultConfig.GetConfig(DynamoPersistence.JournalId);
     }
 
-    private sealed class Snapshots(bool isDefault) : SnapshotOptions(isDefault)
+    private sealed class SnapshotPlugin(bool isDefault) : SnapshotOptions(isDefault)
     {
         public override string Identifier { get; set; } = "dynamo";
 
