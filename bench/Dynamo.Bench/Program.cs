@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Dynamo.Bench;
+using Dynamo.Bench.Access;
 using Dynamo.Bench.Compare;
 using Dynamo.Bench.Disk;
 using Dynamo.Bench.Feed;
@@ -15,7 +16,7 @@ BatchScheduling.Enable();
 var root = new RootCommand("Measures the product beside bare RocksDB, etcd, and other builds of itself.")
 {
     LargeCommand.Create(), CompareCommand.Create(), TailCommand.Create(), TailCommand.CreateChildCommand(),
-    DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(), SoakCommand.Create(),
+    DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(), SoakCommand.Create(), AccessCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 
