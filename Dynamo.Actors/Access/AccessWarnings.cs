@@ -25,7 +25,8 @@ internal static class AccessWarnings
         }
     }
 
-    private static string? WhyUnenforced(Config config) =>
+    /// <returns>Null: the transport knows the certificate and role of each client.</returns>
+    public static string? WhyUnenforced(Config config) =>
         TransportCommands.IsStock(config) ? $"the stock transport identifies no caller ({Tcp}.transport-class)"
         : !config.IsOn($"{Tcp}.enable-ssl") ? $"TLS is off ({Tcp}.enable-ssl)"
         : !config.IsOn($"{Tcp}.ssl.require-mutual-authentication", usual: true) ? "ssl.require-mutual-authentication is off"

@@ -60,6 +60,7 @@ internal sealed class ClientGate(ActorSystem system, CertificateHolder holder) :
         _access.Top.AddCaller(_credential, requests, refused, system.Scheduler.MonotonicClock);
         if (reason is null || _hasLogged) return;
         _hasLogged = true;
-        Logging.GetLogger(system, typeof(ClientGate)).Warning("refused a request: {0}", reason);
+        new BusLogging(system.EventStream, "grants", typeof(ClientGate), system.Settings.LogFormatter)
+            .Warning("refused a request: {0}", reason);
     }
 }

@@ -1,7 +1,11 @@
+using Akka.Configuration;
 using Dynamo.Actors.Access;
+using Dynamo.Actors.Settings;
 using Dynamo.Client;
 using Dynamo.Core.Access;
 using Dynamo.Core.Errors;
+using Dynamo.Core.Membership;
+using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -64,6 +68,34 @@ public sealed class GrantTests
             AccessRight.None, Assert.Single(run.Await(admin.GrantsAsync(run.Nodes[2].Address, Timeout)).Grants).Right);
 
         IEnumerable<string> Buckets() => run.Await(tenant.FirstSiteAsync(default).AsTask()).State.Buckets.Keys;
+    }
+
+    [Theory]
+    [InlineData("", null)]
+    [InlineData("transport-class = \"Akka.Remote.Transport.DotNetty.TcpTransport, Akka.Remote\"", "stock transport")]
+    [InlineData("ssl.use-roles = off", "use-roles")]
+    [InlineData("ssl.require-mutual-authentication = off", "mutual")]
+    [InlineData("ssl.suppress-validation = on", "suppress-validation")]
+    public void A_node_names_the_setting_that_keeps_it_from_enforcing_grants(string setting, string? cause)
+    {
+        var own = $"akka.remote.dot-netty.tcp {{\nenable-ssl = on\nssl.certificate.path = n1\n{setting}\n}}";
+        var found = AccessWarnings.WhyUnenforced(
+            ConfigurationFactory.ParseString(own).WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback));
+        if (cause is null) Assert.Null(found);
+        else Assert.Contains(cause, found, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_linked_site_warns_once_it_has_grants()
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        var site = new Datacenter(1, LinkStatus.Active, "east", new(1, []));
+        var linked = ClusterState.Empty.With(LinkState.Empty.With("east", site).With("west", site));
+        Assert.Empty(Warnings());
+        run.Await(run.Cluster.Admin("granter").GrantAsync(run.Nodes[0].Address, Own, Timeout));
+        Assert.Matches("^grants hold only in east: .* valid in west", Warnings().Last());
+
+        IEnumerable<string> Warnings() => AccessWarnings.Of(run.Nodes[1].Process.System!, linked, "east");
     }
 
     [Fact]
