@@ -52,8 +52,7 @@ internal sealed class NodeQuestions(ActorSystem system)
     public async Task<SiteCompleteness> SiteAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
     {
         var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
-        if (directory.State is not { LacksMoves: true, Level: >= FeatureLevel.V060 })
-            return new(directory.ClusterName, directory.State);
+        if (!directory.State.LacksLinks) return new(directory.ClusterName, directory.State);
         var report = await LinkReportAsync(node, directory.State.Level, timeout, cancellation).ConfigureAwait(false);
         return new(directory.ClusterName, report.State, report.Site);
     }

@@ -29,7 +29,7 @@ internal static class PartialDirectories
 
     public static async Task<LinkState> LinksAsync(
         this NodeQuestions nodes, ClusterDirectory directory, TimeSpan timeout, CancellationToken cancellation) =>
-        directory.State is not { LacksMoves: true, Level: >= FeatureLevel.V060 } state ? directory.State.Links
+        directory.State is not { LacksLinks: true } state ? directory.State.Links
         : (await nodes.AskLinksAsync(state.Members[directory.Node].Address, new LinkReportRequest(true), timeout, cancellation)
             .ConfigureAwait(false)).State;
 }

@@ -36,6 +36,9 @@ public sealed record ClusterState(
     /// </summary>
     internal bool LacksMoves { get; init; }
 
+    /// <summary>The cluster may have links that this state does not show.</summary>
+    internal bool LacksLinks => LacksMoves && Level >= FeatureLevel.V060;
+
     internal LinkState Links { get; init; } = LinkState.Empty;
 
     /// <summary>Empty below feature level 0.7.0.</summary>
