@@ -92,7 +92,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals, _mismatches);
         _reconcilers = Reconcilers.Of(settings, engine, saved, Context.System.Scheduler);
         _newStore = new NewStore(engine, isRestart: past is not null);
-        _rollCalls = new RollCaller(this, settings, engine, Context, isNew: past is null);
+        _rollCalls = new RollCaller(this, settings, engine, Context, saved);
+        _view = _view with { State = _rollCalls.Start(_view.State) };
         _clocks = new Clocks(self.Id, settings.Clock, Context.System.Scheduler, Context.Parent, _log);
         _names.Start(past);
     }
@@ -298,7 +299,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             SendDelta(marks, null);
         }
         if (delta.Difference.Members.GetValueOrDefault(_self.Id)?.Incarnation > _self.Incarnation) _newStore.MetFormerLife();
-        Change(GossipExchange.Accept(_view.State, delta.From.Node, _names.WithoutNamesake(delta.Difference)));
+        Change(_rollCalls.Meet(
+            GossipExchange.Accept(_view.State, delta.From.Node, _names.WithoutNamesake(delta.Difference))));
         if (_life.IsServing && !_isStoreOld && !delta.Difference.Entries.IsEmpty) _rollCalls.Step();
     }
 

@@ -11,7 +11,7 @@ namespace Dynamo.Actors.Gossip;
 /// <param name="isRestart">The store has a cluster state, so gossip can no longer tell the two apart.</param>
 internal sealed class NewStore(IStorageEngine engine, bool isRestart)
 {
-    private readonly bool _wasUndecided = engine.Gaps is { IsNewStore: true, IsEmpty: false };
+    private readonly bool _wasUndecided = engine.Gaps.IsUndecided;
     private bool _isReplacement = isRestart;
 
     /// <summary>
@@ -19,7 +19,7 @@ internal sealed class NewStore(IStorageEngine engine, bool isRestart)
     /// starts as on its first day, so that founders which are restarted before they meet report no loss.
     /// </summary>
     public static ClusterState ForgetLonelyLife(ClusterState saved, IStorageEngine engine) =>
-        engine.Gaps is { IsNewStore: true, IsEmpty: false } && saved.Members.Count == 1 && !Completeness.KnowsMajority(saved)
+        engine.Gaps.IsUndecided && saved.Members.Count == 1 && !Completeness.KnowsMajority(saved)
             ? saved with { Members = saved.Members.Clear() } : saved;
 
     /// <summary>A peer knows an earlier life of this node.</summary>

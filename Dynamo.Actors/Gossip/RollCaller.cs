@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
+using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -33,20 +34,25 @@ internal sealed class RollCaller
     private readonly IActorRef _gossiper;
     private readonly long _intervalMs;
     private readonly bool _isNew;
+    private readonly StoreHistory? _history;
     private AnswerLog _log;
+    private Task _marking = Task.CompletedTask;
+    private bool _hasMetPeer;
     private long _answeredAtMs;
     private long _nextAnswerMs;
     private bool _owesAnswer;
     private bool _isSyncing;
 
-    /// <param name="isNew">The store had no state when the node started.</param>
-    public RollCaller(IGossipNode node, DynamoSettings settings, IStorageEngine engine, IActorContext gossiper, bool isNew)
+    /// <param name="saved">The state with which the store was opened.</param>
+    public RollCaller(
+        IGossipNode node, DynamoSettings settings, IStorageEngine engine, IActorContext gossiper, ClusterState saved)
     {
-        (_node, _settings, _engine, _isNew) = (node, settings, engine, isNew);
+        (_node, _settings, _engine, _isNew) = (node, settings, engine, !saved.Members.ContainsKey(node.Self.Id));
+        _history = engine.IsVolatile ? null : new(node.Self.Id, saved);
         (_gossiper, _system) = (gossiper.Self, gossiper.System);
         _intervalMs = (long)settings.Tombstones.Grace.TotalMilliseconds / CallsPerGrace;
         _answeredAtMs = node.NowMs;
-        _log = engine.IsCopy ? AnswerLog.Empty with { IsTrusted = true }
+        _log = engine.IsCopy ? AnswerLog.Empty with { Founding = Calls.Stamp.Founding, IsTrusted = true }
             : SavedState.Load(engine, settings, LogName, AnswerLog.Read) ?? AnswerLog.Empty;
         // The store has deleted the operator's mark, and the node may restart before it meets its peers.
         if (engine.IsCopy) _ = engine.SetMetaAsync(LogName, _log.ToBytes());
@@ -68,6 +74,27 @@ internal sealed class RollCaller
 
     private RollCalls Calls => new(_node.State);
 
+    private long WallMs => _system.Scheduler.Now.ToUnixTimeMilliseconds();
+
+    // A marked copy that has answered no call since.
+    private bool IsFreshCopy => _history is not null && _log is { IsTrusted: true, Last: null };
+
+    /// <summary>The state with which the node begins to gossip.</summary>
+    public ClusterState Start(ClusterState saved) => IsFreshCopy ? RollCalls.Forget(saved) : saved;
+
+    /// <summary>Compares the store with a state that was merged from a peer's.</summary>
+    /// <returns>The state to adopt.</returns>
+    public ClusterState Meet(ClusterState merged)
+    {
+        (var isFirst, _hasMetPeer) = (!_hasMetPeer, true);
+        if (_history is null) return merged;
+        var isOld = IsStoreOld(merged);
+        if (isFirst && !isOld && !_engine.IsCopy && _history.IsSuperseded(_node.State, merged))
+            _marking = _engine.MarkAsOldCopyAsync();
+        return (isFirst || isOld) && PossibleLoss.WasAcceptedWithout(_node.State, merged)
+            ? PossibleLoss.Record(merged, $"returned {_node.Self.Id} {WallMs}") : merged;
+    }
+
     // A new store has no founding id yet, like a cluster that was founded before 0.6.0.
     public bool IsStoreOld(ClusterState merged) =>
         !_log.IsTrusted && !(_isNew && Calls.Stamp == default) && new RollCalls(merged).IsOld(Calls.Stamp);
@@ -75,10 +102,13 @@ internal sealed class RollCaller
     /// <summary>Begins a call if one is due, and answers the latest.</summary>
     public void Step()
     {
-        var nextCallMs = _answeredAtMs + (_intervalMs * Math.Max(1, _node.State.Present.Count() / MembersPerInterval));
-        if ((_engine.Tombstones > 0 || _log.IsTrusted) && _node.NowMs >= nextCallMs && !_isSyncing && Calls.MayBegin)
-            _node.Change(_node.State.With(Calls.Begin()));
-        _owesAnswer = !_isSyncing && !Calls.HasAnswered(_node.Self.Id);
+        if (_marking.IsFaulted) _marking = _engine.MarkAsOldCopyAsync();
+        // A replaced store must say so before its first answer.
+        if (_engine.Gaps.IsUndecided || !_marking.IsCompleted) return;
+        if (_history is not null) _node.Change(_history.Update(_node.State, _engine.Gaps, _engine.SetAside > 0));
+        if (DueCall() is { } call) _node.Change(_node.State.With(call));
+        _owesAnswer = !_isSyncing && !Calls.HasAnswered(_node.Self.Id)
+            && Calls.MayAnswer(_node.Self.Id, isFull: _engine.Space.Refusal is not null);
         Tick();
     }
 
@@ -102,6 +132,16 @@ internal sealed class RollCaller
         _log = log;
         _node.Change(_node.State.With(Calls.Answer(_node.Self.Id, call, synced.Vouch)));
         return true;
+    }
+
+    private TaggedEntries? DueCall()
+    {
+        var members = _node.State.Present.Count();
+        // A running cluster would have told the copy its calls.
+        if (IsFreshCopy && _node.State.Level >= FeatureLevel.V090 && Calls.Stamp.Call == 0)
+            return _hasMetPeer || members == 1 ? Calls.BeginRecovery(_log.Founding, WallMs) : null;
+        var isTime = _node.NowMs >= _answeredAtMs + (_intervalMs * Math.Max(1, members / MembersPerInterval));
+        return (_engine.Tombstones > 0 || _log.IsTrusted) && isTime && !_isSyncing && Calls.MayBegin ? Calls.Begin() : null;
     }
 
     // The sync comes last, so that no crash loses a hint that the vouch names.

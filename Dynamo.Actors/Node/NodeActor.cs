@@ -48,6 +48,7 @@ namespace Dynamo.Actors.Node;
 ///             /feeds        serves the polls and reads of feed consumers
 ///             /feed-keeper  builds the feed indexes, and measures the age of their tombstones
 ///             /upkeep       compacts the store and reports bucket sizes, for an operator
+///             /old-records  guards, counts, restores and discards the records that an old store has set aside
 ///             /stop-leases  grants the leases that keep two nodes from stopping at once
 ///             /snapshots    fixes what the store holds, for a backup that reads it
 /// /system/receptionist      the entry point for clients
@@ -94,7 +95,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         _failures = new ActorFailures(self.Id);
         _storeFailures = new StoreFailures(_log);
         _storeDamage = new StoreDamage(self.Id, _log);
-        _losses = new LossRecord(engine, _log);
+        _losses = new LossRecord(self.Id, engine, _log);
         _startedAt = Context.System.Scheduler.MonotonicClock;
     }
 
@@ -218,7 +219,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace, _losses)));
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
         var refill = Start(NodePaths.Refill, CompletenessActor.Props(_settings, _engine, _losses, new RollbackWatch(_self.Id, _engine)));
-        var upkeep = Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace, _settings.Bucket)));
+        var oldRecords = Start("old-records", NearStore(OldRecordsActor.Props(_settings, _engine, _losses, _pace)));
+        Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace, oldRecords)));
         Start(NodePaths.StopLeases, NearStore(
             StopLeaseActor.Props(_engine, Context.System.Scheduler.Now.ToUnixTimeMilliseconds(), NowMs)));
         var snapshots = Start(NodePaths.Snapshots, NearStore(
@@ -232,7 +234,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         ImmutableArray<IActorRef> listeners =
         [
             Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff,
-            snapshots, refill, links, feeds, feedKeeper, upkeep, _receptionist,
+            snapshots, refill, links, feeds, feedKeeper, oldRecords, _receptionist,
         ];
         Context.Watch(Context.ActorOf(
             Gossiper.Props(_settings, _self, _engine, random, _traffic, listeners)
@@ -327,8 +329,10 @@ public sealed class NodeActor : UntypedActor, IWithTimers
 
     private void OnView(ViewChanged changed)
     {
-        _last = changed;
         var state = changed.View.State;
+        if (StatusWarnings.OfPossibleLoss(state) is { } loss && loss != StatusWarnings.OfPossibleLoss(_last?.View.State))
+            _log.Error("{0}", loss);
+        _last = changed;
         _losses.Use(state);
         if (state.Members.GetValueOrDefault(_self.Id)?.Status == MemberStatus.Left) return;
         // The plan that removed this node may have lost to another one.
@@ -377,7 +381,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             .. _warnings, .. _siblingWarnings.All, .. _gauges.Links.Warnings, _engine.Warning, _storeDamage.Warning,
             StatusWarnings.OfHints(figures, _settings), StatusWarnings.OfMoves(_last?.View),
             StatusWarnings.OfRefills(_last is null ? null : Copies(_last.View)), StatusWarnings.OfLosses(_losses.UpToN),
-            StatusWarnings.OfSetAside(_self.Id, _engine.SetAside, hasLosses: !_losses.UpToN.IsEmpty),
+            StatusWarnings.OfSetAside(_self.Id, _engine.SetAside, _last?.View.State, hasLosses: !_losses.UpToN.IsEmpty),
+            StatusWarnings.OfPossibleLoss(_last?.View.State),
             StatusWarnings.OfFounders(_last?.View.State), StatusWarnings.OfZones(_last?.View.State, _settings),
             StatusWarnings.OfPlan(_last?.View),
             .. AccessWarnings.Of(Context.System, _last?.View.State, _settings.Cluster.Name),

@@ -4,6 +4,7 @@ using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Links;
+using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
@@ -69,6 +70,9 @@ internal sealed class NodeGauges : IDisposable
             now => now.Copies.Refilling.Count());
         Show("dynamo.partitions.lost", "{partition}", "Partitions that had no complete replica left, until the loss is accepted.",
             now => now.Copies.Losses.Count);
+        Show("dynamo.loss.possible", "{condition}",
+            "1 from the replacement of several stores at once until the loss is accepted.",
+            now => PossibleLoss.Stands(now.View.State) ? 1 : 0);
         _meter.CreateObservableGauge(
             "dynamo.datacenter.incomplete", OfSite, "{condition}",
             "1 while a condition holds: seeding, lost, given-up or held.");

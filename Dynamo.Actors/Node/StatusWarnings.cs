@@ -1,6 +1,7 @@
 using Dynamo.Actors.Coordinator;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Transfers;
+using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Replicas;
@@ -71,10 +72,17 @@ internal static class StatusWarnings
             + $"had no complete replica left, so buckets with N <= {lost.Values.Max()} may have lost writes there. "
             + "The remaining data is served: restore a backup for the rest, then run 'dynamo admin accept-losses'";
 
-    public static string? OfSetAside(NodeId self, long records, bool hasLosses) => records == 0 ? null
+    public static string? OfPossibleLoss(ClusterState? state) =>
+        state is not null && PossibleLoss.Stands(state) ? PossibleLoss.Warning : null;
+
+    public static string? OfSetAside(NodeId self, long records, ClusterState? state, bool hasLosses) => records == 0 ? null
         : $"the store was an old copy, and {records} records are set aside because some may have been deleted since. "
-            + (hasLosses ? "They may be the only copy of the lost partitions: " : "")
-            + $"'dynamo admin old-records {self}' serves them again with --restore, or deletes them with --discard";
+            + (state is not { Level: >= FeatureLevel.V090 }
+                ? (hasLosses ? "They may be the only copy of the lost partitions: " : "")
+                    + $"'dynamo admin old-records {self}' serves them again with --restore, or deletes them with --discard"
+                : OnlyCopies.AreAt(state, self)
+                ? $"They may be the only copy of acknowledged writes, so the node cannot leave: {OnlyCopies.Remedy(self)}"
+                : $"'dynamo admin old-records {self}' counts those that no replica has; then use --restore or --discard");
 
     // A 0.5.0 peer keeps its former replicas for as long as a warning starts with "backfilling ".
     public static string? OfMoves(ClusterView? view)

@@ -23,10 +23,19 @@ internal sealed class SetAsideRecords(IStorageEngine engine, DamagedRecords dama
     /// <summary>Anti-entropy and handoff bring restored records to their other owners.</summary>
     public async Task<SetAsidePage> RunAsync(SetAsideOrder order, Func<StorageKey, ConflictMode> modeOf)
     {
-        var page = Page(RecordKey.SetAside, order.After);
-        ImmutableArray<StoredRecord> chosen = [.. page.Where(held => order.Bucket == "" || held.Key.Bucket == order.Bucket)];
+        var (chosen, last) = Read(order.Bucket, order.After);
         await engine.WriteAsync([.. order.Restores ? Merges(chosen, null, modeOf) : [], .. Drops(chosen, RecordKey.SetAside)]);
-        return new SetAsidePage(chosen.Length, LastOf(page));
+        return new SetAsidePage(chosen.Length, last);
+    }
+
+    /// <param name="bucket">Empty: all buckets.</param>
+    /// <returns>
+    /// The bucket's share of the next page of set-aside records, and the page's last key; null: none is left.
+    /// </returns>
+    public (ImmutableArray<StoredRecord> Records, StorageKey? Last) Read(string bucket, StorageKey? after)
+    {
+        var page = Page(RecordKey.SetAside, after);
+        return ([.. page.Where(held => bucket == "" || held.Key.Bucket == bucket)], LastOf(page));
     }
 
     private static StorageKey? LastOf(IReadOnlyList<StoredRecord> page) => page is [.., var last] ? last.Key : null;

@@ -1,30 +1,25 @@
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Background;
-using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
-using Dynamo.Core.Buckets;
-using Dynamo.Core.Membership;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Storage;
 
 /// <summary>Serves an operator's requests about the store: compaction, move rate, bucket sizes, records set aside.</summary>
-internal sealed class UpkeepActor(IStorageEngine engine, BackgroundPace pace, BucketOptions defaults) : UntypedActor
+internal sealed class UpkeepActor(IStorageEngine engine, BackgroundPace pace, IActorRef oldRecords) : UntypedActor
 {
     private const int BucketsPerPage = 1000;
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly SetAsideRecords _setAside = new(engine, new DamagedRecords(Context.Parent));
-    private ClusterState _state = ClusterState.Empty;
     private bool _isCompacting;
     private long _compactions;
     private string _failure = "";
 
-    public static Props Props(IStorageEngine engine, BackgroundPace pace, BucketOptions defaults) =>
-        Akka.Actor.Props.Create(() => new UpkeepActor(engine, pace, defaults));
+    public static Props Props(IStorageEngine engine, BackgroundPace pace, IActorRef oldRecords) =>
+        Akka.Actor.Props.Create(() => new UpkeepActor(engine, pace, oldRecords));
 
     protected override void OnReceive(object message)
     {
@@ -35,8 +30,7 @@ internal sealed class UpkeepActor(IStorageEngine engine, BackgroundPace pace, Bu
                 Reply(() => new BucketSizesPage([.. engine.BucketSizes(asked.After, BucketsPerPage)]));
                 break;
             case ItemsHeldQuery: Sender.Tell(new ItemsHeld(engine.HasItems)); break;
-            case SetAsideOrder order: Run(order, _state); break;
-            case ViewChanged changed: _state = changed.View.State; break;
+            case SetAsideOrder or SetAsideQuery: oldRecords.Forward(message); break;
             case Compacted done: (_isCompacting, _compactions, _failure) = (false, _compactions + 1, done.Failure); break;
             default: Unhandled(message); break;
         }
@@ -59,18 +53,6 @@ internal sealed class UpkeepActor(IStorageEngine engine, BackgroundPace pace, Bu
         }
         if (asked != new UpkeepRequest()) ChangeLog.Add(Context.System, _log, Sender, asked, state);
         return state;
-    }
-
-    private void Run(SetAsideOrder order, ClusterState state)
-    {
-        if (state.Ring.To.IsNone)
-        {
-            Sender.Tell(new AdminRefused("the node is starting"));
-            return;
-        }
-        if (order.After is null) ChangeLog.Add(Context.System, _log, Sender, order, order);
-        _setAside.RunAsync(order, key => state.ModeOf(key, defaults))
-            .PipeTo(Sender, failure: e => new AdminRefused(e.GetBaseException().Message));
     }
 
     private void Reply(Func<IWireMessage> answer)

@@ -34,6 +34,7 @@ internal static class ChangeLog
         CommitWhenPossible commit => $"{InWords(commit.Plan)} --when-possible",
         ClearChanges => "clear",
         AcceptLosses => "accept-losses",
+        ForcedDiscard old => $"old-records --discard --yes {old.Bucket}".TrimEnd(),
         SetAsideOrder old => $"old-records --{(old.Restores ? "restore" : "discard")} {old.Bucket}".TrimEnd(),
         CommitPlan commit => $"commit {commit.PlanId:x16}",
         UpkeepRequest upkeep => upkeep.Compact ? "compact" : $"rate {upkeep.MoveRate} bytes/s",

@@ -3,6 +3,7 @@ using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
@@ -36,6 +37,7 @@ internal sealed class CompletenessActor(DynamoSettings settings, IStorageEngine 
             case GapsRequest: Sender.Tell(new GapsReport(engine.Store, engine.Gaps, !losses.UpToN.IsEmpty)); break;
             case CommitNote note: Sender.Tell(rollbacks.Remember(note)); break;
             case AcceptLosses accept: Accept(accept); break;
+            case ChangeState: break;
             default: base.OnReceive(message); break;
         }
     }
@@ -43,6 +45,7 @@ internal sealed class CompletenessActor(DynamoSettings settings, IStorageEngine 
     protected override void OnStep()
     {
         SendNotes();
+        if (!ReferenceEquals(losses.Into(_view.State), _view.State)) Context.Parent.Tell(new ChangeState(losses.Into));
         var gaps = engine.Gaps;
         if (!new Completeness(_view, settings.Bucket, gaps).MayCloseAll) Rest();
         else Await(engine.CloseGapAsync(KeyRange.All.First, KeyRange.All.Last, gaps.Generation), Rest, _ => Rest());
@@ -61,12 +64,12 @@ internal sealed class CompletenessActor(DynamoSettings settings, IStorageEngine 
     private void Accept(AcceptLosses request)
     {
         var (system, sender, accepted) = (Context.System, Sender, new LossesAccepted(losses.UpToN.Count));
-        var closed = _view.State.Site.Close(MarkKind.Fill, MarkStage.Lost);
-        var seedings = closed == _view.State.Site ? Task.CompletedTask
-            : NodePaths.GossiperAt(system, _view.AddressOf(_view.Self)!.Value)
-                .Ask<ChangeState>(new ChangeState(state => state.With(closed)), settings.Request.Timeout);
+        // The store's record goes first, or the next step would gossip it again.
+        var (clearing, self) = (losses.ClearAsync(), _view.Self);
+        var change = new ChangeState(state =>
+            PossibleLoss.Accept(LostPartitions.Accept(state, self)).With(state.Site.Close(MarkKind.Fill, MarkStage.Lost)));
         Await(
-            Task.WhenAll(losses.ClearAsync(), seedings), () => Reply(accepted),
+            Task.WhenAll(clearing, Context.Parent.Ask<ChangeState>(change, settings.Request.Timeout)), () => Reply(accepted),
             e => Reply(new AdminRefused(e.GetBaseException().Message)));
 
         void Reply(IWireMessage response)

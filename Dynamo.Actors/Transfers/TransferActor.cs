@@ -9,6 +9,7 @@ using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Background;
 using Dynamo.Core.Feeds;
+using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -57,7 +58,7 @@ internal sealed class TransferActor : UntypedActor, IWithTimers
         _engine = engine;
         _replica = replica;
         _comparer = new SourceComparer(settings, antiEntropy, Context.System);
-        _losses = losses ?? new LossRecord(engine, _log);
+        _losses = losses ?? new LossRecord(settings.Node.Id, engine, _log);
         _pace = pace;
         var view = new ClusterView(settings.Node.Id, ClusterState.Empty, []);
         _owners = new Placement(view, settings.Bucket);
@@ -248,6 +249,12 @@ internal sealed class TransferActor : UntypedActor, IWithTimers
             await node.Ask<ChangeState>(
                 new ChangeState(state => FeedRules.Renew(state, commit.MajorityLost, _settings.Bucket)), _settings.Request.Timeout);
             _log.Warning("partition {0}: a majority of its replicas had lost data, so feed cursors expire", fill.Partition);
+        }
+        if (commit.ShowsPossibleLoss && !_engine.IsVolatile)
+        {
+            var cause = $"filled {_engine.Store} {fill.OwnGaps.Generation} {ring.Epoch}";
+            await node.Ask<ChangeState>(
+                new ChangeState(state => PossibleLoss.Record(state, cause)), _settings.Request.Timeout);
         }
         if (n > 0)
         {

@@ -65,42 +65,15 @@ public sealed partial class DynamoAdmin
             cluster.Directory, member => BucketSizesAsync(member, timeout, cancellation), cancellation,
             cluster.Present.Where(member => member.Status != MemberState.Joining).Select(member => member.Id));
 
-    /// <summary>Clears a node's record of partitions that lost every replica, so that backups succeed again.</summary>
+    /// <summary>
+    /// Clears a node's record of partitions that lost every replica, so that backups succeed again, and ends a possible
+    /// loss, so that tombstones are reaped again. Call it for every member.
+    /// </summary>
     /// <returns>The number of those partitions.</returns>
     /// <inheritdoc cref="StatusAsync"/>
     public async Task<int> AcceptLossesAsync(MemberInfo node, TimeSpan timeout, CancellationToken cancellation = default) =>
         (await _nodes.AskAsync<LossesAccepted>(node.Id, node.Address, NodePaths.Refill, AcceptLosses.Instance, timeout, cancellation)
             .ConfigureAwait(false)).Partitions;
-
-    /// <summary>Serves the records again that a node set aside as an old copy. Deleted keys may come back.</summary>
-    /// <param name="node">The node.</param>
-    /// <param name="bucket">Null: all buckets.</param>
-    /// <param name="timeout">Of each page of records. After a failure, call again for the rest.</param>
-    /// <param name="cancellation">Stops after the current page.</param>
-    /// <returns>The number of records.</returns>
-    /// <exception cref="DynamoException">The bucket's name is invalid, or the node did not respond or cannot write.</exception>
-    public Task<long> RestoreOldRecordsAsync(
-        MemberInfo node, string? bucket, TimeSpan timeout, CancellationToken cancellation = default) =>
-        RunSetAsideAsync(node, restores: true, bucket, timeout, cancellation);
-
-    /// <summary>Deletes the records that a node set aside as an old copy.</summary>
-    /// <inheritdoc cref="RestoreOldRecordsAsync"/>
-    public Task<long> DiscardOldRecordsAsync(
-        MemberInfo node, string? bucket, TimeSpan timeout, CancellationToken cancellation = default) =>
-        RunSetAsideAsync(node, restores: false, bucket, timeout, cancellation);
-
-    private async Task<long> RunSetAsideAsync(MemberInfo node, bool restores, string? bucket, TimeSpan timeout, CancellationToken stop)
-    {
-        if (bucket is not null && StorageKey.WhyNotBucket(bucket) is { } why) throw new DynamoBadRequestException(why);
-        // Without roll calls no store is found to be old, and the node may not know the request.
-        if ((await DirectoryAsync(node.Address, timeout, stop).ConfigureAwait(false)).State.Level < FeatureLevel.V080) return 0;
-        for (var (order, records) = (new SetAsideOrder(restores, bucket ?? "", null), 0L); ;)
-        {
-            var page = await AskUpkeepAsync<SetAsidePage>(node, order, timeout, stop).ConfigureAwait(false);
-            (order, records) = (order with { After = page.Last }, records + page.Records);
-            if (page.Last is null) return records;
-        }
-    }
 
     private Task<T> AskUpkeepAsync<T>(MemberInfo node, IWireMessage request, TimeSpan timeout, CancellationToken stop) =>
         _nodes.AskAsync<T>(node.Id, node.Address, NodePaths.Upkeep, request, timeout, stop);

@@ -37,7 +37,9 @@ internal readonly record struct SiteSerial(long Number, RollStamp RaisedAt, long
         {
             // A copy may predate the first number. Its peer may also be of an older release, so reaping must not wait for it.
             var serial = Of(state, self, peer) is { Number: > 0 } known ? known : new() { ConfirmedCall = long.MaxValue };
-            return (serial with { Number = serial.Number + nowMs, RaisedAt = new RollCalls(state).Stamp }).Into(merged, self, peer);
+            var latest = new RollCalls(state).Stamp;
+            return new SiteSerial(serial.Number + nowMs, latest, serial.Confirmed, serial.ConfirmedCallIn(latest.Founding))
+                .Into(merged, self, peer);
         });
 
     /// <summary>
@@ -45,9 +47,11 @@ internal readonly record struct SiteSerial(long Number, RollStamp RaisedAt, long
     /// </summary>
     public static Func<string, bool> MayReap(ClusterState state, string self)
     {
-        var due = new RollCalls(state).Completed - AnswerLog.CallsToReap;
+        var calls = new RollCalls(state);
+        var (due, founding) = (calls.Completed - AnswerLog.CallsToReap, calls.Stamp.Founding);
         var unaware = state.Links.PeersOf(self)
-            .Where(peer => Of(state, self, peer) is { Number: > 0 } serial && serial.ConfirmedCall <= due).ToArray();
+            .Where(peer => Of(state, self, peer) is { Number: > 0 } serial && serial.ConfirmedCallIn(founding) <= due)
+            .ToArray();
         return bucket => !unaware.Any(peer => state.Links.Shares(self, peer, bucket));
     }
 
@@ -69,6 +73,10 @@ internal readonly record struct SiteSerial(long Number, RollStamp RaisedAt, long
         for (var i = 0; i < fields.Length; i++) BinaryPrimitives.WriteInt64BigEndian(value.AsSpan(i * sizeof(long)), fields[i]);
         return state.With(state.Entries.With(EntryTag.SiteSerial, NameOf(peer, state.Links.PairOf(self, peer)), new(Number, value)));
     }
+
+    // The calls of a new founding start again at 1.
+    private long ConfirmedCallIn(long founding) =>
+        founding == RaisedAt.Founding || ConfirmedCall == long.MaxValue ? ConfirmedCall : 0;
 
     private static string NameOf(string peer, ulong pair) => $"{peer} {pair:x}";
 }

@@ -19,6 +19,9 @@ internal enum EntryTag
     /// <summary>By pair of linked sites: the lowest serial number that this site accepts from the other.</summary>
     SiteFloor = 4,
 
+    /// <summary>By node: it had set-aside records when it reached feature level 0.9.0.</summary>
+    SetAsideAtUpgrade = 5,
+
     /// <summary>By bucket: the generation of a linked site's feed setting that this site took without a new feed id.</summary>
     FeedAdopted = 10,
 
@@ -43,6 +46,21 @@ internal enum EntryTag
     /// <summary>By founding id, from feature level 0.9.0 on: see <see cref="Backup.Lineage"/>.</summary>
     FormerFounding = 18,
 
+    /// <summary>By cause, a flag that stays off once accepted: see <see cref="Losses.PossibleLoss"/>.</summary>
+    PossibleLoss = 19,
+
+    /// <summary>By node, a flag: its store was replaced or rolled back, and has not refilled yet.</summary>
+    StoreReplaced = 20,
+
+    /// <summary>By node and founding: a store of the node has passed for its first one.</summary>
+    FirstStore = 21,
+
+    /// <summary>By node: its <see cref="Losses.LostPartitions"/>.</summary>
+    LostPartitions = 22,
+
+    /// <summary>By node, a flag: see <see cref="Losses.OnlyCopies"/>.</summary>
+    OnlyCopies = 23,
+
     /// <summary>By credential and target, from feature level 0.9.0 on: see <see cref="Access.GrantEntries"/>.</summary>
     Grant = 30,
 
@@ -53,6 +71,9 @@ internal enum EntryTag
 /// <summary>A register: the higher version wins, then the greater bytes.</summary>
 internal readonly record struct TaggedEntry(long Version, ReadOnlyMemory<byte> Value = default)
 {
+    /// <summary>The state of a flag, whose version counts its changes.</summary>
+    public bool IsOn => Version % 2 == 1;
+
     public bool Follows(TaggedEntry other) =>
         Version != other.Version ? Version > other.Version : Value.Span.SequenceCompareTo(other.Value.Span) > 0;
 }
@@ -85,6 +106,12 @@ internal sealed class TaggedEntries
 
     public TaggedEntries With(EntryTag tag, string name, TaggedEntry entry) =>
         entry.Follows(this[tag, name]) ? new(_entries.SetItem((tag, name), entry)) : this;
+
+    public TaggedEntries WithFlag(EntryTag tag, string name, bool isOn) =>
+        this[tag, name] is var flag && flag.IsOn == isOn ? this : With(tag, name, new(flag.Version + 1));
+
+    /// <summary>Only for a state that has not been gossiped yet, because a merge brings the entries back.</summary>
+    public TaggedEntries Without(EntryTag tag) => new(_entries.RemoveRange(All(tag).Select(entry => (tag, entry.Name))));
 
     public TaggedEntries Merge(TaggedEntries other) =>
         other._entries.Aggregate(this, (merged, entry) => merged.With(entry.Key.Tag, entry.Key.Name, entry.Value));

@@ -1,4 +1,5 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Losses;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 
@@ -20,6 +21,8 @@ public static class Staging
                 throw new PlanException($"node {node} is {Word(member)} already");
             case ChangeKind.Leave when member.Status != MemberStatus.Up:
                 throw new PlanException($"node {node} is {Word(member)}: only one that is up can leave");
+            case ChangeKind.Leave when OnlyCopies.AreAt(state, node):
+                throw new PlanException(OnlyCopies.Refusal(node));
             case ChangeKind.Replace:
                 CheckReplacement(state, member, by);
                 break;

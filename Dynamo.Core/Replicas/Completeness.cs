@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -92,6 +93,22 @@ internal sealed class Completeness(ClusterView view, BucketOptions defaults, Sto
         // A founder that never started has lost nothing.
         StoreGaps GapsOf(NodeId node) => node == view.Self ? gaps : compared.GetValueOrDefault(node)
             ?? (view.State.Members.GetValueOrDefault(node) is { IsGone: true } ? StoreGaps.OfNewStore : StoreGaps.None);
+    }
+
+    /// <summary>
+    /// Whether a fill shows a <see cref="PossibleLoss"/>. Crashes alone do not: they leave no disk to put back.
+    /// </summary>
+    /// <inheritdoc cref="LostUpToN" path="/param"/>
+    public bool ShowsPossibleLoss(int partition, IReadOnlyDictionary<NodeId, StoreGaps> compared)
+    {
+        var (first, last) = view.Ring.Tokens(partition);
+        return PossibleLoss.AreTooMany(view.State, view.State.Quorums(defaults), partition, primaries =>
+            primaries.Any(IsReplaced) ? StoreGaps.MaxOverlap(Array.ConvertAll(primaries, GapsOf), first, last) : 0);
+
+        StoreGaps GapsOf(NodeId node) => node == view.Self ? gaps : compared.GetValueOrDefault(node, StoreGaps.None);
+
+        bool IsReplaced(NodeId node) =>
+            !GapsOf(node).IsEmpty && (GapsOf(node).IsReplaced || PossibleLoss.IsReplaced(view.State, node));
     }
 
     private bool HasGap(int partition) =>

@@ -65,6 +65,9 @@ public interface IStorageEngine : IDisposable
     /// <summary>The operator had marked the store as a copy when the node started.</summary>
     bool IsCopy => false;
 
+    /// <summary>The store ends with its process, so it never comes back.</summary>
+    bool IsVolatile => Name == "memory";
+
     /// <summary>True when an acknowledged write is on disk.</summary>
     bool IsSynced { get; }
 

@@ -24,6 +24,14 @@ public sealed class StoreGaps
     /// <summary>No gap has been opened since the one that the store was created with.</summary>
     public bool IsNewStore { get; }
 
+    /// <summary>
+    /// The gaps were opened for a store that replaces another, or is a copy. Not saved, and not sent to peers.
+    /// </summary>
+    public bool IsReplaced { get; private init; }
+
+    /// <summary>A new store that has yet to learn whether it replaces a lost one.</summary>
+    internal bool IsUndecided => IsNewStore && !IsEmpty;
+
     public bool IsEmpty => Ranges.IsEmpty;
 
     public bool Covers(Token token) => Overlaps(token, token);
@@ -50,12 +58,16 @@ public sealed class StoreGaps
             .Max(token => stores.Count(gaps => gaps.Covers(token)));
 
     public StoreGaps Open(Token first, Token last) =>
-        new([.. Without(first, last).Append((First: first, Last: last)).Order()], Generation + 1, isNewStore: false);
+        new([.. Without(first, last).Append((First: first, Last: last)).Order()], Generation + 1, isNewStore: false)
+        {
+            IsReplaced = IsUndecided || (IsReplaced && !IsEmpty),
+        };
 
-    public StoreGaps OpenAll() => Open(KeyRange.All.First, KeyRange.All.Last);
+    /// <summary>For a store that turns out to be a copy.</summary>
+    public StoreGaps OpenAll() => new(OfNewStore.Ranges, Generation + 1, isNewStore: false) { IsReplaced = true };
 
     public StoreGaps Close(Token first, Token last) =>
-        Overlaps(first, last) ? new([.. Without(first, last)], Generation, IsNewStore) : this;
+        Overlaps(first, last) ? new([.. Without(first, last)], Generation, IsNewStore) { IsReplaced = IsReplaced } : this;
 
     public static StoreGaps Read(ByteReader from)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -10,10 +11,12 @@ namespace Dynamo.Core.Tombstones;
 /// </summary>
 internal sealed class RollCalls(ClusterState state)
 {
+    // The value of each call of a founding that a recovery began.
+    private static readonly byte[] OfRecovery = [1];
+
     /// <summary>The latest call. When two foundings have met, the calls of the later one go on.</summary>
-    public RollStamp Stamp { get; } = state.Entries.All(EntryTag.RollCall).LastOrDefault() is ({ } name, var call)
-        && long.TryParse(name, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var founding)
-            ? new(founding, call.Version) : new(state.Header.FoundingId, 0);
+    public RollStamp Stamp { get; } =
+        LatestCalls(state).Select(call => call.Stamp).LastOrDefault(new RollStamp(state.Header.FoundingId, 0));
 
     /// <summary>The members that have yet to answer the latest call.</summary>
     public IEnumerable<NodeId> Awaited => Members.Where(member => !HasAnswered(member));
@@ -28,14 +31,39 @@ internal sealed class RollCalls(ClusterState state)
     private IEnumerable<NodeId> Members => state.Holders.Select(member => member.Id).Union(state.RingMembers)
         .Union(state.Members.Keys.Where(node => state.IsGone(node) && !state.IsGoneForGood(node)));
 
+    /// <summary>A marked copy may be from another history, so its calls must judge no store.</summary>
+    public static ClusterState Forget(ClusterState saved) => saved.Level < FeatureLevel.V090 ? saved
+        : saved with { Entries = saved.Entries.Without(EntryTag.RollCall).Without(EntryTag.RollAnswer) };
+
+    /// <summary>
+    /// Answers make a node's former store old, so they wait while that store may hold the only copy of a write: during the
+    /// refill of its replacement, and during a possible loss.
+    /// </summary>
+    /// <param name="isFull">The node's disk is full, so its refill may depend on reaping.</param>
+    public bool MayAnswer(NodeId node, bool isFull) =>
+        !PossibleLoss.Stands(state) && (isFull || !PossibleLoss.IsReplaced(state, node));
+
     public bool HasAnswered(NodeId node) =>
         state.Entries[EntryTag.RollAnswer, NameOf(Stamp, node)].Version >= Stamp.Call;
 
     /// <summary>Whether a store with this stamp may hold values whose tombstones are gone.</summary>
-    public bool IsOld(RollStamp store) =>
-        state.Entries[EntryTag.RollCall, NameOf(store)].Version - store.Call > RollStamp.MaxLag;
+    /// <remarks>To a recovery, every store of an earlier founding is at call 0.</remarks>
+    public bool IsOld(RollStamp store) => LatestCalls(state).Any(latest => latest.Stamp.Founding == store.Founding
+        ? latest.Stamp.Call - store.Call > RollStamp.MaxLag
+        : latest.IsOfRecovery && latest.Stamp.Founding > store.Founding && latest.Stamp.Call > RollStamp.MaxLag);
 
-    public TaggedEntries Begin() => state.Entries.With(EntryTag.RollCall, NameOf(Stamp), new(Stamp.Call + 1));
+    public TaggedEntries Begin() => state.Entries.With(
+        EntryTag.RollCall, NameOf(Stamp), state.Entries[EntryTag.RollCall, NameOf(Stamp)] with { Version = Stamp.Call + 1 });
+
+    /// <summary>Begins the first call of a new founding, for copies that have found no running cluster.</summary>
+    /// <param name="forgotten">
+    /// The founding of the copy's calls. The new one sorts above it, whatever the clock says.
+    /// </param>
+    public TaggedEntries BeginRecovery(long forgotten, long nowMs)
+    {
+        var first = new RollStamp(Math.Max(nowMs, Math.Max(forgotten, Stamp.Founding) + 1), 1);
+        return state.Entries.With(EntryTag.RollCall, NameOf(first), new(first.Call, OfRecovery));
+    }
 
     /// <param name="saved">The node has synced a state with this stamp.</param>
     public TaggedEntries Answer(NodeId node, RollStamp saved, Vouch? vouch = null) =>
@@ -53,6 +81,16 @@ internal sealed class RollCalls(ClusterState state)
             vouches.Add((member, vouch.Held));
         }
         return [.. vouches];
+    }
+
+    // One for each founding, in their order.
+    private static IEnumerable<(RollStamp Stamp, bool IsOfRecovery)> LatestCalls(ClusterState state)
+    {
+        foreach (var (name, call) in state.Entries.All(EntryTag.RollCall))
+        {
+            if (long.TryParse(name, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var founding))
+                yield return (new(founding, call.Version), !call.Value.IsEmpty);
+        }
     }
 
     // Fixed width, so that names sort like foundings.

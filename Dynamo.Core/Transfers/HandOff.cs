@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Dynamo.Core.AntiEntropy;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -182,7 +183,8 @@ public sealed class HandOff(ClusterView view, BucketOptions bucket, TimeSpan dro
     // After a look at all partitions. Until others have heard of the last change, they may still send writes here.
     private bool HasHandedAllOff(TimeSpan now) =>
         IsLeaving && !View.Ring.IsNone && View.State.Ring.IsSettled && View.Ring.PartitionsOwnedBy(View.Self) == 0
-        && now - _changedAt >= dropDelay && _waiting.Count == 0 && !holdings.HasHints;
+        && now - _changedAt >= dropDelay && _waiting.Count == 0 && !holdings.HasHints
+        && !OnlyCopies.AreAt(View.State, View.Self);
 
     // ---- giving the keys of a moving bucket to their owners
 

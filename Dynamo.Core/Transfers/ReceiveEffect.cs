@@ -31,7 +31,10 @@ public abstract record ReceiveEffect
         /// <summary>Each N whose feeds must first expire their cursors.</summary>
         internal ImmutableArray<int> MajorityLost { get; init; } = [];
 
-        internal bool HasLoss => LostUpToN > 0 || !MajorityLost.IsEmpty;
+        /// <inheritdoc cref="Replicas.Completeness.ShowsPossibleLoss" path="/summary"/>
+        internal bool ShowsPossibleLoss { get; init; }
+
+        internal bool HasLoss => LostUpToN > 0 || ShowsPossibleLoss || !MajorityLost.IsEmpty;
     }
 
     /// <summary>Take the next step after the usual pause.</summary>

@@ -223,6 +223,7 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
         new(fill, copies.LostUpToN(fill.Partition, fill.Cause, fill.SourceGaps))
         {
             MajorityLost = _view.State.Feeds().Any() ? copies.MajorityLost(fill.Partition, fill.SourceGaps) : [],
+            ShowsPossibleLoss = copies.ShowsPossibleLoss(fill.Partition, fill.SourceGaps),
         };
 
     private void Finish(IncomingPartition incoming, List<ReceiveEffect> effects)

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Losses;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Wire;
 
@@ -5,7 +7,17 @@ namespace Dynamo.Protocol;
 
 /// <summary>Restores or discards the next page of the records that an old store has set aside. Since 0.8.0.</summary>
 /// <param name="Bucket">Empty: all buckets.</param>
-internal sealed record SetAsideOrder(bool Restores, string Bucket, StorageKey? After) : IWireMessage;
+internal record SetAsideOrder(bool Restores, string Bucket, StorageKey? After) : IWireMessage;
+
+/// <summary>Level 0.9.0: discards the next page, even if it may hold the only copy of a write.</summary>
+internal sealed record ForcedDiscard(string Bucket, StorageKey? After) : SetAsideOrder(Restores: false, Bucket, After);
+
+/// <summary>Level 0.9.0: compares the next page of set-aside records with their replicas.</summary>
+/// <param name="Bucket">Empty: all buckets.</param>
+internal sealed record SetAsideQuery(string Bucket, StorageKey? After) : IWireMessage;
+
+/// <param name="Last">Null: no page follows.</param>
+internal sealed record SetAsideCounts(ImmutableArray<OldRecordCount> Buckets, StorageKey? Last) : IWireMessage;
 
 /// <param name="Last">Null: no page follows.</param>
 internal sealed record SetAsidePage(int Records, StorageKey? Last) : IWireMessage;
@@ -15,9 +27,12 @@ internal static class SetAsideCodec
     public static void Write(ByteWriter to, SetAsideOrder m)
     {
         to.Bool(m.Restores);
-        to.Text(m.Bucket);
-        to.MaybeKey(m.After);
+        WritePosition(to, m.Bucket, m.After);
     }
+
+    public static void Write(ByteWriter to, ForcedDiscard m) => WritePosition(to, m.Bucket, m.After);
+
+    public static void Write(ByteWriter to, SetAsideQuery m) => WritePosition(to, m.Bucket, m.After);
 
     public static SetAsideOrder ReadOrder(ref ByteReader from) => new(from.Bool(), from.Text(), from.MaybeKey());
 
@@ -28,4 +43,25 @@ internal static class SetAsideCodec
     }
 
     public static SetAsidePage ReadPage(ref ByteReader from) => new(from.Int(), from.MaybeKey());
+
+    public static void Write(ByteWriter to, SetAsideCounts m)
+    {
+        to.List(m.Buckets, count =>
+        {
+            to.Text(count.Bucket);
+            to.Count(count.Records);
+            to.Count(count.Uncovered);
+        });
+        to.MaybeKey(m.Last);
+    }
+
+    public static SetAsideCounts ReadCounts(ref ByteReader from) =>
+        new(from.List(3, static (ref count) => new OldRecordCount(count.Text(), count.Count(), count.Count())),
+            from.MaybeKey());
+
+    private static void WritePosition(ByteWriter to, string bucket, StorageKey? after)
+    {
+        to.Text(bucket);
+        to.MaybeKey(after);
+    }
 }

@@ -39,7 +39,8 @@ internal sealed class GroupCommit
         Queue = new CommitQueue(options);
         _repairer = new Repairer(backend, Queue, options.Log);
         OpenedAt = (_state.Id, _state.Commits);
-        if (options.IsCopy || options.MayHaveLostTail(_state)) OpenGap(KeyRange.All);
+        if (options.IsCopy) _state = _state with { Gaps = _state.Gaps.OpenAll() };
+        else if (options.MayHaveLostTail(_state)) OpenGap(KeyRange.All);
         _metrics = options.IsDurable ? new CommitMetrics(Queue) : null;
         Resume(keepsId: _state.IsClean && !options.IsCopy);
     }

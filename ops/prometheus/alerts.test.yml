@@ -15,6 +15,7 @@ tests:
       - { series: 'dynamo_store_refusing{node="n1"}', values: "0x60" }
       - { series: 'dynamo_partitions_refilling{node="n1"}', values: "200-1x60" }
       - { series: 'dynamo_partitions_lost{node="n1"}', values: "0x60" }
+      - { series: 'dynamo_loss_possible{node="n1"}', values: "0x60" }
       - { series: 'dynamo_store_disk_free_bytes{node="n1"}', values: "900x60" }
       - { series: 'dynamo_store_disk_reserve_bytes{node="n1"}', values: "100x60" }
       - { series: 'dynamo_store_disk_slow{node="n1"}', values: "0x60" }
@@ -64,6 +65,7 @@ tests:
       - { series: 'dynamo_store_refusing{node="n1"}', values: "1x90" }
       - { series: 'dynamo_partitions_refilling{node="n1"}', values: "7x90" }
       - { series: 'dynamo_partitions_lost{node="n1"}', values: "2x90" }
+      - { series: 'dynamo_loss_possible{node="n1"}', values: "1x90" }
       - { series: 'dynamo_store_disk_free_bytes{node="n1"}', values: "300x90" }
       - { series: 'dynamo_store_disk_reserve_bytes{node="n1"}', values: "100x90" }
       - { series: 'dynamo_store_disk_slow{node="n1"}', values: "1x90" }
@@ -109,6 +111,7 @@ tests:
           - { labels: '{alertname="DynamoStoreRefusesWrites"}', value: 1 }
           - { labels: '{alertname="DynamoRefillStalled"}', value: 1 }
           - { labels: '{alertname="DynamoDataLost"}', value: 1 }
+          - { labels: '{alertname="DynamoPossibleLoss"}', value: 1 }
           - { labels: '{alertname="DynamoTransferStuck"}', value: 1 }
           - { labels: '{alertname="DynamoRecoveryPointLags"}', value: 1 }
           - { labels: '{alertname="DynamoDatacenterIncomplete"}', value: 1 }

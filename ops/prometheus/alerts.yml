@@ -41,6 +41,12 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "{{ $value }} partitions of {{ $labels.node }} had no complete replica left" }
 
+      - alert: DynamoPossibleLoss
+        expr: dynamo_loss_possible > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.node }}: writes may be lost, and nothing is reaped until 'dynamo admin accept-losses'"
+
       - alert: DynamoStoreRefusesWrites
         expr: dynamo_store_refusing > 0
         labels: { severity: critical }

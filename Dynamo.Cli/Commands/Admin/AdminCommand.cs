@@ -11,7 +11,8 @@ internal static class AdminCommand
         BucketCommand.Create(), JoinCommand.Create(), LeaveCommand.Create(), ReplaceCommand.Create(), ForceRemoveCommand.Create(), PlanCommand.Create(),
         CommitCommand.Create(), ClearCommand.Create(), DrainCommand.Create(), BackupCommand.Create(), RestoreCommand.Create(),
         StoreCommands.Buckets(), DropBucketCommand.Create(), StoreCommands.Compact(), StoreCommands.Rate(),
-        StoreCommands.AcceptLosses(), StoreCommands.OldRecords(), LinkCommands.Link(), LinkCommands.Sync(), LinkCommands.Unlink(),
+        StoreCommands.AcceptLosses(), OldRecordsCommand.Make(), LinkCommands.Link(), LinkCommands.Sync(),
+        LinkCommands.Unlink(),
         LinkCommands.ForceUnlink(), CanStopCommand.Create(), ReadyCommand.Create(), SplitCommand.Create(),
         GrantCommands.Give(), GrantCommands.Revoke(), GrantCommands.List(), TopCommand.Create(),
     };

@@ -5,10 +5,11 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Losses;
 
 namespace Dynamo.Cli.Commands.Admin;
 
-/// <summary>`dynamo admin compact`, `rate`, `accept-losses`, `old-records` and `buckets`: requests to each node's store.</summary>
+/// <summary>`dynamo admin compact`, `rate`, `accept-losses` and `buckets`: requests to each node's store.</summary>
 internal static partial class StoreCommands
 {
     [GeneratedRegex(@"^(?<count>[0-9]{1,6}) ?(?<unit>[KMG])(?<binary>i?)B(/s)?$", RegexOptions.ExplicitCapture, -1)]
@@ -49,34 +50,20 @@ internal static partial class StoreCommands
     }
 
     public static Command AcceptLosses() => AdminCall.Make(
-        new Command("accept-losses", "Clears the record of lost partitions, which blocks backups. Restore first."),
-        call => EachAsync(call, [], async node =>
+        new Command("accept-losses", "Clears lost partitions, which block backups, and a possible loss. Restore first."),
+        async call =>
         {
-            var count = await call.Admin.AcceptLossesAsync(node, call.Timeout, call.Cancellation);
-            Print(call, node, $"{count} lost partitions accepted", json => json.WriteNumber("partitions", count));
-        }));
-
-    public static Command OldRecords()
-    {
-        var name = new Argument<string>("node") { Description = "The node whose status names records that are set aside." };
-        var restore = new Option<bool>("--restore") { Description = "Serve the records again. Deleted keys may come back." };
-        var discard = new Option<bool>("--discard") { Description = "Delete the records for good." };
-        var bucket = new Option<string?>("--bucket") { Description = "Only this bucket's records. Default: all buckets." };
-        var command = new Command("old-records", "Restores or discards the records that an old store has set aside.")
-        {
-            name, restore, discard, bucket,
-        };
-        return AdminCall.Make(command, call => call.Get(restore) == call.Get(discard)
-            ? throw new UsageException("give either --restore or --discard")
-            : EachAsync(call, [call.Get(name)!], async node =>
+            var wasPossible = PossibleLoss.Stands((await call.ClusterAsync()).Directory.State);
+            return await EachAsync(call, [], async node =>
             {
-                var count = await (call.Get(restore)
-                    ? call.Admin.RestoreOldRecordsAsync(node, call.Get(bucket), call.Timeout, call.Cancellation)
-                    : call.Admin.DiscardOldRecordsAsync(node, call.Get(bucket), call.Timeout, call.Cancellation));
-                var verb = call.Get(restore) ? "restored" : "discarded";
-                Print(call, node, $"{count} records {verb}", json => json.WriteNumber(verb, count));
-            }));
-    }
+                var count = await call.Admin.AcceptLossesAsync(node, call.Timeout, call.Cancellation);
+                Print(call, node, $"{count} lost partitions accepted{(wasPossible ? ", and the possible loss" : "")}", json =>
+                {
+                    json.WriteNumber("partitions", count);
+                    if (wasPossible) json.WriteBoolean("possibleLoss", value: true);
+                });
+            });
+        });
 
     public static Command Buckets() => AdminCall.Make(
         new Command("buckets", "Shows the keys and bytes of each bucket: the sums over all replicas, divided by n."),
@@ -108,7 +95,7 @@ internal static partial class StoreCommands
         : throw new UsageException($"expected a rate such as 500KiB, 200MiB or 1GiB (got '{text}')");
 
     // A node that fails does not keep the others from their turn.
-    private static async Task<int> EachAsync(AdminCall call, string[] names, Func<MemberInfo, Task> run)
+    public static async Task<int> EachAsync(AdminCall call, string[] names, Func<MemberInfo, Task> run)
     {
         var status = ExitCodes.Done;
         var cluster = await call.ClusterAsync();
@@ -129,7 +116,7 @@ internal static partial class StoreCommands
         return status;
     }
 
-    private static void Print(AdminCall call, MemberInfo node, string text, Action<Utf8JsonWriter> fields)
+    public static void Print(AdminCall call, MemberInfo node, string text, Action<Utf8JsonWriter> fields)
     {
         if (call.IsJson) JsonLine.Print((json => json.WriteString("node", node.Id.Name)) + fields);
         else Console.Out.WriteLine($"{node.Id}: {text}");

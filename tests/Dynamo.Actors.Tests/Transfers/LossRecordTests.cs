@@ -13,11 +13,11 @@ public sealed class LossRecordTests
     public async Task Losses_keep_their_tokens_through_a_split_that_happens_while_the_node_is_down()
     {
         using var engine = new MemoryEngine(new StoreId(1));
-        var before = new LossRecord(engine, NoLogger.Instance);
+        var before = new LossRecord(new("n1"), engine, NoLogger.Instance);
         before.Use(StateOf(partitions: 4));
         await before.AddAsync(partition: 1, count: 4, n: 2);
 
-        var after = new LossRecord(engine, NoLogger.Instance);
+        var after = new LossRecord(new("n1"), engine, NoLogger.Instance);
         after.Use(StateOf(partitions: 8));
         // A refill that began before the split.
         await after.AddAsync(partition: 3, count: 4, n: 3);

@@ -1,0 +1,81 @@
+using Dynamo.Core.Losses;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Protocol;
+
+namespace Dynamo.Client.Admin;
+
+public sealed partial class DynamoAdmin
+{
+    /// <summary>Serves the records again that a node set aside as an old copy. Deleted keys may come back.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="bucket">Null: all buckets.</param>
+    /// <param name="timeout">Of each page of records. After a failure, call again for the rest.</param>
+    /// <param name="cancellation">Stops after the current page.</param>
+    /// <returns>The number of records.</returns>
+    /// <exception cref="DynamoException">
+    /// The bucket's name is invalid, or the node did not respond or cannot write.
+    /// </exception>
+    public Task<long> RestoreOldRecordsAsync(
+        MemberInfo node, string? bucket, TimeSpan timeout, CancellationToken cancellation = default) =>
+        RunSetAsideAsync(node, bucket, new SetAsideOrder(Restores: true, bucket ?? "", null), timeout, cancellation);
+
+    /// <summary>Deletes the records that a node set aside as an old copy.</summary>
+    /// <exception cref="DynamoBadRequestException">The records may be the only copy of acknowledged writes.</exception>
+    /// <inheritdoc cref="RestoreOldRecordsAsync"/>
+    public Task<long> DiscardOldRecordsAsync(
+        MemberInfo node, string? bucket, TimeSpan timeout, CancellationToken cancellation = default) =>
+        RunSetAsideAsync(node, bucket, new SetAsideOrder(Restores: false, bucket ?? "", null), timeout, cancellation);
+
+    /// <summary>
+    /// Deletes the records that a node set aside, even if they may be the only copy of acknowledged writes.
+    /// </summary>
+    /// <inheritdoc cref="RestoreOldRecordsAsync"/>
+    public Task<long> ForceDiscardOldRecordsAsync(
+        MemberInfo node, string? bucket, TimeSpan timeout, CancellationToken cancellation = default) =>
+        RunSetAsideAsync(node, bucket, new ForcedDiscard(bucket ?? "", null), timeout, cancellation);
+
+    /// <summary>Compares the records that a node set aside with their replicas, and changes nothing.</summary>
+    /// <returns>One count for each bucket, by name.</returns>
+    /// <exception cref="DynamoException">The node did not respond, or the feature level is below 0.9.0.</exception>
+    /// <inheritdoc cref="RestoreOldRecordsAsync" path="/param"/>
+    public async Task<IReadOnlyList<OldRecordCount>> CountOldRecordsAsync(
+        MemberInfo node, string? bucket, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        if (await CheckAndGetLevelAsync(node, bucket, timeout, cancellation).ConfigureAwait(false) < FeatureLevel.V090)
+            throw new DynamoBadRequestException("counting old records needs feature level 0.9.0");
+        var sums = new SortedDictionary<string, OldRecordCount>(StringComparer.Ordinal);
+        for (var query = new SetAsideQuery(bucket ?? "", null); ;)
+        {
+            var page = await AskUpkeepAsync<SetAsideCounts>(node, query, timeout, cancellation).ConfigureAwait(false);
+            foreach (var (name, records, uncovered) in page.Buckets)
+            {
+                var sum = sums.GetValueOrDefault(name);
+                sums[name] = new(name, sum.Records + records, sum.Uncovered + uncovered);
+            }
+            if (page.Last is null) return [.. sums.Values];
+            query = query with { After = page.Last };
+        }
+    }
+
+    private async Task<FeatureLevel> CheckAndGetLevelAsync(
+        MemberInfo node, string? bucket, TimeSpan timeout, CancellationToken stop) =>
+        bucket is not null && StorageKey.WhyNotBucket(bucket) is { } why ? throw new DynamoBadRequestException(why)
+            : (await DirectoryAsync(node.Address, timeout, stop).ConfigureAwait(false)).State.Level;
+
+    private async Task<long> RunSetAsideAsync(
+        MemberInfo node, string? bucket, SetAsideOrder order, TimeSpan timeout, CancellationToken stop)
+    {
+        var level = await CheckAndGetLevelAsync(node, bucket, timeout, stop).ConfigureAwait(false);
+        // Without roll calls no store is found to be old, and the node may not know the request.
+        if (level < FeatureLevel.V080) return 0;
+        // Below this level, no discard needs consent.
+        if (level < FeatureLevel.V090) order = new(order.Restores, order.Bucket, null);
+        for (var records = 0L; ;)
+        {
+            var page = await AskUpkeepAsync<SetAsidePage>(node, order, timeout, stop).ConfigureAwait(false);
+            (order, records) = (order with { After = page.Last }, records + page.Records);
+            if (page.Last is null) return records;
+        }
+    }
+}
