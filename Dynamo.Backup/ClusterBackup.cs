@@ -7,6 +7,7 @@ using Dynamo.Client.Admin;
 using Dynamo.Core.Access;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
+using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
@@ -103,6 +104,7 @@ public sealed class ClusterBackup(
             Grants = GrantEntries.All(cluster.State.Entries).ToArray() is [_, ..] grants ? grants : null,
             DeniesByDefault = GrantEntries.DeniesByDefault(cluster.State.Entries),
             FormerFoundings = lineage.Former is [] ? null : lineage.Former,
+            FollowsPossibleLoss = PossibleLoss.IsSuspected(cluster.State, cluster.Defaults),
             Doubts = isInDoubt ? doubts : [],
             BucketDatacenters = site.Links.SitesByBucket(),
             Options = [.. cluster.State.BucketTable.Records.Keys.SelectMany(
@@ -115,6 +117,8 @@ public sealed class ClusterBackup(
         var name = await catalog.WriteAsync(backup, cancellation);
         List<string> warnings =
             [.. LifecycleWarnings.Of(catalog.Expires, parts.Archived, await target.ArchiveRulesAsync(cancellation))];
+        if (backup.FollowsPossibleLoss)
+            warnings.Add("status reports that writes may be lost, so pruning keeps the last backup from before");
         if (!backup.MayLackWrites && HasNewFormat(cluster) && !await TryAnnounceAsync(stores, admin.Nodes.Now - startedAt))
             warnings.Add("no node has confirmed this backup, so status may show the age of an older one");
         if (GrantKeeper.WhyUnreadable(cluster) is { } unreadable) warnings.Add($"{unreadable}, so the backup has none");

@@ -100,7 +100,9 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
             // A backup from before a restore lacks the restored data, so it never displaces that data's backups.
             var newer = own.Skip(at + 1).Select(b => b.Backup).Where(b => b.Lineage.Owns(backup.Lineage)).ToArray();
             var complete = newer.Count(b => !b.MayLackWrites);
-            return backup.IsInDoubt ? complete > 0 || newer.Count(b => b.IsInDoubt) >= MaxInDoubt : complete >= keep;
+            if (backup.IsInDoubt) return complete > 0 || newer.Count(b => b.IsInDoubt) >= MaxInDoubt;
+            var isLastBeforeLoss = !backup.FollowsPossibleLoss && newer.All(b => b.MayLackWrites || b.FollowsPossibleLoss);
+            return complete >= keep && !isLastBeforeLoss;
         }
     }
 }

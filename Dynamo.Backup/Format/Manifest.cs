@@ -102,6 +102,11 @@ public sealed record Manifest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<long>? FormerFoundings { get; init; }
 
+    /// <summary>The cluster reported a possible loss, so an older backup may hold writes that this one lacks.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool FollowsPossibleLoss { get; init; }
+
     /// <summary>With the revoked ones. Absent if the cluster has none.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -22,6 +22,25 @@ public sealed class SuccessorTests
     public void The_sweep_catches_a_name_that_stands_for_an_identity(string violation) => Assert.Contains(
         Violations(keep: 2, TargetMutation.FoundingsNotStored), found => found.EndsWith(violation, StringComparison.Ordinal));
 
+    [Theory]
+    [InlineData(TargetMutation.None, "--LLL", "1 3 4")]
+    [InlineData(TargetMutation.None, "--LLL-", "4 5")]
+    [InlineData(TargetMutation.LossesNotStored, "--LLL", "3 4")]
+    public void Backups_during_a_possible_loss_spare_the_last_one_before_it(
+        TargetMutation mutation, string nights, string kept)
+    {
+        var (cluster, target) = (new Lineage(Records.Cluster, 1, []), new List<(string Name, Manifest Backup)>());
+        foreach (var (at, night) in nights.Index())
+        {
+            var followsLoss = night == 'L' && mutation != TargetMutation.LossesNotStored;
+            target.Add(($"{at}", ManifestOf(cluster, 1) with { FollowsPossibleLoss = followsLoss }));
+            var surplus = OldBackups.Surplus(target, cluster, keep: 2);
+            target.RemoveAll(b => surplus.Contains(b.Name));
+        }
+
+        Assert.Equal(kept, string.Join(' ', target.Select(b => b.Name)));
+    }
+
     private static IEnumerable<string> Violations(int keep, TargetMutation mutation) => Enumerable.Range(0, 1 << (2 * Steps))
         .Select(number => "wb" + string.Concat(Enumerable.Range(0, Steps).Select(at => "wblr"[(number >> (2 * at)) & 3])))
         .Select(steps => Run(steps, keep, mutation)).OfType<string>();

@@ -43,4 +43,7 @@ public enum TargetMutation
 
     /// <summary>Manifests have no founding ids, so that a cluster's name is its identity.</summary>
     FoundingsNotStored,
+
+    /// <summary>Manifests do not say that they follow a possible loss.</summary>
+    LossesNotStored,
 }
