@@ -21,5 +21,6 @@ public enum Excuse
     LateConsumer,
     FeedTurnedOff,
     OldCopy,
+    UnseenRollback,
     MissedLink,
 }

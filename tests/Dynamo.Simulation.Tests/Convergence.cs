@@ -1,4 +1,5 @@
 using Dynamo.Client.DataTypes;
+using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Requests;
@@ -62,8 +63,10 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
     /// </summary>
     public IEnumerable<Violation> ReportedLosses() =>
         from node in cluster.Members
-        where history.Tally.Judges(Rule.TrueLosses) && node.Engine!.GetMeta("losses") is { Length: > 0 }
-            && !history.Tally.Excuses(Rule.TrueLosses, Excuse.LateFounder, MayHaveBeenOnlyReplica(node))
+        let isLost = node.Engine!.GetMeta("losses") is { Length: > 0 }
+        where history.Tally.Judges(Rule.TrueLosses) && (isLost || PossibleLoss.Stands(node.FullState))
+            && !history.Tally.Excuses(
+                Rule.TrueLosses, Excuse.LateFounder, isLost ? MayHaveBeenOnlyReplica(node) : cluster.LateFounder is not null)
         select new Violation(Rule.TrueLosses, $"{node.Id} reports a loss that did not happen");
 
     /// <summary>Adds to the history a final read of each distinct copy of each key.</summary>

@@ -49,6 +49,7 @@ public sealed record Scenario
         ["restarts"] = new() { RestartsNodes = true, Faults = [Fault.SlowDisk, Fault.ClockJump] },
         ["linked"] = new() { IsLinked = true },
         ["operators"] = new() { IsOperated = true },
+        ["disasters"] = new() { HasDisasters = true },
         ["everything"] = new() { IsEverything = true },
         ["fleet"] = new()
         {
@@ -100,6 +101,9 @@ public sealed record Scenario
 
     /// <inheritdoc cref="Links.OperatedRun"/>
     public bool IsOperated { get; init; }
+
+    /// <inheritdoc cref="Disasters.DisasterRun"/>
+    public bool HasDisasters { get; init; }
 
     /// <inheritdoc cref="Liveness.LastingFaults"/>
     public bool HasLastingFaults { get; init; }

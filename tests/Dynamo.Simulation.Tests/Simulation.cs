@@ -71,6 +71,7 @@ public static class Simulation
         {
             return scenario is { IsOperated: true } ? Links.OperatedRun.Run(seed, scenario)
                 : scenario is { IsLinked: true } ? Links.LinkedRun.Run(seed, scenario)
+                : scenario is { HasDisasters: true } ? Disasters.DisasterRun.Run(seed, scenario)
                 : RunHere(seed, scenario ?? Scenario.Usual);
         }
         catch (FirstViolation.FoundException found)

@@ -17,6 +17,8 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
     /// <summary>Tombstones of the node's own records that were reaped.</summary>
     public int Reaps { get; private set; }
 
+    public bool IsVolatile => _disk.IsVolatile || _disk.Mutation.HasFlag(StorageMutation.StoresSeemVolatile);
+
     public new StoreGaps Gaps => _disk.Mutation.HasFlag(StorageMutation.IgnoresGaps) ? StoreGaps.None : base.Gaps;
 
     public override Task<ImmutableArray<Applied>> WriteAsync(

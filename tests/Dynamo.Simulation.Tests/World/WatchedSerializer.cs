@@ -81,6 +81,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
         return (_world.Mutation, message) switch
         {
             (WireMutation.StampsIgnored, StoreRequest request) => request with { Stamp = StoreFence.Of(system).Stamp },
+            (WireMutation.DiscardsForced, SetAsideOrder { Restores: false } order) =>
+                new ForcedDiscard(order.Bucket, order.After),
             (WireMutation.HintsNotStored, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.Hint),
             (WireMutation.PutsNotStored, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.Put),
             (WireMutation.FallbacksKeepNothing, WriteBatch writes) => Without(writes, i => i.HintFor is not null),

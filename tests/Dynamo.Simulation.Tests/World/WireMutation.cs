@@ -11,6 +11,9 @@ public enum WireMutation
     /// <summary>Every request for records seems to come from a store that knows the same roll call.</summary>
     StampsIgnored,
 
+    /// <summary>Every discard of set-aside records seems to have the operator's consent.</summary>
+    DiscardsForced,
+
     /// <summary>A replica that stores a last-write-wins put does not say that it has lost earlier writes.</summary>
     LostStampsNotSaid,
 

@@ -1,0 +1,170 @@
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Simulation.Tests.Disasters;
+
+/// <summary>
+/// Detaches, rolls back, copies and returns any number of stores in any order. After each incident, the
+/// <see cref="DisasterOperator"/> puts the cluster in order.
+/// </summary>
+internal sealed class DisasterRun(DisasterSite site)
+{
+    private const int Incidents = 4;
+    private readonly SimCluster _cluster = site.Cluster;
+    private readonly Random _random = site.Cluster.Stream("disasters");
+    private readonly DisasterOperator _operator = new(site);
+
+    // Snapshots and detached volumes, oldest first.
+    private readonly List<Disk> _shelf = [];
+
+    // The disks that the current incident has attached. Null is an empty one.
+    private readonly List<(SimNode Node, Disk? Disk, bool IsMarked)> _attached = [];
+
+    // Most nodes have run on empty or unmarked old disks since the last recovery, so the history may have forked unseen.
+    private bool _mayHaveForked;
+
+    // The volumes that the last incident has replaced by marked copies.
+    private List<Disk> _originals = [];
+
+    private enum Swap { Empty, Unmarked, Marked }
+
+    public static SimulationRun Run(int seed, Scenario scenario)
+    {
+        var world = new SimWorld(seed, scenario.KeepsLog) { Mutation = scenario.Wire };
+        var shape = world.Stream("shape");
+        using var cluster =
+            new SimCluster(world, DisasterSite.OptionsOf(shape.Next(3, 6), shape.Next(3) == 0, scenario.Storage));
+        var site = DisasterSite.Open(cluster);
+        var run = new DisasterRun(site);
+        bool HasFailed() => site.Ledger.Violations.Any(found => found.Rule == (scenario.Sought ?? found.Rule));
+        for (var i = 1; i <= Incidents && !HasFailed(); i++) run.Incident(isLast: i == Incidents);
+        string[] faults =
+            [.. site.Ledger.Violations.DistinctBy(violation => violation.Rule).Select(violation => $"{violation}")];
+        return Simulation.Summary(world, new History(cluster.Shape.Buckets, () => 0), faults) with
+        {
+            Acked = site.Ledger.Keys.Count,
+            EarlyReaps = cluster.Reaps,
+        };
+    }
+
+    private void Incident(bool isLast)
+    {
+        SimNode[] all = [.. _cluster.Members];
+        site.Work(2);
+        _shelf.AddRange(all.Select(node => DiskOf(node, isVolume: false)));
+        site.Work(_random.Next(1, 14));
+        _attached.Clear();
+        _random.Shuffle(all);
+        (var originals, _originals) = (_originals, []);
+        switch (_random.Next(6))
+        {
+            case < 4 when originals is [var original, ..]: Strike([original.Node], _ => MarkedOrNot(), _ => original); break;
+            case 0: BootWithoutVolumes(all[.._random.Next(2, all.Length + 1)]); break;
+            case 1: Recover(all); break;
+            case 2 or 3: Strike(all[..1], _ => MarkedOrNot()); break;
+            default:
+                for (var strikes = _random.Next(1, 4); strikes > 0; strikes--, _random.Shuffle(all))
+                    Strike(all[.._random.Next(1, all.Length + 1)], _ => (Swap)_random.Next(3));
+                break;
+        }
+        site.Settle();
+        GrantExcuses();
+        JudgeBystanders();
+        _operator.Visit(retires: isLast && all.Length > 3);
+    }
+
+    private Swap MarkedOrNot() => _random.Next(3) == 0 ? Swap.Marked : Swap.Unmarked;
+
+    private void Recover(SimNode[] nodes)
+    {
+        Strike(nodes, _ => Swap.Marked, _random.Next(3) == 0 ? null : node => _shelf.First(disk => disk.Node == node));
+        _originals = _shelf[^nodes.Length..];
+    }
+
+    private void BootWithoutVolumes(SimNode[] nodes)
+    {
+        Strike(nodes, _ => Swap.Empty);
+        var volumes = _shelf[^nodes.Length..];
+        foreach (var volume in volumes.Take(_random.Next(1, nodes.Length + 2)))
+            Strike([volume.Node], _ => Swap.Unmarked, _ => volume);
+    }
+
+    private void Strike(SimNode[] nodes, Func<SimNode, Swap> swapOf, Func<SimNode, Disk>? diskOf = null)
+    {
+        // A node that is cut off makes writes with only W copies, and meets the new disks late.
+        if (_random.Next(3) == 0)
+        {
+            var lonely = _random.GetItems<SimNode>([.. _cluster.Members], 1)[0];
+            foreach (var other in _cluster.Members) _cluster.World.Network.Cut(lonely.Id.Name, other.Id.Name);
+            site.Work(2);
+        }
+        foreach (var node in nodes) _cluster.Kill(node, losesTail: false);
+        foreach (var node in nodes) Attach(node, swapOf(node), (diskOf ?? Draw)(node));
+        foreach (var node in nodes)
+        {
+            _cluster.Start(node);
+            site.Wait(_random.Next(2) * _random.NextDouble());
+        }
+        site.Work(_random.Next(3) == 0 ? _random.Next(14) : _random.Next(4));
+        _cluster.World.Network.Heal();
+    }
+
+    // Half of the draws take the node's last volume, as after a repair of its machine.
+    private Disk Draw(SimNode node) =>
+        _shelf.FindLast(disk => disk.Node == node && disk.IsVolume) is { } last && _random.Next(2) == 0
+            ? last : _random.GetItems<Disk>([.. _shelf.Where(disk => disk.Node == node)], 1)[0];
+
+    private void Attach(SimNode node, Swap swap, Disk disk)
+    {
+        _shelf.Add(DiskOf(node, isVolume: true));
+        (swap == Swap.Empty ? node.Disk.Wipe : swap == Swap.Marked ? disk.AttachMarked : disk.Attach)();
+        _attached.Add((node, swap == Swap.Empty ? null : disk, swap == Swap.Marked));
+        _cluster.World.Note($"disk of {node.Id}: {swap}{(swap == Swap.Empty ? "" : $" from {disk.TakenAt}")}");
+    }
+
+    private Disk DiskOf(SimNode node, bool isVolume) => new(
+        node, _cluster.World.Now, isVolume, node.Disk.Copy(isMarked: false), node.Disk.Copy(isMarked: true))
+    {
+        Founding = node.State.Header.FoundingId,
+        IsTrusted = node.Engine!.GetMeta("roll-calls") is { } log && new Core.Wire.ByteReader(log) is var from
+            && Core.Tombstones.AnswerLog.Read(ref from).IsTrusted,
+    };
+
+    private void GrantExcuses()
+    {
+        var (members, isSingle) = (_cluster.Members.Count(), _attached.Count == 1);
+        var isRecovery =
+            _attached.Count == members && _attached.DistinctBy(disk => disk.Node).Count(disk => disk.IsMarked) == members;
+        var isUnseen = !isSingle && (_attached.Exists(disk => disk is { Disk: not null, IsMarked: false })
+            || _attached.Where(disk => disk.Disk is null).DistinctBy(disk => disk.Node).Count() == members);
+        _mayHaveForked = !isRecovery && (_mayHaveForked || isUnseen);
+        // A key that an attached disk has set aside needs no excuse: the cluster has met both histories.
+        foreach (var key in isUnseen ? site.Look() : []) key.Entry.IsLostUnseen |= key.Holders is [];
+        var hasFoundings =
+            _shelf.Select(disk => disk.Founding).Append(_cluster.State.Header.FoundingId).Distinct().Count() > 1;
+        var isRecognisable = isSingle && !_mayHaveForked && !hasFoundings
+            && _attached[0] is { IsMarked: false, Disk: not { IsTrusted: true } };
+        site.AllowRevivals(entry => !isRecognisable || entry.Key.Bucket == DisasterSite.Single);
+    }
+
+    private void JudgeBystanders()
+    {
+        if (_attached is not [var only]) return;
+        foreach (var node in _cluster.Members.Where(node => node != only.Node))
+        {
+            site.Ledger.Demand(
+                Rule.RecoveryHolds, node.Engine!.SetAside == 0,
+                $"one disk of {only.Node.Id} made {node.Id} set its records aside",
+                Excuse.UnseenRollback, _mayHaveForked && !only.IsMarked);
+        }
+    }
+
+    /// <param name="IsVolume">The disk was detached, and is no snapshot.</param>
+    private sealed record Disk(SimNode Node, TimeSpan TakenAt, bool IsVolume, Action Attach, Action AttachMarked)
+    {
+        public long Founding { get; init; }
+
+        /// <summary>The store still carries the operator's mark of an earlier start.</summary>
+        public bool IsTrusted { get; init; }
+    }
+}
