@@ -73,13 +73,14 @@ public sealed partial class TutorialTests : IDisposable
     // The output of the last command of a transcript.
     private static string Expected(string transcript) => transcript[(transcript.IndexOf("dotnet run\n", StringComparison.Ordinal) + "dotnet run\n".Length)..];
 
-    private static string[] Blocks(string page, string language) =>
+    internal static string[] Blocks(string page, string language) =>
         [.. Block().Matches(page).Where(m => m.Groups[1].Value == language).Select(m => m.Groups[2].Value)];
 
     private static string DefaultPackages() =>
         Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
 
-    private static string RootOf([CallerFilePath] string here = "") => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", ".."));
+    internal static string RootOf([CallerFilePath] string here = "") =>
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", ".."));
 
     [GeneratedRegex(@"^```(\w*)\n(.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Block();
