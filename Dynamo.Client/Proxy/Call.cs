@@ -8,6 +8,10 @@ namespace Dynamo.Client.Proxy;
 /// <summary>A caller's request. Its time runs from when it was made, by the scheduler's clock: a busy client takes it later.</summary>
 internal abstract class Call(ClientRequest request, DynamoClientOptions options, TimeSpan timeout, TimeSpan made, CancellationToken cancellation) : Indexed
 {
+    // The get whose caller is continuing on this thread.
+    [ThreadStatic]
+    private static GetRequest? t_answered;
+
     private ClientReply? _answer;
     private Exception? _failure;
     private CallRoute? _route;
@@ -20,6 +24,11 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
 
     /// <summary>The thread that waits for the call and completes it; null: a pool thread completes it.</summary>
     public BlockedCaller? Caller { get; } = BlockedCaller.Current;
+
+    /// <summary>
+    /// The write was made on the response to a get of its key, so it finishes an operation that has begun.
+    /// </summary>
+    public bool IsFollowUp { get; } = request is PutRequest && t_answered is { } get && get.Key == request.Key;
 
     /// <summary>The caller has its outcome.</summary>
     public abstract bool IsOver { get; }
@@ -86,9 +95,11 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     /// <summary>Completes the caller's task; the caller's continuation runs on this thread.</summary>
     public void Complete()
     {
+        t_answered = _answer is GetReply ? Request as GetRequest : null;
         if (_answer is RequestFailed failed) Fail(Failures.Of(failed, isWrite: Request is PutRequest));
         else if (_answer is { } answer) Take(answer);
         else if (_failure is { } failure) Fail(failure);
+        t_answered = null;
     }
 
     /// <summary>Ends a call that the proxy may never see.</summary>

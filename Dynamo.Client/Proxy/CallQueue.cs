@@ -15,14 +15,18 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target)
     private const int Usual = 8;
     private readonly Capacity _capacity = new(least: 1, Math.Min(Usual, maxInFlight), maxInFlight, target);
     private readonly Queue<Call> _waiting = [];
+
+    // These go first, or an overloaded client would serve only the reads of read-modify-writes. Each follows a get from
+    // the other queue, so they cannot starve it.
+    private readonly Queue<Call> _followUps = [];
     private TimeSpan? _openedAt;
 
     public int InFlight => _capacity.InFlight;
 
     /// <summary>Requests in flight once all that may begin now have begun.</summary>
-    public int SoonInFlight => Math.Min(InFlight + _waiting.Count, _capacity.Limit);
+    public int SoonInFlight => Math.Min(InFlight + _waiting.Count + _followUps.Count, _capacity.Limit);
 
-    public void Add(Call call) => _waiting.Enqueue(call);
+    public void Add(Call call) => (call.IsFollowUp ? _followUps : _waiting).Enqueue(call);
 
     /// <summary>The nodes are known, and calls may go to them.</summary>
     public void Open(TimeSpan now) => _openedAt ??= now;
@@ -31,14 +35,15 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target)
     public bool TryTake(TimeSpan now, [NotNullWhen(true)] out Call? call, out bool isLate)
     {
         isLate = false;
-        if (_openedAt is not { } openedAt || !_waiting.TryPeek(out call))
+        var next = _followUps.Count > 0 ? _followUps : _waiting;
+        if (_openedAt is not { } openedAt || !next.TryPeek(out call))
         {
             call = null;
             return false;
         }
         isLate = (now - (call.Made > openedAt ? call.Made : openedAt)).Ticks > call.Timeout.Ticks / 2;
         if (!isLate && _capacity.InFlight >= _capacity.Limit) return false;
-        return _waiting.TryDequeue(out call);
+        return next.TryDequeue(out call);
     }
 
     public void Began(Call call, TimeSpan now)

@@ -39,6 +39,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     // Cached to avoid a delegate allocation per request.
     private readonly Func<NodeId, Backlog> _backlogOf;
     private readonly LoadShedding _shedding;
+    private readonly PoolStarvation _starvation;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private int _idleSweeps;
     private bool _isFlushQueued;
@@ -49,6 +50,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _options = options;
         _shedding = new LoadShedding(random);
         _completions = completions;
+        _starvation = new PoolStarvation(completions.MayBlock);
         _queue = new CallQueue(options.MaxInFlight, options.AttemptTimeout / 2);
         _hedges = new HedgedReads(options);
         _cluster = new ClusterAccess((ExtendedActorSystem)Context.System, options, random, Self);
@@ -130,8 +132,9 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         {
             if (call.IsOver || call.Cancellation.IsCancellationRequested) continue;
             _calls.Add(call);
+            _starvation.Ran(call.Made, now);
             if (now >= call.Deadline) End(call, Failures.Unsent(call, _queue.InFlight));
-            else if (_shedding.Shed(now) is { } shed) End(call, shed);
+            else if (!call.IsFollowUp && _shedding.Shed(now) is { } shed) End(call, shed);
             else _queue.Add(call);
         }
     }
@@ -144,16 +147,9 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             if (!_calls.Contains(call)) continue;
             if (call.Cancellation.IsCancellationRequested) End(call, new OperationCanceledException(call.Cancellation));
             else if (!isLate) Begin(call, _cluster.Directory!.Limits, now);
-            // The queue also backs up when no node is reachable, which is not overload.
-            else if (_router.IsAlone) End(call, Failures.Alone(call));
-            else Refuse(call, Failures.Waited(call, _queue.InFlight), now);
+            // A long queue shows only that the application asks for much, so it starts no load shedding.
+            else End(call, _router.IsAlone ? Failures.Alone(call) : Failures.Waited(call, _queue.InFlight));
         }
-    }
-
-    private void Refuse(Call call, DynamoException reason, TimeSpan now)
-    {
-        _shedding.Overloaded(reason.Message, now);
-        End(call, reason);
     }
 
     private void Begin(Call call, RequestLimits limits, TimeSpan now)
@@ -191,7 +187,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             case CallStep.Send send: _attempts.Send(call, send.Node, send.Timeout, send.IsAgain, Now); break;
             case CallStep.GiveUp { Why: CallFailure.Overloaded } end:
                 _queue.Ended(call, isRefused: true);
-                Refuse(call, Failures.Of(end, call, _options), Now);
+                _shedding.Overloaded(end.Refusal!, Now);
+                End(call, Failures.Of(end, call, _options));
                 break;
             case CallStep.GiveUp end:
                 if (end.Why == CallFailure.NoAnswer) _cluster.Doubt(Now);
@@ -249,9 +246,10 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private void OnSweep()
     {
         var now = Now;
+        _starvation.Swept(now);
         List<Call>? due = null;
         foreach (var call in _calls.All)
-            if (call.Route.IsDue(now)) (due ??= []).Add(call);
+            if (call.IsInFlight ? call.Route.IsDue(now) : now >= call.Deadline) (due ??= []).Add(call);
         foreach (var call in due ?? [])
         {
             if (call.WaitsForSlowLinks(now) && _attempts.IsArriving(call, SlowTransfers.Of(Context.System)))
@@ -266,6 +264,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         if (_completions.Unblock()) OnCallsSubmitted();
         if (_calls.Count > 0 || _completions.HasBacklog) LeaveIdle();
         else if (++_idleSweeps == SweepsUntilIdle) Timers.StartPeriodicTimer("sweep", Due.Sweep, IdleSweepInterval);
+        _starvation.ExpectSweep(now + (_idleSweeps < SweepsUntilIdle ? SweepInterval : IdleSweepInterval));
     }
 
     private void LeaveIdle()
@@ -299,7 +298,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void End(Call call, Exception reason)
     {
-        call.EndWith(reason);
+        call.EndWith(_starvation.Explain(reason, call));
         End(call);
     }
 

@@ -46,6 +46,9 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
     /// <summary>The proxy's latest cluster directory. Any thread may read it.</summary>
     public ClusterDirectory? Directory { get; set; }
 
+    /// <summary>Continuations run on the real thread pool, and may block.</summary>
+    public bool MayBlock => watch is not null;
+
     public bool HasBacklog => !_ended.IsEmpty;
 
     /// <summary>Call before blocking. If this thread is a worker, other threads take over at once.</summary>

@@ -36,9 +36,10 @@ internal static class Failures
         return new DynamoUnavailableException(message) { IsTimeout = true };
     }
 
-    /// <summary>The nodes refuse so many requests, or are so late, that this one was not sent.</summary>
+    /// <summary>The nodes refuse so many requests that this one was not sent.</summary>
     /// <param name="refusal">Why the last one was refused.</param>
-    public static DynamoException Throttled(string refusal) => new DynamoOverloadedException($"the client is shedding load after rejections or timeouts, and this request was not sent: {refusal}");
+    public static DynamoException Throttled(string refusal) => new DynamoOverloadedException(
+        $"the client is shedding load after rejections, and this request was not sent: {refusal}");
 
     /// <summary>A node's answer that the request failed.</summary>
     public static DynamoException Of(RequestFailed failed, bool isWrite) => failed.Kind switch

@@ -20,7 +20,7 @@ public sealed class OverloadTests(Peers peers) : ClientTest(peers)
             var put = await dynamo.TryPutAsync("cart", "apple"u8.ToArray(), DynamoContext.None);
             var failed = Assert.IsType<DynamoOverloadedException>(put.Error);
             Assert.Contains("is full", failed.Message, StringComparison.Ordinal);
-            if (failed.Message.StartsWith("the client is shedding load after rejections or timeouts, and this request was not sent: ", StringComparison.Ordinal)) unsent++;
+            if (failed.Message.StartsWith("the client is shedding load after rejections, and this request was not sent: ", StringComparison.Ordinal)) unsent++;
         }
         Assert.Equal(10, unsent);
     }
@@ -41,6 +41,40 @@ public sealed class OverloadTests(Peers peers) : ClientTest(peers)
             node.LastSender.Tell(new ClientReplies([new PutReply(open.Dequeue().Id, ReadOnlyMemory<byte>.Empty, 2, [])], StateHash));
         }
         await Task.WhenAll(puts).WaitAsync(Given.Long);
+    }
+
+    [Fact]
+    public async Task The_put_of_an_overwrite_overtakes_the_overwrites_that_have_not_begun()
+    {
+        await using var dynamo = await ConnectAsync(o => o with { MaxInFlight = 1, ContinuesInline = true });
+        var node = CreateTestProbe();
+        foreach (var replica in Walk) Play(replica, NodePaths.Coordinator, node);
+        var writes = Enumerable.Range(0, 100).Select(i => dynamo.OverwriteAsync($"{i}", new byte[1])).ToArray();
+
+        var order = new List<ClientRequest>();
+        while (order.Count < 2 * writes.Length)
+        {
+            order.Add(node.ExpectMsg<ClientBatch>(Given.Long).Requests.Single());
+            ClientReply reply = order[^1] is PutRequest put ? new PutReply(put.Id, default, 2, [])
+                : new GetReply(order[^1].Id, [], default, 1);
+            node.LastSender.Tell(new ClientReplies([reply], StateHash));
+        }
+
+        await Task.WhenAll(writes).WaitAsync(Given.Long);
+        Assert.Contains(order.Take(writes.Length), request => request is PutRequest);
+    }
+
+    [Fact]
+    public async Task Calls_that_time_out_in_the_queue_start_no_load_shedding()
+    {
+        await using var dynamo = await ConnectAsync(o => o with { MaxInFlight = 1 });
+        var brief = new RequestSettings { Timeout = TimeSpan.FromMilliseconds(200) };
+        _ = dynamo.TryGetAsync("unanswered");
+
+        await Task.WhenAll(Enumerable.Range(0, 2000).Select(_ => dynamo.TryGetAsync("cart", brief)));
+        var later = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => dynamo.TryGetAsync("cart", brief)));
+
+        Assert.All(later, get => Assert.DoesNotContain("shedding", get.Error!.Message, StringComparison.Ordinal));
     }
 
     private sealed class Overloaded(string name) : UntypedActor

@@ -1,0 +1,40 @@
+namespace Dynamo.Client.Proxy;
+
+/// <summary>Notices that the proxy runs late for want of a pool thread, so that errors do not blame the cluster.</summary>
+/// <param name="usesPool">False if no application code can block the threads of the proxy.</param>
+internal sealed class PoolStarvation(bool usesPool)
+{
+    private const string Cause = "the .NET thread pool of this process is starved: await calls instead of blocking on "
+        + "them, or use BlockingCalls.Run. As a result, ";
+
+    // Longer than the usual pauses of a busy process.
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(200);
+    private TimeSpan _starvedAt = TimeSpan.MinValue;
+    private TimeSpan _sweepDueAt = TimeSpan.MaxValue;
+
+    public void ExpectSweep(TimeSpan at) => _sweepDueAt = at;
+
+    public void Swept(TimeSpan now) => Ran(_sweepDueAt, now);
+
+    /// <summary>The proxy has got to work that was due at the given time.</summary>
+    public void Ran(TimeSpan due, TimeSpan now)
+    {
+        if (!usesPool || now - due < MinDelay || now == _starvedAt) return;
+        ThreadPool.GetMaxThreads(out var max, out _);
+        ThreadPool.GetAvailableThreads(out var available, out _);
+        // CPU-bound work keeps about one thread per CPU busy.
+        if (max - available > 2 * Environment.ProcessorCount) _starvedAt = now;
+    }
+
+    /// <summary>Names the pool in a timeout of a call that was open while the pool was starved.</summary>
+    public Exception Explain(Exception failure, Call call) => _starvedAt < call.Made ? failure : failure switch
+    {
+        DynamoOverloadedException => new DynamoOverloadedException(Cause + failure.Message),
+        DynamoUnavailableException { IsTimeout: true } late => new DynamoUnavailableException(Cause + late.Message)
+        {
+            IsTimeout = true,
+            MayHaveTakenEffect = late.MayHaveTakenEffect,
+        },
+        _ => failure,
+    };
+}
