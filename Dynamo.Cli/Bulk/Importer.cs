@@ -7,8 +7,6 @@ namespace Dynamo.Cli.Bulk;
 /// <param name="store">Stores a record; false if it has expired.</param>
 internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, int maxErrors)
 {
-    private readonly Dictionary<DynamoKey, (KeyRecord Record, Task Task)> _latest = [];
-
     public long Imported { get; private set; }
 
     public long Expired { get; private set; }
@@ -22,7 +20,7 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
     /// <exception cref="FailedException">The cluster is unavailable.</exception>
     public async Task RunAsync(IEnumerable<Row> rows, Action<string> warn)
     {
-        var window = new RequestWindow<(Row Row, bool IsStored)>(inFlight, end => Count(end.Row, end.IsStored, warn));
+        var window = new WriteWindow<(Row Row, bool IsStored)>(inFlight, end => Count(end.Row, end.IsStored, warn));
         var last = default(Place);
         try
         {
@@ -30,7 +28,8 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
             {
                 if (Failed >= maxErrors) throw new InvalidDataException($"{Failed} records failed (--max-errors)");
                 last = row.Place;
-                await window.AddAsync(Start(row), row.Length);
+                await (row.Record is { } record ? window.AddAsync(record.Key, row.Length, () => StoreAsync(row, record))
+                    : window.AddAsync((row, false), row.Length));
             }
         }
         catch (Exception e) when (e is InvalidDataException or IOException && last.Number > 0)
@@ -41,17 +40,8 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
         await window.DrainAsync();
     }
 
-    private Task<(Row, bool)> Start(Row row)
+    private async Task<(Row, bool)> StoreAsync(Row row, KeyRecord record)
     {
-        if (row.Record is not { } record) return Task.FromResult((row, false));
-        var task = StoreAsync(row, record, _latest.GetValueOrDefault(record.Key).Task ?? Task.CompletedTask);
-        _latest[record.Key] = (record, task);
-        return task;
-    }
-
-    private async Task<(Row, bool)> StoreAsync(Row row, KeyRecord record, Task previous)
-    {
-        await previous;
         try
         {
             return (row, await store(record));
@@ -68,7 +58,6 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
 
     private void Count(Row row, bool isStored, Action<string> warn)
     {
-        if (row.Record is { Key: var key } && ReferenceEquals(_latest[key].Record, row.Record)) _latest.Remove(key);
         if (isStored)
         {
             Imported++;

@@ -3,6 +3,7 @@ using System.Text;
 using Dynamo.Cli.Bulk;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
+using Dynamo.Client;
 
 namespace Dynamo.Cli.Commands;
 

@@ -1,9 +1,8 @@
-using Dynamo.Client;
-
-namespace Dynamo.Cli.Bulk;
+namespace Dynamo.Client;
 
 /// <summary>Retries with backoff, so that a long job outlasts a node failure or an overload.</summary>
 /// <param name="limit">No attempt starts later than this after the first.</param>
+/// <param name="cancellation">Ends the retries.</param>
 internal sealed class Retry(TimeSpan limit, CancellationToken cancellation)
 {
     public async Task<T> RunAsync<T>(Func<Task<T>> attempt, Func<DynamoException, bool>? isFinal = null)
@@ -14,12 +13,12 @@ internal sealed class Retry(TimeSpan limit, CancellationToken cancellation)
             cancellation.ThrowIfCancellationRequested();
             try
             {
-                return await attempt();
+                return await attempt().ConfigureAwait(false);
             }
             catch (DynamoException e)
                 when (IsTransient(e) && isFinal?.Invoke(e) != true && Environment.TickCount64 + pauseMs < deadline)
             {
-                await Task.Delay(Random.Shared.Next(pauseMs / 2, pauseMs), cancellation);
+                await Task.Delay(Random.Shared.Next(pauseMs / 2, pauseMs), cancellation).ConfigureAwait(false);
             }
         }
     }

@@ -1,4 +1,4 @@
-namespace Dynamo.Cli.Bulk;
+namespace Dynamo.Client;
 
 /// <summary>Bounds concurrent operations by count and size, and consumes their results in order.</summary>
 internal sealed class RequestWindow<T>(int maxCount, Action<T> consume)
@@ -16,12 +16,12 @@ internal sealed class RequestWindow<T>(int maxCount, Action<T> consume)
         _bytes += bytes;
         while (_pending.TryPeek(out var oldest)
             && (oldest.Task.IsCompleted || _pending.Count >= MaxCount || _bytes >= MaxBytes))
-            await ConsumeOldestAsync();
+            await ConsumeOldestAsync().ConfigureAwait(false);
     }
 
     public async Task DrainAsync()
     {
-        while (_pending.Count > 0) await ConsumeOldestAsync();
+        while (_pending.Count > 0) await ConsumeOldestAsync().ConfigureAwait(false);
     }
 
     private async ValueTask ConsumeOldestAsync()
@@ -29,8 +29,8 @@ internal sealed class RequestWindow<T>(int maxCount, Action<T> consume)
         var (task, bytes) = _pending.Dequeue();
         _bytes -= bytes;
         var mustWait = !task.IsCompleted;
-        var result = await task;
-        // The caller blocks on file I/O, so leave the thread on which the client completes its requests.
+        var result = await task.ConfigureAwait(false);
+        // The caller may block on file I/O, so leave the thread on which the client completes its requests.
         if (mustWait) await Task.Yield();
         consume(result);
     }

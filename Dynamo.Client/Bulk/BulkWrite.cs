@@ -1,0 +1,56 @@
+namespace Dynamo.Client;
+
+/// <summary>One write of a <see cref="BulkWrites">bulk call</see>.</summary>
+public sealed class BulkWrite
+{
+    private BulkWrite(DynamoKey key, ReadOnlyMemory<byte> value, bool isRemove, RequestSettings? settings) =>
+        (Key, Value, IsRemove, Settings) = (key, value, isRemove, settings);
+
+    /// <summary>The key.</summary>
+    public DynamoKey Key { get; }
+
+    /// <summary>The new value; empty for a removal.</summary>
+    public ReadOnlyMemory<byte> Value { get; }
+
+    /// <summary>True if the write removes the key.</summary>
+    public bool IsRemove { get; }
+
+    internal RequestSettings? Settings { get; }
+
+    /// <summary>Replaces the key's values, like <see cref="IDynamoClient.OverwriteAsync"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">Must stay unchanged until the bulk call has ended, so do not reuse its buffer.</param>
+    /// <param name="settings">Overrides of the bucket's options.</param>
+    public static BulkWrite Overwrite(DynamoKey key, ReadOnlyMemory<byte> value, RequestSettings? settings = null) =>
+        new(key, value, isRemove: false, settings);
+
+    /// <summary>Deletes the key's values, like <see cref="IDynamoClient.RemoveAsync"/>.</summary>
+    public static BulkWrite Remove(DynamoKey key, RequestSettings? settings = null) =>
+        new(key, default, isRemove: true, settings);
+}
+
+/// <summary>The writes of a bulk call that have ended. They are always a prefix of the stream.</summary>
+public readonly struct BulkProgress(long written, long failed)
+{
+    /// <summary>The writes that were acknowledged.</summary>
+    public long Written => written;
+
+    /// <summary>The writes that were rejected.</summary>
+    public long Failed => failed;
+}
+
+/// <summary>The options of a bulk call. Its callbacks run one at a time, in the order of the stream.</summary>
+public sealed class BulkOptions
+{
+    /// <summary>The writes that run at once; fewer if they add up to 8 MiB. The default is 256.</summary>
+    public int MaxInFlight { get; init; } = 256;
+
+    /// <summary>How long a write is retried during an overload or outage. The default is one minute.</summary>
+    public TimeSpan RetryFor { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>Called after each write.</summary>
+    public Action<BulkProgress>? OnProgress { get; init; }
+
+    /// <summary>Called for each rejected write, such as one that is too large. Null: the first one is thrown.</summary>
+    public Action<BulkWrite, DynamoException>? OnFailure { get; init; }
+}

@@ -1,0 +1,75 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Dynamo.Protocol;
+using Dynamo.Tests.Support;
+
+namespace Dynamo.Client.Tests;
+
+public sealed class BulkTests(Peers peers) : ClientTest(peers)
+{
+    private readonly ConcurrentDictionary<string, int> _stored = [];
+
+    [Fact]
+    public async Task A_stream_is_read_at_the_pace_of_its_writes_and_the_last_write_of_each_key_wins()
+    {
+        await using var dynamo = await ConnectToAsync(refuses: number => number is > 20 and < 50);
+        var (read, ahead) = (0, 0L);
+        var writes = AsyncEnumerable.Range(1, 200).Select(i => BulkWrite.Overwrite($"{i % 5}", new byte[read = i]));
+        var options =
+            new BulkOptions { MaxInFlight = 16, OnProgress = done => ahead = Math.Max(ahead, read - done.Written) };
+
+        var result = await dynamo.WriteAllAsync(writes.Append(BulkWrite.Remove("0")), options);
+
+        Assert.Equal((201, 0), (result.Written, result.Failed));
+        Assert.InRange(ahead, 1, 16);
+        Assert.Equal([-1, 196, 197, 198, 199], _stored.Values.Order());
+    }
+
+    [Fact]
+    public async Task A_rejected_write_goes_to_the_callback_or_is_thrown()
+    {
+        await using var dynamo = await ConnectToAsync(refuses: _ => false);
+        BulkWrite[] writes = [BulkWrite.Overwrite("large", new byte[2 << 20]), BulkWrite.Overwrite("small", new byte[1])];
+        var failed = new List<BulkWrite>();
+
+        var result = await dynamo.WriteAllAsync(writes.ToAsyncEnumerable(), new() { OnFailure = (w, _) => failed.Add(w) });
+
+        Assert.Equal((1, 1, writes[0]), (result.Written, result.Failed, failed.Single()));
+        await Assert.ThrowsAsync<DynamoBadRequestException>(() => dynamo.WriteAllAsync(writes.ToAsyncEnumerable()));
+    }
+
+    [Fact]
+    public async Task A_lasting_overload_ends_an_endless_stream()
+    {
+        await using var dynamo = await ConnectToAsync(refuses: _ => true);
+        var writes = AsyncEnumerable.InfiniteSequence(0, 1).Select(i => BulkWrite.Remove($"{i}"));
+        var options = new BulkOptions { RetryFor = TimeSpan.Zero, OnFailure = (_, _) => { } };
+
+        await Assert.ThrowsAsync<DynamoOverloadedException>(() => dynamo.WriteAllAsync(writes, options));
+    }
+
+    private async Task<DynamoClient> ConnectToAsync(Func<int, bool> refuses)
+    {
+        var dynamo = await ConnectAsync();
+        var store = Sys.ActorOf(Props.Create(() => new Store(_stored, refuses)));
+        foreach (var node in Walk) Play(node, NodePaths.Coordinator, store);
+        return dynamo;
+    }
+
+    /// <summary>Keeps the length of each key's last value, and -1 for a delete.</summary>
+    private sealed class Store(ConcurrentDictionary<string, int> stored, Func<int, bool> refuses) : UntypedActor
+    {
+        private int _requests;
+
+        protected override void OnReceive(object message) =>
+            Sender.Tell(new ClientReplies([.. ((ClientBatch)message).Requests.Select(Serve)], StateHash));
+
+        private ClientReply Serve(ClientRequest request)
+        {
+            if (refuses(++_requests)) return new RequestFailed(request.Id, FailureKind.Overloaded, "full");
+            if (request is not PutRequest put) return new GetReply(request.Id, [new byte[1]], new byte[1], 1);
+            stored[$"{put.Key}"] = put.IsDelete ? -1 : put.Value.Length;
+            return new PutReply(put.Id, default, 2, []);
+        }
+    }
+}
