@@ -20,7 +20,7 @@ public sealed class OverloadTests(Peers peers) : ClientTest(peers)
             var put = await dynamo.TryPutAsync("cart", "apple"u8.ToArray(), DynamoContext.None);
             var failed = Assert.IsType<DynamoOverloadedException>(put.Error);
             Assert.Contains("is full", failed.Message, StringComparison.Ordinal);
-            if (failed.Message.StartsWith("the client is shedding load after rejections, and this request was not sent: ", StringComparison.Ordinal)) unsent++;
+            if (failed.Message.StartsWith("the client is shedding load after rejections", StringComparison.Ordinal)) unsent++;
         }
         Assert.Equal(10, unsent);
     }

@@ -211,6 +211,9 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         registers offer       | K61.1 | 010162016e020131
         set-aside order       | A40.1 | 010162050063617274
         set-aside page        | A41.1 | 0200
+        forced discard        | A43.1 | 0162050063617274
+        set-aside query       | A44.1 | 0162050063617274
+        set-aside counts      | A45.1 | 010162030200
         bucket sizes request  | A16.1 | 0161
         bucket sizes          | A17.1 | 01016202ac02
         hints request         | A12.1 |
