@@ -7,9 +7,9 @@ using Dynamo.Client.Admin;
 using Dynamo.Core.Access;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
-using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 

@@ -46,7 +46,7 @@ internal enum EntryTag
     /// <summary>By founding id, from feature level 0.9.0 on: see <see cref="Backup.Lineage"/>.</summary>
     FormerFounding = 18,
 
-    /// <summary>By cause, a flag that stays off once accepted: see <see cref="Losses.PossibleLoss"/>.</summary>
+    /// <summary>By cause, a flag that stays off once accepted: see <see cref="Replicas.PossibleLoss"/>.</summary>
     PossibleLoss = 19,
 
     /// <summary>By node, a flag: its store was replaced or rolled back, and has not refilled yet.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Tombstones;

@@ -1,7 +1,7 @@
 using Dynamo.Client.DataTypes;
-using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;

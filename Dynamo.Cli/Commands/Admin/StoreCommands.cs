@@ -5,7 +5,7 @@ using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
-using Dynamo.Core.Losses;
+using Dynamo.Core.Replicas;
 
 namespace Dynamo.Cli.Commands.Admin;
 

@@ -1,9 +1,8 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
-namespace Dynamo.Core.Losses;
+namespace Dynamo.Core.Replicas;
 
 /// <summary>
 /// The record that more stores were replaced at once than a write survives (docs/decisions/disasters.md). Acknowledged

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Dynamo.Actors.Background;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
+using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Actors.Transfers;
 using Dynamo.Core.Buckets;
@@ -12,7 +13,7 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
 
-namespace Dynamo.Actors.Storage;
+namespace Dynamo.Actors.Node;
 
 /// <summary>
 /// Counts, restores and discards set-aside records for an operator, and tells the cluster whether they include
