@@ -38,13 +38,14 @@ public static class DynamoCodec
     /// </remarks>
     /// <param name="type">Made by the source generator, so that nothing is found by reflection: <c>MyJsonContext.Default.Cart</c>.</param>
     /// <typeparam name="T">The type of the values.</typeparam>
-    public static IDynamoCodec<T> Json<T>(JsonTypeInfo<T> type) => new JsonCodec<T>(type);
+    public static IDynamoCodec<T> Json<T>(JsonTypeInfo<T> type) => JsonCodec<T>.Of(type);
 
     /// <summary>JSON that is shared with other languages: camelCase names, stored as application/json.</summary>
     /// <remarks>
     /// Reads accept names in any case, and numbers in quotes. No field is dropped or invented silently: an unknown field
     /// is kept if its type has a [JsonExtensionData] property, and fails the read otherwise. A read also fails if the
-    /// document lacks a constructor parameter that has no default value.
+    /// document lacks a constructor parameter that has no default value. Reads fill private setters and get-only
+    /// collections, and a write that would lose a member throws <see cref="NotSupportedException"/>.
     /// </remarks>
     /// <typeparam name="T">The type of the values.</typeparam>
     [RequiresUnreferencedCode(UsesReflection)]
