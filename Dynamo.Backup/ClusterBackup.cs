@@ -7,6 +7,7 @@ using Dynamo.Client.Admin;
 using Dynamo.Core.Access;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Replicas;
@@ -110,6 +111,8 @@ public sealed class ClusterBackup(
             Options = [.. cluster.State.BucketTable.Records.Keys.SelectMany(
                 bucket => RegisterOption.InForce(cluster.State, bucket),
                 (bucket, set) => new SavedOption(bucket, set.Option.Name, set.Value))],
+            Indexes = [.. IndexGeneration.DeclaredIn(cluster.State)
+                .Select(of => new SavedIndex(of.Bucket, of.Name, of.Register.Value))],
             AllowStale = [.. cluster.State.StaleBuckets()],
             FeedRetentionsMs = cluster.State.Feeds().ToDictionary(entry => entry.Bucket, entry => entry.Feed.RetentionMs),
         };

@@ -6,6 +6,7 @@ using Dynamo.Backup.Targets;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
@@ -176,10 +177,16 @@ public sealed class ClusterRestore(
         if (merges || options.Bucket is not null) return cluster;
         var statuses = await admin.Nodes.StatusesAsync(cluster, timeout, cancellation);
         var keys = statuses.Values.Max(s => s?.Keys ?? 0);
-        return keys == 0 ? cluster : throw new BackupException(
+        return keys == 0 || await HasOnlyIndexesAsync(cluster) ? cluster : throw new BackupException(
             $"the cluster {cluster.ClusterName} has data ({keys} keys on one node): use --bucket to undo deletes, or "
             + "--merge to resume a restore or merge into it; keys deleted since the backup may reappear");
     }
+
+    // The follower of an index saves its cursor even in an empty cluster.
+    private async Task<bool> HasOnlyIndexesAsync(ClusterDirectory cluster) =>
+        (await ClusterContents.ReadAsync(admin, contact, cluster.Defaults.Quorum.W, timeout, cancellation))
+            .Buckets is { Count: > 0 } used
+        && used.All(bucket => IndexBucket.Is(bucket, cluster.State, cluster.ClusterName));
 
     private async Task CheckDatacenterAsync(IEnumerable<string> buckets, bool hasItems)
     {
@@ -266,7 +273,8 @@ public sealed class ClusterRestore(
     {
         double total = backup.Bytes;
         return new BackupRecords(target, backup, options)
-            .ReadAsync(done => progress?.Report(new BackupProgress(step, done / total, done)), cancellation);
+            .ReadAsync(done => progress?.Report(new BackupProgress(step, done / total, done)), cancellation)
+            .Where(item => !IndexBucket.IsRebuilt(item.Key));
     }
 
     private Task<ClusterDirectory> DirectoryAsync() => admin.DirectoryAsync(contact, timeout, cancellation);

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Akka.Actor;
 using Dynamo.Client.Proxy;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
@@ -65,6 +67,32 @@ public sealed partial class DynamoClient
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         if (_completions.Directory is null) await MembersOfFirstSite(cancellation).ConnectAsync(Timeout).ConfigureAwait(false);
         return _completions.Directory!;
+    }
+
+    /// <summary>
+    /// Asks a node of the first site for its state. The client's own copy may be one refresh interval old.
+    /// </summary>
+    /// <exception cref="DynamoUnavailableException">No node has responded.</exception>
+    internal async Task<ClusterState> LatestStateAsync(CancellationToken cancellation)
+    {
+        var (known, deadline) = (await FirstSiteAsync(cancellation).ConfigureAwait(false), Now + Timeout);
+        var members = known.State.Present
+            .OrderBy(member => (known.Unreachable.Contains(member.Id), !_options.Contacts.Contains(member.Address)));
+        foreach (var member in members.TakeWhile(_ => Now < deadline))
+        {
+            try
+            {
+                var response = await _system.AskFromOutside<IWireMessage>(
+                    NodePaths.GossiperAt(_system, member.Address), new DirectoryRequest(known.StateHash),
+                    _options.AttemptTimeout, cancellation).ConfigureAwait(false);
+                if ((response as ClusterDirectory ?? known).State is { Ring.To.IsNone: false } state) return state;
+            }
+            catch (AskTimeoutException)
+            {
+                // The next member may respond.
+            }
+        }
+        throw DynamoUnavailableException.NoAnswer(_options.Contacts, Timeout);
     }
 
     /// <summary>

@@ -14,7 +14,7 @@ public sealed partial class DynamoClient
     private const int KeysPerPage = PageMerge.MaxKeys;
 
     // A page waits so long for more keys: of a small bucket it has all, and the caller of a large store hears something soon.
-    private static readonly TimeSpan PageTime = TimeSpan.FromSeconds(1);
+    internal static readonly TimeSpan PageTime = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Lists the keys of a bucket, each once, page by page, with bounded memory. The order is that of the ring, which is no order to a reader. A key that is

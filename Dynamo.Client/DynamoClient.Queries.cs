@@ -48,13 +48,8 @@ public sealed partial class DynamoClient
         DynamoQuery query, string token = "", RequestSettings? settings = null,
         CancellationToken cancellation = default)
     {
-        var (range, max, asked) = (query.ToRange(), query.Limit ?? ItemsPerPage, settings ?? RequestSettings.Default);
-        if (max > PageMerge.MaxKeys)
-        {
-            throw DynamoBadRequestException.Of(new(
-                $"a page has at most {PageMerge.MaxKeys} items (got {max})", "limit", $"from 1 to {PageMerge.MaxKeys}"));
-        }
-        var least = Stored(query.Collection with { Sort = new DynamoSortKey(new byte[1]) });
+        var (range, max, asked) = (query.ToRange(), query.PageSize(), settings ?? RequestSettings.Default);
+        var least = query.LeastItem;
         range = QueryToken.Resume(token, least, range);
         var (items, bytes, mayBeStale, began) = (new List<DynamoItem>(), 0L, false, Now);
         for (var dead = 0; ;)

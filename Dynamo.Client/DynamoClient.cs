@@ -115,6 +115,8 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     internal TimeSpan Now => _system.Scheduler.MonotonicClock;
 
+    internal long WallMs => _system.Scheduler.Now.ToUnixTimeMilliseconds();
+
     /// <summary>Reads a key: one value or all siblings, and the context for the next put.</summary>
     /// <param name="key">At least 1 byte; the cluster's limit is 1 KiB by default.</param>
     /// <param name="settings">Overrides of the bucket's options for this request.</param>
@@ -213,6 +215,13 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         if (!_options.ContinuesInline) closing.GetAwaiter().GetResult();
     }
 
+    /// <summary>Closes a client in the caller's actor system, without leaving the caller's thread.</summary>
+    internal void Close()
+    {
+        _closing.Cancel();
+        Dispose();
+    }
+
     private CompletionQueue StartProxy(DynamoClientOptions options)
     {
         var inline = options.ContinuesInline ? _system.Dispatchers.Lookup(WireConfig.Dispatcher) : null;
@@ -305,7 +314,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
             : throw DynamoBadRequestException.Of(new($"WaitFor is {wait}: must be None, One or All", "wait-for"));
     }
 
-    private TimeSpan TimeoutOf(RequestSettings asked)
+    internal TimeSpan TimeoutOf(RequestSettings asked)
     {
         var timeout = asked.Timeout ?? _options.Timeout;
         if (timeout <= TimeSpan.Zero || timeout > LongestTimeout)

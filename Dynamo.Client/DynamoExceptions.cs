@@ -37,7 +37,7 @@ public abstract class DynamoException : Exception
         DynamoQuorumException => FailureCodes.QuorumNotMet,
         DynamoReplicationException => FailureCodes.NotReplicated,
         DynamoUnavailableException { IsTimeout: true } => FailureCodes.Timeout,
-        _ => FailureCodes.Unavailable,
+        _ => Violation?.Code ?? FailureCodes.Unavailable,
     };
 
     /// <summary>The invalid part of the request, such as "r" or "value"; null: none in particular.</summary>
@@ -84,7 +84,8 @@ public sealed class DynamoConflictException : DynamoException
     }
 
     internal DynamoConflictException(int siblings, string subject)
-        : base($"{subject} has {siblings} siblings and no conflict resolver") => Siblings = siblings;
+        : base($"{subject} has {siblings} siblings and no conflict resolver: pass a ConflictResolver to Bucket(), "
+            + "or replace them with OverwriteAsync") => Siblings = siblings;
 
     /// <summary>How many siblings there are.</summary>
     public int Siblings { get; }
@@ -138,6 +139,9 @@ public sealed class DynamoUnavailableException(string message) : DynamoException
 {
     /// <summary>True when nobody answered within the time limit; false when an answer says that the cluster cannot serve now.</summary>
     public bool IsTimeout { get; init; }
+
+    internal static DynamoUnavailableException IndexNotReady(string reason) =>
+        new(reason) { Violation = new(reason, Code: FailureCodes.IndexNotReady) };
 
     internal static DynamoUnavailableException NoAnswer(IEnumerable<NodeAddress> contacts, TimeSpan timeout, string why = "") =>
         new($"no node answered at {string.Join(", ", contacts)} within {timeout.TotalSeconds:0.###}s{why}") { IsTimeout = true };

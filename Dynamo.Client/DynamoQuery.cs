@@ -1,3 +1,4 @@
+using Dynamo.Core.Listing;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Client;
@@ -35,6 +36,9 @@ public sealed record DynamoQuery(DynamoKey Collection)
     /// </summary>
     public bool ErrorsPerItem { get; init; }
 
+    /// <summary>Stands for the collection in requests and page tokens.</summary>
+    internal StorageKey LeastItem => (Collection with { Sort = new DynamoSortKey(new byte[1]) }).ToStorageKey();
+
     /// <exception cref="DynamoBadRequestException">The query contradicts itself.</exception>
     internal SortRange ToRange()
     {
@@ -57,6 +61,11 @@ public sealed record DynamoQuery(DynamoKey Collection)
         if (To is { } to) range = range.AtMost(to.Bytes.Span);
         return Below is { } below ? range.Below(below.Bytes.Span) : range;
     }
+
+    /// <exception cref="DynamoBadRequestException">The limit is too high for one page.</exception>
+    internal int PageSize() => (Limit ?? DynamoClient.ItemsPerPage) is <= PageMerge.MaxKeys and var size ? size
+        : throw DynamoBadRequestException.Of(new(
+            $"a page has at most {PageMerge.MaxKeys} items (got {Limit})", "limit", $"from 1 to {PageMerge.MaxKeys}"));
 
     private static DynamoBadRequestException Bad(string field, string reason) =>
         DynamoBadRequestException.Of(new(reason, field));

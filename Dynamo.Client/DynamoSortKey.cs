@@ -13,8 +13,6 @@ namespace Dynamo.Client;
 [JsonConverter(typeof(DynamoSortKeyJsonConverter))]
 public readonly record struct DynamoSortKey
 {
-    private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss.fffffff'Z'";
-
     /// <summary>Creates a sort key of bytes.</summary>
     /// <param name="bytes">They are not copied. An item needs at least 1 byte.</param>
     public DynamoSortKey(ReadOnlyMemory<byte> bytes) => Bytes = bytes;
@@ -39,8 +37,7 @@ public readonly record struct DynamoSortKey
             new($"'{number}' is not a decimal number with an exponent within ±499", "sort"));
 
     /// <summary>A time in UTC, such as 2030-01-31T09:30:00.0000000Z.</summary>
-    public static DynamoSortKey FromTime(DateTimeOffset time) =>
-        time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
+    public static DynamoSortKey FromTime(DateTimeOffset time) => SortKeyFormat.EncodeTime(time);
 
     /// <summary>A tuple, which sorts by its first part, then by its second, and so on.</summary>
     public static DynamoSortKey FromParts(params IEnumerable<DynamoSortKey> parts) =>
@@ -66,7 +63,8 @@ public readonly record struct DynamoSortKey
     /// <summary>The reverse of <see cref="FromTime"/>.</summary>
     /// <exception cref="FormatException">The key is no time.</exception>
     public DateTimeOffset ToTime() =>
-        DateTimeOffset.ParseExact(ToString(), TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
+        DateTimeOffset.ParseExact(
+            ToString(), SortKeyFormat.TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
 
     /// <inheritdoc/>
     public bool Equals(DynamoSortKey other) => Bytes.Span.SequenceEqual(other.Bytes.Span);

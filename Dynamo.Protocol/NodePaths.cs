@@ -29,6 +29,7 @@ public static class NodePaths
     internal const string Links = "links";
     internal const string Feeds = "feeds";
     internal const string FeedKeeper = "feed-keeper";
+    internal const string Indexes = "indexes";
     public const string Receptionist = "receptionist";
 
     /// <summary>A node's contact point, where a stock ClusterClient finds it.</summary>

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.Messages;
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -127,6 +128,10 @@ public sealed partial class TestCluster : IAsyncDisposable
     /// <exception cref="DynamoBadRequestException">The name or the retention is invalid.</exception>
     public Task SetFeedAsync(string bucket, TimeSpan? retention) =>
         AdminAt(Contact).SetFeedAsync(AddressOf(Contact), bucket, retention, _options.Timeout);
+
+    /// <summary>Declares an index that the nodes keep. Lookups wait for its build.</summary>
+    public Task DeclareIndexAsync(string bucket, string name, IndexDeclaration declaration) =>
+        AdminAt(Contact).DeclareIndexAsync(AddressOf(Contact), bucket, name, declaration, _options.Timeout);
 
     /// <summary>Waits until the ring is settled and each running node knows which nodes it can reach.</summary>
     public Task AwaitMembershipAsync() => AwaitAsync(WrongViewAsync);

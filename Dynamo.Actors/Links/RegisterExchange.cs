@@ -10,7 +10,9 @@ internal sealed class RegisterExchange(LinkNode node, LinkChannel channel)
 {
     private BucketTable? _offered;
 
-    /// <param name="isDue">Compare even if nothing has changed here, since the peer may have lost or refused an offer.</param>
+    /// <param name="isDue">
+    /// Compare even if nothing has changed here, since the peer may have lost or refused an offer.
+    /// </param>
     public async Task OfferAsync(bool isDue)
     {
         var state = node.View.State;
@@ -18,12 +20,14 @@ internal sealed class RegisterExchange(LinkNode node, LinkChannel channel)
         _offered = state.BucketTable;
         var own = SharedRegisters.Of(state, node.Name, channel.Peer);
         if (own.IsEmpty) return;
-        if (await channel.BeatAsync<IWireMessage>(new RegistersQuery(SharedRegisters.HashOf(own))) is LinkResults { Items: [false] })
+        if (await channel.BeatAsync<IWireMessage>(new RegistersQuery(SharedRegisters.HashOf(own)))
+            is LinkResults { Items: [false] })
             await channel.AskAsync<IWireMessage>(new RegistersOffer(own));
     }
 
-    public static LinkResults Compare(LinkNode node, string peer, RegistersQuery query) => new(node.View.Level < FeatureLevel.V090
-        ? [] : [SharedRegisters.HashOf(SharedRegisters.Of(node.View.State, node.Name, peer)) == query.Hash]);
+    public static LinkResults Compare(LinkNode node, string peer, RegistersQuery query) =>
+        new(node.View.Level < FeatureLevel.V090 ? []
+            : [SharedRegisters.HashOf(SharedRegisters.Of(node.View.State, node.Name, peer)) == query.Hash]);
 
     public static async Task<LinkResults> AdoptAsync(LinkNode node, string peer, RegistersOffer offer)
     {

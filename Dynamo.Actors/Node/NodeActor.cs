@@ -10,6 +10,7 @@ using Dynamo.Actors.Coordinator;
 using Dynamo.Actors.Feeds;
 using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Hints;
+using Dynamo.Actors.Indexes;
 using Dynamo.Actors.Links;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Reaper;
@@ -47,6 +48,7 @@ namespace Dynamo.Actors.Node;
 ///             /links        replicates to and from other data centres
 ///             /feeds        serves the polls and reads of feed consumers
 ///             /feed-keeper  builds the feed indexes, and measures the age of their tombstones
+///             /indexes      follows the feeds for this node's share of the declared indexes
 ///             /upkeep       compacts the store and reports bucket sizes, for an operator
 ///             /old-records  guards, counts, restores and discards the records that an old store has set aside
 ///             /stop-leases  grants the leases that keep two nodes from stopping at once
@@ -228,13 +230,14 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var feeds = Start(NodePaths.Feeds, NearStore(FeedActor.Props(_settings, _engine, replica)));
         var feedKeeper = Start(
             NodePaths.FeedKeeper, NearStore(FeedKeeper.Props(_settings, _engine, _pace, [scanner, reaper, feeds])));
+        var indexes = Start(NodePaths.Indexes, IndexKeeper.Props(_settings, _self.Address, _pace));
         var links = Context.Watch(
             Context.ActorOf(NearStore(LinkActor.Props(_settings, _engine, hintsUnderWay, _pace, _losses)), NodePaths.Links));
         var random = _settings.RandomSeed == 0 ? new Random() : new Random(_settings.RandomSeed);
         ImmutableArray<IActorRef> listeners =
         [
             Self, .. _coordinators, replica, scanner, expiry, hints, antiEntropy, reaper, transfers, handOff,
-            snapshots, refill, links, feeds, feedKeeper, oldRecords, _receptionist,
+            snapshots, refill, links, feeds, feedKeeper, indexes, oldRecords, _receptionist,
         ];
         Context.Watch(Context.ActorOf(
             Gossiper.Props(_settings, _self, _engine, random, _traffic, listeners)

@@ -31,6 +31,9 @@ internal sealed record PartContent(string Hash, long Records, long Bytes);
 /// <summary>The value of a <see cref="RegisterOption"/>.</summary>
 internal sealed record SavedOption(string Bucket, string Name, long Value);
 
+/// <summary>A declared index.</summary>
+internal sealed record SavedIndex(string Bucket, string Name, string Declaration);
+
 /// <summary>Acknowledged writes that a backup may lack.</summary>
 /// <param name="Text">The doubt in words.</param>
 /// <param name="Nodes">Only the writes that no other node held are in doubt. None: every record is.</param>
@@ -88,6 +91,10 @@ public sealed record Manifest(
         ];
         init;
     }
+
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<SavedIndex>? Indexes { get; init; }
 
     /// <summary>Not empty if the backup failed, and holds only what could be read. It is then restored only by name.</summary>
     public IReadOnlyList<ManifestDoubt> Doubts { get; init; } = [];

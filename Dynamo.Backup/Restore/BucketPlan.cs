@@ -1,5 +1,6 @@
 using Dynamo.Backup.Format;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Patches;
 using Dynamo.Protocol;
 
@@ -10,7 +11,9 @@ namespace Dynamo.Backup.Restore;
 /// <param name="Kept">Buckets that keep options which differ from their own options in the backup.</param>
 internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Adopted, IReadOnlyList<string> Kept)
 {
-    /// <summary>One patch for each <see cref="RegisterOption"/>, because a restore goes on without a refused one.</summary>
+    /// <summary>
+    /// One patch for each <see cref="RegisterOption"/> and index, because a restore goes on without a refused one.
+    /// </summary>
     public IReadOnlyList<BucketPatch> Optional { get; private init; } = [];
 
     /// <summary>The buckets that take any option from the backup.</summary>
@@ -64,6 +67,14 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
                 && (option == BucketOption.Protected ? isWhole : used?.Contains(bucket) == false))
                 optional.Add(new BucketPatch(bucket).With(option, value));
             else if (current != value) kept.Add(bucket);
+        }
+        // An index changes no record, so a bucket with data takes it too. One that was changed or dropped stays so.
+        foreach (var (source, name, declaration)
+            in (backup.Indexes ?? []).Where(index => isWhole || index.Bucket == options.Bucket))
+        {
+            var (bucket, _, current) = IndexGeneration.Of(cluster.State, options.Into ?? source, name);
+            if (current.Version == 0) optional.Add(new BucketPatch(bucket).WithIndex(name, declaration));
+            else if (current.Value != declaration) kept.Add(bucket);
         }
         return new BucketPlan(adopted, [.. kept.Distinct().Order(StringComparer.Ordinal)]) { Optional = optional };
 

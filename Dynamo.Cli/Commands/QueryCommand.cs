@@ -12,8 +12,6 @@ namespace Dynamo.Cli.Commands;
 /// <summary>`dynamo query`.</summary>
 internal sealed class QueryCommand
 {
-    private const int MaxPageItems = 1000;
-
     private readonly KeyOptions _key = new(isPlainRead: true, isCollection: true);
     private readonly SortKeyOption _prefix = new("--prefix", "Only sort keys that begin with this text or hex.");
     private readonly SortKeyOption _from = new("--from", "The lowest sort key, included.");
@@ -51,16 +49,12 @@ internal sealed class QueryCommand
     {
         var query = QueryOf(parsed);
         var dynamo = await Connections.ClientAsync(await _key.ClientAsync(parsed, cancellation), cancellation);
-        try
-        {
-            if (await PrintAsync(parsed, dynamo, query, cancellation) is { } token)
-                await Console.Error.WriteLineAsync($"dynamo: there may be more: --after {token}");
-            await WarnOfOtherTypeAsync(parsed, dynamo, query, cancellation);
-        }
-        catch (IOException e) when (StandardOutput.IsBrokenPipe(e))
-        {
-            // A reader such as `head` has all that it wants.
-        }
+        var (key, types, isJson) = (_key.KeyText(parsed), _type.Of(parsed), parsed.GetValue(_key.Json));
+        var isPrinted = await PagePrinter.TryPrintAsync(
+            query.Limit, parsed.GetValue(_after),
+            (size, token) => dynamo.QueryPageAsync(query with { Limit = size }, token, _key.Settings(parsed), cancellation),
+            item => isJson ? [JsonOf(key, item, types)] : LinesOf(item, types), cancellation);
+        if (isPrinted) await WarnOfOtherTypeAsync(parsed, dynamo, query, cancellation);
         return ExitCodes.Done;
     }
 
@@ -103,27 +97,6 @@ internal sealed class QueryCommand
             dynamo.QueryPageAsync(new(query.Collection) { Limit = 1 }, "", _key.Settings(parsed), cancellation));
         if (first.Value?.Items is [var item] && SortMismatch.AdviceFor(bounds, _type.Of(parsed), item.Sort) is { } advice)
             await Console.Error.WriteLineAsync($"dynamo: {TerminalText.Line(advice)}");
-    }
-
-    /// <returns>The token of the next page; null: the query has ended.</returns>
-    private async Task<string?> PrintAsync(
-        ParseResult parsed, DynamoClient dynamo, DynamoQuery query, CancellationToken cancellation)
-    {
-        await using var output = new StreamWriter(StandardOutput.Open(), new UTF8Encoding(false), 64 << 10);
-        var (key, types, isJson) = (_key.KeyText(parsed), _type.Of(parsed), parsed.GetValue(_key.Json));
-        var (left, hasWarned) = (query.Limit ?? long.MaxValue, false);
-        string? token = parsed.GetValue(_after) ?? "";
-        while (token is not null && left > 0)
-        {
-            var next = query with { Limit = (int)Math.Min(left, MaxPageItems) };
-            var page = await dynamo.QueryPageAsync(next, token, _key.Settings(parsed), cancellation);
-            StaleOption.Warn(page.MayBeStale && !hasWarned);
-            foreach (var line in page.Items.SelectMany(item => isJson ? [JsonOf(key, item, types)] : LinesOf(item, types)))
-                output.WriteLine(line);
-            await output.FlushAsync(cancellation);
-            (left, token, hasWarned) = (left - page.Items.Count, page.Next, hasWarned || page.MayBeStale);
-        }
-        return token;
     }
 
     private static IEnumerable<string> LinesOf(DynamoItem item, SortType[] types)

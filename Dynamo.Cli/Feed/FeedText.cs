@@ -11,15 +11,15 @@ internal static class FeedText
 {
     /// <summary>Tabs only separate: a key with one is printed as hex, and a value's are escaped.</summary>
     public static IEnumerable<string> Lines(FeedPage page, params SortType[] types) =>
-        from change in page.Changes
-        let sort = change.Key.Sort is { } key ? SortSyntax.Show(key, types) : ""
-        let fields = (string[])
-        [
-            change.IsGone ? "gone" : "live", KeySyntax.Format(change.Key.Bytes.Span), sort,
-            .. change.Result.Values.Select(value => Encoding.UTF8.GetString(value.Span)),
-            .. change.Result.Data.Select(DataText.OnOneLine),
-        ]
-        select string.Join('\t', fields.Select(TerminalText.Field));
+        page.Changes.Select(change => $"{(change.IsGone ? "gone" : "live")}\t{FieldsOf(change, types)}");
+
+    /// <summary>The key, its sort key and each sibling.</summary>
+    public static string FieldsOf(DynamoChange change, params SortType[] types) => string.Join('\t', ((string[])
+    [
+        KeySyntax.Format(change.Key.Bytes.Span), change.Key.Sort is { } key ? SortSyntax.Show(key, types) : "",
+        .. change.Result.Values.Select(value => Encoding.UTF8.GetString(value.Span)),
+        .. change.Result.Data.Select(DataText.OnOneLine),
+    ]).Select(TerminalText.Field));
 
     /// <summary>The same lines as in the HTTP stream.</summary>
     public static IEnumerable<string> Json(FeedPage page) => page.Changes.Select(JsonOf).Append(JsonLine.Of(json =>
@@ -28,7 +28,7 @@ internal static class FeedText
         json.WriteBoolean("caughtUp", page.IsCaughtUp);
     }));
 
-    private static string JsonOf(DynamoChange change) => JsonLine.Of(json =>
+    public static string JsonOf(DynamoChange change) => JsonLine.Of(json =>
     {
         json.WritePropertyName("key");
         DynamoJson.WriteBytes(json, change.Key.Bytes.Span);

@@ -68,6 +68,7 @@ internal static class JsonLine
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(StatusDocument))]
+[JsonSerializable(typeof(IndexesDocument))]
 [JsonSerializable(typeof(HintsDocument))]
 [JsonSerializable(typeof(TopDocument))]
 [JsonSerializable(typeof(GrantsDocument))]

@@ -60,6 +60,7 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
     // A concurrent change at another node may have won the merge.
     private static bool Holds(BucketPatch patch, ChangedBucket bucket) =>
         (!patch.SetsFields || (bucket.Version > 0 && patch.Over(bucket.Options) == bucket.Options))
+        && (patch.Index is not var (name, text) || bucket.State.BucketTable[patch.Bucket].Registers[name].Value == text)
         && BucketOption.Registers.All(option =>
             patch[option] is not { } value || value == (option.Get(bucket.State, patch.Bucket) ?? 0));
 

@@ -1,6 +1,7 @@
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -146,6 +147,12 @@ public sealed class ClusterInfo
     /// <summary>Describes the quorums that the ring cannot meet once any change is complete; null: none.</summary>
     internal string? ShortfallOf(params IEnumerable<(string? Name, QuorumRules Quorum)> buckets) =>
         Directory.State.Ring.To is { IsNone: false } ring ? QuorumShortfall.Describe(buckets, ring.Nodes.Count) : null;
+
+    /// <summary>Null also if the patch is invalid, or leaves the quorums alone.</summary>
+    internal string? ShortfallAfter(BucketPatch patch) =>
+        Bucket(patch.Bucket).Options is var former && patch.Over(former) is var wanted
+        && wanted.Quorum != former.Quorum && wanted.WhyNot(patch.Bucket) is null
+        ? ShortfallOf((patch.Bucket, wanted.Quorum)) : null;
 
     /// <summary>Finds a member by name; null: there is none.</summary>
     public MemberInfo? Find(NodeId node) => Members.FirstOrDefault(m => m.Id == node);

@@ -12,6 +12,8 @@ internal sealed record ClusterStatus(
 {
     private const int MaxNamed = 3;
 
+    public IReadOnlyList<IndexInfo> Indexes { get; init; } = [];
+
     public RingInfo Ring => Cluster.Ring;
 
     public IEnumerable<MemberInfo> Gone => Cluster.Members.Where(m => m.IsGone);
@@ -30,11 +32,15 @@ internal sealed record ClusterStatus(
     {
         var links = NodeQuestions.MaybeAsync(() => admin.DatacenterAsync(contact, timeout, cancellation));
         var feeds = NodeQuestions.MaybeAsync(() => admin.FeedsAsync(contact, timeout, cancellation));
+        var indexes = admin.IndexesInAsync(cluster.Directory, timeout, cancellation);
         var backupAge = BackupAgeAsync();
         var statuses = await admin.Nodes.StatusesAsync(cluster.Directory, timeout, cancellation).ConfigureAwait(false);
         return new(
             cluster, statuses, await links.ConfigureAwait(false), await feeds.ConfigureAwait(false),
-            await backupAge.ConfigureAwait(false));
+            await backupAge.ConfigureAwait(false))
+        {
+            Indexes = await indexes.ConfigureAwait(false),
+        };
 
         async Task<TimeSpan?> BackupAgeAsync()
         {

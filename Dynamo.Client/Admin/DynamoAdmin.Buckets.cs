@@ -70,6 +70,7 @@ public sealed partial class DynamoAdmin
             _nodes, cluster, client, bucket, timeout, onDeleted + (() => Interlocked.Increment(ref deleted)), cancellation);
         var audit = new AuditedCommand(_nodes, contact, $"drop-bucket {bucket}", timeout, cancellation);
         await audit.StartAsync(cluster.State, bucket).ConfigureAwait(false);
-        return await audit.FinishAsync(drop.RunAsync(), _ => $"{deleted} keys").ConfigureAwait(false);
+        var dropping = SuspendingIndexesAsync(contact, cluster, client, bucket, drop.RunAsync, timeout, cancellation);
+        return await audit.FinishAsync(dropping, _ => $"{deleted} keys").ConfigureAwait(false);
     }
 }

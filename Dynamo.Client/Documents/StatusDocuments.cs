@@ -7,7 +7,8 @@ internal sealed record StatusDocument(
     string Cluster, long Epoch, int Partitions, int Replicas, int Moving, IReadOnlyList<NodeDocument> Nodes,
     IReadOnlyList<ChangeDocument> Staged, bool? Split, bool? PlanWaiting, IReadOnlyList<string> Gone, string FeatureLevel,
     bool? Seeding, IReadOnlyList<LinkDocument>? Links, IReadOnlyList<string>? SeedingBuckets,
-    IReadOnlyList<string>? LostBuckets, bool? GivenUp, bool? Held, IReadOnlyList<FeedDocument>? Feeds, long? BackupAgeMs)
+    IReadOnlyList<string>? LostBuckets, bool? GivenUp, bool? Held, IReadOnlyList<FeedDocument>? Feeds, long? BackupAgeMs,
+    IReadOnlyList<IndexDocument>? Indexes = null)
 {
     public static StatusDocument Of(ClusterStatus status, IEnumerable<MemberInfo>? shown = null)
     {
@@ -18,7 +19,9 @@ internal sealed record StatusDocument(
             [.. cluster.Staged.Select(ChangeDocument.Of)], cluster.IsSplitStaged ? true : null, cluster.IsPlanWaiting ? true : null,
             [.. status.Gone.Select(member => member.Id.Name)], cluster.FeatureLevel,
             here?.IsSeeding, here?.Links.Select(LinkDocument.Of).ToArray(), here?.SeedingBuckets, here?.LostBuckets,
-            here?.IsGivenUp, here?.IsHeld, status.Feeds?.Select(FeedDocument.Of).ToArray(), (long?)status.BackupAge?.TotalMilliseconds);
+            here?.IsGivenUp, here?.IsHeld, status.Feeds?.Select(FeedDocument.Of).ToArray(),
+            (long?)status.BackupAge?.TotalMilliseconds,
+            status.Indexes.Count == 0 ? null : [.. status.Indexes.Select(IndexDocument.Of)]);
     }
 }
 

@@ -1,13 +1,14 @@
 using Dynamo.Client.Typed;
+using Dynamo.Core.Indexes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace Dynamo.Client.Indexes;
 
-/// <summary>Declares secondary indexes.</summary>
+/// <summary>Makes indexes by C# functions, and opens those that the cluster keeps.</summary>
 public static class DynamoIndexes
 {
-    private const int MaxNameLength = 64;
+    private const int MaxNameLength = IndexGeneration.MaxNameLength;
 
     /// <summary>Declares an index of a bucket's keys and items. The bucket needs a feed.</summary>
     /// <param name="bucket">A bucket of a <see cref="DynamoClient"/>, and not of a session or a mock.</param>
@@ -25,9 +26,21 @@ public static class DynamoIndexes
             throw new ArgumentException($"the name of an index must have 1 to {MaxNameLength} characters", nameof(name));
         if (options.SweepInterval is { TotalSeconds: < 1 } or { TotalDays: > 365 })
             throw new ArgumentException("SweepInterval must be from 1 second to 365 days", nameof(options));
-        return bucket.Client is DynamoClient client ? new(client, new(bucket, name, terms, options))
-            : throw new ArgumentException($"an index needs a DynamoClient (got {bucket.Client.GetType().Name})", nameof(bucket));
+        return new(ClientOf(bucket), new(bucket, name, terms, options), name, options.Version);
     }
+
+    /// <summary>
+    /// Opens an index that was declared in the cluster. It sends no request, and may be called for each lookup.
+    /// </summary>
+    /// <exception cref="DynamoBadRequestException">A name is invalid.</exception>
+    public static DeclaredIndex DeclaredIndex(this DynamoClient client, string bucket, string name) =>
+        IndexGeneration.ValidateNames(bucket, name) is { } bad
+            ? throw DynamoBadRequestException.Of(bad) : new(client, bucket, name);
+
+    /// <inheritdoc cref="DeclaredIndex(DynamoClient, string, string)"/>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    public static DeclaredIndex<T> DeclaredIndex<T>(this DynamoBucket<T> bucket, string name) =>
+        new(bucket, ClientOf(bucket).DeclaredIndex(bucket.Name, name));
 
     /// <summary>
     /// Adds an index of the program's <see cref="DynamoBucket{T}"/>, for <c>[FromKeyedServices(name)]</c>, and a hosted
@@ -39,6 +52,10 @@ public static class DynamoIndexes
         .AddKeyedSingleton(name, (provider, _) => provider.GetRequiredService<DynamoBucket<T>>().Index(name, terms, options))
         // AddHostedService would keep only the first index of each type.
         .AddSingleton<IHostedService>(provider => new Service<T>(provider.GetRequiredKeyedService<DynamoIndex<T>>(name)));
+
+    private static DynamoClient ClientOf<T>(DynamoBucket<T> bucket) => bucket.Client as DynamoClient
+        ?? throw new ArgumentException(
+            $"an index needs a DynamoClient (got {bucket.Client.GetType().Name})", nameof(bucket));
 
     private sealed class Service<T>(DynamoIndex<T> index) : BackgroundService
     {

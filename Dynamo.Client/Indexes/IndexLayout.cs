@@ -1,30 +1,30 @@
-using System.Globalization;
-using System.Security.Cryptography;
-using Dynamo.Core.Ring;
+using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Indexes;
 
 /// <summary>The keys of one version of an index in one site. The layout is permanent (docs/internals/key-formats.md).</summary>
-internal sealed class IndexLayout(string site, string source, string name, int version)
+internal sealed class IndexLayout(string site, string source, string name, string version)
 {
-    private const string BucketPrefix = "indexes.";
-    private const int MaxSortBytes = 512;
-    private const int HashBytes = 16;
+    private const int MaxSortBytes = FieldTerms.MaxSortBytes;
 
     // In a tuple, a part ends with a space, and a longer part continues with an exclamation mark or a higher byte.
     private const byte AtPart = (byte)' ', PastPart = (byte)'!';
 
-    public string Bucket { get; } =
-        BucketPrefix + (BucketPrefix.Length + site.Length <= StorageKey.MaxBucketBytes ? site : HashOf(site));
+    public string Bucket { get; } = IndexBucket.Of(site);
 
     /// <summary>Starts every key of the index.</summary>
-    public ReadOnlyMemory<byte> Prefix { get; } =
-        DynamoSortKey.PrefixOfParts(source, name, version.ToString(CultureInfo.InvariantCulture)).Bytes;
+    public ReadOnlyMemory<byte> Prefix { get; } = DynamoSortKey.PrefixOfParts(source, name, version).Bytes;
 
-    public DynamoKey Cursor => KeyOf("cursor");
+    /// <summary>Starts the keys of all generations of the declared index with this name.</summary>
+    public ReadOnlyMemory<byte> GenerationsPrefix =>
+        DynamoSortKey.FromParts(source, name, $"{IndexGeneration.LabelStart}").Bytes;
+
+    public DynamoKey Cursor => KeyOf(IndexBucket.CursorName);
 
     /// <summary>Has a value for one interval after an instance has begun a sweep.</summary>
     public DynamoKey SweepMarker => KeyOf("sweep");
+
+    public IndexLayout OfVersion(string other) => new(site, source, name, other);
 
     /// <summary>The value of a record's entries.</summary>
     public static DynamoSortKey ReferenceTo(DynamoKey record) => record.Sort is { } sort
@@ -66,8 +66,7 @@ internal sealed class IndexLayout(string site, string source, string name, int v
     private static DynamoSortKey? Bound(DynamoSortKey? sort, params ReadOnlySpan<byte> end) => sort is { } given
         ? new DynamoSortKey((byte[])[.. DynamoSortKey.FromParts(given).Bytes.Span, .. end]) : default(DynamoSortKey?);
 
-    // Terms and keys of any length fit into an entry's key. Users choose both, so collisions must be hard to find.
-    private static string HashOf(DynamoSortKey bytes) => Convert.ToHexStringLower(SHA256.HashData(bytes.Bytes.Span), 0, HashBytes);
+    private static string HashOf(DynamoSortKey bytes) => IndexBucket.HashOf(bytes.Bytes.Span);
 
     private DynamoKey KeyOf(DynamoSortKey last) => new((byte[])[.. Prefix.Span, .. last.Bytes.Span], Bucket);
 }

@@ -20,7 +20,7 @@ public sealed class IndexMatch<T>
     /// <exception cref="DynamoException">The <see cref="Error"/>, if there is one.</exception>
     public T Value => _record.Value!;
 
-    /// <summary>Set if the key has siblings that cannot be resolved, one of which has the term.</summary>
+    /// <summary>Set if a sibling has the term, but the siblings cannot be decoded or resolved.</summary>
     public DynamoException? Error => _record.Error;
 
     /// <inheritdoc cref="VersionedChange{T}.Context"/>

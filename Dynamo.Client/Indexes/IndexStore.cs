@@ -1,73 +1,125 @@
+using System.Text;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Indexes;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
+using Dynamo.Protocol;
 
 namespace Dynamo.Client.Indexes;
 
 /// <summary>Reads and writes the entries of an index, by majorities of their primaries (docs/decisions/indexes.md).</summary>
-internal sealed class IndexStore<T>
+internal sealed class IndexStore
 {
     private const int MaxAttempts = 4;
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
     private static readonly RequestSettings Fresh = new() { AllowStale = false, IsBulk = true, StaysInFirstSite = true };
 
     private readonly DynamoClient _client;
-    private readonly IndexDefinition<T> _definition;
+    private readonly IndexDefinition _definition;
     private readonly CancellationToken _stop;
 
-    private IndexStore(DynamoClient client, IndexDefinition<T> definition, IndexLayout layout, int n, CancellationToken stop)
+    private IndexStore(DynamoClient client, IndexDefinition definition, ClusterDirectory site, CancellationToken stop)
     {
-        var majority = QuorumGroup.Majority(n);
-        (_client, _definition, _stop, Layout) = (client, definition, stop, layout);
-        Majority = Fresh with { R = majority, PR = majority, W = majority, PW = majority, Ttl = TimeSpan.Zero };
+        (_client, _definition, _stop, Layout, State) =
+            (client, definition, stop, definition.LayoutIn(site.ClusterName), site.State);
+        Majority = MajorityOf(site, Layout.Bucket);
     }
 
     public IndexLayout Layout { get; }
 
     public RequestSettings Majority { get; }
 
+    public ClusterState State { get; }
+
+    /// <inheritdoc cref="IndexBucket.OriginOf"/>
+    public string Origin => IndexBucket.OriginOf(State, Layout.Bucket);
+
+    /// <summary>Set while no index can be built or served.</summary>
+    public string? WhyBlocked => !IndexBucket.IsDropping(State, Layout.Bucket) ? null
+        : $"its entries are being dropped: if 'dynamo admin drop-bucket {Layout.Bucket}' was interrupted, run it again";
+
+    /// <summary>The share of the usual concurrency that writes and gets may use.</summary>
+    public double Share { get; set; } = 1;
+
+    /// <summary>The size of the largest record that was read so far, in bytes.</summary>
+    public int LargestRecord { get; private set; }
+
     /// <summary>Open one for each page, since N may change.</summary>
     /// <exception cref="DynamoBadRequestException">The bucket of the entries drops concurrent writes.</exception>
-    public static async ValueTask<IndexStore<T>> OpenAsync(
-        DynamoClient client, IndexDefinition<T> definition, CancellationToken stop)
+    public static async ValueTask<IndexStore> OpenAsync(
+        DynamoClient client, IndexDefinition definition, CancellationToken stop)
     {
         var site = await client.FirstSiteAsync(stop).ConfigureAwait(false);
-        var layout = new IndexLayout(site.ClusterName, definition.Bucket.Name, definition.Name, definition.Options.Version);
-        var options = site.State.OptionsOf(layout.Bucket, site.Defaults);
-        if (options.Conflicts != ConflictMode.Siblings)
-        {
-            throw new DynamoBadRequestException(
-                $"indexes need siblings: run 'dynamo admin bucket {layout.Bucket} --conflicts siblings'");
-        }
-        var nodes = site.State.Ring.To.IsNone ? int.MaxValue : site.State.Ring.To.Nodes.Count;
-        return new(client, definition, layout, Math.Min(options.Quorum.N, nodes), stop);
+        var store = new IndexStore(client, definition, site, stop);
+        return site.State.OptionsOf(store.Layout.Bucket, site.Defaults).Conflicts == ConflictMode.Siblings ? store
+            : throw new DynamoBadRequestException(
+                $"indexes need siblings: run 'dynamo admin bucket {store.Layout.Bucket} --conflicts siblings'");
     }
+
+    public static RequestSettings MajorityOf(ClusterDirectory site, string bucket)
+    {
+        var nodes = site.State.Ring.To.IsNone ? int.MaxValue : site.State.Ring.To.Nodes.Count;
+        var majority = QuorumGroup.Majority(Math.Min(site.State.OptionsOf(bucket, site.Defaults).Quorum.N, nodes));
+        return Fresh with { R = majority, PR = majority, W = majority, PW = majority, Ttl = TimeSpan.Zero };
+    }
+
+    /// <returns>The checkpoint of this origin, if there is one, and all that its key holds.</returns>
+    public async Task<(IndexCheckpoint? Checkpoint, GetResult Stored)> ReadCheckpointAsync()
+    {
+        var got = await _client.GetAsync(Layout.Cursor, Majority, _stop).ConfigureAwait(false);
+        var saved = got.Values.Zip(
+            got.Metadata, (value, of) => IndexCheckpoint.Parse(Encoding.UTF8.GetString(value.Span), of.ContentType));
+        return (WhyBlocked is null ? IndexCheckpoint.Best(saved, Origin) : null, got);
+    }
+
+    /// <summary>Conditional, so that it does not revive a checkpoint that a drop has just deleted.</summary>
+    public Task SaveAsync(IndexCheckpoint checkpoint, DynamoContext seen) => _client.PutIfUnchangedAsync(
+        Layout.Cursor, Encoding.UTF8.GetBytes(checkpoint.Cursor), seen,
+        Majority with { ContentType = checkpoint.ContentType }, _stop);
 
     /// <summary>Also rewrites the entries that exist: the new write survives the deletes of those who read the old one.</summary>
     public Task AddAsync(IEnumerable<(DynamoKey Entry, DynamoKey Record)> entries) => ForEachAsync(
         entries, pair => _client.OverwriteAsync(pair.Entry, IndexLayout.ReferenceTo(pair.Record).Bytes, Majority, _stop));
 
-    public Task<List<DynamoItem>> GetAsync(IEnumerable<DynamoKey> keys) =>
-        ForEachAsync(keys, async key => new DynamoItem(key, await _client.GetAsync(key, Majority, _stop).ConfigureAwait(false)));
+    /// <returns>The entries that exist.</returns>
+    public async Task<List<DynamoItem>> GetAsync(IEnumerable<DynamoKey> keys) =>
+        (await ForEachAsync(keys, async key =>
+            new DynamoItem(key, await _client.GetAsync(key, Majority, _stop).ConfigureAwait(false)))
+            .ConfigureAwait(false)).FindAll(entry => entry.Result.IsFound);
+
+    /// <summary>Deletes those of the entries that their records disprove.</summary>
+    public async Task<IndexSweep> PruneAsync(IEnumerable<DynamoKey> keys)
+    {
+        var (entries, dead) = (await GetAsync(keys).ConfigureAwait(false), new List<DynamoItem>());
+        foreach (var batch in entries.Chunk(BatchReads.MaxInFlight))
+        {
+            var settled = await SettleRecordsAsync(batch).ConfigureAwait(false);
+            dead.AddRange(from pair in settled where pair.Record.Disproves(pair.Entry) select pair.Entry);
+        }
+        await DeleteAsync(dead).ConfigureAwait(false);
+        return new(entries.Count - dead.Count, dead.Count);
+    }
 
     /// <summary>Deletes the writes that were read, and no later ones.</summary>
     public Task DeleteAsync(IEnumerable<DynamoItem> entries) =>
         ForEachAsync(entries, entry => _client.DeleteAsync(entry.Key, entry.Result.Context, Majority, _stop));
 
     /// <summary>Reads the entries' records with their bucket's quorum. That can confirm an entry, but not disprove it.</summary>
-    public Task<(DynamoItem Entry, IndexedRecord<T> Record)[]> ReadRecordsAsync(IEnumerable<DynamoItem> entries) =>
+    public Task<(DynamoItem Entry, IndexedRecord Record)[]> ReadRecordsAsync(IEnumerable<DynamoItem> entries) =>
         WithRecordsAsync(entries, keys => ForEachAsync(keys, key => _client.GetAsync(key, Fresh, _stop), attempts: 1));
 
     /// <summary>Reads the entries' records so that any later state causes an event, which rewrites its entries.</summary>
-    public Task<(DynamoItem Entry, IndexedRecord<T> Record)[]> SettleRecordsAsync(IEnumerable<DynamoItem> entries) =>
+    public Task<(DynamoItem Entry, IndexedRecord Record)[]> SettleRecordsAsync(IEnumerable<DynamoItem> entries) =>
         WithRecordsAsync(entries, keys => _client.ReadSettledAsync(keys, _stop));
 
-    private async Task<(DynamoItem Entry, IndexedRecord<T> Record)[]> WithRecordsAsync(
+    private async Task<(DynamoItem Entry, IndexedRecord Record)[]> WithRecordsAsync(
         IEnumerable<DynamoItem> entries, Func<DynamoKey[], Task<List<GetResult>>> read)
     {
         (DynamoItem Entry, DynamoKey Key)[] pairs =
             [.. from entry in entries let key = Layout.RecordOf(entry) where key is not null select (entry, key.Value)];
         if (pairs.Length == 0) return [];
         var results = await read([.. pairs.Select(pair => pair.Key)]).ConfigureAwait(false);
+        LargestRecord = Math.Max(LargestRecord, results.Max(ResultSize.Of));
         return [.. pairs.Zip(results, (pair, got) => (pair.Entry, _definition.Apply(Layout, new(pair.Key, got))))];
     }
 
@@ -76,7 +128,7 @@ internal sealed class IndexStore<T>
         IEnumerable<TItem> items, Func<TItem, Task<TResult>> request, int attempts = MaxAttempts)
     {
         var results = new List<TResult>();
-        foreach (var batch in items.Chunk(BatchReads.MaxInFlight))
+        foreach (var batch in items.Chunk((int)Math.Ceiling(BatchReads.MaxInFlight * Share)))
             results.AddRange(await Task.WhenAll(batch.Select(RetryAsync)).ConfigureAwait(false));
         return results;
 

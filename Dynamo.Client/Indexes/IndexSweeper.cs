@@ -1,52 +1,94 @@
+using Dynamo.Core.Indexes;
+
 namespace Dynamo.Client.Indexes;
 
-/// <summary>Walks all entries of an index, to delete those that no lookup comes across.</summary>
-internal sealed class IndexSweeper<T>(DynamoClient client, IndexDefinition<T> definition, CancellationToken stop)
+/// <summary>Walks all entries of an index, to delete those that no follower or lookup comes across.</summary>
+internal sealed class IndexSweeper(DynamoClient client, IndexDefinition definition, IndexHost host, CancellationToken stop)
 {
-    // Bounds the records that are in memory at once.
     private const int PageEntries = 200;
-    private static readonly TimeSpan MarkerPoll = TimeSpan.FromMinutes(1);
+    private const int MinChangesForEarlySweep = 5000;
+    private static readonly TimeSpan MarkerPoll = TimeSpan.FromSeconds(10);
 
     // The page at which a sweep that has failed resumes; null: none is running.
     private string? _token;
 
-    /// <summary>Waits a little, and sweeps unless some instance has begun a sweep within the interval.</summary>
-    public async Task SweepIfDueAsync()
+    // The marker of the last sweep by any instance, and the follower's untracked changes at that time.
+    private (DynamoContext Marker, long Untracked) _last;
+    private long _kept;
+
+    /// <summary>
+    /// Waits a little, and sweeps unless some instance has begun a sweep within the interval. It sweeps early once half of the
+    /// entries may be dead, which adds a constant cost to each change.
+    /// </summary>
+    public async Task SweepIfDueAsync(IndexFollower follower)
     {
-        var interval = definition.Options.SweepInterval;
-        await client.PauseAsync(interval < MarkerPoll ? interval : MarkerPoll, stop).ConfigureAwait(false);
-        var store = await IndexStore<T>.OpenAsync(client, definition, stop).ConfigureAwait(false);
-        var isDue = _token is not null || (await client.TryPutIfAbsentAsync(
-            store.Layout.SweepMarker, "begun"u8.ToArray(), store.Majority with { Ttl = interval }, stop).ConfigureAwait(false)).IsDone;
-        if (isDue) await SweepAsync().ConfigureAwait(false);
+        await client.PauseAsync(definition.SweepInterval < MarkerPoll ? definition.SweepInterval : MarkerPoll, stop)
+            .ConfigureAwait(false);
+        if (follower.Position is { IsComplete: true }
+            && (_token is not null || await TryClaimAsync(follower).ConfigureAwait(false)))
+            _kept = (await SweepAsync().ConfigureAwait(false)).Kept;
     }
 
-    public Task<IndexSweep> SweepAsync() => DeleteAsync(async (store, entries) =>
-        [.. from pair in await store.SettleRecordsAsync(entries).ConfigureAwait(false)
-            where pair.Record.Disproves(pair.Entry)
-            select pair.Entry]);
+    public Task<IndexSweep> SweepAsync() =>
+        WalkAsync(layout => layout.Prefix, (store, keys) => store.PruneAsync(keys.Where(key => key.Sort is not null)));
 
     public async Task DropAsync()
     {
-        // The cursor goes first, so that a drop that is interrupted leads to a rebuild.
-        var store = await IndexStore<T>.OpenAsync(client, definition, stop).ConfigureAwait(false);
+        // The checkpoint goes first, so that an interrupted drop leads to a rebuild, and last, in case a follower still
+        // ran.
+        var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
         await client.RemoveAsync(store.Layout.Cursor, store.Majority, stop).ConfigureAwait(false);
-        await DeleteAsync((_, entries) => Task.FromResult(entries)).ConfigureAwait(false);
+        await WalkAsync(layout => layout.Prefix, DeleteAsync).ConfigureAwait(false);
+        await client.RemoveAsync(store.Layout.Cursor, store.Majority, stop).ConfigureAwait(false);
     }
 
-    private async Task<IndexSweep> DeleteAsync(Func<IndexStore<T>, List<DynamoItem>, Task<List<DynamoItem>>> choose)
+    /// <summary>Deletes the earlier generations of a declared index.</summary>
+    public Task DropRetiredAsync(IndexGeneration current) => WalkAsync(layout => layout.GenerationsPrefix, async (store, keys) =>
+    {
+        var retired =
+            keys.GroupBy(key => IndexBucket.LabelOf(key.ToStorageKey())).Where(of => current.Retires(of.Key)).ToArray();
+        // A client that has not heard of the change must not take the rest for a complete index.
+        await DeleteAsync(store, retired.Select(of => store.Layout.OfVersion(of.Key).Cursor)).ConfigureAwait(false);
+        return await DeleteAsync(store, retired.SelectMany(of => of)).ConfigureAwait(false);
+    });
+
+    private static async Task<IndexSweep> DeleteAsync(IndexStore store, IEnumerable<DynamoKey> keys)
+    {
+        var found = await store.GetAsync(keys).ConfigureAwait(false);
+        await store.DeleteAsync(found).ConfigureAwait(false);
+        return new(0, found.Count);
+    }
+
+    private async Task<bool> TryClaimAsync(IndexFollower follower)
+    {
+        var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
+        var marker = await client.GetAsync(store.Layout.SweepMarker, store.Majority, stop).ConfigureAwait(false);
+        if (marker.Context != _last.Marker) _last = (marker.Context, _last.Marker.IsNone ? 0 : follower.Untracked);
+        if (marker.IsFound && follower.Untracked - _last.Untracked < Math.Max(MinChangesForEarlySweep, _kept)) return false;
+        // The follower's position may be from a cluster that has been replaced by an empty one.
+        if ((await store.ReadCheckpointAsync().ConfigureAwait(false)).Checkpoint is null) return false;
+        var claim = await client.TryPutIfUnchangedAsync(
+            store.Layout.SweepMarker, "begun"u8.ToArray(), marker.Context,
+            store.Majority with { Ttl = definition.SweepInterval }, stop)
+            .ConfigureAwait(false);
+        if (claim.IsDone) _last = (claim.Value.Context, follower.Untracked);
+        return claim.IsDone;
+    }
+
+    private async Task<IndexSweep> WalkAsync(
+        Func<IndexLayout, ReadOnlyMemory<byte>> prefixOf, Func<IndexStore, IEnumerable<DynamoKey>, Task<IndexSweep>> visit)
     {
         var sweep = new IndexSweep(0, 0);
         for (_token ??= ""; _token is not null;)
         {
-            var store = await IndexStore<T>.OpenAsync(client, definition, stop).ConfigureAwait(false);
-            var page = await client.ListPageAsync(store.Layout.Bucket, store.Layout.Prefix, _token, PageEntries, store.Majority, stop)
+            var (store, began) = (await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false), client.Now);
+            store.Share = host.Share;
+            var page = await client.ListPageAsync(
+                store.Layout.Bucket, prefixOf(store.Layout), _token, PageEntries, store.Majority, stop)
                 .ConfigureAwait(false);
-            var entries = await store.GetAsync(page.Keys.Where(key => key.Sort is not null)).ConfigureAwait(false);
-            entries.RemoveAll(entry => !entry.Result.IsFound);
-            var chosen = await choose(store, entries).ConfigureAwait(false);
-            await store.DeleteAsync(chosen).ConfigureAwait(false);
-            (sweep, _token) = (new(sweep.Kept + entries.Count - chosen.Count, sweep.Deleted + chosen.Count), page.Next);
+            var (kept, deleted) = await visit(store, page.Keys).ConfigureAwait(false);
+            (sweep, _token) = (new(sweep.Kept + kept, sweep.Deleted + deleted), page.Next);
+            await host.YieldAsync(client, began, stop).ConfigureAwait(false);
         }
         return sweep;
     }

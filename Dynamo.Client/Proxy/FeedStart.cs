@@ -60,7 +60,8 @@ internal sealed class FeedStart(DynamoWatch watch, FeedMembers members, TimeSpan
             if (newest is { Feed.IsOn: true }) return CursorOf(scope, newest.Feed, reports);
             var waited = members.Now - began;
             // A node that refuses may be the only one that has heard of the feed. But relays also refuse for a dead node.
-            if (newest is not null && (refusal is null || waited >= members.ReadTimeout(timeout))) throw NoFeed();
+            if (newest is not null && (refusal is null || waited >= members.ReadTimeout(timeout)))
+                throw NoFeed(watch.Bucket);
             if (waited >= timeout) throw refusal is null ? members.NoAnswer(timeout) : new DynamoUnavailableException(refusal);
             await members.PauseAsync(RetryPause).ConfigureAwait(false);
         }
@@ -77,11 +78,11 @@ internal sealed class FeedStart(DynamoWatch watch, FeedMembers members, TimeSpan
             heads.Where(_ => isNow).ToImmutableSortedDictionary(head => head.Key, FeedPosition (head) => head.Value.Page.To));
     }
 
-    private DynamoBadRequestException NoFeed()
+    public static DynamoBadRequestException NoFeed(string bucket)
     {
-        var word = watch.Bucket.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.') ? watch.Bucket : "NAME";
+        var word = bucket.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.') ? bucket : "NAME";
         return DynamoBadRequestException.Of(new(
-            $"bucket {watch.Bucket} has no feed: turn it on with 'dynamo admin bucket {word} --feed 24h'", "bucket",
+            $"bucket {bucket} has no feed: turn it on with 'dynamo admin bucket {word} --feed 24h'", "bucket",
             Code: FailureCodes.NoFeed));
     }
 

@@ -270,8 +270,8 @@ public sealed class DynamoBucket<T>
         // Equal siblings are no conflict. An application's own resolver still gets them all: it may add them up.
         var isSettled = siblings.Length == 1
             || (_resolver is ConflictResolver.Refusal<T> && got.Values.All(v => v.Span.SequenceEqual(got.Values[0].Span)));
-        // The caller of a query cannot know which item was refused.
-        if (!isSettled && _sort is not null && _resolver is ConflictResolver.Refusal<T>)
+        // The resolver cannot name the key.
+        if (!isSettled && _resolver is ConflictResolver.Refusal<T>)
             throw new DynamoConflictException(siblings.Length, Subject(key));
         return new Versioned<T>(true, isSettled ? siblings[0] : _resolver.Resolve(siblings), got.Context, siblings.Length)
         { MayBeStale = got.MayBeStale };
@@ -294,7 +294,8 @@ public sealed class DynamoBucket<T>
     }
 
     // Nobody could read it.
-    private ReadOnlyMemory<byte> Encoded(T value) => value is null ? throw new ArgumentNullException(nameof(value)) : _codec.Encode(value);
+    internal ReadOnlyMemory<byte> Encoded(T value) =>
+        value is null ? throw new ArgumentNullException(nameof(value)) : _codec.Encode(value);
 
     private DynamoKey Key(string key) => new(key, Name) { Sort = _sort };
 

@@ -1,5 +1,5 @@
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Access;
 

@@ -1,4 +1,4 @@
-using Dynamo.Core.Ring;
+using Dynamo.Core.Indexes;
 
 namespace Dynamo.Core.Access;
 

@@ -12,6 +12,8 @@ public static class FailureCodes
     public const string BadCursor = "bad-cursor";
     public const string CursorExpired = "cursor-expired";
     public const string NoFeed = "no-feed";
+    public const string NoIndex = "no-index";
+    public const string IndexNotReady = "index-not-ready";
     public const string ConditionFailed = "condition-failed";
     public const string BadFormat = "bad-format";
     public const string UpdateFailed = "update-failed";

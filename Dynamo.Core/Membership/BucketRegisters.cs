@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 
 namespace Dynamo.Core.Membership;
 
-/// <summary>A last-write-wins register: the higher version wins, then the greater value. Version 0 means never set.</summary>
+/// <summary>
+/// A last-write-wins register: the higher version wins, then the greater value. Version 0 means never set.
+/// </summary>
 internal sealed record Register(long Version, string Value)
 {
     public static readonly Register Unset = new(0, "");
@@ -10,7 +12,9 @@ internal sealed record Register(long Version, string Value)
     public bool Follows(Register other) =>
         Version != other.Version ? Version > other.Version : string.CompareOrdinal(Value, other.Value) > 0;
 
-    /// <summary>Versions follow the clock, so the later of two sites' changes wins and a rebuilt cluster repeats none.</summary>
+    /// <summary>
+    /// Versions follow the clock, so the later of two sites' changes wins and a rebuilt cluster repeats none.
+    /// </summary>
     public Register Next(string value, long nowMs) => new(Math.Max(Version + 1, nowMs), value);
 }
 
@@ -21,7 +25,8 @@ internal sealed record Register(long Version, string Value)
 /// <param name="ByName">A name has no spaces.</param>
 internal sealed record BucketRegisters(ImmutableSortedDictionary<string, Register> ByName)
 {
-    public static readonly BucketRegisters Empty = new(ImmutableSortedDictionary.Create<string, Register>(StringComparer.Ordinal));
+    public static readonly BucketRegisters Empty =
+        new(ImmutableSortedDictionary.Create<string, Register>(StringComparer.Ordinal));
 
     public Register this[string name] => ByName.GetValueOrDefault(name, Register.Unset);
 
@@ -31,7 +36,8 @@ internal sealed record BucketRegisters(ImmutableSortedDictionary<string, Registe
     public BucketRegisters Merge(BucketRegisters other) =>
         other.ByName.Aggregate(this, (merged, entry) => merged.With(entry.Key, entry.Value));
 
-    public bool Equals(BucketRegisters? other) => other is not null && (ByName == other.ByName || ByName.SequenceEqual(other.ByName));
+    public bool Equals(BucketRegisters? other) =>
+        other is not null && (ByName == other.ByName || ByName.SequenceEqual(other.ByName));
 
     public override int GetHashCode() => ByName.Count;
 }

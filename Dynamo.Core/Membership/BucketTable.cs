@@ -25,7 +25,8 @@ internal sealed class BucketTable(ImmutableSortedDictionary<string, BucketState>
         [.. records.Where(record => record.Value.Feed != default).Select(record => (record.Key, record.Value.Feed))];
 
     public NamedRegister[] Registers => field ??=
-        [.. records.SelectMany(record => record.Value.Registers.ByName, (of, entry) => new NamedRegister(of.Key, entry.Key, entry.Value))];
+        [.. records.SelectMany(
+            record => record.Value.Registers.ByName, (of, entry) => new NamedRegister(of.Key, entry.Key, entry.Value))];
 
     public BucketState this[string name] => records.TryGetValue(name, out var record) ? record : BucketState.None;
 

@@ -12,7 +12,8 @@ public static class StateCodec
     // Beside a bucket's conflict mode, so that buckets without it keep the form that former versions read.
     private const int HasTtl = 0x80;
 
-    // The header, the choices of stale reads, feeds and registers are encoded as withdrawn changes of impossible node names.
+    // The header, the choices of stale reads, feeds and registers are encoded as withdrawn changes of impossible node
+    // names.
     // Older releases ignore these, but save, gossip and merge them alike, so all compute the same state hash.
     private const string StalePrefix = "#stale ", FeedPrefix = "#feed ", RegisterPrefix = "#register ";
     private static readonly NodeId LevelEntry = new("#level"), FoundingEntry = new("#founding"), SplitEntry = new("#split");
@@ -36,7 +37,8 @@ public static class StateCodec
             if (feed != default) changes = changes.SetItem(new(FeedPrefix + bucket), new(feed.Id, feed.RetentionMs, ChangeKind.None));
         }
         foreach (var (bucket, name, (version, value)) in state.BucketTable.Registers)
-            changes = changes.SetItem(new($"{RegisterPrefix}{name} {bucket}"), new(0, version, ChangeKind.None, new($"#{value}")));
+            changes = changes.SetItem(
+                new($"{RegisterPrefix}{name} {bucket}"), new(0, version, ChangeKind.None, new($"#{value}")));
         if (state.Header.Level is { } level) changes = changes.SetItem(LevelEntry, new(0, (long)level, ChangeKind.None));
         if (state.Header.FoundingId is > 0 and var id) changes = changes.SetItem(FoundingEntry, new(0, id, ChangeKind.None));
         if (state.Header.SplitMark is > 0 and var mark) changes = changes.SetItem(SplitEntry, new(0, mark, ChangeKind.None));
@@ -67,8 +69,8 @@ public static class StateCodec
             ? state.With(node.Name[StalePrefix.Length..], new BucketState(Stale: new(change.Version)))
         : node.Name.StartsWith(FeedPrefix, StringComparison.Ordinal)
             ? state.With(node.Name[FeedPrefix.Length..], new FeedSetting(change.BaseEpoch, change.Version))
-        : node.Name.StartsWith(RegisterPrefix, StringComparison.Ordinal) && node.Name.Split(' ', 3) is [_, var name, var bucket]
-            && change.By?.Name is ['#', .. var value]
+        : node.Name.StartsWith(RegisterPrefix, StringComparison.Ordinal)
+            && node.Name.Split(' ', 3) is [_, var name, var bucket] && change.By?.Name is ['#', .. var value]
             ? state.With(new NamedRegister(bucket, name, new(change.Version, value)))
         : state.With(node, change);
 

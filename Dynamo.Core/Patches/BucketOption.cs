@@ -24,7 +24,8 @@ internal abstract record BucketOption(string Name, string JsonName, OptionType T
             + "A shorter retention, or off, expires the consumers' cursors.",
         "it has a feed with a retention of",
         (state, bucket) => state.FeedOf(bucket) is { Id: > 0 } feed ? feed.RetentionMs : null,
-        (state, bucket, ms, at) => FeedRules.Set(state, bucket, ms, at.MaxSkew, at.NowMs));
+        (state, bucket, ms, at) => ms == 0 && IndexChange.WhyFeedIsNeeded(state, bucket) is { } reason ? (state, reason)
+            : FeedRules.Set(state, bucket, ms, at.MaxSkew, at.NowMs));
 
     public static readonly RegisterOption Protected = RegisterOption.Tagged(
         "protected", "protected", OptionType.Switch, "on: refuse drop-bucket, a restore into the bucket, and a shorter TTL.",
@@ -80,7 +81,9 @@ internal sealed record RegisterOption(
     Func<ClusterState, string, long, PatchContext, (ClusterState State, string? Refused)> Set)
     : BucketOption(Name, JsonName, Type, Help)
 {
-    /// <summary>An option that is kept in the <see cref="BucketRegisters"/>, and so needs no codec and no merge of its own.</summary>
+    /// <summary>
+    /// An option that is kept in the <see cref="BucketRegisters"/>, and so needs no codec and no merge of its own.
+    /// </summary>
     /// <param name="level">From which on every node obeys the option.</param>
     /// <param name="whyNot">The reason why a value is invalid, or null.</param>
     public static RegisterOption Tagged(
@@ -90,7 +93,8 @@ internal sealed record RegisterOption(
         return new(name, jsonName, type, help, description, Get, Set);
 
         long? Get(ClusterState state, string bucket) =>
-            long.TryParse(state.BucketTable[bucket].Registers[name].Value, CultureInfo.InvariantCulture, out var value) ? value : null;
+            long.TryParse(state.BucketTable[bucket].Registers[name].Value, CultureInfo.InvariantCulture, out var value)
+                ? value : null;
 
         (ClusterState, string?) Set(ClusterState state, string bucket, long value, PatchContext at)
         {
@@ -98,7 +102,8 @@ internal sealed record RegisterOption(
                 return (state, $"bucket {bucket}: {reason}");
             var holders = from named in state.BucketTable.Registers where named.Name == name select named.Bucket;
             if (BucketTable.WhyFull(bucket, holders, $"the option {name}") is { } full) return (state, full);
-            var next = state.BucketTable[bucket].Registers[name].Next(value.ToString(CultureInfo.InvariantCulture), at.NowMs);
+            var next =
+                state.BucketTable[bucket].Registers[name].Next(value.ToString(CultureInfo.InvariantCulture), at.NowMs);
             return (state.With(new NamedRegister(bucket, name, next)), null);
         }
     }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -25,15 +26,22 @@ internal sealed record BucketPatch(string Bucket)
     /// <summary>The bucket's data centres; empty: all.</summary>
     public ImmutableArray<string>? Sites { get; init; }
 
-    public bool IsEmpty => Values.IsEmpty && Sites is null;
+    /// <summary>A register that concerns indexes, and its new value; see <see cref="IndexChange"/>.</summary>
+    public (string Register, string Value)? Index { get; init; }
+
+    public bool IsEmpty => Values.IsEmpty && Index is null && Sites is null;
 
     public bool SetsFields => IfVersion is not null || BucketOption.Fields.Any(option => this[option] is not null);
 
     /// <summary>The name of a part that the formats before feature level 0.9.0 cannot carry.</summary>
     public string? NewerPart => BucketOption.Registers.Except([BucketOption.AllowStale, BucketOption.Feed])
-        .FirstOrDefault(option => this[option] is not null)?.Name;
+        .FirstOrDefault(option => this[option] is not null)?.Name ?? (Index is null ? null : "an index");
 
     public long? this[BucketOption option] => Values.TryGetValue(option.Name, out var value) ? value : null;
+
+    /// <param name="declaration">Encoded; empty drops the index.</param>
+    public BucketPatch WithIndex(string name, string declaration) =>
+        this with { Index = (IndexGeneration.RegisterPrefix + name, declaration) };
 
     /// <param name="value">Null leaves the option alone.</param>
     public BucketPatch With(BucketOption option, long? value) =>
@@ -60,6 +68,8 @@ internal sealed record BucketPatch(string Bucket)
         if (refused is null && Sites is { } sites) (state, refused) = SetSites(state, at.Site, sites);
         foreach (var option in BucketOption.Registers)
             if (refused is null && this[option] is { } value) (state, refused) = option.Set(state, Bucket, value, at);
+        if (refused is null && Index is var (register, text))
+            (state, refused) = IndexChange.Set(state, Bucket, register, text, at);
         return (refused is null ? state : cluster, refused);
     }
 
@@ -67,6 +77,8 @@ internal sealed record BucketPatch(string Bucket)
     public override string ToString()
     {
         var parts = BucketOption.All.Select(option => this[option] is { } value ? $"{option.Name}={option.Format(value)}" : null)
+            .Append(Index is var (name, text)
+                ? $"{name}={IndexDeclaration.Decode(text)?.ToString() ?? (text == "" ? "off" : "on")}" : null)
             .Append(Sites is { } sites ? $"datacenters={string.Join(',', sites.DefaultIfEmpty("all"))}" : null);
         return $"bucket {Bucket} ({string.Join(' ', parts.OfType<string>())})";
     }

@@ -4,9 +4,13 @@ using System.Text.RegularExpressions;
 
 namespace Dynamo.Core.Ring;
 
-/// <summary>The order-preserving encodings of numbers and tuples. They are permanent (docs/internals/key-formats.md).</summary>
+/// <summary>
+/// The order-preserving encodings of numbers, times and tuples. They are permanent (docs/internals/key-formats.md).
+/// </summary>
 internal static partial class SortKeyFormat
 {
+    public const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss.fffffff'Z'";
+
     private const int MaxExponent = 499;
     private const string Zero = "o";
 
@@ -37,6 +41,9 @@ internal static partial class SortKeyFormat
             ? FormattableString.Invariant($"0.{encoded[4..]}E{biased - MaxExponent}")
             : FormattableString.Invariant($"-0.{Complement(encoded[4..^1])}E{MaxExponent + 1 - biased}");
     }
+
+    public static string EncodeTime(DateTimeOffset time) =>
+        time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
 
     public static byte[] Join(IEnumerable<ReadOnlyMemory<byte>> parts)
     {

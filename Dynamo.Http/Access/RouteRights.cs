@@ -12,7 +12,7 @@ internal static class RouteRights
     {
         return route switch
         {
-            "getKey" or "batchGet" or "listKeys" or "queryCollection" or "watchBucket"
+            "getKey" or "batchGet" or "listKeys" or "queryCollection" or "watchBucket" or "findByIndex" or "listIndexes"
                 or "getCounter" or "getSet" or "getRegister" or "getFlag" or "getMap" => Needs(AccessRight.Read),
             "putKey" or "deleteKey" or "batchPut"
                 or "updateCounter" or "updateSet" or "updateRegister" or "updateFlag" or "updateMap" =>

@@ -22,6 +22,8 @@ internal static class Failures
     public static readonly RouteAnswer NotFound =
         Problem(404, "Never written, deleted or expired.") with { Headers = [ResponseHeaders.Context] };
 
+    public static readonly RouteAnswer NoIndex = Problem(404, "The bucket has no such index.");
+
     /// <summary>Of each request to the cluster.</summary>
     public static readonly ImmutableArray<RouteAnswer> Request =
     [

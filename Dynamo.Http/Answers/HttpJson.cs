@@ -1,5 +1,6 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Dynamo.Client.Documents;
 using Dynamo.Http.Documents;
@@ -21,6 +22,10 @@ namespace Dynamo.Http.Answers;
 [JsonSerializable(typeof(KeysDocument))]
 [JsonSerializable(typeof(KeyName))]
 [JsonSerializable(typeof(QueryDocument))]
+[JsonSerializable(typeof(IndexOrder))]
+[JsonSerializable(typeof(IndexesDocument))]
+[JsonSerializable(typeof(Dictionary<string, JsonElement>))]
+[JsonSerializable(typeof(JsonObject))]
 [JsonSerializable(typeof(FeedLine))]
 [JsonSerializable(typeof(BucketLine))]
 [JsonSerializable(typeof(BucketsDocument))]

@@ -31,6 +31,7 @@ internal static class Problems
 
     private static int? StatusOf(DynamoException e) => e.Code switch
     {
+        FailureCodes.NoIndex => 404,
         FailureCodes.UpdateFailed or FailureCodes.RecordTooLarge => 409,
         FailureCodes.CursorExpired => 410,
         FailureCodes.ConditionFailed => 412,
@@ -38,7 +39,7 @@ internal static class Problems
         // Not 5xx, which proxies and retry policies would send again.
         FailureCodes.NotReplicated => 424,
         FailureCodes.Overloaded => 429,
-        FailureCodes.QuorumNotMet or FailureCodes.Unavailable => 503,
+        FailureCodes.QuorumNotMet or FailureCodes.Unavailable or FailureCodes.IndexNotReady => 503,
         FailureCodes.Timeout => 504,
         _ => e is DynamoBadRequestException or DynamoBadContextException ? 400 : null,
     };

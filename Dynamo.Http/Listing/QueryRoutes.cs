@@ -14,7 +14,7 @@ namespace Dynamo.Http.Listing;
 /// <summary>Reads the items of a collection in the order of their sort keys, one page per request.</summary>
 internal sealed class QueryRoutes(NodeAccess node)
 {
-    private static readonly ImmutableArray<RouteParameter> Options =
+    public static readonly ImmutableArray<RouteParameter> Range =
     [
         Text("prefix", "The first bytes of the sort keys. Default: all items."),
         Text("from", "The lowest sort key, included."),
@@ -28,8 +28,9 @@ internal sealed class QueryRoutes(NodeAccess node)
             "limit", ParameterPlace.Query, typeof(int),
             $"Maximum items per page, 1 to {PageMerge.MaxKeys}. Default {DynamoClient.ItemsPerPage}."),
         Text("after", "The `next` token of the previous page. Repeat the other parameters. Default: from the start."),
-        .. RequestOptions.Read,
     ];
+
+    private static readonly ImmutableArray<RouteParameter> Options = [.. Range, .. RequestOptions.Read];
 
     private static readonly string[] Known = RequestOptions.NamesOf(Options);
 
@@ -61,7 +62,14 @@ internal sealed class QueryRoutes(NodeAccess node)
             Descending = text.Flag("descending"),
             Limit = text.Number("limit", 1, PageMerge.MaxKeys),
         };
-        var page = await node.Reads.QueryAsync(http, query, text.Text("after") ?? "", RequestOptions.Of(text));
+        var (token, settings) = (text.Text("after") ?? "", RequestOptions.Of(text));
+        await SendAsync(http, await node.Reads.PageAsync(
+            http, query.Collection, query.Limit,
+            () => node.Client.QueryPageAsync(query, token, settings, http.RequestAborted)));
+    }
+
+    public static async Task SendAsync(HttpContext http, QueryPage page)
+    {
         Answer.MarkStale(http.Response, page.MayBeStale);
         var document = JsonSerializer.SerializeToUtf8Bytes(
             new QueryDocument(page.Next, page.MayBeStale ? true : null, []), HttpJson.Plain.QueryDocument);

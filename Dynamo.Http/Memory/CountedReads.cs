@@ -29,12 +29,16 @@ internal sealed class CountedReads(DynamoClient client)
 
     /// <summary>The page, and the JSON of one item at a time, count against the request's memory.</summary>
     /// <exception cref="Errors.ProblemException">There was no room in time.</exception>
-    public async Task<QueryPage> QueryAsync(HttpContext http, DynamoQuery query, string token, RequestSettings settings)
+    public async Task<QueryPage> PageAsync(HttpContext http, DynamoKey anyKey, int? limit, Func<Task<QueryPage>> read)
     {
-        var (memory, each) = (RequestMemory.Of(http), (long)ExpectedBytes(query.Collection) + ItemBytes);
-        var expected = Math.Min(each * (query.Limit ?? DynamoClient.ItemsPerPage), DynamoClient.MaxPageBytes + each);
+        var (memory, each) = (RequestMemory.Of(http), (long)ExpectedBytes(anyKey) + ItemBytes);
+        var expected = Math.Min(each * (limit ?? DynamoClient.ItemsPerPage), DynamoClient.MaxPageBytes + each);
         await memory.ReserveAsync(expected);
-        var page = await client.QueryPageAsync(query, token, settings, http.RequestAborted);
+        var reading = read();
+        await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // A lookup tries again until its index is complete.
+        if (!reading.IsCompletedSuccessfully) memory.Lease.Release(expected);
+        var page = await reading;
         var (total, largest) = (0L, 0L);
         foreach (var item in page.Items)
         {

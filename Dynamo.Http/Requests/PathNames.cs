@@ -25,6 +25,10 @@ internal sealed record PathNames(string? Bucket, ReadOnlyMemory<byte>? Key)
     /// <exception cref="ProblemException">The path has no bucket.</exception>
     public static string BucketOf(HttpContext http) => http.Features.Get<PathNames>()?.Bucket ?? throw new ProblemException(404, "the path names no bucket");
 
+    /// <summary>The name of an index, which has the place of a key.</summary>
+    public static string IndexOf(HttpContext http) =>
+        PercentText.Text(http.Features.Get<PathNames>()?.Key?.ToArray() ?? [], "index");
+
     /// <summary>Reads the names and replaces them in the request's path.</summary>
     /// <exception cref="ProblemException">A name is empty, too long or not percent-encoded, or something follows the key.</exception>
     public static void Take(HttpContext http)
@@ -44,6 +48,7 @@ internal sealed record PathNames(string? Bucket, ReadOnlyMemory<byte>? Key)
         {
             ["", "buckets", _, ..] when segments is not ["", "buckets", ""] => Names(segments, bucket: 2, key: 4),
             ["", "admin", "explain", _, _, ..] => Names(segments, bucket: 3, key: 4),
+            ["", "admin", "buckets", not "", ..] => Names(segments, bucket: 3, key: 5),
             _ => (null, null),
         };
     }

@@ -15,6 +15,12 @@ internal static class Names
         "The sort key of an item: at least 1 byte, percent-encoded (a plus sign is %2B). "
         + "dynamo.limits.key-bytes bounds it together with the key. Default: the plain key.");
 
+    public static readonly ImmutableArray<RouteParameter> Index =
+    [
+        Bucket,
+        new("index", ParameterPlace.Path, typeof(string), "The index: 1 to 64 of a-z, A-Z, 0-9, '-', '_' and '.'.")
+    ];
+
     /// <summary>A plain key, or an item.</summary>
     public static readonly ImmutableArray<RouteParameter> KeyOrItem = [.. Key, Sort];
 }

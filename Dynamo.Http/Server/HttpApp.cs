@@ -112,6 +112,7 @@ internal static class HttpApp
         return
         [
             .. new KeyRoutes(node).All, .. new BatchRoutes(node).All, .. new QueryRoutes(node).All,
+            .. new LookupRoutes(node).All, .. new BucketRoutes(node).All,
             .. new DataRoutes(node).All, .. new ListingRoutes(node).All, .. new AdminReads(node, readings).All, .. new AdminOrders(node).All,
             .. new FeedRoutes(node, new FeedShare(budget), stopping).All,
             .. new LiveRoutes(new ClusterWatch(readings), stopping).All,

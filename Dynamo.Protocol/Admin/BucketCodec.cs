@@ -28,13 +28,21 @@ internal static class BucketCodec
         }
         to.Optional(m.Patch.Sites, (_, sites) => to.List(sites, to.Text));
         to.Bool(m.IsDryRun);
+        if (m is PatchWholeBucket) return;
+        to.Optional(m.Patch.Index, (_, index) =>
+        {
+            to.Text(index.Register);
+            to.Text(index.Value);
+        });
     }
 
     public static PatchBucket ReadPatch(ref ByteReader from)
     {
         var patch = new BucketPatch(from.Text());
         var values = patch.Values.SetItems(from.List(2, (ref option) => KeyValuePair.Create(option.Text(), option.Count())));
-        return new(patch with { Values = values, IfVersion = ReadNumber(ref from), Sites = ReadSites(ref from) }, from.Bool());
+        patch = patch with { Values = values, IfVersion = ReadNumber(ref from), Sites = ReadSites(ref from) };
+        var isDryRun = from.Bool();
+        return new(patch with { Index = from.Optional((ref index) => (index.Text(), index.Text())) }, isDryRun);
     }
 
     public static PatchWholeBucket ReadWholePatch(ref ByteReader from)

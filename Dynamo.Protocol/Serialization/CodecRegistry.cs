@@ -176,6 +176,8 @@ internal static class CodecRegistry
         Form.Of<SetFeed>("A23.1", FeedCodec.Write, (ref from) => new(from.Text(), from.Count())),
         Form.Empty("A24.1", FeedsRequest.Instance),
         Form.Of<FeedsReport>("A25.1", FeedCodec.Write, FeedCodec.ReadReport),
+        Form.Empty("A60.1", FollowersRequest.Instance),
+        Form.Of<FollowersReport>("A61.1", FollowersCodec.Write, FollowersCodec.Read),
     ];
 
     /// <summary>The form in which a type is written: the last row of several.</summary>

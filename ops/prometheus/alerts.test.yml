@@ -35,6 +35,10 @@ tests:
       - { series: 'dynamo_transfers_waiting{node="n1"}', values: "0x60" }
       - { series: 'dynamo_link_lag_seconds{node="n1",datacenter="west"}', values: "1x60" }
       - { series: 'dynamo_datacenter_incomplete{node="n1",condition="seeding"}', values: "1x60" }
+      - { series: 'dynamo_index_behind{node="n1",bucket="b",index="i"}', values: "1x60" }
+      - { series: 'dynamo_index_behind{node="n2",bucket="b",index="i"}', values: "0x60" }
+      - { series: 'dynamo_index_building{node="n1",bucket="b",index="j"}', values: "1x60" }
+      - { series: 'dynamo_index_keys_read{node="n1",bucket="b",index="j"}', values: "0+900x60" }
       - { series: 'dynamo_transfers_received_total{node="n1"}', values: "0x60" }
       - { series: 'dynamo_backup_age_seconds{job="dynamo", node="n1"}', values: "86400+60x60" }
     promql_expr_test:
@@ -85,6 +89,9 @@ tests:
       - { series: 'dynamo_transfers_waiting{node="n1"}', values: "7x90" }
       - { series: 'dynamo_link_lag_seconds{node="n1",datacenter="west"}', values: "0+60x90" }
       - { series: 'dynamo_datacenter_incomplete{node="n1",condition="given-up"}', values: "1x90" }
+      - { series: 'dynamo_index_behind{node="n1",bucket="b",index="i"}', values: "1x90" }
+      - { series: 'dynamo_index_building{node="n1",bucket="b",index="j"}', values: "1x90" }
+      - { series: 'dynamo_index_keys_read{node="n1",bucket="b",index="j"}', values: "900x90" }
       - { series: 'dynamo_transfers_received_total{node="n1"}', values: "12x90" }
       - { series: 'dynamo_backup_age_seconds{node="n1"}', values: "108000+60x90" }
     promql_expr_test:
@@ -115,4 +122,6 @@ tests:
           - { labels: '{alertname="DynamoTransferStuck"}', value: 1 }
           - { labels: '{alertname="DynamoRecoveryPointLags"}', value: 1 }
           - { labels: '{alertname="DynamoDatacenterIncomplete"}', value: 1 }
+          - { labels: '{alertname="DynamoIndexBehind"}', value: 1 }
+          - { labels: '{alertname="DynamoIndexBuildStalled"}', value: 1 }
           - { labels: '{alertname="DynamoViewsDiffer"}', value: 1 }

@@ -143,6 +143,19 @@ groups:
         labels: { severity: critical }
         annotations: { summary: "the data centre of {{ $labels.node }} is {{ $labels.condition }}: see 'dynamo admin status'" }
 
+      # One current follower is enough.
+      - alert: DynamoIndexBehind
+        expr: min by (job, bucket, index) (dynamo_index_behind) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "lookups by {{ $labels.bucket }}/{{ $labels.index }} miss recent writes: see 'dynamo admin status'" }
+
+      - alert: DynamoIndexBuildStalled
+        expr: min by (job, bucket, index) (dynamo_index_building) > 0 and max by (job, bucket, index) (changes(dynamo_index_keys_read[5m])) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "lookups by {{ $labels.bucket }}/{{ $labels.index }} fail, and its build makes no progress: see 'dynamo admin status'" }
+
       # For a nightly job.
       - alert: DynamoBackupOld
         expr: min by (job) (dynamo_backup_age_seconds) > 30 * 3600

@@ -10,7 +10,7 @@ namespace Dynamo.Tests.Checker;
 /// </summary>
 public sealed class IndexUser(Workload workload, DynamoClient client, Random random, Func<bool> mayHaveLostMajority)
 {
-    public const string Bucket = "indexed";
+    public const string Bucket = "indexed", Name = "term";
     private const int Records = 8;
     private static readonly string[] Terms = ["a", "b"];
     private static readonly RequestSettings Majority = new(PR: 2, PW: 2);
@@ -20,7 +20,13 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
 
     // A record whose last write has an unknown outcome is missing here.
     private readonly Dictionary<int, Tagged> _acknowledged = [];
+
+    // The writes that a caught-up lookup has followed. No later lookup may miss them, even while the index is rebuilt.
+    private readonly HashSet<Tagged> _indexed = [];
     private int _writes;
+
+    /// <summary>The cluster keeps the index, and an operator declares it.</summary>
+    public bool IsDeclared { get; init; }
 
     public IEnumerable<Violation> Violations => _found.Take(3);
 
@@ -51,23 +57,24 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
     }
 
     /// <summary>Call once the replicas have converged.</summary>
-    public async Task CheckAsync()
+    /// <param name="bucket">The bucket, or a restored copy of it.</param>
+    public async Task CheckAsync(string bucket = Bucket)
     {
         if (await FailureOf(SweepAndLookUpAsync()) is { } failure)
             _found.Add(new(Rule.Available, $"the index fails after all faults: {failure.Message}"));
 
         async Task SweepAndLookUpAsync()
         {
-            await _index.SweepAsync();
-            await LookUpAsync(isCaughtUp: true);
+            if (!IsDeclared) await _index.SweepAsync();
+            await LookUpAsync(isCaughtUp: true, bucket);
         }
     }
 
-    private static DynamoBucket<Tagged> BucketOf(DynamoClient client) =>
-        client.Bucket(Bucket, DynamoCodec.WebJson<Tagged>(), ConflictResolver.LastWriter((Tagged value) => value.Write));
+    private static DynamoBucket<Tagged> BucketOf(DynamoClient client, string name = Bucket) =>
+        client.Bucket(name, DynamoCodec.WebJson<Tagged>(), ConflictResolver.LastWriter((Tagged value) => value.Write));
 
     private static DynamoIndex<Tagged> IndexOf(DynamoClient client) =>
-        BucketOf(client).Index("term", value => [value.Term], new() { SweepInterval = TimeSpan.FromSeconds(2) });
+        BucketOf(client).Index(Name, value => [value.Term], new() { SweepInterval = TimeSpan.FromSeconds(2) });
 
     private static async Task<Exception?> FailureOf(Task call)
     {
@@ -97,20 +104,25 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
         _acknowledged[id] = value;
     }
 
-    private async Task LookUpAsync(bool isCaughtUp)
+    private async Task LookUpAsync(bool isCaughtUp, string bucket = Bucket)
     {
         var (history, tally) = (workload.History, workload.History.Tally);
-        if (isCaughtUp) await _index.CatchUpAsync();
+        if (isCaughtUp && !IsDeclared) await _index.CatchUpAsync();
         foreach (var term in Terms)
         {
-            var found = await _index.FindAsync(term).Select(match => match.Value).ToListAsync();
+            var matches = !IsDeclared ? _index.FindAsync(term)
+                : BucketOf(client, bucket).DeclaredIndex(Name)
+                    .FindAsync(new(term) { CatchUp = isCaughtUp && term == Terms[0] });
+            var found = await matches.Select(match => match.Value).ToListAsync();
+            if (isCaughtUp) _indexed.UnionWith(_acknowledged.Values);
             _found.AddRange(
                 from value in found
                 where tally.Judges(Rule.TrueLookups) && (value.Term != term || found.Count(other => other.Id == value.Id) > 1)
                 select new Violation(Rule.TrueLookups, $"at {history.Now:0.000} s, the lookup of {term} returns {value}"));
             _found.AddRange(
                 from value in _acknowledged.Values
-                where tally.Judges(Rule.TrueLookups, isCaughtUp && value.Term == term) && !found.Exists(other => other.Id == value.Id)
+                where tally.Judges(Rule.TrueLookups, _indexed.Contains(value) && value.Term == term)
+                    && !found.Exists(other => other.Id == value.Id)
                     && !tally.Excuses(Rule.TrueLookups, Excuse.LostMajority, mayHaveLostMajority())
                 select new Violation(Rule.TrueLookups, $"at {history.Now:0.000} s, the lookup of {term} misses {value}"));
         }

@@ -87,7 +87,10 @@ public sealed partial class TypedCallsTests
     {
         Script.Page = new([Item("1", "5"), Item("2", "b", "c")], null);
         var conflict = await Assert.ThrowsAsync<DynamoConflictException>(() => Orders.QueryPageAsync());
-        Assert.Equal("the item shop/c17[2] has 2 siblings and no conflict resolver", conflict.Message);
+        Assert.Equal(
+            "the item shop/c17[2] has 2 siblings and no conflict resolver: pass a ConflictResolver to Bucket(), "
+                + "or replace them with OverwriteAsync",
+            conflict.Message);
         var numbers = _client.Bucket("shop", DynamoCodec.WebJson<int>()).Collection("c17");
         var format = await Assert.ThrowsAsync<DynamoFormatException>(() => numbers.QueryPageAsync());
         Assert.StartsWith("the item shop/c17[2]: ", format.Message, StringComparison.Ordinal);

@@ -13,7 +13,8 @@ public sealed partial class GrantTests : IAsyncLifetime
     private static readonly Dictionary<string, string> Weakest = new Dictionary<string, string>
     {
         ["none"] = "listBuckets getLive getReady getCanStop",
-        ["read"] = "getKey batchGet listKeys queryCollection watchBucket getCounter getSet getRegister getFlag getMap",
+        ["read"] = "getKey batchGet listKeys queryCollection watchBucket getCounter getSet getRegister getFlag getMap"
+            + " findByIndex listIndexes",
         ["write"] = "putKey deleteKey batchPut updateCounter updateSet updateRegister updateFlag updateMap",
         ["ops"] = "getMetrics",
     }.SelectMany(row => row.Value.Split(' '), (row, route) => (route, row.Key)).ToDictionary();

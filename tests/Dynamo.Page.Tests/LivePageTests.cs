@@ -52,6 +52,22 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
     }
 
     [BrowserFact]
+    public async Task An_index_is_shown_with_its_state_and_its_unreadable_values()
+    {
+        await cluster.DoAsync("put", "ada", """{"<b>city":"Oslo"}""", "--bucket", "people");
+        await cluster.DoAsync("put", "bad", "?", "--bucket", "people");
+        await cluster.DoAsync("admin", "index", "people", "place", "--path", "<b>city");
+        var page = await OpenAsync();
+
+        await Expect(page.Locator("#indexes tbody tr")).ToContainTextAsync("peopleplace<b>citycurrent1");
+        Assert.StartsWith(
+            "ada\t\t{", await cluster.DoAsync("find", "place", "Oslo", "--bucket", "people"), StringComparison.Ordinal);
+        await cluster.DoAsync("admin", "drop-index", "people", "place");
+        await Expect(page.Locator("#indexes")).ToBeEmptyAsync();
+        Assert.Empty(_errors);
+    }
+
+    [BrowserFact]
     public async Task Fallbacks_are_named_only_if_the_ring_has_a_spare_node()
     {
         var page = await OpenAsync();

@@ -91,7 +91,10 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         commit note | R14.1 | 026e3107000000000000000800000000000000ac02
         commit noted | R15.1 | ac02
         patch bucket | A26.1 | 0162010302020000000014010101e0d4030101046561737401
-        patch of fields       | A42.1 | 01620104666565640701030101046561737400
+        patch of fields       | A42.1 | 0162010466656564070103010104656173740000
+        patch of an index     | A42.1 | 016200000000010169016a
+        followers request     | A60.1 |
+        followers report      | A61.1 | 010162016e0201000103040166
         bucket states request | A27.1 | 010162
         bucket states | A28.1 | 0101620203020200000000140107e0d4030104010465617374010103010100
         saved links request | M21.1 |

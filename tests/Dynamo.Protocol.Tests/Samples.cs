@@ -255,6 +255,9 @@ internal static class Samples
                 .With(BucketOption.Feed, 60_000),
             IsDryRun: true),
         ["patch of fields"] = new PatchBucket(new BucketPatch("b") { IfVersion = 3, Sites = ["east"] }.With(BucketOption.Feed, 7)),
+        ["patch of an index"] = new PatchBucket(new BucketPatch("b") { Index = ("i", "j") }),
+        ["followers request"] = FollowersRequest.Instance,
+        ["followers report"] = new FollowersReport([new("b", "n", 2, Core.Indexes.IndexState.Current, 0, 3, 4, "f")]),
         ["bucket states request"] = new BucketStatesRequest(["b"]),
         ["bucket states"] = new BucketStates(
             [new("b", new(2, BucketOptions.Default), new(1), new(7, 60_000), new(4, ["east"]), BucketMove.None.Covering(3, [1]))]),

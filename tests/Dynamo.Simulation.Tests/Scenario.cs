@@ -37,6 +37,7 @@ public sealed record Scenario
         ["feeds"] = new() { HasAbsentConsumer = true, Reaps = true, Focus = Step.Delete },
         ["indexes"] = new() { HasIndex = true },
         ["lasting"] = new() { HasLastingFaults = true },
+        ["declared-indexes"] = new() { HasIndex = true, IsIndexDeclared = true, Nodes = 4, ChangesRing = true },
         ["full-disks"] = new() { HasLastingFaults = true, Nodes = 4, Lasting = (Dead: 0, Full: 2), Faults = [Fault.SlowDisk] },
         ["dead-pairs"] =
             new() { HasLastingFaults = true, Quorum = new(4, 2, 3), Lasting = (Dead: 2, Full: 0), Faults = [Fault.Crash, Fault.Cut] },
@@ -141,6 +142,9 @@ public sealed record Scenario
     /// <summary>The feed's consumer is away for about its retention, so clocks must keep to dynamo.clock.max-skew.</summary>
     public bool HasAbsentConsumer { get; init; }
 
+    /// <inheritdoc cref="IndexUser.IsDeclared"/>
+    public bool IsIndexDeclared { get; init; }
+
     public int MaxSkewMs => Focus == Step.LastWrite ? 60_000 : HasAbsentConsumer || HasIndex || HasGoodClocks ? 100 : 5000;
 
     /// <summary>Wrong clocks excuse an expiry that is seconds off, so half of the runs have none.</summary>
@@ -207,13 +211,13 @@ public sealed record Scenario
         : this;
 
     /// <summary>An idle cluster takes most of a run's CPU time, so more workers cost little, unless their steps are large.</summary>
-    public int Workers => HasJournals ? 2
+    public int Workers => IsIndexDeclared ? 1 : HasJournals ? 2
         : HasTenant || HasIndex || Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
 
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 
     /// <summary>The virtual time with faults and requests.</summary>
-    public TimeSpan Length => TimeSpan.FromSeconds(
+    public TimeSpan Length => TimeSpan.FromSeconds(IsIndexDeclared ? 20 :
         KeepsNodesUp || HasLastingFaults ? 8 : IsFleet ? 15 : Reaps || ChangesRing ? 35 : RestartsNodes ? 50 : 25);
 
     public TimeSpan MaxPause => TimeSpan.FromMilliseconds(Reaps || ChangesRing ? 1200 : 600);

@@ -126,7 +126,7 @@ public static class Simulation
         // The founders wait ten rounds for a missing one.
         world.RunFor(TimeSpan.FromSeconds(scenario.HasLateFounder ? 14 : 3));
         cluster.MakeBuckets();
-        var (index, indexing) = Indexes.IndexUsers.Start(cluster, workload, scenario, chaos);
+        var (index, indexing, checkIndex) = Indexes.IndexUsers.Start(cluster, workload, scenario, chaos);
 
         var tenant = scenario.HasTenant ? Access.Tenants.Of(cluster, workload) : null;
         // Two that do not know of each other, so that their plans may conflict.
@@ -177,7 +177,7 @@ public static class Simulation
         }
 
         string[] faults = [.. refusals.Select(v => $"{v}"), .. Check(cluster, workload, mirror, scenario, volume)];
-        if (index is not null && faults.Length == 0) cluster.Finish(index.CheckAsync());
+        if (checkIndex is not null && faults.Length == 0) cluster.Finish(checkIndex());
         faults = [.. faults, .. index?.Violations.Select(violation => $"{violation}") ?? []];
         if (tenant is not null && faults.Length == 0) cluster.Finish(tenant.CheckAsync());
         faults = [.. faults, .. tenant?.Violations.Select(violation => $"{violation}") ?? []];

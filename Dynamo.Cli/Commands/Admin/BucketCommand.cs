@@ -3,6 +3,7 @@ using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client.Admin;
+using Dynamo.Client.Documents;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
@@ -31,8 +32,7 @@ internal static class BucketCommand
             {
                 Sites = call.Get(sites) is not { } names ? null : names == "all" ? [] : [.. names.Split(',', StringSplitOptions.TrimEntries)],
             };
-            if (patch.Over(former.Options) is var wanted && wanted.Quorum != former.Options.Quorum && wanted.WhyNot(bucket) is null)
-                confirm.Require(call, cluster.ShortfallOf((bucket, wanted.Quorum)), "Join more nodes first");
+            confirm.Require(call, cluster.ShortfallAfter(patch), "Join more nodes first");
             var result = patch.IsEmpty ? former : await call.Admin.PatchBucketAsync(
                 contact, patch, patch.Sites is null ? call.Timeout : call.GossipTimeout, cancellation: call.Cancellation);
             if (!patch.IsEmpty) call.Steps.Done($"{patch}");
@@ -52,7 +52,7 @@ internal static class BucketCommand
         var scope = here.Buckets.GetValueOrDefault(name) ?? [];
         if (call.IsJson)
         {
-            PrintJson(name, result, scope);
+            JsonLine.Print(json => json.WriteFields(BucketDocument.Of(name, result, scope)));
             return;
         }
         Print(name, result.Version, result.Options);
@@ -71,21 +71,4 @@ internal static class BucketCommand
     private static string Life(long ttlMs) => ttlMs == 0 ? "" : $", values expire after {Human.Life(ttlMs)}";
 
     private static string Strict(string name, int needed) => needed == 0 ? "" : $"{name} {needed}, ";
-
-    private static void PrintJson(string bucket, ChangedBucket result, IReadOnlyList<string> scope) => JsonLine.Print(json =>
-    {
-        json.WriteString("bucket", bucket);
-        json.WriteNumber("version", result.Version);
-        foreach (var option in BucketOption.Fields) Write(option, option.Get(result.Options));
-        json.WriteUnreached(result.Unreached);
-        if (scope.Count > 0) json.WriteStrings("datacenters", scope);
-        foreach (var (option, value) in RegisterOption.InForce(result.State, bucket)) Write(option, value);
-
-        void Write(BucketOption option, long value)
-        {
-            if (option.Type == OptionType.Switch) json.WriteBoolean(option.JsonName, value != 0);
-            else if (option.Type == OptionType.Conflicts) json.WriteString(option.JsonName, option.Format(value));
-            else json.WriteNumber(option.JsonName, value);
-        }
-    });
 }

@@ -42,6 +42,7 @@ internal static class StatusCommand
         if (isLarge) Console.Out.WriteLine(Summary(picture, shown));
         if (picture.Links is { } links) LinkText.Print(links);
         foreach (var feed in picture.Feeds ?? []) Console.Out.WriteLine(FeedStatus.Of(feed));
+        foreach (var index in picture.Indexes) Console.Out.WriteLine(IndexCommands.LineOf(index));
         if (picture.BackupAge is { } age) Console.Out.WriteLine($"last complete backup: {Human.Duration(age)} ago");
         if (ring.PartitionCount == 0) Console.Out.WriteLine("no ring yet: waiting for the founders or a seed");
         if (Changes.All(picture.Cluster) is { Length: > 0 } staged)

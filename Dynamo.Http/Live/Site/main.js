@@ -4,7 +4,7 @@ import { chosen, mark, onChosen } from './chosen.js';
 import { chooseMoments, remember, showHistory } from './history.js';
 import { drawRing } from './ring.js';
 import { explainOn } from './explain.js';
-import { antiEntropy, hints, transfers } from './work.js';
+import { antiEntropy, hints, indexes, transfers } from './work.js';
 import { hue, stateOf } from './nodes.js';
 import { hub } from './hub.js';
 import { judge } from './verdict.js';
@@ -29,6 +29,7 @@ function show() {
   update(byId('transfers'), transfers(live));
   update(byId('hints'), hints(live));
   update(byId('anti-entropy'), antiEntropy(live));
+  update(byId('indexes'), indexes(live));
   // A status without links means that the node did not report them in time.
   if (status.links) {
     byId('sites').hidden = status.links.length === 0;

@@ -14,6 +14,10 @@ export function judge({ status, transfers }, ring) {
   const said = [...sites.said, ...nodes.flatMap(node => troubles(node, answering)), ...thin(ring, nodes), ...warnings(nodes)];
   if (down.length > 0) said.push(`Restart ${list(down)} to catch up on missed writes. If permanently lost: dynamo admin replace.`);
   const news = [...sites.news];
+  for (const { bucket, index, state, failure } of (status.indexes ?? []).filter(one => one.state !== 'current')) {
+    const sentence = `The index ${index} of ${bucket} is ${state}${failure ? `: ${failure}` : ''}.`;
+    (state === 'behind' || failure ? said : news).push(sentence);
+  }
   if (status.staged.length > 0)
     news.push(`Staged: ${list(status.staged.map(({ node, change, by }) => `${change} ${node}${by ? ` by ${by}` : ''}`))}. Nothing moves before a commit (dynamo admin plan, dynamo admin commit).`);
   if (transfers.left > 0) news.push(`${transfers.left} of ${status.partitions} partitions have yet to reach their new owners.`);

@@ -4,6 +4,8 @@ import { el, table } from './dom.js';
 import { nodeName } from './node-table.js';
 import { bytes, count, duration, list, plural } from './words.js';
 
+const MaxUnreadable = 1000;
+
 export function transfers({ transfers, status }) {
   const { left, silent } = transfers;
   const rows = [
@@ -45,3 +47,19 @@ export function antiEntropy({ antiEntropy }) {
       [nodeName(node), building ? 'Building hash trees' : peer ? nodeName(peer) : 'Idle', { number: count(keysDiffering) }])),
   ];
 }
+
+export function indexes({ status }) {
+  if (!status.indexes) return [];
+  const heads = ['Bucket', 'Index', 'Field', 'State', { number: 'Unreadable' }, 'Followers'];
+  return [
+    el('h3', {}, 'Indexes'),
+    scrolling('Declared indexes', heads, status.indexes.map(index => [
+      el('bdi', {}, index.bucket), index.index, el('bdi', {}, index.path), progressOf(index),
+      { number: count(index.unreadable) + (index.unreadable >= MaxUnreadable ? '+' : '') },
+      el('span', { class: 'names' }, index.followers.map(nodeName)),
+    ])),
+  ];
+}
+
+const progressOf = ({ state, keysRead, lagMs }) => state === 'building' ? `building, ${plural(keysRead, 'key')} read`
+  : state === 'behind' && lagMs ? `behind by ${duration(lagMs)}` : state;

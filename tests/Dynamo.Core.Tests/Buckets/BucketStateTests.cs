@@ -114,17 +114,20 @@ public sealed class BucketStateTests
             .Aggregate(Current, (state, i) => state.With(new NamedRegister($"b{i}", "depth", new(1, "1"))));
 
         Assert.Null(option.Set(full, "b7", 2, East).Refused);
-        Assert.Equal("bucket c: the limit of 10000 buckets with the option depth is reached", option.Set(full, "c", 2, East).Refused);
+        Assert.Equal(
+            "bucket c: the limit of 10000 buckets with the option depth is reached", option.Set(full, "c", 2, East).Refused);
     }
 
     [Fact]
     public void A_linked_site_at_their_level_takes_the_registers_of_the_buckets_that_it_holds()
     {
-        var west = Current.With(new ClusterHeader(FeatureLevel.V090)).With(Linking.Scope(Current, "east", "local", ["east"]));
+        var west =
+            Current.With(new ClusterHeader(FeatureLevel.V090)).With(Linking.Scope(Current, "east", "local", ["east"]));
         NamedRegister shared = new("shared", "depth", new(2, "1")), local = shared with { Bucket = "local" };
 
         Assert.Equal(shared, Assert.Single(SharedRegisters.Of(west.With(shared).With(local), "east", "west")));
-        Assert.Equal(west.With(shared), SharedRegisters.Adopt(west, "west", "east", [shared, local, shared with { Name = "a b" }]));
+        Assert.Equal(west.With(shared), SharedRegisters.Adopt(
+            west, "west", "east", [shared, local, shared with { Name = "a b" }]));
         Assert.Equal(Current, SharedRegisters.Adopt(Current, "west", "east", [shared]));
     }
 

@@ -137,7 +137,7 @@ public sealed class IndexTests
         s.Cluster.Finish(next.SweepAsync());
         Assert.Equal(["k"], Find(s, old, "red"));
         s.Cluster.Finish(old.DropAsync());
-        Assert.Empty(Find(s, old, "red"));
+        AssertIncomplete("new or was dropped", () => Find(s, old, "red"));
         Assert.Equal(["k"], Find(s, next, "RED"));
         s.Cluster.Finish(old.CatchUpAsync());
         Assert.Equal(["k"], Find(s, old, "red"));
@@ -165,6 +165,59 @@ public sealed class IndexTests
             s.Wait(3);
         }
     });
+
+    [Fact]
+    public void A_lookup_waits_for_the_first_build_and_otherwise_names_the_cause() => Run(
+        s =>
+        {
+            var index = IndexOf(s.Client);
+            s.Put(Keys(300), "red");
+            AssertIncomplete("has no feed", () => Find(s, index, "red"));
+            s.SetFeed(60);
+            AssertIncomplete("RunAsync", () => Find(s, index, "red"));
+
+            var (builder, building) = (s.Cluster.World.Network.Process("consumer"), IndexOf(s.Consumer).CatchUpAsync());
+            while (s.Cluster.Run(index.StatusAsync(), Limit).KeysRead == 0) Assert.False(building.IsCompleted);
+            builder.Pause();
+            AssertIncomplete("keys so far", () => Find(s, index, "red"));
+            _ = index.RunAsync(default);
+            Assert.Equal(300, Find(s, index, "red").Length);
+        },
+        retention: 0);
+
+    [Fact]
+    public void A_follower_deletes_the_entries_that_records_lose() => Run(s =>
+    {
+        var index = IndexOf(s.Consumer);
+        foreach (var state in (string[])["open", "done"])
+        {
+            s.Put(Keys(50), state);
+            s.Cluster.Finish(index.CatchUpAsync());
+        }
+        Assert.Equal(new IndexSweep(Kept: 50, Deleted: 0), s.Cluster.Run(index.SweepAsync(), Limit));
+    });
+
+    [Fact]
+    public void Concurrent_lookups_disprove_each_dead_entry_once() => Run(s =>
+    {
+        var (index, reads) = (IndexOf(s.Consumer), 0);
+        s.Put(Keys(205), "open");
+        s.Cluster.Finish(index.CatchUpAsync());
+        s.Put(Keys(200), "done");
+        s.Cluster.World.Arrived += (_, message) => reads += (message as FeedRead)?.Keys.Length ?? 0;
+
+        var lookups = Enumerable.Range(0, 8).Select(_ => index.FindAsync("open").CountAsync().AsTask());
+
+        Assert.All(s.Cluster.Run(Task.WhenAll(lookups), Limit), found => Assert.Equal(5, found));
+        Assert.InRange(reads, 200, 200 + (8 * 5));
+    });
+
+    internal static void AssertIncomplete(string cause, Action lookup)
+    {
+        var error = Assert.Throws<DynamoUnavailableException>(lookup);
+        Assert.Equal("index-not-ready", error.Code);
+        Assert.Contains(cause, error.Message, StringComparison.Ordinal);
+    }
 
     private static DynamoIndex<string> IndexOf(DynamoClient client) => client.Bucket(Bucket, DynamoCodec.Text).Index(
         "tags",

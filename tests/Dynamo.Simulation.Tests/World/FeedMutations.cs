@@ -58,6 +58,14 @@ internal sealed class FeedMutations(SimWorld world, string name, Func<SimNode?> 
             (WireMutation.CursorsNotExtended, FeedRenewal renewal) => renewal with { From = null },
             (WireMutation.EntryChecksFindNothing, FeedStates states) when name == Indexes.IndexUsers.Sweeper =>
                 new FeedStates([.. states.States.Select(state => state with { Got = new GetReply(0, [], state.Got.Context, 2) })]),
+            (WireMutation.UnbuiltIndexesServe, ClientReplies batch) when name == Indexes.IndexUsers.Finder => batch with
+            {
+                Replies =
+                [
+                    .. batch.Replies.Select(
+                        reply => reply is GetReply { Values: [] } got ? got with { Values = [new byte[1]] } : reply),
+                ],
+            },
             (_, FeedPolled polled) => Received(polled),
             _ => message,
         };

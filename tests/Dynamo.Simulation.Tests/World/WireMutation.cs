@@ -221,6 +221,9 @@ public enum WireMutation
     /// <summary>The read that precedes the deletion of an index entry misses the record.</summary>
     EntryChecksFindNothing,
 
+    /// <summary>A lookup finds a complete checkpoint where its index has none.</summary>
+    UnbuiltIndexesServe,
+
     /// <summary>Members vouch for the partitions in which they hold hints too.</summary>
     VouchesHideHints,
 

@@ -1,0 +1,89 @@
+using System.Collections.Concurrent;
+
+namespace Dynamo.Client.Indexes;
+
+/// <summary>
+/// Checks a lookup's entries against their records, and deletes the dead ones. Concurrent lookups share that work: once a
+/// write of an entry is disproved, skipping it is the same as reading after its delete. Thread-safe.
+/// </summary>
+internal sealed class EntryChecks(DynamoClient client, IndexDefinition definition)
+{
+    private const int MaxQueuedDeletes = 50_000;
+
+    // Whether an entry is dead, from the start of its check until its delete has ended.
+    private readonly ConcurrentDictionary<(DynamoKey, DynamoContext), Task<bool>> _verdicts = [];
+    private Task _deletes = Task.CompletedTask;
+
+    /// <param name="store">Of the lookup.</param>
+    /// <param name="entries">As the lookup has read them.</param>
+    /// <param name="expectsDead">Skips the cheap read, which can only confirm an entry.</param>
+    /// <returns>The records that match, by entry.</returns>
+    public async Task<Dictionary<DynamoKey, IndexedRecord>> MatchAsync(
+        IndexStore store, DynamoItem[] entries, bool expectsDead)
+    {
+        var matches = new Dictionary<DynamoKey, IndexedRecord>();
+        if (!expectsDead) Keep(await store.ReadRecordsAsync(entries).ConfigureAwait(false));
+        if (matches.Count == entries.Length) return matches;
+        var (own, others) = (new List<Claim>(), new List<(DynamoItem Entry, Task<bool> IsDead)>());
+        foreach (var entry in entries.Where(entry => !matches.ContainsKey(entry.Key)))
+        {
+            var claim = new Claim(entry, new());
+            var verdict = _verdicts.GetOrAdd(IdOf(entry), claim.IsDead.Task);
+            if (verdict == claim.IsDead.Task) own.Add(claim);
+            else others.Add((entry, verdict));
+        }
+        Keep(await SettleAsync(store, own).ConfigureAwait(false));
+        // Another lookup may have read a live record before this one began, so those are read again.
+        var areDead = await Task.WhenAll(others.Select(other => other.IsDead)).ConfigureAwait(false);
+        Keep(await store.SettleRecordsAsync(others.Where((_, i) => !areDead[i]).Select(other => other.Entry))
+            .ConfigureAwait(false));
+        return matches;
+
+        void Keep((DynamoItem Entry, IndexedRecord Record)[] read)
+        {
+            foreach (var (entry, record) in read)
+                if (record.Matches(entry)) matches[entry.Key] = record;
+        }
+    }
+
+    private static (DynamoKey, DynamoContext) IdOf(DynamoItem entry) => (entry.Key, entry.Result.Context);
+
+    private async Task<(DynamoItem Entry, IndexedRecord Record)[]> SettleAsync(IndexStore store, List<Claim> claims)
+    {
+        HashSet<DynamoItem> dead = new(ReferenceEqualityComparer.Instance);
+        try
+        {
+            var settled = await store.SettleRecordsAsync(claims.Select(claim => claim.Entry)).ConfigureAwait(false);
+            dead.UnionWith(from pair in settled where pair.Record.Disproves(pair.Entry) select pair.Entry);
+            return settled;
+        }
+        finally
+        {
+            var deletes = dead.Count > 0 && _verdicts.Count <= MaxQueuedDeletes;
+            foreach (var (entry, isDead) in claims)
+            {
+                if (!deletes || !dead.Contains(entry)) _verdicts.TryRemove(IdOf(entry), out _);
+                isDead.SetResult(dead.Contains(entry));
+            }
+            if (deletes) _ = DeleteInTurnAsync(dead);
+        }
+    }
+
+    // The result does not depend on the deletes, and a later lookup or sweep repeats those that fail.
+    private async Task DeleteInTurnAsync(HashSet<DynamoItem> dead)
+    {
+        var done = new TaskCompletionSource();
+        await Interlocked.Exchange(ref _deletes, done.Task).ConfigureAwait(false);
+        await DeleteAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        foreach (var entry in dead) _verdicts.TryRemove(IdOf(entry), out _);
+        done.SetResult();
+
+        async Task DeleteAsync()
+        {
+            var store = await IndexStore.OpenAsync(client, definition, CancellationToken.None).ConfigureAwait(false);
+            await store.DeleteAsync(dead).ConfigureAwait(false);
+        }
+    }
+
+    private sealed record Claim(DynamoItem Entry, TaskCompletionSource<bool> IsDead);
+}

@@ -1,0 +1,77 @@
+using Dynamo.Core.Indexes;
+using Dynamo.Core.Membership;
+
+namespace Dynamo.Client.Indexes;
+
+/// <summary>One generation of a declared index. A record has the entries of all its siblings.</summary>
+internal sealed class FieldDefinition(IndexGeneration generation)
+    : IndexDefinition(generation.Bucket, generation.Name, generation.Label, new IndexOptions().SweepInterval)
+{
+    public IndexGeneration Generation => generation;
+
+    /// <exception cref="DynamoBadRequestException">The index is dropped.</exception>
+    public IndexDeclaration Declaration =>
+        field ??= generation.Declaration ?? throw DynamoBadRequestException.Of(generation.Missing());
+
+    public override string HowToBuild => "see 'dynamo admin status'";
+
+    public override bool IsRetiredIn(ClusterState state) =>
+        IndexGeneration.Of(state, Bucket, generation.Name).Register.Follows(generation.Register);
+
+    public override IndexedRecord Apply(IndexLayout layout, DynamoChange change)
+    {
+        FieldTerms[] siblings = [.. change.Result.Values.Select(value => FieldTerms.Of(Declaration, value))];
+        var entries =
+            siblings.SelectMany(sibling => sibling.Terms, (of, term) => layout.EntryOf(change.Key, term.Key, of.Sort));
+        var fault = change.Result.Data.Count > 0 ? "the value is of a data type"
+            : Array.Find(siblings, sibling => sibling.Fault is not null)?.Fault;
+        if (fault is not null) entries = entries.Append(layout.EntryOf(change.Key, FieldTerms.UnreadableKey, default));
+        return new(change, [.. entries.Distinct()], IsCertain: true, fault);
+    }
+
+    public bool Has(ReadOnlyMemory<byte> value, string term) =>
+        FieldTerms.Of(Declaration, value).Has(FieldTerm.Of(Declaration, term));
+
+    /// <exception cref="DynamoBadRequestException">
+    /// The term is not Unicode, or a bound does not fit the sort field.
+    /// </exception>
+    public IndexSelection SelectionOf(IndexQuery query)
+    {
+        if (query.IsUnreadable)
+        {
+            return (query.Prefix ?? query.From ?? query.Above ?? query.To ?? query.Below) is null
+                ? new(FieldTerms.UnreadableKey, all => all with { Limit = query.Limit })
+                : throw new DynamoBadRequestException(
+                    "unreadable values have no sort key, so their lookup takes no bounds");
+        }
+        _ = DynamoKey.Utf8Of(query.Term, "term");
+        var (term, type) = (FieldTerm.Of(Declaration, query.Term), Declaration.SortType);
+        if (query.Prefix is not null && type == IndexSortType.Number)
+            throw DynamoBadRequestException.Of(new("a prefix does not apply to numbers: use 'from' and 'below'", "prefix"));
+        // A value without a number or a time has the empty sort key, and is in no range.
+        var skipsEmpty = type != IndexSortType.Text && query is { From: null, Above: null }
+            && (query.To ?? query.Below) is not null;
+        return new(term.Key, all => all with
+        {
+            Prefix = Bound("prefix", query.Prefix, IndexSortType.Text),
+            From = Bound("from", query.From, type),
+            Above = skipsEmpty ? default(DynamoSortKey) : Bound("above", query.Above, type),
+            To = Bound("to", query.To, type),
+            Below = Bound("below", query.Below, type),
+            Descending = query.Descending,
+            Limit = query.Limit,
+        })
+        {
+            Filter = record => !term.SharesKey || record.Change.Result.Values.Any(value => Has(value, query.Term)),
+        };
+    }
+
+    private DynamoSortKey? Bound(string name, string? text, IndexSortType type)
+    {
+        if (text is null) return null;
+        if (Declaration.SortPath is null)
+            throw DynamoBadRequestException.Of(new($"the index {this} has no sort path, so it takes no '{name}'", name));
+        return DynamoSortKey.FromText(FieldTerms.EncodeSort(type, text) ?? throw DynamoBadRequestException.Of(
+            new($"'{name}' must be {FieldTerms.Expected(type)} (got '{text}')", name, FieldTerms.Expected(type))));
+    }
+}

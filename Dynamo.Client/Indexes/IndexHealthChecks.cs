@@ -1,0 +1,47 @@
+using Dynamo.Core.Indexes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Dynamo.Client.Indexes;
+
+/// <summary>Health checks that fail while an index cannot serve lookups, and are degraded while it is behind.</summary>
+public static class IndexHealthChecks
+{
+    /// <summary>Adds the check "dynamo-index-BUCKET-NAME" of a declared index, through the program's client.</summary>
+    /// <param name="checks">The program's health checks.</param>
+    /// <param name="bucket">The bucket's name.</param>
+    /// <param name="name">The index's name.</param>
+    /// <param name="failureStatus">What a missing or building index means for the program; null: unhealthy.</param>
+    public static IHealthChecksBuilder AddDynamoDeclaredIndex(
+        this IHealthChecksBuilder checks, string bucket, string name, HealthStatus? failureStatus = null) => checks.Add(new(
+            $"dynamo-index-{bucket}-{name}",
+            provider => new Check(provider.GetRequiredService<DynamoClient>().DeclaredIndex(bucket, name).StatusAsync),
+            failureStatus, tags: null));
+
+    /// <summary>
+    /// Adds the check "dynamo-index-TYPE-NAME" of an index from <see cref="DynamoIndexes.AddDynamoIndex"/>.
+    /// </summary>
+    /// <inheritdoc cref="AddDynamoDeclaredIndex" path="/param[@name!='bucket']"/>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    public static IHealthChecksBuilder AddDynamoIndex<T>(
+        this IHealthChecksBuilder checks, string name, HealthStatus? failureStatus = null) => checks.Add(new(
+            $"dynamo-index-{typeof(T).Name}-{name}",
+            provider => new Check(provider.GetRequiredKeyedService<DynamoIndex<T>>(name).StatusAsync), failureStatus,
+            tags: null));
+
+    private sealed class Check(Func<CancellationToken, Task<IndexStatus>> read) : IHealthCheck
+    {
+        public async Task<HealthCheckResult> CheckHealthAsync(
+            HealthCheckContext context, CancellationToken cancellationToken = default)
+        {
+            var status = await DynamoResult.OfAsync(read(cancellationToken)).ConfigureAwait(false);
+            var health = status.Value?.State switch
+            {
+                IndexState.Current => HealthStatus.Healthy,
+                IndexState.Behind => HealthStatus.Degraded,
+                _ => context.Registration.FailureStatus,
+            };
+            return new(health, status.Error?.Message ?? $"{status.Value}", status.Error);
+        }
+    }
+}

@@ -1,0 +1,78 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Dynamo.Core.Indexes;
+using Dynamo.Core.Membership;
+
+namespace Dynamo.Client.Indexes;
+
+/// <summary>The newest generation of a declared index that a client knows, with the work that its lookups share.</summary>
+internal sealed class OpenGeneration
+{
+    private static readonly ConditionalWeakTable<DynamoClient, ConcurrentDictionary<(string, string), OpenGeneration>>
+        Open = [];
+
+    private readonly DynamoClient _client;
+    private readonly long _founding;
+    private Task _running = Task.CompletedTask;
+    private Task? _next;
+
+    private OpenGeneration(DynamoClient client, IndexGeneration generation, long founding)
+    {
+        (_client, _founding, Definition) = (client, founding, new(generation));
+        Reader = new(client, Definition);
+    }
+
+    public FieldDefinition Definition { get; }
+
+    public IndexReader Reader { get; }
+
+    /// <returns>Null: the index was never declared, or is dropped.</returns>
+    public static OpenGeneration? Of(DynamoClient client, ClusterState state, string bucket, string name)
+    {
+        var (all, generation) = (Open.GetOrCreateValue(client), IndexGeneration.Of(state, bucket, name));
+        if (!all.TryGetValue((bucket, name), out var open) || open._founding != state.Header.FoundingId
+            || generation.Register.Follows(open.Definition.Generation.Register))
+        {
+            if (generation.Register == Register.Unset) return null;
+            all[(bucket, name)] = open = new(client, generation, state.Header.FoundingId);
+        }
+        return open.Definition.Generation.Register.Value == "" ? null : open;
+    }
+
+    /// <summary>
+    /// Indexes the changes since the last checkpoint, which a following node has saved about a second ago.
+    /// </summary>
+    /// <exception cref="DynamoException">
+    /// The index is incomplete, the deadline has passed, or the feed has failed.
+    /// </exception>
+    public async Task CatchUpAsync(TimeSpan deadline, CancellationToken stop)
+    {
+        await Reader.RequireCompleteAsync(await IndexStore.OpenAsync(_client, Definition, stop).ConfigureAwait(false))
+            .ConfigureAwait(false);
+        var (run, left) = (JoinNextRun(), deadline - _client.Now);
+        if (left > TimeSpan.Zero) await Task.WhenAny(run, _client.PauseAsync(left, stop)).ConfigureAwait(false);
+        stop.ThrowIfCancellationRequested();
+        if (!run.IsCompleted)
+            throw DynamoUnavailableException.IndexNotReady($"the index {Definition} has not caught up within the timeout");
+        await run.ConfigureAwait(false);
+    }
+
+    // A run that began before the call may miss the caller's writes, so all callers meanwhile share the next one.
+    private Task JoinNextRun()
+    {
+        var own = new TaskCompletionSource();
+        if (Interlocked.CompareExchange(ref _next, own.Task, null) is { } joined) return joined;
+        _ = RunAsync(own);
+        return own.Task;
+    }
+
+    private async Task RunAsync(TaskCompletionSource done)
+    {
+        await Interlocked.Exchange(ref _running, done.Task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Volatile.Write(ref _next, null);
+        var run = new IndexFollower(_client, Definition, new ApplicationHost(_client, Definition))
+            .FollowAsync(applied: null, CancellationToken.None);
+        await run.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        done.SetFromTask(run);
+    }
+}

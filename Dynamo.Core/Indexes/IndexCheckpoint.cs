@@ -1,0 +1,65 @@
+using System.Globalization;
+
+namespace Dynamo.Core.Indexes;
+
+/// <summary>The state of a secondary index.</summary>
+public enum IndexState
+{
+    /// <summary>It is incomplete, so lookups wait and then fail.</summary>
+    Building,
+
+    /// <summary>It was caught up within the last 30 seconds.</summary>
+    Current,
+
+    /// <summary>Lookups are served, but may miss the writes of the last 30 seconds or more.</summary>
+    Behind,
+}
+
+/// <summary>
+/// A follower's saved position. The cursor is the stored value, as in 0.8.0, and the rest is its content type, which
+/// 0.8.0 neither reads nor writes. So a checkpoint is complete unless it is marked as building.
+/// </summary>
+/// <param name="Origin">See <see cref="IndexBucket.OriginOf"/>; null: saved by 0.8.0.</param>
+/// <param name="KeysRead">The progress of the first build; null: the index is complete.</param>
+/// <param name="CaughtUpMs">The time of the last caught-up page, in milliseconds since 1970; null: unknown.</param>
+internal sealed record IndexCheckpoint(string Cursor, string? Origin, long? KeysRead, long? CaughtUpMs = null)
+{
+    // An idle feed has a caught-up page every ten seconds.
+    private const long BehindAfterMs = 30_000;
+
+    public bool IsComplete => KeysRead is null;
+
+    public string ContentType => $"text/plain; origin={Origin}"
+        + (KeysRead is null ? "" : $"; building={KeysRead}") + (CaughtUpMs is null ? "" : $"; caught-up={CaughtUpMs}");
+
+    public static IndexCheckpoint Parse(string cursor, string? contentType)
+    {
+        var parameters = (contentType ?? "").Split("; ");
+        return new(cursor, Text("origin="), Number("building="), Number("caught-up="));
+
+        string? Text(string start) =>
+            Array.Find(parameters, p => p.StartsWith(start, StringComparison.Ordinal))?[start.Length..];
+
+        long? Number(string start) => long.TryParse(Text(start), NumberStyles.None, null, out var number) ? number : null;
+    }
+
+    /// <summary>The most advanced of concurrently saved checkpoints; null: none is of this origin.</summary>
+    public static IndexCheckpoint? Best(IEnumerable<IndexCheckpoint> saved, string origin) => saved
+        .Where(one => (one.Origin ?? origin) == origin).MaxBy(one => (one.IsComplete, one.KeysRead, one.CaughtUpMs));
+
+    /// <summary>
+    /// Whether a follower must start again from the stored checkpoint: the one that it has built on was deleted, and perhaps
+    /// entries with it, or another follower has finished the build.
+    /// </summary>
+    /// <param name="basis">The checkpoint that the follower last read or saved.</param>
+    public static bool Invalidates(IndexCheckpoint? stored, IndexCheckpoint? basis) =>
+        basis is null ? stored is { IsComplete: true } : stored?.IsComplete != basis.IsComplete;
+
+    public IndexCheckpoint After(string cursor, int keys, bool isCaughtUp, long nowMs) =>
+        isCaughtUp ? new(cursor, Origin, null, nowMs) : this with { Cursor = cursor, KeysRead = KeysRead + keys };
+
+    public long? LagMs(long nowMs) => CaughtUpMs is { } at ? Math.Max(0, nowMs - at) : null;
+
+    public IndexState StateAt(long nowMs) =>
+        !IsComplete ? IndexState.Building : LagMs(nowMs) > BehindAfterMs ? IndexState.Behind : IndexState.Current;
+}

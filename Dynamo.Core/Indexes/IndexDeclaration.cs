@@ -1,0 +1,74 @@
+using System.Text;
+using Dynamo.Core.Errors;
+
+namespace Dynamo.Core.Indexes;
+
+/// <summary>How the sort field of an index is ordered.</summary>
+public enum IndexSortType
+{
+    /// <summary>By code point.</summary>
+    Text,
+
+    /// <summary>By value. The number may be in quotes.</summary>
+    Number,
+
+    /// <summary>An ISO 8601 date or time. One without an offset is in UTC.</summary>
+    Time,
+}
+
+/// <summary>An index that the cluster keeps on a field of a bucket's JSON documents (docs/use/indexes.md).</summary>
+/// <param name="Path">Field names, joined by dots: address.city. Each element of an array on the way gives a term.</param>
+public sealed record IndexDeclaration(string Path)
+{
+    private const int MaxPathBytes = 256;
+
+    /// <summary>Terms that differ only in case are equal.</summary>
+    public bool IgnoresCase { get; init; }
+
+    /// <summary>The field that orders a term's matches, and allows ranges; null: none.</summary>
+    public string? SortPath { get; init; }
+
+    /// <summary>The type of the field at <see cref="SortPath"/>.</summary>
+    public IndexSortType SortType { get; init; }
+
+    /// <summary>The words for <see cref="IndexSortType"/>, in its order.</summary>
+    internal static string[] SortWords { get; } = ["text", "number", "time"];
+
+    internal string SortWord => SortWords.ElementAtOrDefault((int)SortType) ?? $"{SortType}";
+
+    /// <summary>The declaration in words.</summary>
+    public override string ToString() =>
+        Path + (IgnoresCase ? ", ignoring case" : "") + (SortPath is null ? "" : $", sorted by {SortPath} as {SortWord}");
+
+    /// <summary>An unknown word gives a type that <see cref="Validate"/> refuses.</summary>
+    internal static IndexSortType SortTypeOf(string? word) => (IndexSortType)Array.IndexOf(SortWords, word ?? SortWords[0]);
+
+    /// <returns>Null: the index is dropped, or only a later release can read its declaration.</returns>
+    internal static IndexDeclaration? Decode(string text) =>
+        text.Split('\t') is [var path, ("exact" or "folded") and var terms, var sort, var type]
+        && new IndexDeclaration(path)
+        {
+            IgnoresCase = terms == "folded",
+            SortPath = sort == "" ? null : sort,
+            SortType = SortTypeOf(type),
+        } is var read && read.Validate() is null ? read : null;
+
+    /// <summary>The permanent format of registers and backups.</summary>
+    internal string Encode() => string.Join('\t', Path, IgnoresCase ? "folded" : "exact", SortPath, SortWord);
+
+    internal Violation? Validate() => Validate(Path, "path", "the path")
+        ?? (!Enum.IsDefined(SortType) ? new("the sort type must be text, number or time", "sortType", "text, number or time")
+        : SortPath is not null ? Validate(SortPath, "sortPath", "the sort path")
+        : SortType != IndexSortType.Text ? new("a sort type needs a sort path", "sortPath") : null);
+
+    private static Violation? Validate(string? path, string field, string subject) =>
+        Encoding.UTF8.GetBytes(path ?? "") is not { Length: > 0 and <= MaxPathBytes } bytes
+            ? new($"{subject} must have 1 to {MaxPathBytes} bytes", field, $"1 to {MaxPathBytes} bytes")
+        : Encoding.UTF8.GetString(bytes) != path || path.Any(char.IsControl)
+            ? new($"{subject} must be Unicode text without control characters", field)
+        // JSONPath, JSON Pointer and jq's syntax would otherwise index nothing, without an error.
+        : path is ['$', '.', ..] or ['/', ..]
+            || path.Split('.').Any(name => name is "" or "*" or [.., ']'] || name != name.Trim())
+            ? new($"{subject} must be field names joined by dots, such as lines.sku (got '{path}')", field)
+        : null;
+}

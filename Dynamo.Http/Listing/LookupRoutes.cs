@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using Dynamo.Client;
+using Dynamo.Client.Indexes;
+using Dynamo.Core.Listing;
+using Dynamo.Http.Answers;
+using Dynamo.Http.Documents;
+using Dynamo.Http.Errors;
+using Dynamo.Http.Requests;
+using Dynamo.Http.Routing;
+using Microsoft.AspNetCore.Http;
+
+namespace Dynamo.Http.Listing;
+
+/// <summary>Finds keys by a declared index, one page per request.</summary>
+internal sealed class LookupRoutes(NodeAccess node)
+{
+    private static readonly ImmutableArray<RouteParameter> Options =
+    [
+        new("term", ParameterPlace.Query, typeof(string), "The field's value, without quotes (a plus sign is %2B)."),
+        new("unreadable", ParameterPlace.Query, typeof(bool),
+            "true, in place of `term`: the values that the index cannot read."),
+        new("catch-up", ParameterPlace.Query, typeof(bool), "true: wait until the index has all earlier writes."),
+        .. QueryRoutes.Range, .. RequestOptions.Timeout,
+    ];
+
+    private static readonly string[] Known = RequestOptions.NamesOf(Options);
+
+    public IEnumerable<Route> All =>
+    [
+        new("GET", "/buckets/{bucket}/indexes/{index}", "findByIndex", "keys", "Finds keys by a declared index", FindAsync)
+        {
+            Description = "Matches come in the order of the index's sort field, and bounds are written like that field. "
+                + "While the index is incomplete, the request waits for its timeout, and fails with 503 and the code "
+                + "index-not-ready. Any page may be short or empty: only a missing `next` ends the lookup.",
+            Parameters = [.. Names.Index, .. Options],
+            Answers =
+            [
+                new(200, "A page of matches.", typeof(QueryDocument), MediaTypes.Json), Failures.NoIndex, .. Failures.Request
+            ],
+        },
+    ];
+
+    private async Task FindAsync(HttpContext http)
+    {
+        var (text, bucket) = (new QueryText(http.Request, Known), PathNames.BucketOf(http));
+        var all = (text.Text("term"), text.Flag("unreadable")) switch
+        {
+            ({ } term, false) => new IndexQuery(term),
+            (null, true) => IndexQuery.Unreadable,
+            _ => throw new ProblemException(400, "term: give either a term or unreadable=true", "term"),
+        };
+        var query = all with
+        {
+            Prefix = text.Text("prefix"),
+            From = text.Text("from"),
+            Above = text.Text("above"),
+            To = text.Text("to"),
+            Below = text.Text("below"),
+            Descending = text.Flag("descending"),
+            Limit = text.Number("limit", 1, PageMerge.MaxKeys),
+            CatchUp = text.Flag("catch-up"),
+            Timeout = RequestOptions.TimeoutOf(text),
+        };
+        var (index, token) = (node.Client.DeclaredIndex(bucket, PathNames.IndexOf(http)), text.Text("after") ?? "");
+        await QueryRoutes.SendAsync(http, await index.ReadPageAsync(
+            query, token, (read, _) => node.Reads.PageAsync(http, new DynamoKey("", bucket), query.Limit, read),
+            http.RequestAborted));
+    }
+}

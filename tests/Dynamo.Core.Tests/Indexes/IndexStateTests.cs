@@ -1,0 +1,68 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Feeds;
+using Dynamo.Core.Indexes;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
+
+namespace Dynamo.Core.Tests.Indexes;
+
+public sealed class IndexStateTests
+{
+    private static readonly ClusterState Empty = ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V090, 1));
+
+    private static readonly PatchContext East = new(
+        new Member(new("n1"), new("localhost", 1), 1, MemberStatus.Up, "", 1), "east",
+        BucketOptions.Default with { Conflicts = ConflictMode.LastWriteWins }, TimeSpan.FromSeconds(5), NowMs: 1000);
+
+    [Fact]
+    public void A_declaration_prepares_its_buckets_and_repeating_it_changes_nothing()
+    {
+        var state = Declare(Empty, "city").State;
+
+        Assert.True(state.FeedOf("b").IsOn);
+        Assert.Equal(ConflictMode.Siblings, state.OptionsOf("indexes.east", East.Defaults).Conflicts);
+        Assert.Equal(state, Declare(state, "city").State);
+        Assert.NotNull(new BucketPatch("b").With(BucketOption.Feed, 0).ApplyTo(state, East).Refused);
+    }
+
+    [Fact]
+    public void A_generation_is_never_reused_and_retires_only_earlier_ones()
+    {
+        var (first, rival) = (Declare(Empty, "city").State, Declare(Empty, "land").State);
+        var again = Declare(new BucketPatch("b").WithIndex("i", "").ApplyTo(first, East).State, "city").State;
+        IndexGeneration[] all = [.. new[] { first, rival, again }.Select(state => IndexGeneration.Of(state, "b", "i"))];
+
+        Assert.Distinct(all.Select(generation => generation.Label));
+        Assert.Equal([0, 0, 2], all.Select(current => all.Count(other => current.Retires(other.Label))));
+        Assert.False(all[2].Retires("1"));
+        Assert.Equal(first.Merge(rival), rival.Merge(first));
+    }
+
+    [Fact]
+    public void A_declaration_needs_its_level_room_and_an_ordinary_bucket()
+    {
+        var full = Enumerable.Range(0, IndexChange.MaxIndexes)
+            .Aggregate(Empty, (state, i) => Declare(state, "a", $"i{i}").State);
+
+        Assert.Equal("bucket b: the limit of 100 indexes is reached", Declare(full, "a").Refused);
+        Assert.Null(Declare(full, "other", "i7").Refused);
+        Assert.NotNull(Declare(ClusterState.Empty.With(new ClusterHeader(FeatureLevel.V080)), "a").Refused);
+        Assert.NotNull(Declare(Empty, "a", bucket: "indexes.east").Refused);
+    }
+
+    [Fact]
+    public void A_checkpoint_counts_for_its_origin_and_an_unmarked_one_is_complete()
+    {
+        var (old, building) = (IndexCheckpoint.Parse("c", null), new IndexCheckpoint("c", "1.0", KeysRead: 7));
+        var done = building.After("d", 1, isCaughtUp: true, nowMs: 5);
+
+        Assert.All([building, done], one => Assert.Equal(one, IndexCheckpoint.Parse(one.Cursor, one.ContentType)));
+        Assert.Equal(old, IndexCheckpoint.Best([building, old], "1.0"));
+        Assert.Null(IndexCheckpoint.Best([done], "2.0"));
+        Assert.Equal(IndexState.Behind, done.After("reread", 9, isCaughtUp: false, nowMs: 40_000).StateAt(40_000));
+    }
+
+    private static (ClusterState State, string? Refused) Declare(
+        ClusterState state, string path, string name = "i", string bucket = "b") =>
+        new BucketPatch(bucket).WithIndex(name, new IndexDeclaration(path).Encode()).ApplyTo(state, East);
+}
