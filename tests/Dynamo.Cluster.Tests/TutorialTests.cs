@@ -36,7 +36,8 @@ public sealed partial class TutorialTests : IDisposable
         Cli.Kill(_dynamo.Processes()[0]);
         Assert.Equal(Expected(shown[1]), await PasteAsync("dotnet run --no-build"));
 
-        foreach (var sequel in await Task.WhenAll(PageAsync("learn/data-modelling.md"), PageAsync("use/indexes.md")))
+        foreach (var sequel in await Task.WhenAll(
+            PageAsync("learn/data-modelling.md"), PageAsync("use/function-indexes.md")))
         {
             await File.WriteAllTextAsync(Path.Combine(_dynamo.Folder, "Program.cs"), string.Concat(Blocks(sequel, "csharp")));
             await PasteAsync($"""

@@ -9,7 +9,7 @@ namespace Dynamo.Bench.Feed;
 /// <summary>`feed`: the latency, throughput and cost of change feeds and indexes on three durable nodes.</summary>
 internal static class FeedCommand
 {
-    private static readonly string[] Parts = ["writes", "latency", "index"];
+    private static readonly string[] Parts = ["writes", "latency", "index", "declared"];
 
     public static Command Create()
     {
@@ -36,6 +36,7 @@ internal static class FeedCommand
         if (parts.Contains("writes")) await new FeedWrites(bench).RunAsync();
         if (parts.Contains("latency")) await new FeedLatency(bench).RunAsync();
         if (parts.Contains("index")) await new IndexCosts(bench).RunAsync();
+        if (parts.Contains("declared")) await new DeclaredIndexCosts(bench).RunAsync();
         Console.WriteLine($"Requests that were retried: {system.Retries}");
     }
 }
