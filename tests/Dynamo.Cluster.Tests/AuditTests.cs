@@ -19,6 +19,8 @@ public sealed class AuditTests : IDisposable
         ("bucket shop --protected off", "bucket shop (protected=off): done"),
         ("drop-bucket shop --yes", "drop-bucket shop: done, 1 keys"),
         ("restore saved --bucket shop", "restore 2"),
+        ("index shop city --path city", "bucket shop (index city"),
+        ("drop-index shop city", "bucket shop (drop-index city"),
         ("compact n1", "compact: done"),
         ("rate 1MiB", "rate 1048576 bytes/s: done"),
         ("accept-losses", "accept-losses"),
