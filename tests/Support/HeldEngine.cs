@@ -56,6 +56,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public bool IsCopy => inner.IsCopy;
 
+    public bool IsVolatile => inner.IsVolatile;
+
     public string? Warning => inner.Warning;
 
     public long SetAside => inner.SetAside;
