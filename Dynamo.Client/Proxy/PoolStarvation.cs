@@ -11,19 +11,27 @@ internal sealed class PoolStarvation(bool usesPool)
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(200);
     private TimeSpan _starvedAt = TimeSpan.MinValue;
     private TimeSpan _sweepDueAt = TimeSpan.MaxValue;
+    private TimeSpan _checkedAt;
+    private (TimeSpan At, TimeSpan Cpu) _lastSweep;
 
     public void ExpectSweep(TimeSpan at) => _sweepDueAt = at;
 
-    public void Swept(TimeSpan now) => Ran(_sweepDueAt, now);
+    public void Swept(TimeSpan now)
+    {
+        Ran(_sweepDueAt, now);
+        if (usesPool) _lastSweep = (now, Environment.CpuUsage.TotalTime);
+    }
 
     /// <summary>The proxy has got to work that was due at the given time.</summary>
     public void Ran(TimeSpan due, TimeSpan now)
     {
-        if (!usesPool || now - due < MinDelay || now == _starvedAt) return;
+        if (!usesPool || now - due < MinDelay || now - _lastSweep.At < MinDelay || now == _checkedAt) return;
+        _checkedAt = now;
         ThreadPool.GetMaxThreads(out var max, out _);
         ThreadPool.GetAvailableThreads(out var available, out _);
-        // CPU-bound work keeps about one thread per CPU busy.
-        if (max - available > 2 * Environment.ProcessorCount) _starvedAt = now;
+        // A burst of calls also delays the proxy and grows the pool, but blocked threads use no CPU.
+        var isIdle = Environment.CpuUsage.TotalTime - _lastSweep.Cpu < (now - _lastSweep.At) / 4;
+        if (isIdle && max - available >= Environment.ProcessorCount) _starvedAt = now;
     }
 
     /// <summary>Names the pool in a timeout of a call that was open while the pool was starved.</summary>
