@@ -34,6 +34,8 @@ internal sealed class FeedReader(HttpClient http, StreamReader lines) : IDisposa
         throw new InvalidOperationException($"the stream ended without {field}");
     }
 
+    public Task SkipAsync(int characters) => lines.ReadBlockAsync(new char[characters]).AsTask().WaitAsync(Long);
+
     /// <exception cref="IOException">The node has cut the connection.</exception>
     public Task<string> RestAsync() => lines.ReadToEndAsync().WaitAsync(Long);
 
