@@ -69,6 +69,7 @@ internal sealed class StorageReplica : UntypedActor
             case ViewChanged changed:
                 _fenced.Use(changed.View.State);
                 _level = changed.View.Level;
+                _engine.UseFeatureLevel(_level);
                 break;
             case RefuseWrites:
                 _isStopping = true;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 
@@ -19,6 +20,9 @@ public sealed class StoreException : Exception
 
     /// <summary>The key of the one record that is damaged. An I/O error names no key.</summary>
     public StorageKey? Damaged { get; init; }
+
+    /// <summary>The key of the back end's row, if the damage was met by a point read.</summary>
+    internal byte[]? Row { get; init; }
 
     /// <summary>The disk or the whole file failed, not just one record: another write would fail too.</summary>
     public bool IsOfDisk { get; init; }
@@ -125,6 +129,11 @@ public interface IStorageEngine : IDisposable
     /// <summary>Like <see cref="Digest"/>, but never waits for a disk.</summary>
     /// <inheritdoc cref="Find" path="/returns"/>
     ulong? FindDigest(RecordKey key) => Find(key)?.Digest(key.Key);
+
+    /// <summary>Allows the file formats of the cluster's feature level, which older releases then refuse. Cheap.</summary>
+    void UseFeatureLevel(FeatureLevel level)
+    {
+    }
 
     /// <summary>Counts the reads of gets, to which compactions yield as they do to writes. Cheap.</summary>
     void NoteReads(int count)

@@ -64,4 +64,7 @@ public sealed record DiskSpace(DiskRoom Room, long ReserveBytes, string? Reason)
 
     /// <summary>The reason why new values are refused, or null.</summary>
     public string? Refusal => Room >= DiskRoom.Full ? Reason : null;
+
+    /// <summary>The free space beyond the reserve; negative on a full disk.</summary>
+    internal long SpareBytes { get; init; }
 }

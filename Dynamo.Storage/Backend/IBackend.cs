@@ -35,7 +35,11 @@ internal enum CompactionMode
 
 /// <summary>The keys of a damaged file, both ends included.</summary>
 /// <param name="Bytes">About the disk space of all rows in the range.</param>
-internal sealed record DamagedRange(string File, Table Table, byte[] First, byte[] Last, long Bytes);
+internal sealed record DamagedRange(string File, Table Table, byte[] First, byte[] Last, long Bytes)
+{
+    /// <summary>Each record of the file has its own checksum, so deleting the unreadable ones repairs the range.</summary>
+    public bool KeepsFile { get; init; }
+}
 
 /// <summary>Receives one row of a scan. It must not call the back end; the spans are valid during the call.</summary>
 /// <returns>False ends the scan.</returns>
@@ -87,7 +91,21 @@ internal interface IBackend : IRowReader
     IRowReader Snapshot();
 
     /// <summary>Returns the space of overwritten and deleted rows. May run beside reads and writes.</summary>
-    void Compact()
+    /// <param name="spareBytes">The free disk space beyond the reserve.</param>
+    void Compact(long spareBytes)
+    {
+    }
+
+    /// <summary>From now on, large records may be kept in files of their own, which 0.8.0 cannot maintain.</summary>
+    void EnableBlobFiles()
+    {
+    }
+
+    /// <summary>Whether the blob files need <see cref="CollectGarbage"/>.</summary>
+    bool IsCollectionDue(long spareBytes) => false;
+
+    /// <summary>Moves the live records out of the oldest blob files. May run beside reads and writes.</summary>
+    void CollectGarbage(long spareBytes)
     {
     }
 
@@ -102,8 +120,8 @@ internal interface IBackend : IRowReader
     /// <returns>The last failure of a compaction since the previous call, or null. Writes are not affected.</returns>
     StoreException? TakeCompactionError() => null;
 
-    /// <summary>Chooses the kind of Bloom filter for new files, by the size of the store.</summary>
-    void FitFilters()
+    /// <summary>Chooses the size and the Bloom filters of new files, by the contents of the store.</summary>
+    void FitNewFiles()
     {
     }
 

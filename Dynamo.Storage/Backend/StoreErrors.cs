@@ -6,7 +6,8 @@ namespace Dynamo.Storage.Backend;
 internal static class StoreErrors
 {
     /// <summary>Stored bytes are wrong or missing. Other rows may be intact.</summary>
-    public static StoreException Damaged(string store, string cause) => new($"the store {store} is damaged ({cause})");
+    public static StoreException Damaged(string store, string cause, byte[]? row = null) =>
+        new($"the store {store} is damaged ({cause})") { Row = row };
 
     /// <summary>The disk is full, read-only or failing. Stored bytes are intact as far as known.</summary>
     public static StoreException DiskFailed(string store, string cause) =>

@@ -25,7 +25,7 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
     public string? Engine => Files.Select(file => file.Name switch
     {
         SqliteBackend.FileName or $"{SqliteBackend.FileName}-wal" => "sqlite",
-        _ => file.Name == "CURRENT" || file.Extension == ".sst" ? "rocksdb" : null,
+        _ => file.Name == "CURRENT" || file.Extension is ".sst" or ".blob" ? "rocksdb" : null,
     }).FirstOrDefault(engine => engine is not null);
 
     public IEnumerable<FileInfo> Files => new DirectoryInfo(path).GetFiles().Where(f => StoreFile.IsMatch(f.Name));

@@ -26,7 +26,8 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     private IBackend? _backend = opened;
     private bool _hasCopyMark = options.IsCopy;
     private bool _isInspected = true;
-    private bool _isExtended;
+    private int _markedFormat;
+    private volatile bool _mayUseBlobs;
     private long _lastWritten;
     private volatile string[] _warnings = [];
 
@@ -100,8 +101,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         try
         {
             _commits.Begin(Environment.TickCount64);
-            if (batch.NeedsExtendedFormat && !_isExtended) FormatMarker.Extend(folder.At(FormatMarker.FileName));
-            _isExtended |= batch.NeedsExtendedFormat;
+            RaiseFormat(use.Backend, batch);
             use.Backend.Write(batch, sync);
             _lastWritten = batch.Commit;
             _space.NoteWrite(use.Backend, batch.Values.Length);
@@ -134,10 +134,21 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         return new GuardedSnapshot(this, rows);
     }
 
-    public void Compact()
+    public void Compact(long spareBytes)
     {
         using var use = Use();
-        if (!_closing.IsCancellationRequested) use.Backend.Compact();
+        if (!_closing.IsCancellationRequested) use.Backend.Compact(spareBytes);
+    }
+
+    // Takes effect with the next write, which can report a failure of the disk.
+    public void EnableBlobFiles() => _mayUseBlobs = options.Engine == "rocksdb";
+
+    public bool IsCollectionDue(long spareBytes) => _backend?.IsCollectionDue(spareBytes) == true;
+
+    public void CollectGarbage(long spareBytes)
+    {
+        using var use = Use();
+        if (!_closing.IsCancellationRequested) use.Backend.CollectGarbage(spareBytes);
     }
 
     // On a full disk, the space that compactions return comes before latency.
@@ -152,7 +163,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
         {
             if (_backend is null) return Closed();
             _space.Check(_backend);
-            _backend.FitFilters();
+            _backend.FitNewFiles();
             var fault = _faults.Check(_backend);
             var kept = folder.DamagedStores.Take(1).Select(path =>
                 $"damaged records were dropped from the store, and their other replicas refill them; remove {path}, "
@@ -195,6 +206,15 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     }
 
     public void Dispose() => CloseBackend(then: folderLock.Dispose);
+
+    private void RaiseFormat(IBackend backend, RowBatch batch)
+    {
+        var needed = _mayUseBlobs ? FormatMarker.Blobs
+            : batch.NeedsExtendedFormat ? FormatMarker.Extended : FormatMarker.Current;
+        if (needed <= _markedFormat) return;
+        _markedFormat = FormatMarker.Raise(folder.At(FormatMarker.FileName), needed);
+        if (_markedFormat >= FormatMarker.Blobs) backend.EnableBlobFiles();
+    }
 
     private byte[]? Get(IRowReader? snapshot, Table table, byte[] key)
     {
@@ -241,7 +261,7 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     private void Reopen(Action<KeyRange> mayLackWrites)
     {
         // A rebuild may have replaced the marker.
-        _isExtended = false;
+        _markedFormat = 0;
         // A writable open discards the rest of a damaged log, so the inspection comes first.
         if (!Interlocked.Exchange(ref _isInspected, false)) Inspected(mayLackWrites).Dispose();
         try

@@ -65,7 +65,7 @@ internal sealed class FaultMonitor(DataFolder folder, StoreOptions options)
                 default: return fault;
             }
         }
-        backend.SetCompactions(Rewriting is not null ? CompactionMode.None
+        backend.SetCompactions(Rewriting is { KeepsFile: false } ? CompactionMode.None
             : _clock.Elapsed < _pause.End ? CompactionMode.Manual : CompactionMode.Automatic);
         return null;
     }
@@ -74,7 +74,7 @@ internal sealed class FaultMonitor(DataFolder folder, StoreOptions options)
     public void EndRewrite(StoreException? failure)
     {
         options.Log(failure is null
-            ? $"the store {folder.Path} is repaired: {Rewriting?.File} was replaced"
+            ? $"the store {folder.Path} is repaired" + (Rewriting is { KeepsFile: false } ? $": {Rewriting.File} was replaced" : "")
             : $"the repair of {Rewriting?.File} did not finish: {failure.Message}");
         (Rewriting, _hasRewriteFailed) = (null, failure is { IsOfDisk: false });
         if (failure is null) (_damage, _pause) = (null, default);
@@ -141,9 +141,9 @@ internal sealed class FaultMonitor(DataFolder folder, StoreOptions options)
     private void BeginRewrite(IBackend backend, StoreException damage)
     {
         if (_clock.Elapsed < _rewriteRetryAt) return;
-        backend.SetCompactions(CompactionMode.None);
+        if (backend.Locate(damage) is not { KeepsFile: true }) backend.SetCompactions(CompactionMode.None);
         Rewriting = backend.Locate(damage);
-        options.Log($"{damage.Message}: rewriting the key range of {Rewriting?.File} while the node serves");
+        options.Log($"{damage.Message}: repairing the key range of {Rewriting?.File} while the node serves");
     }
 
     // RocksDB alone would retry every second, and each attempt may fill the disk.

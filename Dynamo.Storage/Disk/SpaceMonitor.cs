@@ -49,7 +49,8 @@ internal sealed class SpaceMonitor(DataFolder folder, StoreOptions options)
             _ => $"the disk is full: {figures}. No space is left for new values"
                 + (room == DiskRoom.Exhausted ? " or for deleting small ones" : "")
                 + ": delete data and run `dynamo admin compact`, or add a node",
-        });
+        })
+        { SpareBytes = free - reserve };
         _toleranceBytes = DiskRoomRules.Tolerance(free, reserve, used);
         _bytesUntilMeasure = Math.Max((free - reserve) / 8, Math.Max(reserve, MinReserveBytes) / 32);
         if (room >= DiskRoom.Full && before < DiskRoom.Full) options.Log(_space.Reason!);

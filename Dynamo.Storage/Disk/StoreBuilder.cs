@@ -103,7 +103,7 @@ internal sealed class StoreBuilder(DataFolder folder, StoreOptions options, Canc
         }
         transaction.State.Gaps = _lost.Aggregate(source.State.Gaps, (gaps, lost) => gaps.Open(lost.First, lost.Last));
         Commit(sync: true);
-        if (state.Items > 0) FormatMarker.Extend(folder.Staging.At(FormatMarker.FileName));
+        if (state.Items > 0) FormatMarker.Raise(folder.Staging.At(FormatMarker.FileName), FormatMarker.Extended);
         return written;
 
         void Commit(bool sync)

@@ -115,8 +115,8 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
 
     private void CheckFormat(int? format, string? engine)
     {
-        if (format is > FormatMarker.Extended or < FormatMarker.Oldest)
-            throw Refusal($"has format {format}; this program reads {FormatMarker.Oldest} to {FormatMarker.Extended}");
+        if (format is > FormatMarker.Blobs or < FormatMarker.Oldest)
+            throw Refusal($"has format {format}; this program reads {FormatMarker.Oldest} to {FormatMarker.Blobs}");
         if (format < FormatMarker.Current && engine is not null)
             throw Refusal($"has files of two stores: {FormatMarker.FileName} of format {format}, and those of {engine}");
         if (engine is null && format is not >= FormatMarker.Current && folder.ClashingFile is { } foreign)

@@ -16,6 +16,9 @@ internal static class FormatMarker
     /// <summary>The current format, from its first item or feed on.</summary>
     public const int Extended = 6;
 
+    /// <summary>A RocksDB store that may have blob files, from feature level 0.9.0 on.</summary>
+    public const int Blobs = 7;
+
     /// <returns>Null: the file is missing, or an older release crashed while creating it.</returns>
     public static int? Read(string file)
     {
@@ -27,11 +30,12 @@ internal static class FormatMarker
         return row.Step() ? ByteReader.OfLent(row.Blob(0)).Int() : null;
     }
 
-    /// <summary>Durably makes older releases refuse the folder. Call before an item or a feed index is written.</summary>
-    public static void Extend(string file)
+    /// <summary>Durably makes older releases refuse the folder. Call before the format is first used.</summary>
+    /// <returns>The marked format, which may have been higher already.</returns>
+    public static int Raise(string file, int needed)
     {
         var format = Read(file);
-        if (format == Extended) return;
+        if (format >= needed) return format.Value;
         if (format is null)
         {
             // A damaged marker may have its table without the row.
@@ -41,8 +45,9 @@ internal static class FormatMarker
         using var connection = Connection.Open(file, mayCreate: false);
         connection.Execute($"""
             PRAGMA synchronous = EXTRA; PRAGMA fullfsync = ON;
-            UPDATE meta SET value = x'{Extended:x2}' WHERE name = 'store';
+            UPDATE meta SET value = x'{needed:x2}' WHERE name = 'store';
             """);
+        return needed;
     }
 
     public static void Write(string file)

@@ -116,6 +116,15 @@ internal static unsafe partial class Native
 
     [LibraryImport(Library)]
     public static partial nint rocksdb_compactionfilter_create(nint state, nint destructor, nint filter, nint name);
+    [LibraryImport(Library)]
+    public static partial nint rocksdb_compactionfilterfactory_create(nint state, nint destructor, nint create, nint name);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_options_set_compaction_filter_factory(nint options, nint factory);
+    [LibraryImport(Library)] public static partial void rocksdb_options_set_blob_cache(nint options, nint cache);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_compactoptions_set_blob_garbage_collection_policy(nint options, int policy);
+    [LibraryImport(Library)]
+    public static partial void rocksdb_compactoptions_set_blob_garbage_collection_age_cutoff(nint options, double share);
     [LibraryImport(Library)] public static partial void rocksdb_compactionfilter_destroy(nint filter);
     [LibraryImport(Library)] public static partial void rocksdb_options_set_compaction_filter(nint options, nint filter);
     [LibraryImport(Library)] public static partial nint rocksdb_compactoptions_create();

@@ -22,26 +22,25 @@ internal sealed unsafe partial class RocksDbBackend
     {
         get
         {
-            var files = LiveFiles();
+            var (files, blobs) = (LiveFiles(), ListBlobs());
             // Keys are random, so level 0 is merged with the whole base level.
-            var baseLevel = Property(_families[(int)Table.Records], "base-level");
+            var baseLevel = Property(Records, "base-level");
             var merge = files.Where(file => file.Table == Table.Records && file.Level <= baseLevel).Sum(f => f.Bytes);
-            var live = files.Select(file => file.Name).ToHashSet();
-            var outputs = new DirectoryInfo(_folder).GetFiles("*.sst").Where(f => !live.Contains(f.Name) && f.Exists);
-            return (Math.Max(_memory.ReserveBytes, merge / 3 * 4) + _memory.ParallelReserveBytes, outputs.Sum(file => file.Length));
+            var live = files.Select(file => file.Name).Concat(blobs.Files.Select(file => file.Name)).ToHashSet();
+            var outputs = new DirectoryInfo(_folder).GetFiles()
+                .Where(file => file.Extension is ".sst" or ".blob" && !live.Contains(file.Name) && file.Exists);
+            // A collection writes both kinds of file.
+            var collection = Math.Min(Math.Min(blobs.Bytes, blobs.TableBytes), _memory.CompactionBytes);
+            var needed = Math.Max(_memory.ReserveBytes, merge / 3 * 4) + _memory.ParallelReserveBytes + collection;
+            return (needed, outputs.Sum(file => file.Length));
         }
     }
 
-    public void Compact()
+    public void Compact(long spareBytes)
     {
-        var (options, before) = (rocksdb_compactoptions_create(), _compactionError);
-        rocksdb_compactoptions_set_bottommost_level_compaction(options, ForceBottommostLevel);
-        rocksdb_compactoptions_set_allow_write_stall(options, 1);
-        foreach (var family in _families) rocksdb_compact_range_cf_opt(_db, family, options, 0, 0, 0, 0);
-        rocksdb_compactoptions_destroy(options);
-        if ((_backgroundError ?? _compactionError) is { } error && error != before) throw error;
-        if (_isInterrupted) throw new StoreException("the store was closed") { IsOfDisk = true };
-        if (_mode == CompactionMode.None) throw new StoreException("the store is being repaired") { IsOfDisk = true };
+        CompactFamilies(_families);
+        var newest = ListBlobs().NewestWithGarbage;
+        while (TryCollect(newest, spareBytes)) continue;
     }
 
     public void Interrupt()
@@ -77,18 +76,20 @@ internal sealed unsafe partial class RocksDbBackend
     // Only the text of a status names the file. A file of level 0 spans all keys, and RocksDB cannot drop it.
     public DamagedRange? Locate(StoreException damage)
     {
+        if (LocateBlob(damage) is { } blob) return blob;
         var files = LiveFiles();
         var damaged = files.Find(file => damage.Message.Contains($"/{file.Name}", StringComparison.Ordinal));
         if (damaged is not { Level: > 0 }) return null;
         var beneath = files.Where(file => file.Table == damaged.Table && file.Level >= damaged.Level
             && file.First.SequenceCompareTo(damaged.Last) <= 0 && file.Last.SequenceCompareTo(damaged.First) >= 0);
-        return new DamagedRange(damaged.Name, damaged.Table, damaged.First, damaged.Last, beneath.Sum(f => f.Bytes));
+        var bytes = beneath.Sum(file => file.Bytes) * (damaged.Table == Table.Records ? ListBlobs().Expansion : 1);
+        return new DamagedRange(damaged.Name, damaged.Table, damaged.First, damaged.Last, (long)bytes);
     }
 
     // With compactions off, the rewritten rows are in memory or in level 0, where no file is dropped.
     public void EndRewrite(DamagedRange range, StoreException? failure)
     {
-        if (failure is not null) return;
+        if (failure is not null || range.KeepsFile) return;
         Flush(range.Table);
         nint error = 0;
         rocksdb_delete_file_in_range_cf(
@@ -109,25 +110,40 @@ internal sealed unsafe partial class RocksDbBackend
         Check(error);
     }
 
-    private nint PacingFilter()
+    private void CompactFamilies(nint[] families, Action<nint>? configure = null)
     {
-        var pacer = Own(GCHandle.ToIntPtr(GCHandle.Alloc(Pacer)), handle => GCHandle.FromIntPtr(handle).Free());
-        var filter = rocksdb_compactionfilter_create(
-            pacer,
-            (nint)(delegate* unmanaged<void>)&Ignore,
-            (nint)(delegate* unmanaged<nint, int, nint, nint, nint, nint, nint, nint, byte*, byte>)&CompactionPacer.Filter,
-            (nint)(delegate* unmanaged<nint, byte*>)&CompactionPacer.Name);
-        return Own(filter, rocksdb_compactionfilter_destroy);
+        var (options, before) = (rocksdb_compactoptions_create(), _compactionError);
+        rocksdb_compactoptions_set_bottommost_level_compaction(options, ForceBottommostLevel);
+        rocksdb_compactoptions_set_allow_write_stall(options, 1);
+        configure?.Invoke(options);
+        foreach (var family in families) rocksdb_compact_range_cf_opt(_db, family, options, 0, 0, 0, 0);
+        rocksdb_compactoptions_destroy(options);
+        if ((_backgroundError ?? _compactionError) is { } error && error != before) throw error;
+        if (_isInterrupted) throw new StoreException("the store was closed") { IsOfDisk = true };
+        if (_mode == CompactionMode.None) throw new StoreException("the store is being repaired") { IsOfDisk = true };
     }
 
-    // RocksDB has this property only as text.
-    private long Level0Files(nint family)
+    private void AddPacingFilters(nint[] tables)
     {
-        var text = rocksdb_property_value_cf(_db, family, "rocksdb.num-files-at-level0");
-        var files = long.Parse(Marshal.PtrToStringUTF8(text) ?? "0", CultureInfo.InvariantCulture);
-        rocksdb_free(text);
-        return files;
+        var (filter, records) = (Own(CreatePacingFilter(), rocksdb_compactionfilter_destroy), tables[(int)Table.Records]);
+        foreach (var table in tables.Except([records])) rocksdb_options_set_compaction_filter(table, filter);
+        // RocksDB owns a factory and its filters.
+        rocksdb_options_set_compaction_filter_factory(records, rocksdb_compactionfilterfactory_create(
+            _self,
+            (nint)(delegate* unmanaged<void>)&Ignore,
+            (nint)(delegate* unmanaged<nint, nint, nint>)&CreateRecordFilter,
+            (nint)(delegate* unmanaged<nint, byte*>)&CompactionPacer.Name));
     }
+
+    private nint CreatePacingFilter() => rocksdb_compactionfilter_create(
+        _pacer,
+        (nint)(delegate* unmanaged<void>)&Ignore,
+        (nint)(delegate* unmanaged<nint, int, nint, nint, nint, nint, nint, nint, byte*, byte>)&CompactionPacer.Filter,
+        (nint)(delegate* unmanaged<nint, byte*>)&CompactionPacer.Name);
+
+    // RocksDB has this property only as text.
+    private long Level0Files(nint family) =>
+        long.Parse(TextProperty(family, "num-files-at-level0"), CultureInfo.InvariantCulture);
 
     private void Flush(Table table)
     {

@@ -25,6 +25,8 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
     private readonly bool _isWritable;
     private readonly Stack<Action> _cleanUp = [];
     private readonly nint[] _families = new nint[Tables.Length];
+    private readonly nint _self;
+    private readonly nint _pacer;
     private readonly nint _db;
     private readonly nint _readOptions;
     private readonly nint _writeOptions;
@@ -36,7 +38,8 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
     {
         // RocksDB recognizes a UNC path only with backslashes.
         (_folder, _memory) = (OperatingSystem.IsWindows() ? Path.GetFullPath(folder) : folder, memory);
-        _isWritable = mode == OpenMode.Writable;
+        (_isWritable, _recordFileBytes) = (mode == OpenMode.Writable, memory.TableFileBytes);
+        (_self, _pacer) = (HandleOf(this), HandleOf(Pacer));
         try
         {
             _readOptions = Own(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
@@ -44,6 +47,8 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
             _batch = Own(rocksdb_writebatch_create(), rocksdb_writebatch_destroy);
             _db = Own(Open(memory, mode), rocksdb_close);
             foreach (var family in _families) Own(family, rocksdb_column_family_handle_destroy);
+            var blobs = ListBlobs();
+            if (mode == OpenMode.ReadOnly) RequireFiles(blobs);
             if (_isWritable) SwitchLog();
         }
         catch (Exception e)
@@ -109,14 +114,15 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
 
     public StoreException? CheckHealth() => _backgroundError;
 
-    public void FitFilters()
+    public void FitNewFiles()
     {
         if (!_isWritable || _backgroundError is not null) return;
+        FitRecordFiles();
         var summaryBytes = Property(_families[(int)Table.Summaries], "live-sst-files-size");
         if (RocksDbOptions.PartitionsFilters(summaryBytes, _memory) == _partitionsFilters) return;
         _partitionsFilters = !_partitionsFilters;
         var blocks = _partitionsFilters ? "{partition_filters=true}" : "{partition_filters=false}";
-        SetOption(_families[(int)Table.Records], "block_based_table_factory", blocks);
+        SetOption(Records, "block_based_table_factory", blocks);
         SetOption(_families[(int)Table.Summaries], "block_based_table_factory", blocks);
     }
 
@@ -135,8 +141,8 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         rocksdb_options_set_block_based_table_factory(shared, blocks);
 
         var tables = Array.ConvertAll(Tables, t => Parse(shared, RocksDbOptions.OfTable(t, memory)));
-        var pacer = PacingFilter();
-        foreach (var table in tables) rocksdb_options_set_compaction_filter(table, pacer);
+        rocksdb_options_set_blob_cache(tables[(int)Table.Records], cache);
+        AddPacingFilters(tables);
         foreach (var queue in (ReadOnlySpan<Table>)[Table.Due, Table.Hints])
             rocksdb_options_add_compact_on_deletion_collector_factory(tables[(int)queue], 10_000, 5_000);
         var options = Parse(shared, RocksDbOptions.OfDatabase(memory, mode));
@@ -179,11 +185,10 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
 
     private nint ErrorListener()
     {
-        var self = Own(GCHandle.ToIntPtr(GCHandle.Alloc(this)), handle => GCHandle.FromIntPtr(handle).Free());
         // The C API calls every callback. On 64-bit platforms a callee may ignore its arguments.
         var no = (nint)(delegate* unmanaged<void>)&Ignore;
         var onError = (nint)(delegate* unmanaged<nint, uint, nint, void>)&OnBackgroundError;
-        return rocksdb_eventlistener_create(self, no, no, no, no, no, no, no, no, onError, no, no);
+        return rocksdb_eventlistener_create(_self, no, no, no, no, no, no, no, no, onError, no, no);
     }
 
     [UnmanagedCallersOnly]
@@ -225,8 +230,7 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
     {
         nint error = 0;
         var slice = rocksdb_get_pinned_cf(_db, options, _families[(int)table], key, key.Length, ref error);
-        Check(error);
-        return Take(slice);
+        return error == 0 ? Take(slice) : throw ToException(error, key);
     }
 
     private static byte[]? Take(nint slice)
@@ -278,6 +282,17 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
     private long Property(nint family, string name) =>
         rocksdb_property_int_cf(_db, family, $"rocksdb.{name}", out var value) == 0 ? value : 0;
 
+    private string TextProperty(nint family, string name)
+    {
+        var value = rocksdb_property_value_cf(_db, family, $"rocksdb.{name}");
+        var text = Marshal.PtrToStringUTF8(value) ?? "";
+        rocksdb_free(value);
+        return text;
+    }
+
+    private nint HandleOf(object target) =>
+        Own(GCHandle.ToIntPtr(GCHandle.Alloc(target)), handle => GCHandle.FromIntPtr(handle).Free());
+
     private nint Own(nint handle, Action<nint> destroy)
     {
         _cleanUp.Push(() => destroy(handle));
@@ -290,14 +305,14 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
     }
 
     // The C API reports a status only as text. While it opens a store, RocksDB calls some I/O errors corruption.
-    private StoreException ToException(nint error)
+    private StoreException ToException(nint error, byte[]? row = null)
     {
         var status = Marshal.PtrToStringUTF8(error)!.ReplaceLineEndings(" ");
         rocksdb_free(error);
         var isDamage = status.Contains("IO error", StringComparison.Ordinal)
             ? status.Contains(MissingTableFile, StringComparison.Ordinal)
             : status.StartsWith("Corruption", StringComparison.Ordinal);
-        return isDamage ? StoreErrors.Damaged(_folder, status) : StoreErrors.DiskFailed(_folder, status);
+        return isDamage ? StoreErrors.Damaged(_folder, status, row) : StoreErrors.DiskFailed(_folder, status);
     }
 
     private sealed class PointInTime : IRowReader

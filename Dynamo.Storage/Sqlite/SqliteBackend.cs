@@ -63,7 +63,7 @@ internal sealed class SqliteBackend : IBackend
         return session;
     }
 
-    public void Compact()
+    public void Compact(long spareBytes)
     {
         // In steps of 4 MiB, so that commits get their turns.
         while (!_isInterrupted)

@@ -4,8 +4,8 @@ using Dynamo.Storage.Backend;
 namespace Dynamo.Storage.Store;
 
 /// <summary>
-/// Runs full compactions, one at a time. A back end compacts as it is written to, but deletes are small writes: they
-/// would leave the deleted values on disk for long.
+/// Runs full compactions and collections of blob files, one at a time. A back end compacts as it is written to, but
+/// deletes are small writes: they would leave the deleted values on disk for long.
 /// </summary>
 internal sealed class Compactor(IBackend backend, GroupCommit writer, Action<string> log)
 {
@@ -17,6 +17,8 @@ internal sealed class Compactor(IBackend backend, GroupCommit writer, Action<str
 
     // The value of FreedBytes, which only grows, when the last compaction began.
     private long _attempted = writer.State.CompactedBytes;
+
+    private long SpareBytes => backend.Space.SpareBytes;
 
     /// <summary>Counts reads and writes, to which compactions yield. Any thread may call.</summary>
     public void NoteRequests(int count) => Interlocked.Add(ref _requests, count);
@@ -35,34 +37,40 @@ internal sealed class Compactor(IBackend backend, GroupCommit writer, Action<str
         lock (_lock)
         {
             _attempted = Math.Min(_attempted, state.FreedBytes);
-            var isDue = state.FreedBytes - _attempted >= threshold;
-            if (isDue && _running.IsCompleted && writer.Failure is null) _ = CompactAsync();
+            if (!_running.IsCompleted || writer.Failure is not null) return;
+            if (state.FreedBytes - _attempted >= threshold) _ = CompactAsync();
+            else if (backend.IsCollectionDue(SpareBytes)) _ = RunInTurnAsync(() => backend.CollectGarbage(SpareBytes));
         }
     }
 
     /// <summary>Compacts after the running compaction, if there is one.</summary>
-    public Task CompactAsync()
+    public Task CompactAsync() => RunInTurnAsync(() =>
+    {
+        long freed;
+        lock (_lock) freed = _attempted = writer.State.FreedBytes;
+        backend.Compact(SpareBytes);
+        writer.Queue.Add(new CommitJob([]) { Exclusive = transaction => transaction.State.CompactedBytes = freed });
+    });
+
+    private Task RunInTurnAsync(Action compact)
     {
         lock (_lock)
         {
             return _running = _running.ContinueWith(
-                _ => Compact(), CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
+                _ => Run(compact), CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
         }
     }
 
-    private void Compact()
+    private void Run(Action compact)
     {
-        long freed;
-        lock (_lock) freed = _attempted = writer.State.FreedBytes;
         try
         {
-            backend.Compact();
+            compact();
         }
         catch (StoreException e)
         {
             log($"a compaction did not finish: {e.Message}");
             throw;
         }
-        writer.Queue.Add(new CommitJob([]) { Exclusive = transaction => transaction.State.CompactedBytes = freed });
     }
 }

@@ -39,7 +39,7 @@ internal sealed class RangeRewrite(IRowReader rows, DamagedRange range, Action<s
         var (first, end) = (new Token(_next), new Token(TokenIn(range.Table, range.Last) | _stepMask));
         var page = ReadPage(first, end, open.State.Commits, out var last);
         var (from, to) = range.Table == Table.Names ? WholeSlices(first, last) : RowKeys.Range(null, first, last, null);
-        if (from.AsSpan().SequenceCompareTo(to) < 0) open.Batch.DeleteRange(range.Table, from, to);
+        if (!range.KeepsFile && from.AsSpan().SequenceCompareTo(to) < 0) open.Batch.DeleteRange(range.Table, from, to);
         if (range.Table == Table.Records) CopyRecords(open, page, from, to);
         else if (range.Table == Table.Names) page.ForEach(row => open.PutName(row.Key));
         else page.ForEach(row => open.PutSummary(RowKeys.Of(new RecordKey(row.Key)), Requeued(open, row.Key, row.Summary)));
@@ -93,6 +93,7 @@ internal sealed class RangeRewrite(IRowReader rows, DamagedRange range, Action<s
                 continue;
             }
             if (++LostRecords <= MaxLoggedKeys) log($"dropped: the record of the key {key} cannot be read");
+            if (range.KeepsFile) open.Batch.Delete(Table.Records, row);
             open.Unindex(key, summary);
             if (isInGap) lost[^1] = (lost[^1].First, key.Token);
             else lost.Add((key.Token, key.Token));
@@ -102,8 +103,12 @@ internal sealed class RangeRewrite(IRowReader rows, DamagedRange range, Action<s
 
         bool Copy(ReadOnlySpan<byte> row, ReadOnlySpan<byte> value)
         {
-            open.Batch.Values.Append(value);
-            open.Batch.Put(Table.Records, row.ToArray());
+            if (!range.KeepsFile)
+            {
+                open.Batch.Values.Append(value);
+                open.Batch.Put(Table.Records, row.ToArray());
+            }
+
             return copied.Add(RowKeys.KeyIn(row));
         }
     }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -219,6 +220,11 @@ public class ReplicaStore : IStorageEngine
         var isClosed = false;
         await Exclusively(open => isClosed = open.TryCloseGap(first, last, generation));
         return isClosed;
+    }
+
+    public void UseFeatureLevel(FeatureLevel level)
+    {
+        if (level >= FeatureLevel.V090) _backend.EnableBlobFiles();
     }
 
     public Task CompactAsync() => _options.IsDurable ? _compactor.CompactAsync() : Task.CompletedTask;

@@ -35,7 +35,7 @@ public sealed class CompactionPacerTests
         backend.Write(batch, sync: false);
         backend.PaceCompactions(requestsPerSecond: 1e9);
 
-        backend.Compact();
+        backend.Compact(spareBytes: 0);
 
         Assert.True(backend.Pacer.Pauses > 0);
         Assert.All(Enumerable.Range(0, rows), row => Assert.Equal(

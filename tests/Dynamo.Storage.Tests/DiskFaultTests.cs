@@ -1,5 +1,6 @@
 using Dynamo.Cluster.Tests;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Tests.Support;
@@ -8,9 +9,9 @@ namespace Dynamo.Storage.Tests;
 
 /// <summary>The real back ends on disks that fill up, rot and lose power.</summary>
 [Trait("Level", "Gate")]
-public abstract class DiskFaultTests(string engineName) : IDisposable
+public abstract class DiskFaultTests(string engineName, bool usesBlobs = false) : IDisposable
 {
-    private readonly StoreFolder _folder = new(engineName);
+    private readonly StoreFolder _folder = new(engineName) { Level = usesBlobs ? FeatureLevel.V090 : FeatureLevel.V080 };
 
     public void Dispose()
     {
@@ -161,12 +162,12 @@ public abstract class DiskFaultTests(string engineName) : IDisposable
         using var store = _folder.OpenIn(disk.At("data"), settings: StoreFolder.Settings with { SyncsCommits = syncs });
         for (var i = 0; i < Keys; i++)
         {
-            await store.StoreAsync([Put(i, 3000)]);
+            await store.StoreAsync([Put(i, 5000)]);
             if (i is 80 or 160) await store.CompactAsync();
         }
         using var after = disk.AfterPowerCut();
         using var restarted = _folder.OpenIn(after.At("data"));
-        return Enumerable.Range(0, Keys).Count(i => !Holds(restarted, i, 3000));
+        return Enumerable.Range(0, Keys).Count(i => !Holds(restarted, i, 5000));
     }
 
     private static void Await(Func<bool> condition) => Assert.True(SpinWait.SpinUntil(condition, Given.Long));

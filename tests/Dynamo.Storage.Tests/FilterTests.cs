@@ -16,10 +16,10 @@ public sealed class FilterTests
 
         // A conversion writes a store of any size, and does not fit the filters meanwhile.
         Assert.Equal((false, true), KindsAfterWriting(1));
-        rows.FitFilters();
+        rows.FitNewFiles();
         Assert.Null(rows.CheckHealth());
         Assert.Equal((true, false), KindsAfterWriting(4 * memory.BlockCacheBytes));
-        rows.FitFilters();
+        rows.FitNewFiles();
         Assert.Null(rows.CheckHealth());
         Assert.Equal((false, true), KindsAfterWriting(1));
         for (var key = 0; key < written; key++) Assert.NotNull(rows.Get(Table.Summaries, BitConverter.GetBytes(key)));
@@ -33,7 +33,7 @@ public sealed class FilterTests
                 batch.Put(Table.Summaries, BitConverter.GetBytes(written++));
             }
             rows.Write(batch, sync: false);
-            rows.Compact();
+            rows.Compact(spareBytes: 0);
             var newest = Read(Directory.GetFiles(folder.At("db"), "*.sst").Max(StringComparer.Ordinal)!).AsSpan();
             return (newest.IndexOf("fullfilter."u8) >= 0, newest.IndexOf("partitionedfilter."u8) >= 0);
         }

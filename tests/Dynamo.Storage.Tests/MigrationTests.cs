@@ -84,8 +84,8 @@ public sealed class MigrationTests : IDisposable
     }
 
     [Theory]
-    [InlineData("UPDATE meta SET value = x'01' WHERE name = 'store'", "has format 1; this program reads 2 to 6")]
-    [InlineData("UPDATE meta SET value = x'07' WHERE name = 'store'", "has format 7; this program reads 2 to 6")]
+    [InlineData("UPDATE meta SET value = x'01' WHERE name = 'store'", "has format 1; this program reads 2 to 7")]
+    [InlineData("UPDATE meta SET value = x'08' WHERE name = 'store'", "has format 8; this program reads 2 to 7")]
     [InlineData("UPDATE meta SET value = x'03ff' WHERE name = 'store'", "is damaged")]
     [InlineData("UPDATE meta SET value = x'03ff' WHERE name = 'cluster'", "is damaged")]
     [InlineData("INSERT INTO recent VALUES (1, x''), (3, x'')", "row 2 of the table recent is missing")]

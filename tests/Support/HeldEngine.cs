@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
@@ -180,6 +181,8 @@ internal sealed class HeldEngine(IStorageEngine inner) : IStorageEngine
 
     public Task ListInOrder(KeyRange range, byte[] prefix, int max, Action<IReadOnlyList<KeySummary>> handOver) =>
         ScanInOrder(range.First, range.First, null, 1, _ => handOver(ListKeys(range, prefix, max)));
+
+    public void UseFeatureLevel(FeatureLevel level) => inner.UseFeatureLevel(level);
 
     public void NoteReads(int count) => inner.NoteReads(count);
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage;
 using Dynamo.Storage.Sqlite;
@@ -16,6 +17,8 @@ public sealed class StoreFolder(string engine = "rocksdb") : IDisposable
 
     public string Engine { get; set; } = engine;
 
+    public FeatureLevel Level { get; set; } = FeatureLevel.V080;
+
     public string Data => _temp.At("data");
 
     public ConcurrentQueue<string> Log { get; } = [];
@@ -29,10 +32,14 @@ public sealed class StoreFolder(string engine = "rocksdb") : IDisposable
         OpenIn(Data, newId, settings, cluster, node);
 
     /// <param name="newId">The first id that the store makes; it counts on from there.</param>
-    public ReplicaStore OpenIn(string folder, ulong newId = 0xABC, SqliteSettings? settings = null, string cluster = "dynamo", string node = "n1") =>
-        StorageEngines.OpenDurable(
+    public ReplicaStore OpenIn(string folder, ulong newId = 0xABC, SqliteSettings? settings = null, string cluster = "dynamo", string node = "n1")
+    {
+        var store = StorageEngines.OpenDurable(
             new StorageSettings(Engine, (settings ?? Settings) with { DataDir = folder }) { MemoryBytes = 512 << 20 },
             new StoreOptions(Engine, new StoreOwner(cluster, node), () => new StoreId(newId++)) { Log = Log.Enqueue + OnLog });
+        store.UseFeatureLevel(Level);
+        return store;
+    }
 
     /// <summary>The folder as a crash would leave it now: what the system has of it, without a close.</summary>
     /// <param name="from">Null: <see cref="Data"/>.</param>

@@ -45,7 +45,7 @@ internal static partial class CallSweep
             batch.Put(Table.Meta, [255]);
             rows.Write(batch, sync: true);
             faults_arm(folder.At("MANIFEST"), Call.Sync, 1, 1, Error.EIO);
-            Assert.Throws<StoreException>(rows.Compact);
+            Assert.Throws<StoreException>(() => rows.Compact(spareBytes: 0));
             faults_lift();
             rows.SetCompactions(CompactionMode.Manual);
         }

@@ -27,7 +27,7 @@ internal static class FileSweep
     }
 
     private static bool HasFlushed(StoreFolder folder) =>
-        new DirectoryInfo(folder.Data).GetFiles("*.sst").Any(file => file is { Exists: true, Length: > 240_000 });
+        new DirectoryInfo(folder.Data).GetFiles("*.blob").Any(file => file is { Exists: true, Length: > 240_000 });
 
     private static IEnumerable<(string Name, Func<byte[], byte[]?> Apply)> Harms(int length)
     {

@@ -1,3 +1,4 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Versioning;
 using Dynamo.Storage.Store;
 using Dynamo.Tests.Support;
@@ -24,6 +25,7 @@ internal sealed class SteppedStore(string engine, string folder) : IDisposable
             new StorageSettings(engine, StoreFolder.Settings with { DataDir = folder }) { MemoryBytes = MemoryBytes },
             new StoreOptions(engine, new StoreOwner("dynamo", "n1"), () => new StoreId(++_ids)) { Log = Log.Add },
             writer => new Driver(_writer = writer));
+        Store.UseFeatureLevel(FeatureLevel.V090);
     }
 
     /// <summary>Runs one health check, and any repair that the check starts.</summary>

@@ -21,7 +21,8 @@ internal static class Workload
         Reopen,
         on => on.Store.CloseGapAsync(First, Last, StoreGaps.OfNewStore.Generation),
         on => on.Store.SetMetaAsync("cluster", [1, 2]),
-        Put(0..20, 1000), Put(20..40, 1000), Put(0..3, 100, Given.N2), Delete(0..8), SaveTrees,
+        // The large values are flushed to a blob file, from which the compaction moves the two that are not deleted.
+        Put(0..6, 1000), Put(6..10, 55_000), Put(10..40, 1000), Put(0..3, 100, Given.N2), Delete(0..8), SaveTrees,
         on => on.Store.CompactAsync(),
         // The feed finds values and tombstones.
         on => on.Store.BuildFeedAsync(),

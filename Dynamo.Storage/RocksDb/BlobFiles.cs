@@ -1,0 +1,70 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Dynamo.Storage.RocksDb;
+
+/// <param name="Bytes">Includes the garbage.</param>
+/// <param name="GarbageBytes">Records that compactions have found overwritten or deleted.</param>
+internal readonly record struct BlobFile(long Number, long Bytes, long GarbageBytes)
+{
+    public string Name => $"{Number:D6}.blob";
+}
+
+/// <summary>The files that hold a store's large records, and the policy for collecting their garbage.</summary>
+/// <param name="Files">Oldest first, which is the only order in which RocksDB collects them.</param>
+/// <param name="TableBytes">The table files of the records. Each pass of a collection rewrites them all.</param>
+internal sealed partial record BlobFiles(IReadOnlyList<BlobFile> Files, long TableBytes)
+{
+    private const long MinGarbageBytes = 32 << 20;
+    private const int MinFilesToMerge = 1000;
+
+    public static BlobFiles None { get; } = new([], 0);
+
+    public long Bytes { get; } = Files.Sum(file => file.Bytes);
+
+    /// <summary>The bytes of records for each byte of a table file.</summary>
+    public double Expansion => 1 + ((double)Bytes / Math.Max(1, TableBytes));
+
+    /// <summary>The number of the newest file with garbage, or 0.</summary>
+    public long NewestWithGarbage => Files.LastOrDefault(file => file.GarbageBytes > 0).Number;
+
+    [GeneratedRegex(
+        @"^blob_file_number: (?<number>\d+) .*? total_blob_bytes: (?<bytes>\d+) .*? garbage_blob_bytes: (?<garbage>\d+)",
+        RegexOptions.Multiline,
+        -1)]
+    private static partial Regex Line { get; }
+
+    /// <param name="listing">The property rocksdb.sstables: the C API has no other list of blob files.</param>
+    public static BlobFiles Parse(string listing, long tableBytes)
+    {
+        var files = Line.Matches(listing)
+            .Select(line => new BlobFile(Field(line, "number"), Field(line, "bytes"), Field(line, "garbage")));
+        return new([.. files], tableBytes);
+
+        static long Field(Match line, string name) => long.Parse(line.Groups[name].Value, CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Garbage may reach a third of the live data, and less on a disk that is filling up.</summary>
+    /// <param name="spareBytes">Free disk space beyond the reserve.</param>
+    /// <param name="fileBytes">The size of a full file.</param>
+    public bool IsCollectionDue(long spareBytes, long fileBytes)
+    {
+        var garbage = Files.Sum(file => file.GarbageBytes);
+        var live = Bytes - garbage + TableBytes;
+        return garbage > Math.Max(live / 50, Math.Min(spareBytes, Math.Max(MinGarbageBytes, live / 3)))
+            // A flush makes a file even for one large record, and each file takes a descriptor.
+            || Files.Count > MinFilesToMerge + (8 * live / fileBytes);
+    }
+
+    /// <summary>The number of oldest files that one pass empties. Their live records are on disk twice meanwhile.</summary>
+    /// <param name="newest">The number of the last file that may be taken.</param>
+    /// <param name="reservedBytes">The disk space that the reserve keeps for a pass.</param>
+    public int FilesInPass(long newest, long reservedBytes, long spareBytes)
+    {
+        // A larger pass pays only where it saves rewrites of large table files.
+        var room = Math.Max(reservedBytes, Math.Min(4 * TableBytes, spareBytes / 2));
+        return Files
+            .TakeWhile((file, i) => file.Number <= newest && ((room -= file.Bytes - file.GarbageBytes) >= 0 || i == 0))
+            .Count();
+    }
+}

@@ -1,0 +1,183 @@
+using Dynamo.Cluster.Tests;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Storage;
+using Dynamo.Storage.Legacy;
+using Dynamo.Storage.RocksDb;
+using Dynamo.Storage.Tests.Sweep;
+using Dynamo.Tests.Support;
+
+namespace Dynamo.Storage.Tests;
+
+/// <summary>Large records in RocksDB's blob files.</summary>
+public sealed class BlobFileTests : IDisposable
+{
+    private const int Keys = 100;
+    private const int ValueBytes = 10_000;
+    private const long MiB = 1 << 20;
+    private readonly StoreFolder _folder = new() { Level = FeatureLevel.V090 };
+
+    private FileInfo[] Blobs => new DirectoryInfo(_folder.Data).GetFiles("*.blob");
+
+    private long BlobBytes => Blobs.Sum(file => file.Exists ? file.Length : 0);
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData(100, 15, 0, 100_000, false)] // Under a third of the live data.
+    [InlineData(100, 17, 0, 100_000, true)]
+    [InlineData(100, 40, 64_000, 100_000, false)] // A pass would mostly rewrite small values.
+    [InlineData(100, 5, 0, 400, true)] // The disk is filling up.
+    [InlineData(100, 1, 0, -10, false)] // Too little to gain, even on a full disk.
+    [InlineData(1, 30, 0, 100_000, false)] // A small store.
+    public void A_collection_is_due_when_it_pays(int files, int garbageMiB, int tableMiB, int spareMiB, bool isDue) =>
+        Assert.Equal(isDue, Listing(files, 64 * MiB, garbageMiB, tableMiB).IsCollectionDue(spareMiB * MiB, 64 * MiB));
+
+    [Theory]
+    [InlineData(900, false)]
+    [InlineData(1100, true)]
+    public void Many_tiny_files_are_merged(int files, bool isDue) =>
+        Assert.Equal(isDue, Listing(files, 5000, 0, 64).IsCollectionDue(100_000 * MiB, 64 * MiB));
+
+    [Theory]
+    [InlineData(100, 320, 10, 100_000, 10)] // The reserved space.
+    [InlineData(3, 320, 10, 100_000, 3)]
+    [InlineData(100, 320, 400, 100_000, 50)] // Large table files make passes dear,
+    [InlineData(100, 320, 400, 1280, 20)] // but a pass takes at most half of the spare space.
+    [InlineData(100, 1, 10, -10, 1)]
+    public void A_pass_fits_the_disk(int newest, int reservedMiB, int tableMiB, int spareMiB, int files) =>
+        Assert.Equal(files, Listing(100, 64 * MiB, 32, tableMiB).FilesInPass(newest, reservedMiB * MiB, spareMiB * MiB));
+
+    [Fact]
+    public async Task A_store_keeps_its_format_until_the_feature_level_rises_and_then_converts_as_it_compacts()
+    {
+        _folder.Level = FeatureLevel.V080;
+        await FillAsync();
+        Assert.Equal((FormatMarker.Current, 0), (FormatMarker.Read(_folder.At("store.db")), BlobBytes));
+
+        _folder.Level = FeatureLevel.V090;
+        using var store = _folder.Open();
+        await store.NameAsync("level", [1]);
+        await store.CompactAsync();
+
+        Assert.Equal(FormatMarker.Blobs, FormatMarker.Read(_folder.At("store.db")));
+        Assert.InRange(BlobBytes, Keys * ValueBytes, Keys * ValueBytes * 1.02);
+        Assert.Empty(Missing(store));
+    }
+
+    [Fact]
+    public async Task A_compaction_returns_the_space_of_overwritten_values()
+    {
+        await FillAsync();
+        using var store = _folder.Open();
+        await PutAsync(store, Enumerable.Range(0, Keys / 2));
+        await store.CompactAsync();
+
+        Assert.InRange(BlobBytes, Keys * ValueBytes, Keys * ValueBytes * 1.02);
+        Assert.Empty(Missing(store));
+    }
+
+    [SmallDiskFact]
+    [Trait("Level", "Gate")]
+    public async Task Overwrites_do_not_fill_the_disk_with_garbage()
+    {
+        using var disk = new SmallDisk(_folder.Data, megabytes: 100);
+        using var store = _folder.Open();
+        // Twice the disk. One value in twenty stays, so that no file becomes garbage as a whole.
+        for (var round = 0; round < 200; round++)
+        {
+            Assert.True(SpinWait.SpinUntil(() => store.Disk.UsedBytes < 60 * MiB, Given.Long));
+            await PutAsync(store, Enumerable.Range(0, Keys).Concat(Enumerable.Range(Keys + (5 * round), 5)));
+        }
+
+        Assert.Empty(Missing(store));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_bad_record_costs_one_key_and_stops_no_write(bool isFoundByGet)
+    {
+        await FillAsync();
+        var bytes = await File.ReadAllBytesAsync(Blobs.Single().FullName);
+        bytes[bytes.AsSpan().IndexOf(ValueOf(7).AsSpan(100, 16))] ^= 1;
+        await File.WriteAllBytesAsync(Blobs.Single().FullName, bytes);
+        using var on = new SteppedStore("rocksdb", _folder.Data);
+        on.Reopen();
+        var id = on.Store.Store;
+        await PutAsync(on.Store, [0]);
+
+        if (isFoundByGet) Assert.Equal(KeyOf(7).Key, Assert.Throws<StoreException>(() => on.Store.Read(KeyOf(7))).Damaged);
+        else await Assert.ThrowsAsync<StoreException>(on.Store.CompactAsync);
+        on.CheckHealth();
+        on.CheckHealth();
+        await on.Store.CompactAsync();
+
+        Assert.Equal((id, null), (on.Store.Store, on.Store.Warning));
+        Assert.Equal([7], Missing(on.Store));
+        Assert.Equal([7], Enumerable.Range(0, Keys).Where(i => on.Store.Gaps.Covers(KeyOf(i).Key.Token)));
+        Workload.CheckIndexes(on.Store);
+    }
+
+    [Fact]
+    public async Task A_store_without_a_blob_file_is_refused_until_the_file_is_back()
+    {
+        await FillAsync();
+        var name = Blobs.Single().Name;
+        File.Move(_folder.At(name), _folder.At("elsewhere"));
+        Assert.Contains($"{name} is missing", Assert.Throws<StoreException>(() => _folder.Open()).Message);
+
+        File.Move(_folder.At("elsewhere"), _folder.At(name));
+        using var store = _folder.Open();
+        Assert.Empty(Missing(store));
+    }
+
+    [Fact]
+    public async Task A_marked_copy_without_a_blob_file_keeps_the_records_of_the_others()
+    {
+        await FillAsync();
+        var lost = Blobs.Single();
+        using (var first = _folder.Open())
+        {
+            await PutAsync(first, [Keys]);
+            await first.CompactAsync();
+        }
+
+        lost.Delete();
+        await File.WriteAllTextAsync(_folder.At("is-a-copy"), "");
+        using var store = _folder.Open();
+
+        Assert.Equal(ValueOf(Keys), store.Read(KeyOf(Keys)).Versions.Siblings.Single().Value.ToArray());
+        Assert.Equal(Keys, Missing(store).Count(i => store.Gaps.Covers(KeyOf(i).Key.Token)));
+    }
+
+    private async Task FillAsync()
+    {
+        using var store = _folder.Open();
+        await store.CloseGapAsync(Workload.First, Workload.Last, store.Gaps.Generation);
+        await PutAsync(store, Enumerable.Range(0, Keys));
+        await store.CompactAsync();
+    }
+
+    private static BlobFiles Listing(int files, long bytes, int garbageMiB, int tableMiB) =>
+        new([.. Enumerable.Range(1, files).Select(number => new BlobFile(number, bytes, garbageMiB * MiB))], tableMiB * MiB);
+
+    private static async Task PutAsync(IStorageEngine store, IEnumerable<int> keys) => await store.StoreAsync(
+    [
+        .. keys.Select(i => new Mint(
+            KeyOf(i), Given.Write("", store.Read(KeyOf(i)).Versions.Clock) with { Value = ValueOf(i) }, ConflictMode.Siblings)),
+    ]);
+
+    private static IEnumerable<int> Missing(IStorageEngine store) => Enumerable.Range(0, Keys)
+        .Where(i => store.Read(KeyOf(i)).Versions.Siblings is not [var only] || !only.Value.Span.SequenceEqual(ValueOf(i)));
+
+    private static RecordKey KeyOf(int i) => new(StorageKey.Of($"key-{i}"));
+
+    private static byte[] ValueOf(int i)
+    {
+        var value = new byte[ValueBytes];
+        new Random(i).NextBytes(value);
+        return value;
+    }
+}
