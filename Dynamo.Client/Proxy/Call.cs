@@ -45,6 +45,9 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     /// <summary>A busy node refused it.</summary>
     public bool IsRefused { get; set; }
 
+    /// <summary>The overload for which the call was last queued again, or null.</summary>
+    public string? Refusal { get; private set; }
+
     /// <summary>It was sent, and has no outcome yet.</summary>
     public bool IsInFlight { get; set; }
 
@@ -85,6 +88,9 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
         (_first, _route) = (node, null);
         return CallRoute.TimeForNode(Deadline, Began);
     }
+
+    /// <summary>Forgets the route of a call that no node has carried out.</summary>
+    public void Restart(string refusal) => (Refusal, _first, _route) = (refusal, default, null);
 
     /// <summary>Sets the outcome; <see cref="Complete"/> delivers it.</summary>
     public void EndWith(ClientReply answer) => _answer = answer;

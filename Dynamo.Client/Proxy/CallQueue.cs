@@ -19,6 +19,9 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target)
     // These go first, or an overloaded client would serve only the reads of read-modify-writes. Each follows a get from
     // the other queue, so they cannot starve it.
     private readonly Queue<Call> _followUps = [];
+
+    // Refused calls rest until the next tick, by when the limit has fallen, and then go first too.
+    private readonly Queue<Call> _refused = [];
     private TimeSpan? _openedAt;
 
     public int InFlight => _capacity.InFlight;
@@ -61,6 +64,20 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target)
         else _capacity.Ended(call.Began, isAnswered: true);
     }
 
+    /// <summary>Queues a refused call again, if this client can relieve the nodes by sending fewer at a time.</summary>
+    public bool TryRequeue(Call call, string refusal)
+    {
+        var isBusy = call.Refusal is not null || InFlight + _waiting.Count + _followUps.Count + _refused.Count >= Usual;
+        if (!isBusy || _capacity.Limit == 1) return false;
+        call.Restart(refusal);
+        _refused.Enqueue(call);
+        return true;
+    }
+
     /// <summary>Call every 100 ms, or a little more often.</summary>
-    public void Tick(TimeSpan now) => _capacity.Tick(now);
+    public void Tick(TimeSpan now)
+    {
+        _capacity.Tick(now);
+        while (_refused.TryDequeue(out var call)) _followUps.Enqueue(call);
+    }
 }

@@ -147,6 +147,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             if (!_calls.Contains(call)) continue;
             if (call.Cancellation.IsCancellationRequested) End(call, new OperationCanceledException(call.Cancellation));
             else if (!isLate) Begin(call, _cluster.Directory!.Limits, now);
+            else if (call.Refusal is { } refusal) EndOverloaded(call, refusal);
             // A long queue shows only that the application asks for much, so it starts no load shedding.
             else End(call, _router.IsAlone ? Failures.Alone(call) : Failures.Waited(call, _queue.InFlight));
         }
@@ -187,8 +188,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
             case CallStep.Send send: _attempts.Send(call, send.Node, send.Timeout, send.IsAgain, Now); break;
             case CallStep.GiveUp { Why: CallFailure.Overloaded } end:
                 _queue.Ended(call, isRefused: true);
-                _shedding.Overloaded(end.Refusal!, Now);
-                End(call, Failures.Of(end, call, _options));
+                if (call.Open is not null || !_queue.TryRequeue(call, end.Refusal!)) EndOverloaded(call, end.Refusal!);
                 break;
             case CallStep.GiveUp end:
                 if (end.Why == CallFailure.NoAnswer) _cluster.Doubt(Now);
@@ -294,6 +294,12 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         {
             if (_attempts.Close(request.Id) is { } attempt) Do(attempt.Call, attempt.Call.Route.NotSent(attempt.Node, _router, Now));
         }
+    }
+
+    private void EndOverloaded(Call call, string refusal)
+    {
+        _shedding.Overloaded(refusal, Now);
+        End(call, new DynamoOverloadedException(refusal));
     }
 
     private void End(Call call, Exception reason)

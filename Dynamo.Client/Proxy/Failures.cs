@@ -55,7 +55,6 @@ internal static class Failures
 
     public static DynamoException Of(CallStep.GiveUp end, Call call, DynamoClientOptions options) => end.Why switch
     {
-        CallFailure.Overloaded => new DynamoOverloadedException(end.Refusal!),
         CallFailure.Refused => new DynamoUnavailableException(end.Refusal!),
         CallFailure.NobodyKnown => DynamoUnavailableException.NoAnswer(options.Contacts, call.Timeout),
         CallFailure.NoRing => new DynamoUnavailableException("the cluster has no ring yet"),

@@ -20,7 +20,8 @@ public sealed class OverloadTests(Peers peers) : ClientTest(peers)
             var put = await dynamo.TryPutAsync("cart", "apple"u8.ToArray(), DynamoContext.None);
             var failed = Assert.IsType<DynamoOverloadedException>(put.Error);
             Assert.Contains("is full", failed.Message, StringComparison.Ordinal);
-            if (failed.Message.StartsWith("the client is shedding load after rejections", StringComparison.Ordinal)) unsent++;
+            const string Shed = "the client is shedding load after rejections, and this request was not sent: ";
+            if (failed.Message.StartsWith(Shed, StringComparison.Ordinal)) unsent++;
         }
         Assert.Equal(10, unsent);
     }
@@ -41,6 +42,34 @@ public sealed class OverloadTests(Peers peers) : ClientTest(peers)
             node.LastSender.Tell(new ClientReplies([new PutReply(open.Dequeue().Id, ReadOnlyMemory<byte>.Empty, 2, [])], StateHash));
         }
         await Task.WhenAll(puts).WaitAsync(Given.Long);
+    }
+
+    [Fact]
+    public async Task A_busy_client_sends_a_put_again_that_every_node_has_refused()
+    {
+        await using var dynamo = await ConnectAsync();
+        var node = CreateTestProbe();
+        foreach (var replica in Walk) Play(replica, NodePaths.Coordinator, node);
+        var puts = Enumerable.Range(0, 20).Select(i => dynamo.PutAsync($"{i}", new byte[1], DynamoContext.None)).ToArray();
+
+        var (held, refusals) = (new List<ClientRequest>(), 0);
+        for (var stored = 0; stored < puts.Length;)
+        {
+            foreach (var put in node.ExpectMsg<ClientBatch>(Given.Long).Requests)
+            {
+                if (put.Key.ToString() != "0" || ++refusals > Walk.Length) held.Add(put);
+                else Reply(new RequestFailed(put.Id, FailureKind.Overloaded, "full"));
+            }
+
+            if (refusals < Walk.Length) continue;
+            held.ForEach(put => Reply(new PutReply(put.Id, default, 2, [])));
+            stored += held.Count;
+            held.Clear();
+        }
+
+        await Task.WhenAll(puts).WaitAsync(Given.Long);
+
+        void Reply(ClientReply reply) => node.LastSender.Tell(new ClientReplies([reply], StateHash));
     }
 
     [Fact]
