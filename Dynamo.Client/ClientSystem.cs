@@ -44,6 +44,7 @@ internal static class ClientSystem
               remote.retry-gate-closed-for = 100ms
               # An idle client should wake no threads. It sends no system messages, so their timers can be slow.
               scheduler.implementation = "Dynamo.Remoting.TicklessScheduler, Dynamo.Remoting"
+              scheduler.tick-duration = 1ms
               remote { system-message-ack-piggyback-timeout = 20s, resend-interval = 20s }
               # Nodes answer over the connections that the client makes, so nobody needs to reach the port that Akka.Remote listens on.
               remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0, public-hostname = "{{Checked(options.Hostname)}}" }

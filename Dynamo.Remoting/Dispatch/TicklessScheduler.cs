@@ -6,14 +6,19 @@ using Akka.Event;
 namespace Dynamo.Remoting;
 
 /// <summary>
-/// A scheduler on .NET timers, which wakes a thread only when a task is due. Akka.NET's timer wheel wakes the thread
-/// pool 100 times a second, and the pool spins each time. Tasks that are due together run in any order.
+/// A scheduler whose thread sleeps until a task is due, while Akka.NET's timer wheel wakes the thread pool at every tick.
+/// As there, tasks run on ticks of akka.scheduler.tick-duration, one at a time, and must not block.
 /// </summary>
 internal sealed class TicklessScheduler(Config config, ILoggingAdapter log) : SchedulerBase(config, log), IDisposable
 {
-    // Task.Delay accepts no more than 49 days.
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromDays(49);
-    private readonly CancellationTokenSource _stopped = new();
+    private static readonly long StartedAt = TimeProvider.System.GetTimestamp();
+
+    // Also the lock of all state. Tasks of one tick run in the order in which they were scheduled.
+    private readonly PriorityQueue<Entry, (long DueMs, long Number)> _entries = new();
+    private readonly long _tickMs = Math.Max(1, (long)config.GetTimeSpan("akka.scheduler.tick-duration").TotalMilliseconds);
+    private long _scheduled;
+    private long _wakeAtMs;
+    private bool _isStopped;
 
     public override TimeSpan MonotonicClock => TimeProvider.System.GetElapsedTime(StartedAt);
 
@@ -21,10 +26,17 @@ internal sealed class TicklessScheduler(Config config, ILoggingAdapter log) : Sc
 
     protected override DateTimeOffset TimeNow => TimeProvider.System.GetUtcNow();
 
-    private long StartedAt { get; } = TimeProvider.System.GetTimestamp();
+    private long NowMs => (long)MonotonicClock.TotalMilliseconds;
 
     /// <summary>Runs pending one-off tasks early: they time out asks and stop dispatcher threads.</summary>
-    public void Dispose() => _stopped.Cancel();
+    public void Dispose()
+    {
+        lock (_entries)
+        {
+            _isStopped = true;
+            Monitor.Pulse(_entries);
+        }
+    }
 
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable cancelable) =>
@@ -50,27 +62,65 @@ internal sealed class TicklessScheduler(Config config, ILoggingAdapter log) : Sc
 
     private void Schedule(TimeSpan delay, TimeSpan? interval, Action task, ICancelable? cancelable)
     {
-        if (_stopped.IsCancellationRequested) throw new SchedulerException("the scheduler is shut down");
-        _ = RunAsync(delay, interval, task, cancelable?.Token ?? CancellationToken.None);
+        lock (_entries)
+        {
+            if (_isStopped) throw new SchedulerException("the scheduler is shut down");
+            if (_scheduled == 0) new Thread(Run) { Name = "scheduler", IsBackground = true }.UnsafeStart();
+            var dueMs = Enqueue(new Entry(task, interval, cancelable), NowMs + 1, delay);
+            if (dueMs >= _wakeAtMs) return;
+            _wakeAtMs = dueMs;
+            Monitor.Pulse(_entries);
+        }
     }
 
-    private async Task RunAsync(TimeSpan delay, TimeSpan? interval, Action task, CancellationToken cancellation)
+    private long Enqueue(Entry entry, long fromMs, TimeSpan delay)
     {
-        using var wake = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token, cancellation);
-        for (TimeSpan? next = delay; next is { } wait; next = interval)
+        var dueMs = (fromMs + (long)Math.Ceiling(delay.TotalMilliseconds) + _tickMs - 1) / _tickMs * _tickMs;
+        _entries.Enqueue(entry, (dueMs, _scheduled++));
+        return dueMs;
+    }
+
+    private void Run()
+    {
+        while (AwaitNext() is { } task)
         {
-            await Task.Delay(wait < MaxDelay ? wait : MaxDelay, wake.Token)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-            if (cancellation.IsCancellationRequested || (interval is not null && wake.IsCancellationRequested)) return;
             try
             {
                 task();
             }
             catch (Exception e)
             {
-                if (!_stopped.IsCancellationRequested) Log.Error(e, "A scheduled task failed");
-                return;
+                if (!_isStopped) Log.Error(e, "A scheduled task failed");
             }
         }
     }
+
+    /// <returns>Null: the scheduler has stopped, and no task is left.</returns>
+    private Action? AwaitNext()
+    {
+        lock (_entries)
+        {
+            while (_entries.Count > 0 || !_isStopped)
+            {
+                var nowMs = NowMs;
+                _wakeAtMs = _entries.TryPeek(out var entry, out var place) ? place.DueMs : long.MaxValue;
+                var isDropped = entry.Cancelable?.IsCancellationRequested == true || (_isStopped && entry.Interval is not null);
+                if (!isDropped && !_isStopped && _wakeAtMs > nowMs)
+                {
+                    Monitor.Wait(_entries, (int)Math.Min(_wakeAtMs - nowMs, int.MaxValue));
+                    continue;
+                }
+
+                _entries.Dequeue();
+                if (isDropped) continue;
+                // From the current tick, so that a process that was paused repeats no task to catch up.
+                if (entry.Interval is { } interval) Enqueue(entry, nowMs - (nowMs % _tickMs), interval);
+                return entry.Task;
+            }
+
+            return null;
+        }
+    }
+
+    private readonly record struct Entry(Action Task, TimeSpan? Interval, ICancelable? Cancelable);
 }

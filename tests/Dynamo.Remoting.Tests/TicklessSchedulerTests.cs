@@ -20,6 +20,19 @@ public sealed class TicklessSchedulerTests : TestKit
     }
 
     [Fact]
+    public void Tasks_run_in_order_and_never_early_also_after_one_has_failed()
+    {
+        using var tickless = new TicklessScheduler("akka.scheduler.tick-duration = 20ms", NoLogger.Instance);
+        var (scheduler, began) = ((IScheduler)tickless, tickless.MonotonicClock);
+        scheduler.Advanced.ScheduleOnce(Never, () => { });
+        scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, () => throw new InvalidOperationException());
+        for (var i = 0; i < 100; i++) scheduler.ScheduleTellOnce(Soon, TestActor, i, ActorRefs.NoSender);
+
+        Assert.Equal(Enumerable.Range(0, 100), ReceiveN(100, Given.Long).Cast<int>());
+        Assert.True(tickless.MonotonicClock - began >= Soon);
+    }
+
+    [Fact]
     public void Shutdown_runs_only_pending_one_off_tasks_and_refuses_new_ones()
     {
         IScheduler scheduler = new TicklessScheduler(Config.Empty, NoLogger.Instance);
