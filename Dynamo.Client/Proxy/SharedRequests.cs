@@ -11,7 +11,8 @@ namespace Dynamo.Client.Proxy;
 internal static class SharedRequests
 {
     public static bool Include(ClientRequest request, BucketOptions bucket) =>
-        request.Quorum.IsNone && bucket.Quorum.R + bucket.Quorum.W > bucket.Quorum.N && request switch
+        (request.Quorum.IsMajority || (request.Quorum.IsNone && bucket.Quorum.R + bucket.Quorum.W > bucket.Quorum.N))
+        && request switch
         {
             GetRequest => true,
             PutRequest { IsDelete: false, Terms: null or { Condition: PutCondition.None, Operation: null } } put =>

@@ -13,14 +13,19 @@ public record QuorumOverrides(int? N = null, int? R = null, int? W = null, int? 
 {
     public static readonly QuorumOverrides None = new();
 
-    public bool IsNone => N is null && R is null && W is null && PR is null && PW is null && DW is null;
+    /// <summary>R, W, PR and PW are a majority of the bucket's N as the coordinator knows it. Needs nodes of 0.9.0.</summary>
+    internal bool IsMajority { get; init; }
+
+    public bool IsNone => !IsMajority && N is null && R is null && W is null && PR is null && PW is null && DW is null;
 
     /// <summary>The rules of one request. Numbers that it leaves to the bucket shrink with a smaller N of its own.</summary>
     /// <exception cref="BadQuorumException">The numbers do not fit together.</exception>
     public QuorumRules Over(QuorumRules bucket) => IsNone ? bucket : ReplaceIn(bucket.Within(N ?? bucket.N)).Checked();
 
     /// <summary>The rules with these numbers replaced, unchecked.</summary>
-    public QuorumRules ReplaceIn(QuorumRules rules) => new(N ?? rules.N, R ?? rules.R, W ?? rules.W, PR ?? rules.PR, PW ?? rules.PW, DW ?? rules.DW);
+    public QuorumRules ReplaceIn(QuorumRules rules) => IsMajority && (rules.N / 2) + 1 is var most
+        ? new(rules.N, most, most, most, most, rules.DW)
+        : new(N ?? rules.N, R ?? rules.R, W ?? rules.W, PR ?? rules.PR, PW ?? rules.PW, DW ?? rules.DW);
 
     /// <summary>Why no bucket can allow the numbers, or null. A bucket's own N may allow less.</summary>
     public string? WhyNot() => Validate()?.Reason;

@@ -12,33 +12,34 @@ namespace Dynamo.Persistence.Store;
 internal sealed class MajorityRecords(IDynamoClient client, Layout layout, ActorSystem system) : IRecords
 {
     private const int MaxAttempts = 4;
+    private static readonly RequestSettings Majority = new(Ttl: TimeSpan.Zero) { IsMajority = true, AllowStale = false };
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, "Dynamo.Persistence");
-    private readonly Majority _majority = new(client, layout);
+    private readonly BucketCheck _bucket = new(client, layout, Majority);
 
     public Layout Layout => layout;
 
     public TimeSpan Now => system.Scheduler.MonotonicClock;
 
-    public Task<GetResult> GetAsync(DynamoKey key) => SendAsync(majority => client.GetAsync(key, majority));
+    public Task<GetResult> GetAsync(DynamoKey key) => SendAsync(() => client.GetAsync(key, Majority));
 
     public Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context) =>
-        SendAsync(majority => client.PutAsync(key, value, context, majority));
+        SendAsync(() => client.PutAsync(key, value, context, Majority));
 
     public Task DeleteAsync(DynamoKey key, DynamoContext context) =>
-        SendAsync(majority => client.DeleteAsync(key, context, majority));
+        SendAsync(() => client.DeleteAsync(key, context, Majority));
 
     public Task<QueryPage> QueryAsync(DynamoQuery query, string token) =>
-        SendAsync(majority => client.QueryPageAsync(query, token, majority));
+        SendAsync(() => client.QueryPageAsync(query, token, Majority));
 
-    public Task<ListPage> ListAsync(string prefix, string token) => SendAsync(majority =>
-        client.ListPageAsync(layout.Bucket, Encoding.UTF8.GetBytes(prefix), token, settings: majority));
+    public Task<ListPage> ListAsync(string prefix, string token) => SendAsync(() =>
+        client.ListPageAsync(layout.Bucket, Encoding.UTF8.GetBytes(prefix), token, settings: Majority));
 
     /// <summary>Reads one key, without retries.</summary>
     public async Task PingAsync(CancellationToken cancellation)
     {
-        var majority = await _majority.GetAsync(Now).ConfigureAwait(false);
-        await client.GetAsync(layout.Marker, majority, cancellation).ConfigureAwait(false);
+        await _bucket.PassAsync().ConfigureAwait(false);
+        await client.GetAsync(layout.Marker, Majority, cancellation).ConfigureAwait(false);
     }
 
     public Task BackOffAsync(int attempt) => system.Pause(
@@ -46,17 +47,18 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
 
     public void Warn(string message) => _log.Warning("{0}", message);
 
-    private async Task<T> SendAsync<T>(Func<RequestSettings, Task<T>> request)
+    private async Task<T> SendAsync<T>(Func<Task<T>> request)
     {
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                return await request(await _majority.GetAsync(Now).ConfigureAwait(false)).ConfigureAwait(false);
+                await _bucket.PassAsync().ConfigureAwait(false);
+                return await request().ConfigureAwait(false);
             }
-            catch (DynamoBadRequestException e) when (attempt < MaxAttempts && e.Field is "r" or "w")
+            catch (DynamoBadRequestException e) when (e.Field == "n")
             {
-                _majority.Forget();
+                throw new DynamoBadRequestException("the journal needs nodes of 0.9.0 or later: upgrade all nodes first");
             }
             catch (DynamoException e) when (attempt < MaxAttempts && e is not DynamoBadRequestException)
             {

@@ -11,6 +11,9 @@ namespace Dynamo.Protocol;
 /// <summary>Encodes <see cref="ClientBatch"/>. Optional parts have their own kinds, so plain requests keep their format.</summary>
 internal static class RequestCodec
 {
+    // Asks for majorities. A node before 0.9.0 refuses the one request as invalid, and still reads its batch.
+    private const int MajorityN = 100;
+
     private const byte Get = 1, Put = 2, Delete = 3, PutOnTerms = 4, List = 5, Traced = 6, GetContext = 7, ListAll = 8;
     private const byte ListWithItems = 9, ListAllWithItems = 10, Query = 11, GetQueried = 12;
 
@@ -207,7 +210,7 @@ internal static class RequestCodec
     {
         to.Bool(!asked.IsNone);
         if (asked.IsNone) return;
-        to.MaybeCount(asked.N);
+        to.MaybeCount(asked.IsMajority ? MajorityN : asked.N);
         to.MaybeCount(asked.R);
         to.MaybeCount(asked.W);
         to.MaybeCount(asked.PR);
@@ -215,9 +218,13 @@ internal static class RequestCodec
         to.MaybeCount(asked.DW);
     }
 
-    private static QuorumOverrides ReadQuorum(ref ByteReader from) => !from.Bool()
-        ? QuorumOverrides.None
-        : new QuorumOverrides(from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount());
+    private static QuorumOverrides ReadQuorum(ref ByteReader from)
+    {
+        if (!from.Bool()) return QuorumOverrides.None;
+        var asked = new QuorumOverrides(
+            from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount());
+        return asked.N == MajorityN ? asked with { N = null, IsMajority = true } : asked;
+    }
 
     public static void Write(ByteWriter to, ListPlace place)
     {

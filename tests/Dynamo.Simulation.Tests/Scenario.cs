@@ -206,7 +206,13 @@ public sealed record Scenario
         // A changed N may be four.
         : RestartsNodes && random.Next(3, 6) is var nodes
             ? this with { Nodes = nodes, ChangesN = nodes > 3, IsVolatile = random.Next(4) > 0 }
-        : HasJournals ? this with { Nodes = random.Next(4, 6), Reaps = random.Next(3) == 0, ChangesRing = random.Next(2) == 0 }
+        : HasJournals ? this with
+        {
+            Nodes = random.Next(4, 6),
+            Reaps = random.Next(3) == 0,
+            ChangesRing = random.Next(2) == 0,
+            ChangesN = random.Next(2) == 0,
+        }
         : IsCrowded ? this with { Nodes = 3, Focus = Step.Modify, Faults = [Fault.LostTail, Fault.Cut, Fault.CutOff] }
         : this;
 

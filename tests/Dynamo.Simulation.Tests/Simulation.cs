@@ -151,7 +151,7 @@ public static class Simulation
         if (backups is not null) operating = Task.WhenAll(operating, backups.RunAsync());
         var mirror = Feeds.Mirrors.Of(cluster, workload, scenario, chaos.MayHaveLostMajority);
         operating = Task.WhenAll(operating, mirror.RunAsync(), indexing);
-        var journals = scenario.HasJournals ? new Journals.JournalUsers(cluster, workload) : null;
+        var journals = scenario.HasJournals ? new Journals.JournalUsers(cluster, workload, scenario.ChangesN) : null;
         if (journals is not null) operating = Task.WhenAll(operating, journals.RunAsync());
         var working = Task.WhenAll(Enumerable.Range(0, scenario.Workers)
             .Select(i => new Worker(workload, i, world.Stream($"worker {i}")).RunAsync()));

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Dynamo.Client;
+using Dynamo.Client.Admin;
 using Dynamo.Persistence;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
@@ -21,11 +22,13 @@ internal sealed class JournalUsers
     private readonly Workload _workload;
     private readonly Random _random;
     private readonly bool _checksEachWrite;
+    private readonly bool _changesN;
     private readonly SimProcess[] _apps;
     private readonly JournalHistory[] _histories;
 
-    public JournalUsers(SimCluster cluster, Workload workload)
+    public JournalUsers(SimCluster cluster, Workload workload, bool changesN)
     {
+        _changesN = changesN;
         (_cluster, _workload, _random) = (cluster, workload, cluster.Stream("journals"));
         _checksEachWrite = _random.Next(2) == 0;
         _apps = [.. Enumerable.Range(1, 3).Select(i => cluster.World.Network.Add($"app{i}"))];
@@ -44,6 +47,7 @@ internal sealed class JournalUsers
         .. _histories.Take(SharedIds).Select(history => RepeatAsync(() => LiveAsync(history, isAlone: false))),
         RepeatAsync(() => LiveAsync(_histories[_random.Next(Ids)], isAlone: false, life => life.HasRecovered, writes: false)),
         RepeatAsync(StrikeAsync),
+        _changesN ? RepeatAsync(ChangeNAsync) : Task.CompletedTask,
     ]);
 
     /// <summary>Call once the replicas have converged. Each actor must recover and persist again.</summary>
@@ -54,6 +58,25 @@ internal sealed class JournalUsers
             var life = await LiveAsync(history, isAlone: true, life => life.HasPersisted);
             history.Require(life.HasPersisted, () => $"or a write fails after all faults: {life.Failure?.Message}");
             await LiveAsync(history, isAlone: true, life => life.HasRecovered, writes: false);
+        }
+    }
+
+    private async Task ChangeNAsync()
+    {
+        await PauseAsync(15);
+        if (_workload.IsOver || _cluster.Members.FirstOrDefault(node => node.Process.IsAlive) is not { } contact) return;
+        var admin = DynamoAdmin.In(_cluster.World.Network.Process(_cluster.NameOf("admin")).System!);
+        var n = _random.Next(3, 6);
+        _workload.History.Begin(BucketOperator.ChangeOfN).End = _workload.History.Now + 3;
+        try
+        {
+            await admin.ChangeBucketAsync(
+                contact.Address, "persistence", options => options with { Quorum = new(n, (n / 2) + 1, (n / 2) + 1) },
+                TimeSpan.FromSeconds(3));
+        }
+        catch (DynamoException)
+        {
+            // The promise holds whether or not N has changed.
         }
     }
 
