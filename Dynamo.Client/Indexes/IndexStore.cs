@@ -11,6 +11,9 @@ namespace Dynamo.Client.Indexes;
 internal sealed class IndexStore
 {
     private const int MaxAttempts = 4;
+
+    // Entries are small, unlike records, and many at a time share their commits.
+    private const int MaxEntriesInFlight = 512;
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
     private static readonly RequestSettings Fresh = new() { AllowStale = false, IsBulk = true, StaysInFirstSite = true };
 
@@ -106,7 +109,8 @@ internal sealed class IndexStore
 
     /// <summary>Reads the entries' records with their bucket's quorum. That can confirm an entry, but not disprove it.</summary>
     public Task<(DynamoItem Entry, IndexedRecord Record)[]> ReadRecordsAsync(IEnumerable<DynamoItem> entries) =>
-        WithRecordsAsync(entries, keys => ForEachAsync(keys, key => _client.GetAsync(key, Fresh, _stop), attempts: 1));
+        WithRecordsAsync(entries, keys => ForEachAsync(
+            keys, key => _client.GetAsync(key, Fresh, _stop), attempts: 1, BatchReads.MaxInFlight));
 
     /// <summary>Reads the entries' records so that any later state causes an event, which rewrites its entries.</summary>
     public Task<(DynamoItem Entry, IndexedRecord Record)[]> SettleRecordsAsync(IEnumerable<DynamoItem> entries) =>
@@ -125,10 +129,11 @@ internal sealed class IndexStore
 
     // A failure repeats a whole page of the feed, so a cluster that fails one request in a thousand would stall the index.
     private async Task<List<TResult>> ForEachAsync<TItem, TResult>(
-        IEnumerable<TItem> items, Func<TItem, Task<TResult>> request, int attempts = MaxAttempts)
+        IEnumerable<TItem> items, Func<TItem, Task<TResult>> request, int attempts = MaxAttempts,
+        int inFlight = MaxEntriesInFlight)
     {
         var results = new List<TResult>();
-        foreach (var batch in items.Chunk((int)Math.Ceiling(BatchReads.MaxInFlight * Share)))
+        foreach (var batch in items.Chunk((int)Math.Ceiling(inFlight * Share)))
             results.AddRange(await Task.WhenAll(batch.Select(RetryAsync)).ConfigureAwait(false));
         return results;
 

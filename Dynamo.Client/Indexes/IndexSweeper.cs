@@ -15,6 +15,7 @@ internal sealed class IndexSweeper(DynamoClient client, IndexDefinition definiti
     // The marker of the last sweep by any instance, and the follower's untracked changes at that time.
     private (DynamoContext Marker, long Untracked) _last;
     private long _kept;
+    private long _builtKeys;
 
     /// <summary>
     /// Waits a little, and sweeps unless some instance has begun a sweep within the interval. It sweeps early once half of the
@@ -24,9 +25,17 @@ internal sealed class IndexSweeper(DynamoClient client, IndexDefinition definiti
     {
         await client.PauseAsync(definition.SweepInterval < MarkerPoll ? definition.SweepInterval : MarkerPoll, stop)
             .ConfigureAwait(false);
-        if (follower.Position is { IsComplete: true }
-            && (_token is not null || await TryClaimAsync(follower).ConfigureAwait(false)))
-            _kept = (await SweepAsync().ConfigureAwait(false)).Kept;
+        if (follower.Position is not { } position) return;
+        if (!position.IsComplete)
+        {
+            _builtKeys = position.KeysRead ?? 0;
+            return;
+        }
+
+        // A large build counts as a sweep, which would read every record again to find next to no dead entry.
+        var isDue = _token is not null || await TryClaimAsync(follower).ConfigureAwait(false);
+        if (_builtKeys >= MinChangesForEarlySweep) (_kept, _builtKeys) = (_builtKeys, 0);
+        else if (isDue) _kept = (await SweepAsync().ConfigureAwait(false)).Kept;
     }
 
     public Task<IndexSweep> SweepAsync() =>

@@ -8,7 +8,8 @@ namespace Dynamo.Bench.Feed;
 /// <param name="Reader">The consumers' client.</param>
 /// <param name="Rounds">The turns in a phase.</param>
 internal sealed record FeedBench(
-    LoadedSystem System, ClusterControl Cluster, DynamoClient Reader, int Rounds, CancellationToken Cancellation)
+    LoadedSystem System, ClusterControl Cluster, DynamoClient Reader, int Rounds, int IndexedKeys,
+    CancellationToken Cancellation)
 {
     /// <summary>Writes a second, while a delay is measured.</summary>
     public const int Rate = 1000;

@@ -15,16 +15,17 @@ internal static class FeedCommand
     {
         var rounds = CompareCommand.Number("--rounds", "Turns in each phase.", 10, 1, 100);
         var memory = CompareCommand.Number("--memory", "MiB per node.", 512, 128, 1 << 20);
+        var keys = CompareCommand.Number("--keys", "Keys of an indexed bucket.", 100_000, 1000, 1_000_000_000);
         var build = CompareCommand.OneBuild();
         var only = new Option<string>("--only") { Description = "Runs one part." }.AcceptOnlyFromAmong(Parts);
-        var command = new Command("feed", "Measures change feeds and indexes.") { rounds, only, memory, build };
+        var command = new Command("feed", "Measures change feeds and indexes.") { rounds, keys, only, memory, build };
         command.SetAction((parsed, cancellation) => RunAsync(
             Build.Parse(parsed.GetValue(build)!) with { MemoryMiB = parsed.GetValue(memory) }, parsed.GetValue(rounds),
-            parsed.GetValue(only) is { } part ? [part] : Parts, cancellation));
+            parsed.GetValue(keys), parsed.GetValue(only) is { } part ? [part] : Parts, cancellation));
         return command;
     }
 
-    private static async Task RunAsync(Build build, int rounds, string[] parts, CancellationToken cancellation)
+    private static async Task RunAsync(Build build, int rounds, int keys, string[] parts, CancellationToken cancellation)
     {
         var data = new DataSet(Keys: 0, ValueBytes: 100);
         await using var system = await LoadedSystem.StartAsync("dynamo-durable", build, data, cancellation);
@@ -32,7 +33,7 @@ internal static class FeedCommand
         // Consumers do not share the writer's connections, as in another program.
         await using var reader = await DynamoClient.ConnectAsync(
             new DynamoClientOptions { Contacts = [.. system.Nodes.Addresses.Select(NodeAddress.Parse)] }, cancellation);
-        var bench = new FeedBench(system, cluster, reader, rounds, cancellation);
+        var bench = new FeedBench(system, cluster, reader, rounds, keys, cancellation);
         if (parts.Contains("writes")) await new FeedWrites(bench).RunAsync();
         if (parts.Contains("latency")) await new FeedLatency(bench).RunAsync();
         if (parts.Contains("index")) await new IndexCosts(bench).RunAsync();

@@ -13,7 +13,7 @@ internal abstract class IndexBench(FeedBench bench)
 
     protected FeedBench Bench => bench;
 
-    protected int Keys => 10_000 * bench.Rounds;
+    protected int Keys => bench.IndexedKeys;
 
     protected abstract Task WriteAsync(int key, string term);
 
@@ -49,7 +49,8 @@ internal abstract class IndexBench(FeedBench bench)
     private async Task<TimeSpan> UntilFoundAsync(string term, Func<string, ValueTask<bool>> isFound)
     {
         var clock = Stopwatch.StartNew();
-        while (!await isFound(term)) await Task.Delay(10, bench.Cancellation);
+        // The pauses grow, or the probes of a late index would keep it late.
+        while (!await isFound(term)) await Task.Delay(10 + (int)(clock.ElapsedMilliseconds / 4), bench.Cancellation);
         return clock.Elapsed;
     }
 }

@@ -7,7 +7,7 @@ internal static class AllTargets
         WireTargets.Messages, WireTargets.Node, WireTargets.Guards, RemotingTargets.Frames, RemotingTargets.Envelopes, ClientTargets.Contexts, ClientTargets.ListTokens,
         HttpTargets.Paths, HttpTargets.Queries, HttpTargets.Bodies, HttpTargets.TokenFiles, StoreTargets.Records, StoreTargets.Data, StoreTargets.Trees, StoreTargets.States,
         BackupTargets.Parts, BackupTargets.Manifests, SettingsTargets.Hocon, CliTargets.Words, CliTargets.ClusterFiles,
-        CliTargets.ImportFiles,
+        CliTargets.ImportFiles, IndexTargets.Documents,
     ];
 
     /// <returns>None: there is no such target.</returns>
