@@ -120,7 +120,6 @@ internal static unsafe partial class Native
     public static partial nint rocksdb_compactionfilterfactory_create(nint state, nint destructor, nint create, nint name);
     [LibraryImport(Library)]
     public static partial void rocksdb_options_set_compaction_filter_factory(nint options, nint factory);
-    [LibraryImport(Library)] public static partial void rocksdb_options_set_blob_cache(nint options, nint cache);
     [LibraryImport(Library)]
     public static partial void rocksdb_compactoptions_set_blob_garbage_collection_policy(nint options, int policy);
     [LibraryImport(Library)]

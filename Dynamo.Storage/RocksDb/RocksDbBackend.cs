@@ -141,7 +141,6 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         rocksdb_options_set_block_based_table_factory(shared, blocks);
 
         var tables = Array.ConvertAll(Tables, t => Parse(shared, RocksDbOptions.OfTable(t, memory)));
-        rocksdb_options_set_blob_cache(tables[(int)Table.Records], cache);
         AddPacingFilters(tables);
         foreach (var queue in (ReadOnlySpan<Table>)[Table.Due, Table.Hints])
             rocksdb_options_add_compact_on_deletion_collector_factory(tables[(int)queue], 10_000, 5_000);
