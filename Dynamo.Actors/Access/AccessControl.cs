@@ -12,6 +12,7 @@ internal sealed class AccessControl
     private static readonly ConditionalWeakTable<ActorSystem, AccessControl> BySystem = [];
 
     private volatile AccessPolicy _policy = new(TaggedEntries.Empty, site: "");
+    private volatile TaggedEntries? _applied;
     private volatile TaskCompletionSource _current = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public AccessPolicy Policy => _policy;
@@ -29,11 +30,12 @@ internal sealed class AccessControl
 
     public static AccessControl Of(ActorSystem system) => BySystem.GetOrCreateValue(system);
 
-    public bool Has(TaggedEntries entries) => GrantEntries.HashOf(entries) == _policy.Hash;
+    public bool Has(TaggedEntries entries) => entries == _applied || GrantEntries.HashOf(entries) == _policy.Hash;
 
     public void Use(TaggedEntries entries, string site)
     {
         if (!Has(entries)) _policy = new(entries, site);
+        _applied = entries;
     }
 
     /// <summary>Without grants, a node that was current once keeps serving HTTP through its peers.</summary>

@@ -89,6 +89,7 @@ internal sealed class TaggedEntries
             a.Tag != b.Tag ? a.Tag - b.Tag : string.CompareOrdinal(a.Name, b.Name))));
 
     private readonly ImmutableSortedDictionary<(EntryTag Tag, string Name), TaggedEntry> _entries;
+    private ILookup<EntryTag, (string Name, TaggedEntry Entry)>? _byTag;
 
     private TaggedEntries(ImmutableSortedDictionary<(EntryTag, string), TaggedEntry> entries) => _entries = entries;
 
@@ -101,8 +102,8 @@ internal sealed class TaggedEntries
     public TaggedEntry this[EntryTag tag, string name] => _entries.GetValueOrDefault((tag, name));
 
     /// <summary>In the ordinal order of the names.</summary>
-    public IEnumerable<(string Name, TaggedEntry Entry)> All(EntryTag tag) => _entries
-        .SkipWhile(e => e.Key.Tag < tag).TakeWhile(e => e.Key.Tag == tag).Select(e => (e.Key.Name, e.Value));
+    public IEnumerable<(string Name, TaggedEntry Entry)> All(EntryTag tag) =>
+        (_byTag ??= _entries.ToLookup(e => e.Key.Tag, e => (e.Key.Name, e.Value)))[tag];
 
     public TaggedEntries With(EntryTag tag, string name, TaggedEntry entry) =>
         entry.Follows(this[tag, name]) ? new(_entries.SetItem((tag, name), entry)) : this;

@@ -46,7 +46,8 @@ internal sealed class AdminOrders(NodeAccess node)
         },
     ];
 
-    public static Route Of(string order, string summary, Type type, RequestDelegate handler) => new("POST", $"/admin/{order}", order, "admin", summary, handler)
+    public static Route Of(string order, string summary, Type type, RequestDelegate handler) => new(
+        "POST", $"/admin/{order}", order, "admin", summary, handler)
     {
         Parameters = RequestOptions.Timeout,
         Answers =

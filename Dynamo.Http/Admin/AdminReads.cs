@@ -31,7 +31,8 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
             with { Parameters = [.. Names.KeyOrItem, .. RequestOptions.Timeout] },
     ];
 
-    public static Route Of(string pattern, string name, string summary, Type type, RequestDelegate handler) => new("GET", pattern, name, "admin", summary, handler)
+    public static Route Of(string pattern, string name, string summary, Type type, RequestDelegate handler) => new(
+        "GET", pattern, name, "admin", summary, handler)
     {
         Parameters = RequestOptions.Timeout,
         Answers = [new(200, "Success.", type, MediaTypes.Json), Failures.Problem(400, "Invalid name or parameter."), Failures.Problem(504, "The node timed out.")],
