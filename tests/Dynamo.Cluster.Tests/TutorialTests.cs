@@ -5,7 +5,6 @@ namespace Dynamo.Cluster.Tests;
 
 /// <summary>The tutorial and the pages that build on it, pasted by a reader: their packages, programs and output.</summary>
 [Collection(Crowd.Nodes)]
-[Trait("Level", "Gate")]
 public sealed partial class TutorialTests : IDisposable
 {
     private readonly Cli _dynamo = new();

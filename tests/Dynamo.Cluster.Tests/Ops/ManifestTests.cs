@@ -6,7 +6,6 @@ using YamlDotNet.RepresentationModel;
 namespace Dynamo.Cluster.Tests.Ops;
 
 /// <summary>Runs the commands of the manifests in ops/, each container in a network namespace of its own.</summary>
-[Trait("Level", "Gate")]
 public sealed class ManifestTests : IDisposable
 {
     private readonly Cli _shell = new();

@@ -47,6 +47,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
 
     /// <summary>Every process gets a few milliseconds of CPU now and then.</summary>
     [Fact]
+    [Trait("Level", "Soak")]
     public void Hardly_anybody_is_believed_dead_while_every_node_runs_in_short_slices_for_ten_seconds() => Starve((gossip, end) =>
     {
         foreach (var node in gossip.Nodes) Slice(gossip.World, node.Process, end);
@@ -54,6 +55,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
 
     /// <summary>Every process runs, each step hundreds of times slower than usual.</summary>
     [Fact]
+    [Trait("Level", "Soak")]
     public void Hardly_anybody_is_believed_dead_while_every_step_of_every_node_is_slow_for_ten_seconds() => Starve((gossip, end) =>
     {
         foreach (var node in gossip.Nodes)
