@@ -68,6 +68,8 @@ public sealed class BurstExecutorTests
     {
         var executor = new BurstExecutor("test", maxThreads: 2);
         using var release = new ManualResetEventSlim();
+        // A helper that empties the queue leaves, and a few later turns would not bring it back.
+        using var queued = new ManualResetEventSlim();
         var (left, done) = (500, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
         var slow = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         executor.Execute(new Turn(() =>
@@ -79,9 +81,11 @@ public sealed class BurstExecutorTests
         {
             executor.Execute(new Turn(() =>
             {
+                queued.Wait(Given.Long);
                 if (Interlocked.Decrement(ref left) == 0) done.SetResult();
             }));
         }
+        queued.Set();
         try
         {
             await done.Task.WaitAsync(Given.Long);
