@@ -13,7 +13,7 @@ public record QuorumOverrides(int? N = null, int? R = null, int? W = null, int? 
 {
     public static readonly QuorumOverrides None = new();
 
-    /// <summary>R, W, PR and PW are a majority of the bucket's N as the coordinator knows it. Needs nodes of 0.9.0.</summary>
+    /// <summary>R, W, PR and PW are a majority of the coordinator's N for the bucket. Needs nodes of 0.9.0.</summary>
     internal bool IsMajority { get; init; }
 
     public bool IsNone => !IsMajority && N is null && R is null && W is null && PR is null && PW is null && DW is null;

@@ -222,7 +222,8 @@ internal static class RequestCodec
     {
         if (!from.Bool()) return QuorumOverrides.None;
         var asked = new QuorumOverrides(
-            from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount(), from.MaybeCount());
+            N: from.MaybeCount(), R: from.MaybeCount(), W: from.MaybeCount(),
+            PR: from.MaybeCount(), PW: from.MaybeCount(), DW: from.MaybeCount());
         return asked.N == MajorityN ? asked with { N = null, IsMajority = true } : asked;
     }
 

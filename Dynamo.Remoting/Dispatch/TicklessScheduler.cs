@@ -104,7 +104,8 @@ internal sealed class TicklessScheduler(Config config, ILoggingAdapter log) : Sc
             {
                 var nowMs = NowMs;
                 _wakeAtMs = _entries.TryPeek(out var entry, out var place) ? place.DueMs : long.MaxValue;
-                var isDropped = entry.Cancelable?.IsCancellationRequested == true || (_isStopped && entry.Interval is not null);
+                var isDropped = entry.Cancelable?.IsCancellationRequested == true
+                    || (_isStopped && entry.Interval is not null);
                 if (!isDropped && !_isStopped && _wakeAtMs > nowMs)
                 {
                     Monitor.Wait(_entries, (int)Math.Min(_wakeAtMs - nowMs, int.MaxValue));

@@ -181,6 +181,8 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     {
         try
         {
+            // A manual compaction counts as a reader, and all requests would wait for its end.
+            _backend?.SetCompactions(CompactionMode.None);
             if (failure is null) WithoutReaders(() => _backend?.EndRewrite(range, failure));
         }
         catch (StoreException e)

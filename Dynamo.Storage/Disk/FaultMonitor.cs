@@ -73,8 +73,9 @@ internal sealed class FaultMonitor(DataFolder folder, StoreOptions options)
     /// <param name="failure">Null: the damaged file is gone.</param>
     public void EndRewrite(StoreException? failure)
     {
+        var replaced = Rewriting is { KeepsFile: false } ? $": {Rewriting.File} was replaced" : "";
         options.Log(failure is null
-            ? $"the store {folder.Path} is repaired" + (Rewriting is { KeepsFile: false } ? $": {Rewriting.File} was replaced" : "")
+            ? $"the store {folder.Path} is repaired{replaced}"
             : $"the repair of {Rewriting?.File} did not finish: {failure.Message}");
         (Rewriting, _hasRewriteFailed) = (null, failure is { IsOfDisk: false });
         if (failure is null) (_damage, _pause) = (null, default);

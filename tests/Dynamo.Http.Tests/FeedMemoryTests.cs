@@ -110,8 +110,8 @@ public sealed class FeedMemoryTests : IAsyncLifetime
     public async Task A_peer_that_never_reads_does_not_delay_the_stop_of_the_node()
     {
         // A stream that is between two pages ends cleanly. So stall inside one change that exceeds the sockets' buffers.
-        for (var sibling = 1; sibling <= 4; sibling++)
-            Assert.Equal(200, (await Node.PutAsync("/buckets/b/keys/k", new string((char)sibling, ValueBytes), Admin)).Status);
+        foreach (var sibling in "\u0001\u0002\u0003\u0004")
+            Assert.Equal(200, (await Node.PutAsync("/buckets/b/keys/k", new string(sibling, ValueBytes), Admin)).Status);
         _open.Add(await FeedReader.OpenAsync(Node, "b"));
         await _open[0].SkipAsync(characters: 10_000);
         using var idle = await FeedReader.OpenAsync(Node, "b", "from=now");

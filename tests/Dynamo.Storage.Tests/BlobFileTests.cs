@@ -166,7 +166,8 @@ public sealed class BlobFileTests : IDisposable
     private static async Task PutAsync(IStorageEngine store, IEnumerable<int> keys) => await store.StoreAsync(
     [
         .. keys.Select(i => new Mint(
-            KeyOf(i), Given.Write("", store.Read(KeyOf(i)).Versions.Clock) with { Value = ValueOf(i) }, ConflictMode.Siblings)),
+            KeyOf(i), Given.Write("", store.Read(KeyOf(i)).Versions.Clock) with { Value = ValueOf(i) },
+            ConflictMode.Siblings)),
     ]);
 
     private static IEnumerable<int> Missing(IStorageEngine store) => Enumerable.Range(0, Keys)

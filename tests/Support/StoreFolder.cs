@@ -32,7 +32,8 @@ public sealed class StoreFolder(string engine = "rocksdb") : IDisposable
         OpenIn(Data, newId, settings, cluster, node);
 
     /// <param name="newId">The first id that the store makes; it counts on from there.</param>
-    public ReplicaStore OpenIn(string folder, ulong newId = 0xABC, SqliteSettings? settings = null, string cluster = "dynamo", string node = "n1")
+    public ReplicaStore OpenIn(
+        string folder, ulong newId = 0xABC, SqliteSettings? settings = null, string cluster = "dynamo", string node = "n1")
     {
         var store = StorageEngines.OpenDurable(
             new StorageSettings(Engine, (settings ?? Settings) with { DataDir = folder }) { MemoryBytes = 512 << 20 },
