@@ -44,6 +44,8 @@ public sealed partial class PrometheusTests : IDisposable
         await using var client = await Cli.ConnectAsync(await _dynamo.AddressesAsync());
         var backup = await _dynamo.RunAsync("admin", "backup", "backups", "--timeout", "30s");
         Assert.True(backup.Status == 0, backup.Errors);
+        var index = await _dynamo.RunAsync("admin", "index", "users", "city", "--path", "city", "--timeout", "30s");
+        Assert.True(index.Status == 0, index.Errors);
         foreach (var expression in (string[])[.. DashboardExpressions(), .. AlertMetrics()])
         {
             // This cluster has no links.
