@@ -33,6 +33,9 @@ internal sealed record StoreOptions(string Engine, StoreOwner Owner, Func<StoreI
     /// <summary>The size of the record cache; 0: no cache.</summary>
     public int CacheBytes { get; init; }
 
+    /// <summary>See <see cref="Backend.IRowReader.HasCheapSeeks"/>. Only true of the tiny stores of tests.</summary>
+    public bool HasCheapSeeks { get; init; }
+
     /// <summary>The limit on preloads in flight.</summary>
     public int ReadThreads { get; init; } = 1;
 

@@ -23,7 +23,11 @@ internal sealed class SteppedStore(string engine, string folder) : IDisposable
         Dispose();
         Store = StorageEngines.OpenDurable(
             new StorageSettings(engine, StoreFolder.Settings with { DataDir = folder }) { MemoryBytes = MemoryBytes },
-            new StoreOptions(engine, new StoreOwner("dynamo", "n1"), () => new StoreId(++_ids)) { Log = Log.Add },
+            new StoreOptions(engine, new StoreOwner("dynamo", "n1"), () => new StoreId(++_ids))
+            {
+                Log = Log.Add,
+                HasCheapSeeks = true,
+            },
             writer => new Driver(_writer = writer));
         Store.UseFeatureLevel(FeatureLevel.V090);
     }

@@ -39,7 +39,9 @@ internal static class Workload
         {
             var (expected, found) = (Model.Read(key).Versions, store.Read(key).Versions);
             var isExcused = found.IsEmpty && store.Gaps.Covers(key.Key.Token);
-            Assert.True(isExcused || Given.Text(expected) == Given.Text(found), $"{key.Key} has another value");
+            var hasValues = expected.Siblings.Length == found.Siblings.Length
+                && expected.Siblings.Zip(found.Siblings).All(two => two.First.Value.Span.SequenceEqual(two.Second.Value.Span));
+            Assert.True(isExcused || hasValues, $"{key.Key} has another value");
             Assert.True(isExcused || expected.Equals(found), $"{key.Key} has another version");
         }
         if (!store.Gaps.IsEmpty) return;
