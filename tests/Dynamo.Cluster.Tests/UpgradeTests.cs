@@ -111,7 +111,14 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         _dynamo.Program = Path.Combine(OldProgramsFactAttribute.Folder!, "host", "dynamo-host");
         Outcome old = new(0, "", "");
         // A start fails in another way while the killed node still holds its store.
-        await Waiting.UntilAsync(async () => (old = await _dynamo.RunAsync("--config", ConfigOf("n5"))).Status == 3, Limit);
+        // The store has format 7 from its first commit at the new level on.
+        await Waiting.UntilAsync(
+            async () => (old = await _dynamo.RunAsync("--config", ConfigOf("n5"))).Status == 3
+                || old.Errors.Contains("has format 7", StringComparison.Ordinal),
+            Limit);
+        Directory.Delete(Path.Combine(_dynamo.Folder, ".dynamo", "data", "n5"), recursive: true);
+        old = await _dynamo.RunAsync("--config", ConfigOf("n5"));
+        Assert.Equal(3, old.Status);
         Assert.Contains($"feature level {NewLevel}, but node n5 supports only {OldLevel}", old.Errors, StringComparison.Ordinal);
     }
 
