@@ -24,6 +24,9 @@ public sealed class StoreException : Exception
     /// <summary>The key of the back end's row, if the damage was met by a point read.</summary>
     internal byte[]? Row { get; init; }
 
+    /// <summary>A blob file is missing, truncated or cannot be opened. Its records may be intact elsewhere.</summary>
+    internal bool IsOfWholeFile { get; init; }
+
     /// <summary>The disk or the whole file failed, not just one record: another write would fail too.</summary>
     public bool IsOfDisk { get; init; }
 

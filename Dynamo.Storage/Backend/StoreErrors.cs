@@ -6,8 +6,8 @@ namespace Dynamo.Storage.Backend;
 internal static class StoreErrors
 {
     /// <summary>Stored bytes are wrong or missing. Other rows may be intact.</summary>
-    public static StoreException Damaged(string store, string cause, byte[]? row = null) =>
-        new($"the store {store} is damaged ({cause})") { Row = row };
+    public static StoreException Damaged(string store, string cause, byte[]? row = null, bool isOfWholeFile = false) =>
+        new($"the store {store} is damaged ({cause})") { Row = row, IsOfWholeFile = isOfWholeFile };
 
     /// <summary>The disk is full, read-only or failing. Stored bytes are intact as far as known.</summary>
     public static StoreException DiskFailed(string store, string cause) =>

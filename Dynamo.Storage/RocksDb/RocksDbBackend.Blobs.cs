@@ -22,7 +22,8 @@ internal sealed unsafe partial class RocksDbBackend
     private long _recordFileBytes;
     private volatile bool _hasDamagedBlob;
 
-    [GeneratedRegex("Blob CRC mismatch|mismatch when reading blob|decoding blob record", RegexOptions.None, -1)]
+    // The failures of one record, and none of a file's header or footer.
+    [GeneratedRegex("Blob CRC mismatch|(?:Key|size) mismatch when reading blob|decoding blob record", RegexOptions.None, -1)]
     private static partial Regex DamagedBlob { get; }
 
     private nint Records => _families[(int)Table.Records];
@@ -80,10 +81,9 @@ internal sealed unsafe partial class RocksDbBackend
     }
 
     // The status names neither the file nor the key. Only a failed get knows the key.
-    private DamagedRange? LocateBlob(StoreException damage)
+    private static DamagedRange? LocateBlob(StoreException damage)
     {
         if (!DamagedBlob.IsMatch(damage.Message)) return null;
-        _hasDamagedBlob = true;
         var (first, last) = damage.Row is { } row ? (row, row) : (new byte[sizeof(long)], BitConverter.GetBytes(-1L));
         return new DamagedRange("a blob file", Table.Records, first, last, Bytes: 0) { KeepsFile = true };
     }

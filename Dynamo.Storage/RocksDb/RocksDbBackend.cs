@@ -311,7 +311,11 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         var isDamage = status.Contains("IO error", StringComparison.Ordinal)
             ? status.Contains(MissingTableFile, StringComparison.Ordinal)
             : status.StartsWith("Corruption", StringComparison.Ordinal);
-        return isDamage ? StoreErrors.Damaged(_folder, status, row) : StoreErrors.DiskFailed(_folder, status);
+        if (!isDamage) return StoreErrors.DiskFailed(_folder, status);
+        var isOfBlob = DamagedBlob.IsMatch(status);
+        if (isOfBlob) _hasDamagedBlob = true;
+        var isOfTableFile = status.Contains(".sst", StringComparison.Ordinal);
+        return StoreErrors.Damaged(_folder, status, row, isOfWholeFile: !isOfBlob && !isOfTableFile);
     }
 
     private sealed class PointInTime : IRowReader

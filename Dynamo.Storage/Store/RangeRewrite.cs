@@ -139,13 +139,14 @@ internal sealed class RangeRewrite(IRowReader rows, DamagedRange range, Action<s
         return place;
     }
 
+    // A file that can be put back fails the rewrite. The copy that follows keeps the old store's files.
     private byte[]? TryGet(Table table, byte[] row)
     {
         try
         {
             return rows.Get(table, row);
         }
-        catch (StoreException e) when (!e.IsOfDisk)
+        catch (StoreException e) when (e is { IsOfDisk: false, IsOfWholeFile: false })
         {
             return null;
         }

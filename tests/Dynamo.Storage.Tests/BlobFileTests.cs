@@ -99,12 +99,7 @@ public sealed class BlobFileTests : IDisposable
     [InlineData(false)]
     public async Task A_bad_record_costs_one_key_and_stops_no_write(bool isFoundByGet)
     {
-        await FillAsync();
-        var bytes = await File.ReadAllBytesAsync(Blobs.Single().FullName);
-        bytes[bytes.AsSpan().IndexOf(ValueOf(7).AsSpan(100, 16))] ^= 1;
-        await File.WriteAllBytesAsync(Blobs.Single().FullName, bytes);
-        using var on = new SteppedStore("rocksdb", _folder.Data);
-        on.Reopen();
+        using var on = await OpenWithBadRecordAsync(7);
         var id = on.Store.Store;
         await PutAsync(on.Store, [0]);
 
@@ -118,6 +113,41 @@ public sealed class BlobFileTests : IDisposable
         Assert.Equal([7], Missing(on.Store));
         Assert.Equal([7], Enumerable.Range(0, Keys).Where(i => on.Store.Gaps.Covers(KeyOf(i).Key.Token)));
         Workload.CheckIndexes(on.Store);
+    }
+
+    [Theory]
+    [InlineData("removed")]
+    [InlineData("truncated")]
+    [InlineData("magic number")]
+    [InlineData("compression type")]
+    public async Task The_search_for_a_bad_record_deletes_none_of_a_file_that_can_be_put_back(string harm)
+    {
+        using var on = await OpenWithBadRecordAsync(7);
+        var older = Blobs.Single().Name;
+        await PutAsync(on.Store, Enumerable.Range(50, 20));
+        await Assert.ThrowsAsync<StoreException>(on.Store.CompactAsync);
+        var path = Blobs.Where(file => file.Name != older).MinBy(file => file.Name)!.FullName;
+        var whole = await File.ReadAllBytesAsync(path);
+
+        if (harm == "removed") File.Delete(path);
+        else if (harm == "truncated") Overwrite(whole[..(whole.Length / 2)]);
+        else if (harm == "magic number") Overwrite([0, .. whole[1..]]);
+        else Overwrite([.. whole[..13], 0, .. whole[14..]]);
+        on.CheckHealth();
+        Overwrite(whole);
+        Assert.Contains(on.Log, line => line.Contains("the repair of a blob file did not finish"));
+        on.Reopen();
+        Assert.Throws<StoreException>(() => on.Store.Read(KeyOf(7)));
+        on.CheckHealth();
+
+        Assert.Equal([7], Missing(on.Store));
+
+        // RocksDB keeps the file open.
+        void Overwrite(byte[] bytes)
+        {
+            using var file = new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+            file.Write(bytes);
+        }
     }
 
     [Fact]
@@ -158,6 +188,17 @@ public sealed class BlobFileTests : IDisposable
         await store.CloseGapAsync(Workload.First, Workload.Last, store.Gaps.Generation);
         await PutAsync(store, Enumerable.Range(0, Keys));
         await store.CompactAsync();
+    }
+
+    private async Task<SteppedStore> OpenWithBadRecordAsync(int key)
+    {
+        await FillAsync();
+        var bytes = await File.ReadAllBytesAsync(Blobs.Single().FullName);
+        bytes[bytes.AsSpan().IndexOf(ValueOf(key).AsSpan(100, 16))] ^= 1;
+        await File.WriteAllBytesAsync(Blobs.Single().FullName, bytes);
+        var on = new SteppedStore("rocksdb", _folder.Data);
+        on.Reopen();
+        return on;
     }
 
     private static BlobFiles Listing(int files, long bytes, int garbageMiB, int tableMiB) =>
