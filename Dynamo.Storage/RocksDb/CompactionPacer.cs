@@ -9,14 +9,16 @@ namespace Dynamo.Storage.RocksDb;
 /// </summary>
 internal sealed unsafe class CompactionPacer
 {
+    /// <summary>From this backlog on, compactions run at full speed and writes slow down.</summary>
+    public const int MaxLevel0Files = 16;
+
     private const double MinShare = 1.0 / 4;
 
     // Reads and writes of a replica, per second and CPU, at which compactions are down to the min share.
     private const double BusyRate = 250;
 
-    // Compactions of level 0 start at 8 files, and RocksDB slows writes down from 20.
+    // Compactions of level 0 start at 8 files.
     private const int UsualLevel0Files = 10;
-    private const int MaxLevel0Files = 16;
 
     // Half of the pending bytes at which RocksDB slows writes down.
     private const long MaxExcessBytes = 32L << 30;

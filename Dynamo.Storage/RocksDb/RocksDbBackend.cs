@@ -40,6 +40,7 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         (_folder, _memory) = (OperatingSystem.IsWindows() ? Path.GetFullPath(folder) : folder, memory);
         (_isWritable, _recordFileBytes) = (mode == OpenMode.Writable, memory.TableFileBytes);
         (_self, _pacer) = (HandleOf(this), HandleOf(Pacer));
+        _throttles = Array.ConvertAll(Tables, ThrottleOf);
         try
         {
             _readOptions = Own(rocksdb_readoptions_create(), rocksdb_readoptions_destroy);
@@ -62,7 +63,8 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
     public DiskStats Stats => new()
     {
         CompactionDebtBytes = _families.Sum(family => Property(family, "estimate-pending-compaction-bytes")),
-        IsStalled = Property(_families[0], "is-write-stopped") + Property(_families[0], "actual-delayed-write-rate") > 0,
+        IsStalled = _isThrottled
+            || Property(_families[0], "is-write-stopped") + Property(_families[0], "actual-delayed-write-rate") > 0,
     };
 
     public byte[]? Get(Table table, byte[] key) => Get(_readOptions, table, key);
@@ -106,7 +108,7 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         }
         nint error = 0;
         rocksdb_writeoptions_set_sync(_writeOptions, Convert.ToByte(sync));
-        rocksdb_write(_db, _writeOptions, _batch, ref error);
+        WriteThrottled(batch.Values.Length, ref error);
         Check(error);
     }
 
@@ -141,6 +143,8 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         rocksdb_options_set_block_based_table_factory(shared, blocks);
 
         var tables = Array.ConvertAll(Tables, t => Parse(shared, RocksDbOptions.OfTable(t, memory)));
+        // A compaction may ask for its filter before the open returns.
+        if (Directory.Exists(_folder) && !Directory.EnumerateFiles(_folder, "*.blob").Any()) _blobs = BlobFiles.None;
         AddPacingFilters(tables);
         foreach (var queue in (ReadOnlySpan<Table>)[Table.Due, Table.Hints])
             rocksdb_options_add_compact_on_deletion_collector_factory(tables[(int)queue], 10_000, 5_000);
@@ -237,7 +241,10 @@ internal sealed unsafe partial class RocksDbBackend : IBackend
         if (slice == 0) return null;
         try
         {
-            return new ReadOnlySpan<byte>(rocksdb_pinnableslice_value(slice, out var length), (int)length).ToArray();
+            var value = new ReadOnlySpan<byte>(rocksdb_pinnableslice_value(slice, out var length), (int)length);
+            var copy = GC.AllocateUninitializedArray<byte>(value.Length);
+            value.CopyTo(copy);
+            return copy;
         }
         finally
         {

@@ -39,11 +39,13 @@ internal static class RocksDbOptions
     public static bool PartitionsFilters(long summaryBytes, MemoryBudget memory) =>
         summaryBytes / 12 > memory.BlockCacheBytes / 4;
 
+    public static long MemtableBytes(Table table, MemoryBudget memory) => memory.WriteBufferBytes / (HasValues(table) ? 3 : 8);
+
     public static string OfTable(Table table, MemoryBudget memory)
     {
-        var hasValues = table is Table.Records or Table.Hints;
+        var hasValues = HasValues(table);
         var hasPointReads = hasValues || table is Table.Summaries;
-        var bufferBytes = memory.WriteBufferBytes / (hasValues ? 3 : 8);
+        var bufferBytes = MemtableBytes(table, memory);
         var fileBytes = Math.Min(Math.Max(bufferBytes, 8 << 20), memory.TableFileBytes);
         var blocks = string.Join(
             ';',
@@ -75,4 +77,6 @@ internal static class RocksDbOptions
             $"memtable_op_scan_flush_trigger={(table is Table.Due or Table.Hints ? 50_000 : 0)}",
             $"block_based_table_factory={{{blocks}}}");
     }
+
+    private static bool HasValues(Table table) => table is Table.Records or Table.Hints;
 }
