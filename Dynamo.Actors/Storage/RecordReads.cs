@@ -45,14 +45,16 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
     public ReadAnswers Answer(ReadBatch reads, DamagedRecords damaged)
     {
         var answers = ImmutableArray.CreateBuilder<ReadAnswer>(reads.Items.Length);
-        var (room, gaps) = (RoomFor(reads), engine.Gaps);
+        var (room, gaps, largest) = (RoomFor(reads), engine.Gaps, 0L);
         foreach (var item in reads.Items)
         {
             using var span = NodeTraces.Apply(item.Trace, "read", self);
             var key = new RecordKey(item.Key, item.HintFor);
             var answer = item.DigestOnly
                 ? DigestOf(damaged.TryDigest(engine, key))
-                : SetOf(item, damaged.TryRead(engine, key), ref room);
+                : (room.Fits(largest) ? null : DigestIfTooLarge(item, damaged, room))
+                    ?? SetOf(item, damaged.TryRead(engine, key), ref room);
+            largest = Math.Max(largest, answer?.Set?.Bytes ?? 0);
             answers.Add(answer ?? ReadAnswer.Failed);
         }
         return OutsideGaps(reads, answers, gaps);
@@ -68,6 +70,13 @@ internal sealed class RecordReads(NodeId self, IStorageEngine engine, int answer
                 answers[i] = ReadAnswer.Failed;
         return new ReadAnswers(answers.MoveToImmutable());
     }
+
+    // The asker reads a record that does not fit again, and no cache holds a large one meanwhile.
+    private ReadAnswer? DigestIfTooLarge(ReadItem item, DamagedRecords damaged, ByteBudget room) =>
+        item is { HintFor: null, OmitsValues: false }
+        && damaged.TrySummary(engine, item.Key) is { Digest: not 0 } summary && !room.Fits(summary.Bytes)
+            ? DigestOf(summary.Digest)
+            : null;
 
     private static ReadAnswer? DigestOf(ulong? digest) => digest is { } known ? new ReadAnswer(null, known) : null;
 

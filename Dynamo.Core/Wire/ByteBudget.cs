@@ -11,10 +11,12 @@ public struct ByteBudget(long maxBytes, int maxItems = int.MaxValue)
     /// <summary>No item fits any more.</summary>
     public readonly bool IsFull => _items > 0 && (_items >= maxItems || _bytes >= maxBytes);
 
+    public readonly bool Fits(long bytes) => _items == 0 || (_items < maxItems && _bytes + bytes <= maxBytes);
+
     /// <returns>False: the item does not fit, and nothing was taken.</returns>
     public bool TryTake(long bytes)
     {
-        if (_items > 0 && (_items >= maxItems || _bytes + bytes > maxBytes)) return false;
+        if (!Fits(bytes)) return false;
         _items++;
         _bytes += bytes;
         return true;

@@ -90,6 +90,20 @@ public sealed class StorageReplicaTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public void A_record_that_does_not_fit_the_answer_is_not_read_and_a_smaller_one_still_is()
+    {
+        var large = Given.Value(new string('x', 1000), 1);
+        Write(A, large);
+        Write(B, Pear);
+        _engine.SlowDown(TimeSpan.FromTicks(1));
+        var replica = Sys.StartReplica(_engine, answerBytes: 1500);
+        replica.Tell(new ReadBatch([.. new[] { A, A, A, B }.Select(key => new ReadItem(key, null, false))]), TestActor);
+        var answers = ExpectMsg<ReadAnswers>(Given.Long).Answers;
+        Assert.Equal([large, null, null, Pear], answers.Select(a => a.Set));
+        Assert.Equal((VersionCodec.Digest(A, large), 2), (answers[1].Digest, _engine.SlowReads));
+    }
+
+    [Fact]
     public void Digests_take_room_in_the_answer_too()
     {
         Write(A, Apple);
