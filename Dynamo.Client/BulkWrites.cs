@@ -19,42 +19,26 @@ public static class BulkWrites
         options ??= new();
         if (options.MaxInFlight < 1)
             throw new ArgumentOutOfRangeException(nameof(options), options.MaxInFlight, "MaxInFlight must be at least 1");
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var (retry, done) = (new Retry(options.RetryFor, stop.Token), default(BulkProgress));
-        var window = new WriteWindow<(BulkWrite Write, DynamoException? Error)>(options.MaxInFlight, ended =>
+        var writer = new BulkWriter<BulkWrite>(
+            write => (write.Key, write.Value.Length),
+            write => write.IsRemove
+                ? client.RemoveAsync(write.Key, write.Settings, cancellation)
+                : client.OverwriteAsync(write.Key, write.Value, write.Settings, cancellation))
         {
-            if (ended.Error is { } error) (options.OnFailure ?? throw error)(ended.Write, error);
-            done = ended.Error is null ? new(done.Written + 1, done.Failed) : new(done.Written, done.Failed + 1);
-            options.OnProgress?.Invoke(done);
-        });
-        try
-        {
-            await foreach (var write in writes.WithCancellation(cancellation).ConfigureAwait(false))
-                await window.AddAsync(write.Key, write.Value.Length, () => RunAsync(write)).ConfigureAwait(false);
-            await window.DrainAsync().ConfigureAwait(false);
-            return done;
-        }
-        finally
-        {
-            // No retry may outlive the call, or it could replace the caller's later writes.
-            await stop.CancelAsync().ConfigureAwait(false);
-            await window.Idle.ConfigureAwait(false);
-        }
+            MaxInFlight = options.MaxInFlight,
+            RetryFor = options.RetryFor,
+            Yields = client is not DynamoClient { UsesThreadPool: false },
+        };
+        var done = default(BulkProgress);
+        await writer.RunAsync(writes, Report, cancellation).ConfigureAwait(false);
+        return done;
 
-        async Task<(BulkWrite, DynamoException?)> RunAsync(BulkWrite write)
+        void Report(BulkWrite write, DynamoException? error)
         {
-            try
-            {
-                Task running = write.IsRemove
-                    ? retry.RunAsync(() => client.RemoveAsync(write.Key, write.Settings, cancellation))
-                    : retry.RunAsync(() => client.OverwriteAsync(write.Key, write.Value, write.Settings, cancellation));
-                await running.ConfigureAwait(false);
-                return (write, null);
-            }
-            catch (DynamoException e) when (!Retry.IsTransient(e))
-            {
-                return (write, e);
-            }
+            if (error is not null && (Retry.IsTransient(error) || options.OnFailure is null)) throw error;
+            if (error is not null) options.OnFailure?.Invoke(write, error);
+            done = error is null ? new(done.Written + 1, done.Failed) : new(done.Written, done.Failed + 1);
+            options.OnProgress?.Invoke(done);
         }
     }
 }

@@ -111,6 +111,9 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     internal ILoggerFactory Loggers => _options.Loggers;
 
+    /// <summary>False in the simulation, which runs everything on one thread.</summary>
+    internal bool UsesThreadPool => _completions.MayBlock;
+
     internal Task PauseAsync(TimeSpan time, CancellationToken cancellation) => _system.Pause(time, cancellation);
 
     internal TimeSpan Now => _system.Scheduler.MonotonicClock;

@@ -9,6 +9,9 @@ internal sealed class RequestWindow<T>(int maxCount, Action<T> consume)
 
     public int MaxCount { get; set; } = maxCount;
 
+    /// <summary>After a wait, leave the thread that completes the client's calls, since the caller may block on I/O.</summary>
+    public bool Yields { get; init; } = true;
+
     /// <summary>Adds a running operation, and waits until there is room for another.</summary>
     public async ValueTask AddAsync(Task<T> task, long bytes)
     {
@@ -30,8 +33,7 @@ internal sealed class RequestWindow<T>(int maxCount, Action<T> consume)
         _bytes -= bytes;
         var mustWait = !task.IsCompleted;
         var result = await task.ConfigureAwait(false);
-        // The caller may block on file I/O, so leave the thread on which the client completes its requests.
-        if (mustWait) await Task.Yield();
+        if (mustWait && Yields) await Task.Yield();
         consume(result);
     }
 }

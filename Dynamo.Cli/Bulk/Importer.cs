@@ -3,10 +3,13 @@ using Dynamo.Client;
 
 namespace Dynamo.Cli.Bulk;
 
-/// <summary>Stores rows concurrently, but those of one key in order, so that its last row wins.</summary>
-/// <param name="store">Stores a record; false if it has expired.</param>
+/// <summary>Stores rows by the client's bulk call, so that the last row of a key wins.</summary>
+/// <param name="store">Makes one attempt to store a record; false if it has expired.</param>
 internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, int maxErrors)
 {
+    /// <summary>How long a record is retried during an overload or outage.</summary>
+    public TimeSpan RetryFor { get; init; }
+
     public long Imported { get; private set; }
 
     public long Expired { get; private set; }
@@ -18,56 +21,66 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
 
     /// <exception cref="InvalidDataException">The file is unreadable from some line on, or too many failed.</exception>
     /// <exception cref="FailedException">The cluster is unavailable.</exception>
-    public async Task RunAsync(IEnumerable<Row> rows, Action<string> warn)
+    public async Task RunAsync(IEnumerable<Row> rows, Action<string> warn, CancellationToken cancellation = default)
     {
-        var window = new WriteWindow<(Row Row, bool IsStored)>(inFlight, end => Count(end.Row, end.IsStored, warn));
+        var writer = new BulkWriter<RowWrite>(write => (write.Row.Record?.Key, write.Row.Length), StoreAsync)
+        {
+            MaxInFlight = inFlight,
+            RetryFor = RetryFor,
+        };
         var last = default(Place);
+        var writes = rows.Select(row =>
+        {
+            if (Failed >= maxErrors) throw new InvalidDataException($"{Failed} records failed (--max-errors)");
+            last = row.Place;
+            return new RowWrite(row);
+        });
         try
         {
-            foreach (var row in rows)
-            {
-                if (Failed >= maxErrors) throw new InvalidDataException($"{Failed} records failed (--max-errors)");
-                last = row.Place;
-                await (row.Record is { } record ? window.AddAsync(record.Key, row.Length, () => StoreAsync(row, record))
-                    : window.AddAsync((row, false), row.Length));
-            }
+            await writer.RunAsync(writes.ToAsyncEnumerable(), (write, error) => Count(write, error, warn), cancellation);
         }
         catch (Exception e) when (e is InvalidDataException or IOException && last.Number > 0)
         {
-            await window.DrainAsync();
             throw new InvalidDataException($"stopped after {last}: {e.Message}", e);
         }
-        await window.DrainAsync();
     }
 
-    private async Task<(Row, bool)> StoreAsync(Row row, KeyRecord record)
+    private async Task StoreAsync(RowWrite write)
     {
         try
         {
-            return (row, await store(record));
+            write.IsStored = write.Row.Record is { } record && await store(record);
         }
-        catch (DynamoException e) when (Retry.IsTransient(e))
+        catch (BadRecordException e)
         {
-            throw new FailedException($"stopped at {row.Place}; it is safe to import again: {e.Message}");
-        }
-        catch (Exception e) when (e is DynamoException or BadRecordException)
-        {
-            return (row with { Error = e.Message }, false);
+            write.Error = e.Message;
         }
     }
 
-    private void Count(Row row, bool isStored, Action<string> warn)
+    private void Count(RowWrite write, DynamoException? failure, Action<string> warn)
     {
-        if (isStored)
+        var row = write.Row;
+        if (failure is not null && Retry.IsTransient(failure))
+            throw new FailedException($"stopped at {row.Place}; it is safe to import again: {failure.Message}");
+        if (write.IsStored)
         {
             Imported++;
             Repeated.Add(row.Record!.Key);
         }
-        else if (row.Error is null) Expired++;
+        else if ((failure?.Message ?? write.Error) is not { } error) Expired++;
         else
         {
             Failed++;
-            warn($"{row.Place}: {row.Error}");
+            warn($"{row.Place}: {error}");
         }
+    }
+
+    private sealed class RowWrite(Row row)
+    {
+        public Row Row => row;
+
+        public bool IsStored { get; set; }
+
+        public string? Error { get; set; } = row.Error;
     }
 }

@@ -90,27 +90,23 @@ internal sealed class ImportCommand
             Ttl = parsed.GetValue(_ttl) ?? (Layout(parsed).IsExport ? TimeSpan.Zero : null),
         };
         var replacer = new KeyReplacer(await _bulk.ConnectAsync(parsed, cancellation), settings);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var retry = new Retry(_bulk.Timeout(parsed), stop.Token);
-        var importer = new Importer(
-            record => retry.RunAsync(() => replacer.ReplaceAsync(record)),
-            _bulk.InFlight(parsed),
-            parsed.GetValue(_maxErrors));
+        var importer = new Importer(replacer.ReplaceAsync, _bulk.InFlight(parsed), parsed.GetValue(_maxErrors))
+        {
+            RetryFor = _bulk.Timeout(parsed),
+        };
         try
         {
             // A blocked read of a pipe cannot be cancelled.
             foreach (var path in files)
-                await Task.Run(() => ImportAsync(parsed, path, importer), cancellation).WaitAsync(cancellation);
+            {
+                await Task.Run(() => ImportAsync(parsed, path, importer, cancellation), cancellation)
+                    .WaitAsync(cancellation);
+            }
         }
         catch when (importer.Imported > 0)
         {
             PrintSummary(parsed, importer);
             throw;
-        }
-        finally
-        {
-            // In a shell, pending retries must not write during later commands.
-            await stop.CancelAsync();
         }
         PrintSummary(parsed, importer);
         return importer.Failed > 0 ? ExitCodes.BadUsage : ExitCodes.Done;
@@ -141,7 +137,7 @@ internal sealed class ImportCommand
         return parsed.GetValue(_bucket) is { } bucket ? StorageKey.WhyNotBucket(bucket) : null;
     }
 
-    private async Task ImportAsync(ParseResult parsed, string path, Importer importer)
+    private async Task ImportAsync(ParseResult parsed, string path, Importer importer, CancellationToken cancellation)
     {
         var name = path == "-" ? "standard input" : path;
         var encoding = parsed.GetValue(_encoding) is { } given ? TextInput.EncodingNamed(given) : null;
@@ -156,7 +152,8 @@ internal sealed class ImportCommand
             await using var progress =
                 new LiveLine(() => $"importing: {importer.Imported:n0} records{input.Progress: (0 %)}", logs: true);
             var rows = new RecordReader(input, layout, Warn).Read();
-            await importer.RunAsync(parsed.GetValue(_bucket) is { } bucket ? IntoBucket(rows, bucket) : rows, Warn);
+            if (parsed.GetValue(_bucket) is { } bucket) rows = IntoBucket(rows, bucket);
+            await importer.RunAsync(rows, Warn, cancellation);
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
         {

@@ -46,8 +46,8 @@ public sealed class ImporterTests
 
         static Task ImportAsync(TimeSpan limit)
         {
-            var (retry, calls) = (new Retry(limit, CancellationToken.None), 0);
-            return new Importer(_ => retry.RunAsync(Store), 1, 1).RunAsync(Rows("a b c"), Assert.Fail);
+            var calls = 0;
+            return new Importer(_ => Store(), 1, 1) { RetryFor = limit }.RunAsync(Rows("a b c"), Assert.Fail);
 
             Task<bool> Store() => ++calls == 2 ? throw new DynamoUnavailableException("down") : Task.FromResult(true);
         }

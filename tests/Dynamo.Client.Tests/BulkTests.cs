@@ -39,6 +39,20 @@ public sealed class BulkTests(Peers peers) : ClientTest(peers)
     }
 
     [Fact]
+    public async Task The_writes_before_a_failure_of_the_stream_are_stored_and_reported()
+    {
+        await using var dynamo = await ConnectToAsync(refuses: _ => false);
+        var writes = AsyncEnumerable.Range(1, 9)
+            .Select(i => i < 9 ? BulkWrite.Overwrite($"{i % 2}", new byte[i]) : throw new IOException());
+        var written = 0L;
+
+        await Assert.ThrowsAsync<IOException>(() => dynamo.WriteAllAsync(writes, new() { OnProgress = p => written = p.Written }));
+
+        Assert.Equal(8, written);
+        Assert.Equal([7, 8], _stored.Values.Order());
+    }
+
+    [Fact]
     public async Task A_lasting_overload_ends_an_endless_stream()
     {
         await using var dynamo = await ConnectToAsync(refuses: _ => true);
