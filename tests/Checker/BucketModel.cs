@@ -35,7 +35,8 @@ internal sealed class BucketModel(History history, string bucket)
     /// <summary>The write was acknowledged before the read began, and the manual promises that the read sees it.</summary>
     public bool MustSee(Operation read, Operation write)
     {
-        if (!write.IsOk || write.End > read.Start || read == write || read.MayBeStale) return false;
+        if (!write.IsOk || (write.End > read.Start && !read.Follows(write)) || read == write || read.MayBeStale)
+            return false;
         var isRemote = write.Site != read.Site;
         if (isRemote && read.Site!.PromiseOf(write, read.Start) is null) return read.IsFinal && !write.Site!.IsLost;
         if (read.IsFinal || (read.Session is not null && read.Session == write.Session)) return true;

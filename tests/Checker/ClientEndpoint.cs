@@ -12,9 +12,36 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
     /// <summary>Of the values of plain puts.</summary>
     public string? ContentType { get; init; }
 
+    /// <summary>A mutation: the writes of a bulk call do not wait for each other.</summary>
+    public bool RacesBulkWrites { get; init; }
+
     public bool Supports(Verb verb) => verb != Verb.PutIfPresent;
 
-    public Task SendAsync(IReadOnlyList<Operation> operations) => Task.WhenAll([.. operations.Select(SendAsync)]);
+    public Task SendAsync(IReadOnlyList<Operation> operations) =>
+        !operations[0].IsInBulk ? Task.WhenAll([.. operations.Select(SendAsync)])
+        : RacesBulkWrites ? Task.WhenAll([.. operations.Select(write => WriteAllAsync([write]))])
+        : WriteAllAsync(operations);
+
+    // Without retries, which wait in real time. The writes that the call does not report stay unknown.
+    private async Task WriteAllAsync(IReadOnlyList<Operation> operations)
+    {
+        var (quorum, next) = (operations[0].Quorum, 0);
+        var asked = new RequestSettings(R: quorum.R, W: quorum.W, PR: quorum.PR, PW: quorum.PW, Timeout: timeout);
+        foreach (var o in operations) o.MayRepeat = resendsPuts;
+        var writes = operations.Select(o => o.IsDelete
+            ? BulkWrite.Remove(o.Key.ForClient, asked)
+            : BulkWrite.Overwrite(o.Key.ForClient, Encoding.UTF8.GetBytes(Values.Of(o)), asked));
+        try
+        {
+            await client.WriteAllAsync(writes.ToAsyncEnumerable(), new() { RetryFor = TimeSpan.Zero, OnProgress = Acknowledge });
+        }
+        catch (DynamoException e)
+        {
+            operations[next].Error = e.Message;
+        }
+
+        void Acknowledge(BulkProgress done) => (operations[next].Ending, operations[next++].Primaries) = (Ending.Ok, quorum.PW);
+    }
 
     private async Task SendAsync(Operation o)
     {

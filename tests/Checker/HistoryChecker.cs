@@ -194,6 +194,7 @@ public sealed class HistoryChecker
 
     private Rule RuleOf(Operation get, Rule general) =>
         get.Verb == Verb.Query ? Rule.CompleteQueries
+        : _model.Writes is [{ IsInBulk: true }, ..] ? Rule.BulkOrder
         : get.Session is not null ? Rule.Sessions : _key.Kind == KeyKind.LastWrite ? Rule.LastWriteWins : general;
 
     private void Report(Rule rule, Operation response, string why) => _found.Add(new(rule, $"{response}: {why}"));

@@ -5,6 +5,6 @@ public interface IEndpoint
 {
     bool Supports(Verb verb);
 
-    /// <param name="operations">One operation, or a batch of gets or of puts in one bucket.</param>
+    /// <param name="operations">One operation, a batch of gets or of puts in one bucket, or the writes of a bulk call.</param>
     Task SendAsync(IReadOnlyList<Operation> operations);
 }

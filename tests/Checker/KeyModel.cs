@@ -83,7 +83,7 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
         (KeyKind.Set, Verb.Retract) => write.Saw.Contains(value.Number),
         (_, Verb.Retract) => value.Start <= LatestEffect(write),
         (_, Verb.Overwrite or Verb.Remove or Verb.PutIfPresent or Verb.Drop) or (KeyKind.Flag or KeyKind.Register, _) =>
-            value.Start <= write.End,
+            value.Start <= write.End && !value.Follows(write),
         _ => write.Saw.Contains(value.Number),
     };
 

@@ -133,6 +133,9 @@ public sealed class Operation(Verb verb, Key key)
 
     public bool IsInBatch { get; init; }
 
+    /// <summary>An overwrite or removal in a bulk call, whose start and end it shares. No other call writes its key.</summary>
+    public bool IsInBulk { get; init; }
+
     /// <summary>
     /// An export's listing of all buckets, each under its own R, judged for this bucket. It may name deleted keys.
     /// </summary>
@@ -185,6 +188,9 @@ public sealed class Operation(Verb verb, Key key)
         is Verb.Put or Verb.Overwrite or Verb.PutIfAbsent or Verb.PutIfPresent or Verb.PutIfUnchanged or Verb.Update;
 
     public bool IsWrite => AddsValue || IsDelete || verb == Verb.Retract;
+
+    /// <summary>Both writes are of one key and bulk call, and this one comes later in the stream.</summary>
+    public bool Follows(Operation write) => IsInBulk && write.IsInBulk && Number > write.Number;
 
     /// <returns>The query's read of one item, in which the endpoint records the values and the context.</returns>
     public Operation AddItem(string sort)

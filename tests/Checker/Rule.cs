@@ -31,6 +31,7 @@ public enum Rule
     BackupEnds,
     RestoreHolds,
     Sessions,
+    BulkOrder,
     TrueReplays,
     Convergence,
     Available,

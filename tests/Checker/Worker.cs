@@ -6,6 +6,7 @@ namespace Dynamo.Tests.Checker;
 public enum Step
 {
     Modify, Delete, Overwrite, Lock, LastWrite, Expire, OwnData, SharedData, Scratch, Batch, Race, List, Export, Query,
+    Bulk,
 }
 
 /// <summary>Makes random requests of every kind through one endpoint.</summary>
@@ -21,7 +22,7 @@ public sealed class Worker(Workload workload, int number, Random steps)
         .. Enum.GetValues<Step>().SelectMany(step => Enumerable.Repeat(step, step switch
         {
             Step.Export => 0,
-            Step.Race or Step.List => 1,
+            Step.Race or Step.List or Step.Bulk => 1,
             Step.Modify or Step.OwnData or Step.LastWrite => 6,
             _ => 3,
         })),
@@ -65,6 +66,7 @@ public sealed class Worker(Workload workload, int number, Random steps)
         Step.SharedData => UpdateAsync(SharedDataKey(Any(DataKinds)), mayDelete: OneIn(4)),
         Step.Scratch => SendAsync(new Operation(Verb.Put, workload.FreshKey(Workload.Scratch))),
         Step.Batch => BatchAsync(),
+        Step.Bulk => BulkAsync(),
         Step.Query => QueryAsync(),
         Step.Race => workload.RaceAsync(),
         _ => SendAsync(new Operation(Verb.List, new Key(Any([.. workload.History.Buckets.Keys]), ""))
@@ -130,6 +132,21 @@ public sealed class Worker(Workload workload, int number, Random steps)
         ];
         await SendAsync(gets);
         await SendAsync([.. gets.Select(get => WriteOf(Verb.Put, get.Key, get))]);
+    }
+
+    private async Task BulkAsync()
+    {
+        if (_endpoint is not ClientEndpoint) return;
+        Key[] keys = [workload.FreshKey(Workload.Plain), workload.FreshKey(Workload.Plain)];
+        await workload.SendAsync(_endpoint, _isStrict,
+        [
+            .. keys.Concat(_random.GetItems(keys, 3))
+                .Select((key, i) => new Operation(i >= keys.Length && OneIn(3) ? Verb.Remove : Verb.Overwrite, key)
+                {
+                    IsInBulk = true,
+                }),
+        ]);
+        foreach (var key in keys) await GetAsync(key);
     }
 
     // Bounds are sort keys in use, which is where an error by one shows. An item's context serves a write like a get's.

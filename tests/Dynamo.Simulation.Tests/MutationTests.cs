@@ -50,6 +50,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.BackupHolds, "restores+SnapshotsLackAPartition" },
         { Rule.BackupEnds, "restores+BackupsNeedEveryNode" },
         { Rule.Sessions, "sessions+ReplacesUnseen" },
+        { Rule.BulkOrder, "locks+BulkWritesRace" },
         { Rule.GrantsHold, "grants+RefusedRequestsRun" },
         { Rule.GrantsHold, "grants+ResponsesNotRedacted" },
         { Rule.TrueReplays, "journals+JournalsUseOneReplica" },

@@ -227,7 +227,10 @@ public static class Simulation
         var random = cluster.Stream($"endpoint {number}");
         var resends = scenario.IsEverything ? random.Next(5) == 0 : scenario.ResendsPuts;
         var client = cluster.Client($"c{number}", resends, scenario.IsEverything ? random.NextDouble() : null);
-        return new ClientEndpoint(client, scenario.Grace / 2, resends);
+        return new ClientEndpoint(client, scenario.Grace / 2, resends)
+        {
+            RacesBulkWrites = scenario.Wire == WireMutation.BulkWritesRace,
+        };
     }
 
     internal static BucketOperator BucketOperatorOf(SimCluster cluster, Workload workload, Scenario scenario)

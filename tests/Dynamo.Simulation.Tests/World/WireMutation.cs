@@ -239,6 +239,9 @@ public enum WireMutation
     /// <summary>A journal ignores writer-check-interval = 0.</summary>
     WritersNotChecked,
 
+    /// <summary>A bulk call starts a write before the previous one of its key has ended.</summary>
+    BulkWritesRace,
+
     /// <summary>On the fast path, a put keeps its value in the receive buffer, which is then overwritten.</summary>
     FastPathKeepsBuffer,
 
