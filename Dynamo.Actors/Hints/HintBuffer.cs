@@ -21,6 +21,7 @@ namespace Dynamo.Actors.Hints;
 internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine, HintsUnderWay underWay, BackgroundPace pace)
     : BackgroundJob("hinted handoff")
 {
+    private const int IdleRests = 10;
     private readonly StoreReports _reports = new(Context.Parent);
     private readonly PeerFailures _handOvers = new(Context.GetLogger(), "the hand-over of hints for");
     private readonly FencedPeers _fenced = new();
@@ -30,7 +31,10 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
     private NodeId _lastServed;
     private bool _isDraining;
 
-    protected override TimeSpan Interval => pace.Stretch(settings.Hints.Interval);
+    // There are no hints, so the next one ends the rest.
+    private bool _isIdle;
+
+    protected override TimeSpan Interval => pace.Stretch(settings.Hints.Interval) * (_isIdle ? IdleRests : 1);
 
     public static Props Props(DynamoSettings settings, IStorageEngine engine, HintsUnderWay underWay, BackgroundPace pace) =>
         Akka.Actor.Props.Create(() => new HintBuffer(settings, engine, underWay, pace));
@@ -100,6 +104,11 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
             Sender.Tell(refusal(refused));
             return;
         }
+        if (_isIdle)
+        {
+            _isIdle = false;
+            Rest();
+        }
         underWay.Add(mutations);
         var isOver = true;
         try
@@ -129,7 +138,8 @@ internal sealed class HintBuffer(DynamoSettings settings, IStorageEngine engine,
     // One batch at a time, so that a returning node is not flooded with hints by its peers.
     protected override void OnStep()
     {
-        if (engine.Figures.Hints > 0)
+        _isIdle = underWay.Count == 0 && engine.Figures.Hints == 0;
+        if (!_isIdle)
         {
             // Round robin: an owner that refuses its hints must not block the others.
             var owners = engine.HintCounts().Select(c => c.Owner).ToArray();
