@@ -13,9 +13,6 @@ internal sealed class IndexFollower(DynamoClient client, IndexDefinition definit
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StandbyPatience = TimeSpan.FromSeconds(5);
 
-    // The first follower makes writes findable, so the second can save CPU with larger pages.
-    private static readonly TimeSpan StandbyLinger = TimeSpan.FromMilliseconds(200);
-
     private readonly RecentEntries _recent = new(host);
     private long _untracked;
 
@@ -96,7 +93,6 @@ internal sealed class IndexFollower(DynamoClient client, IndexDefinition definit
             Position = at;
             applied?.Invoke(page);
             if (!at.IsComplete) await host.YieldAsync(client, began, stop).ConfigureAwait(false);
-            else if (host.IsStandby && page.IsCaughtUp) await client.PauseAsync(StandbyLinger, stop).ConfigureAwait(false);
         }
         return true;
     }
