@@ -23,8 +23,8 @@ public record QuorumOverrides(int? N = null, int? R = null, int? W = null, int? 
     public QuorumRules Over(QuorumRules bucket) => IsNone ? bucket : ReplaceIn(bucket.Within(N ?? bucket.N)).Checked();
 
     /// <summary>The rules with these numbers replaced, unchecked.</summary>
-    public QuorumRules ReplaceIn(QuorumRules rules) => IsMajority && (rules.N / 2) + 1 is var most
-        ? new(rules.N, most, most, most, most, rules.DW)
+    public QuorumRules ReplaceIn(QuorumRules rules) => IsMajority && QuorumRules.Majority(rules.N) is var majority
+        ? new(rules.N, majority, majority, majority, majority, rules.DW)
         : new(N ?? rules.N, R ?? rules.R, W ?? rules.W, PR ?? rules.PR, PW ?? rules.PW, DW ?? rules.DW);
 
     /// <summary>Why no bucket can allow the numbers, or null. A bucket's own N may allow less.</summary>

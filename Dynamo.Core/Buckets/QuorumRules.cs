@@ -30,6 +30,8 @@ public sealed record QuorumRules(int N, int R, int W, int PR = 0, int PW = 0, in
         return this;
     }
 
+    internal static int Majority(int of) => (of / 2) + 1;
+
     /// <summary>The same with every number at most n.</summary>
     public QuorumRules Within(int n) => new(n, Math.Min(R, n), Math.Min(W, n), Math.Min(PR, n), Math.Min(PW, n), Math.Min(DW, n));
 

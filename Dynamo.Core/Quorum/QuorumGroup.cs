@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Quorum;
@@ -12,7 +13,7 @@ internal sealed record QuorumGroup(ImmutableArray<NodeId> Nodes, int Needed)
     /// <summary>A group that needs all of its nodes, if it has fewer than <paramref name="needed"/>.</summary>
     public static QuorumGroup Of(ImmutableArray<NodeId> nodes, int needed) => new(nodes, Math.Min(needed, nodes.Length));
 
-    public static int Majority(int of) => (of / 2) + 1;
+    public static int Majority(int of) => QuorumRules.Majority(of);
 
     public static QuorumGroup MajorityOf(ImmutableArray<NodeId> nodes) => new(nodes, Majority(nodes.Length));
 
