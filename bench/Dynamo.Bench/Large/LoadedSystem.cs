@@ -121,7 +121,10 @@ internal sealed class LoadedSystem(Peer nodes, Build build, DataSet data, Cancel
     public async Task ResumeAsync()
     {
         nodes.Resume();
-        if (IsProduct && _paused.Elapsed > LongPause) await Task.Delay(ReconnectTime, cancellation);
+        if (!IsProduct) return;
+        if (_paused.Elapsed > LongPause) await Task.Delay(ReconnectTime, cancellation);
+        // A commit that spanned the pause looks like a stalled disk, and its node refuses puts during the next commit.
+        if (Keys > 0) await Dynamo.TryOverwriteAsync(DataSet.KeyOf(0), data.NextValue(), new(W: build.Nodes), cancellation);
     }
 
     /// <summary>Reads all files of the paused nodes, because some VMs reclaim idle page cache despite free memory.</summary>
