@@ -106,6 +106,13 @@ public sealed class RingVersion : IEquatable<RingVersion>
         return true;
     }
 
+    /// <summary>
+    /// The partition's list shrinks, and the owners that stay must first compare with the others. Plans from feature level
+    /// 0.9.0 on say so by giving both tables one epoch, which older programs ignore.
+    /// </summary>
+    internal bool Consolidates(int partition) =>
+        !From.IsNone && From.Epoch == To.Epoch && From.Owners[partition].Length > To.Owners[partition].Length;
+
     /// <summary>The nodes that will own the partition but do not serve it yet.</summary>
     public ImmutableArray<NodeId> Incoming(int partition) =>
         IsSettled || Serving.Owners[partition] == To.Owners[partition] ? [] : NewOwners(partition);
@@ -125,6 +132,8 @@ public sealed class RingVersion : IEquatable<RingVersion>
     public RingVersion Merge(RingVersion other)
     {
         if (!IsSamePlan(other)) return other.IsAfter(this) ? other : this;
+        // Two nodes may commit one plan on either side of a rise of the feature level.
+        if (other.From.Epoch < From.Epoch) return other.Merge(this);
         var (reports, isMoving) = (Reports, false);
         foreach (var (node, received) in other.Reports)
         {
@@ -156,7 +165,8 @@ public sealed class RingVersion : IEquatable<RingVersion>
     private ImmutableArray<NodeId> NewOwners(int partition)
     {
         ref var known = ref _newOwners[partition];
-        return known.IsDefault ? known = Find(From.Owners[partition], To.Owners[partition]) : known;
+        return !known.IsDefault ? known
+            : known = Consolidates(partition) ? To.Owners[partition] : Find(From.Owners[partition], To.Owners[partition]);
 
         static ImmutableArray<NodeId> Find(ImmutableArray<NodeId> from, ImmutableArray<NodeId> to) =>
             [.. to.Where((node, place) => from.IndexOf(node) is var was && (was < 0 || (was > place && from.Length <= to.Length)))];

@@ -56,7 +56,9 @@ public sealed record RingPlan(
             .. staged.Where(s => s.Value.Kind == ChangeKind.ForceRemove || (s.Value.Kind == ChangeKind.Replace && !isReachable(s.Key))).Select(s => s.Key).Order(),
         ];
         ImmutableArray<ImmutableArray<NodeId>> complete = [.. current.Zip(owners, WithoutPromoted)];
-        var source = new HashRing(ring.Epoch, mayPromote ? current : complete);
+        // With fewer than N nodes, no new owner replaces a departing one, whose writes may have one other copy or none.
+        var consolidates = state.Level >= FeatureLevel.V090 && target.Nodes.Count < Math.Min(replicas, serving.Nodes.Count);
+        var source = new HashRing(consolidates ? target.Epoch : ring.Epoch, mayPromote ? current : complete);
         return new RingPlan(
             ring.Epoch, IdOf(ring.Serving, target, staged, removed), target, claimants, removed, Claim.Moves(complete, owners),
             Claim.Risks(owners, claimants, replicas), [.. Enumerable.Range(0, target.PartitionCount).Where(p => current[p].All(IsLost))])

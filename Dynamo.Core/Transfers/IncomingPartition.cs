@@ -57,6 +57,9 @@ public sealed class IncomingPartition(
     /// <summary>Streams the partition from the source that is being compared, before that comparison is repeated.</summary>
     public void BeginStream() => (_streamedFrom, Cursor, IsCopied) = (NextToCompare, null, false);
 
+    /// <summary>This node is an owner already, so the comparisons suffice.</summary>
+    internal void SkipStream() => IsCopied = true;
+
     public void Compared(StoreGaps sourceGaps) => _compared[_toCompare.Dequeue()] = sourceGaps;
 
     public PartitionProgress Progress(TimeSpan now) => new(

@@ -168,7 +168,8 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
             return null;
         }
         _waiting.Remove((partition, FillCause.Move));
-        if (owners.Length == 0 || (owners.Contains(_view.Self) && gained.All(group => group.Length == 0)))
+        var isHolder = owners.Contains(_view.Self) && gained.All(group => group.Length == 0);
+        if (owners.Length == 0 || (isHolder && (owners.Length == 1 || !Ring.Consolidates(partition))))
         {
             // No other node has keys for this one: they are lost, or this owner only moves forward in the list.
             var empty = new IncomingPartition(partition, _view.Ring, [], null, now);
@@ -180,7 +181,9 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
         if (healthy.IsEmpty) return null;
         var saved = savedCursor() is { } cursor && cursor.PlanId == Ring.PlanId && cursor.Partition == partition ? cursor.After : (StorageKey?)null;
         var sources = Rotated(healthy, partition + placement.ReceiversOf(partition).IndexOf(_view.Self));
-        return new IncomingPartition(partition, _view.Ring, sources, saved, now);
+        var move = new IncomingPartition(partition, _view.Ring, sources, saved, now);
+        if (isHolder) move.SkipStream();
+        return move;
     }
 
     // An acknowledged write might be on none of a minority of its key's primaries.

@@ -65,6 +65,30 @@ public sealed class RegressionTests
     });
 
     [Fact]
+    public void A_write_survives_a_lost_disk_right_after_the_ring_has_shrunk_below_N() => OwnThread.Run(() =>
+    {
+        const string overrides = "dynamo { hints.max = 0, anti-entropy.interval = 60s, transfers.drop-delay = 10m }\n";
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3, Overrides: overrides));
+        var (behind, leaving, holder) = (run.Nodes[0], run.Nodes[1], run.Nodes[2]);
+        var key = new Key(Workload.Plain, "k");
+        run.Kill(behind);
+        run.Put(key);
+        // The coordinator gives up on the third copy.
+        run.Pass(6);
+        run.Start(behind);
+        AssertReached(behind.Engine!.Digest(new(key.Stored)) == 0);
+
+        run.Commit(holder, ChangeKind.Leave, leaving);
+        run.Pass(8);
+        AssertReached(holder.State.Ring.IsSettled && !leaving.IsGone);
+        run.Kill(holder);
+        holder.Disk.Wipe();
+        run.Start(holder);
+
+        Assert.Equal([1], run.Send(new Operation(Verb.Get, key))[0].Shown);
+    });
+
+    [Fact]
     public void The_history_has_the_ring_change_that_a_larger_N_starts() => OwnThread.Run(() =>
     {
         var (world, wide) = (new SimWorld(1), BucketOptions.Default with { Quorum = new(4, 2, 2) });

@@ -36,6 +36,25 @@ public sealed class RingPlanTests
         Assert.Equal(["b", "c", "d"], after.UnawareOfChange.Select(n => n.Name));
     }
 
+    [Theory]
+    [InlineData(ChangeKind.Leave)]
+    [InlineData(ChangeKind.ForceRemove)]
+    public void Fewer_than_N_remaining_nodes_all_receive_from_level_0_9_on(ChangeKind change)
+    {
+        var (old, current) = (Shrunk(FeatureLevel.V080), Shrunk(FeatureLevel.V090));
+
+        Assert.All(Enumerable.Range(0, 64), partition => Assert.Equal([A, B], current.Incoming(partition).Order()));
+        Assert.True(old.IsSettled);
+        Assert.True(old.IsSamePlan(current));
+        Assert.Equal(old.Merge(current), current.Merge(old));
+
+        RingVersion Shrunk(FeatureLevel level)
+        {
+            var state = Staging.Stage(Three.With(new ClusterHeader(level)), C, change, null);
+            return Plan(state).Commit(state, A, _ => true).Ring;
+        }
+    }
+
     [Fact]
     public void The_same_state_makes_the_same_plan_and_other_changes_make_another()
     {
