@@ -9,7 +9,7 @@ internal sealed class RequestWindow<T>(int maxCount, Action<T> consume)
 
     public int MaxCount { get; set; } = maxCount;
 
-    /// <summary>After a wait, leave the thread that completes the client's calls, since the caller may block on I/O.</summary>
+    /// <summary>Leave the thread that completes the client's calls, because the caller may block on I/O.</summary>
     public bool Yields { get; init; } = true;
 
     /// <summary>Adds a running operation, and waits until there is room for another.</summary>

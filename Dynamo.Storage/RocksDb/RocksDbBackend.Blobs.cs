@@ -23,7 +23,8 @@ internal sealed unsafe partial class RocksDbBackend
     private volatile bool _hasDamagedBlob;
 
     // The failures of one record, and none of a file's header or footer.
-    [GeneratedRegex("Blob CRC mismatch|(?:Key|size) mismatch when reading blob|decoding blob record", RegexOptions.None, -1)]
+    [GeneratedRegex(
+        "Blob CRC mismatch|(?:Key|size) mismatch when reading blob|decoding blob record", RegexOptions.None, -1)]
     private static partial Regex DamagedBlob { get; }
 
     private nint Records => _families[(int)Table.Records];

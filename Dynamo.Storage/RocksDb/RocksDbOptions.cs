@@ -39,7 +39,8 @@ internal static class RocksDbOptions
     public static bool PartitionsFilters(long summaryBytes, MemoryBudget memory) =>
         summaryBytes / 12 > memory.BlockCacheBytes / 4;
 
-    public static long MemtableBytes(Table table, MemoryBudget memory) => memory.WriteBufferBytes / (HasValues(table) ? 3 : 8);
+    public static long MemtableBytes(Table table, MemoryBudget memory) =>
+        memory.WriteBufferBytes / (HasValues(table) ? 3 : 8);
 
     public static string OfTable(Table table, MemoryBudget memory)
     {
