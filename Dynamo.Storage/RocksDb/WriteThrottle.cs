@@ -14,6 +14,9 @@ internal sealed class WriteThrottle(TimeSpan firstFlush)
     private const double Margin = 1.25;
     private const double Decay = 0.85;
 
+    // A flush that spans a pause of the process says nothing about the disk.
+    private const double MaxGrowth = 4;
+
     // Each file of backlog leaves compactions this share of a flush's time.
     private const double TimePerFile = 0.5;
 
@@ -49,7 +52,10 @@ internal sealed class WriteThrottle(TimeSpan firstFlush)
     private void EndFlush()
     {
         if (_flush is var (first, last) && last > first)
-            _flushTime = last - first > Decay * _flushTime ? last - first : Decay * _flushTime;
+        {
+            var (min, max) = (Decay * _flushTime, MaxGrowth * (_flushTime + HarmlessStall));
+            _flushTime = TimeSpan.FromTicks(Math.Clamp((last - first).Ticks, min.Ticks, max.Ticks));
+        }
         _flush = null;
     }
 }

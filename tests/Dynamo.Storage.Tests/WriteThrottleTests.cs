@@ -23,6 +23,10 @@ public sealed class WriteThrottleTests
         Assert.Single(Run(500, fillMs: 500, [500, 3000, 3000, 100, 3000]), cycle => cycle.LongestWaitMs > 300);
 
     [Fact]
+    public void A_long_pause_during_a_flush_is_soon_forgotten() =>
+        Assert.Equal(600, Run(500, fillMs: 600, [600_000, .. Enumerable.Repeat(500, 12)])[^1].Ms);
+
+    [Fact]
     public void Writes_that_flushes_keep_up_with_never_wait() =>
         Assert.All(Run(500, fillMs: 600, [500, 400, 550, 500]), cycle => Assert.InRange(cycle.LongestWaitMs, 0, StepMs));
 
