@@ -8,6 +8,7 @@ public enum FeatureLevel
     V070 = 4,
     V080 = 5,
     V090 = 6,
+    V0100 = 7,
 }
 
 public static class FeatureLevels
@@ -20,6 +21,7 @@ public static class FeatureLevels
         FeatureLevel.V070 => "0.7.0",
         FeatureLevel.V080 => "0.8.0",
         FeatureLevel.V090 => "0.9.0",
+        FeatureLevel.V0100 => "0.10.0",
         _ => $"protocol {(int)level}",
     };
 }
