@@ -9,6 +9,12 @@ namespace Dynamo.Backup;
 /// <param name="Parts">Files that no other backup names.</param>
 public sealed record Removal(IReadOnlyList<string> Backups, int Parts)
 {
+    /// <summary>One sentence for each backup of the last week that has shrunk by over a quarter.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>The backups that were kept only because of a <see cref="Shrinkage"/>, oldest first.</summary>
+    internal IReadOnlyList<string> Held { get; init; } = [];
+
     /// <summary>Files that no backup names, and that were left for an interrupted backup to resume with.</summary>
     internal int Orphans { get; init; }
 
@@ -23,6 +29,12 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
 
     // Not only the newest, which may have met a worse outage than the one before.
     private const int MaxInDoubt = 3;
+
+    /// <summary>
+    /// By default, a backup that has lost over a quarter of its predecessor's records stays for a week, and so does that
+    /// predecessor. True: both are removed like any other.
+    /// </summary>
+    public bool AcceptsShrinkage { get; init; }
 
     /// <summary>Removes only the parts of the backups that it removes.</summary>
     internal bool SparesOrphans { get; init; }
@@ -56,7 +68,9 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
         var named = prunable.Where(b => b.Backup.Cluster == cluster).ToArray();
         var owner = Owner ?? named.OrderBy(b => b.Name == spared).Select(b => b.Backup.Lineage)
             .LastOrDefault(new Lineage(cluster, Lineage.NoId, []));
-        var old = Surplus(named, owner, keep).Where(name => name != spared).ToArray();
+        var own = named.Where(b => owner.Owns(b.Backup.Lineage));
+        Shrinkage[] shrinkages = AcceptsShrinkage ? [] : [.. Shrinkage.Recent(own, TimeProvider.System.GetUtcNow())];
+        var old = Surplus(named, owner, keep, shrinkages).Where(name => name != spared).ToArray();
         var needed = all.Where(b => !old.Contains(b.Name)).SelectMany(b => b.Backup.Parts).Select(p => p.Hash).ToHashSet();
         var unneeded = (await target.ListAsync(BackupCatalog.Parts, cancellation)).Keys
             .Where(p => TargetLayout.PartFile.IsMatch(p) && !needed.Contains(p)).ToArray();
@@ -71,6 +85,8 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
         }, cancellation);
         return new Removal(old, parts.Length)
         {
+            Warnings = [.. shrinkages.Select(shrinkage => shrinkage.Warning)],
+            Held = [.. Surplus(named, owner, keep).Where(name => name != spared && !old.Contains(name))],
             Orphans = unneeded.Length - parts.Length,
             Unowned = [.. named.Where(b => !owner.Owns(b.Backup.Lineage)).Select(b => b.Name)],
         };
@@ -90,10 +106,13 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
 
     /// <summary>The backups that are too many. One that may lack writes counts for none, so that it never displaces a whole one.</summary>
     /// <param name="all">Oldest first.</param>
-    internal static IReadOnlyList<string> Surplus(IReadOnlyList<(string Name, Manifest Backup)> all, Lineage owner, int keep)
+    /// <param name="shrinkages">Both backups of each stay.</param>
+    internal static IReadOnlyList<string> Surplus(
+        IReadOnlyList<(string Name, Manifest Backup)> all, Lineage owner, int keep, params IEnumerable<Shrinkage> shrinkages)
     {
         var own = all.Where(b => owner.Owns(b.Backup.Lineage)).ToArray();
-        return [.. own.Where((b, at) => IsDisplaced(b.Backup, at)).Select(b => b.Name)];
+        var held = shrinkages.SelectMany(pair => new[] { pair.Predecessor.Name, pair.Successor.Name }).ToHashSet();
+        return [.. own.Where((b, at) => IsDisplaced(b.Backup, at) && !held.Contains(b.Name)).Select(b => b.Name)];
 
         bool IsDisplaced(Manifest backup, int at)
         {

@@ -9,8 +9,36 @@ internal sealed class PrunedBackup(IBackupTarget target, Lineage owner, int keep
 {
     private Removal _removed = new([], 0);
 
+    /// <inheritdoc cref="OldBackups.AcceptsShrinkage"/>
+    public bool AcceptsShrinkage { get; init; }
+
     /// <summary>Makes room and runs the backup. The target has as many complete backups as are to be kept throughout.</summary>
     public async Task<T> RunAsync<T>(Func<Task<T>> backUp)
+    {
+        try
+        {
+            return await MakeRoomAndRunAsync(backUp);
+        }
+        catch (BackupException e) when (e.IsOfWrite && _removed.Held.Count > 0)
+        {
+            throw new BackupException(
+                $"{e.Message.TrimEnd('.')}. Pruning has kept {string.Join(", ", _removed.Held)}, because the backups "
+                + "have shrunk by over a quarter. If the target is full and the records were deleted on purpose, pass "
+                + Shrinkage.Flag, e);
+        }
+    }
+
+    /// <param name="made">The name of the new backup.</param>
+    /// <returns>All that was removed, and whether the target was in use so that older backups stay.</returns>
+    /// <inheritdoc cref="OldBackups.RemoveAsync(string, int)" path="/exception"/>
+    public async Task<(Removal Removed, bool IsInUse)> PruneAsync(string made)
+    {
+        var pruning = new OldBackups(target, cancellation) { AcceptsShrinkage = AcceptsShrinkage };
+        var removal = Add(await pruning.RemoveAsync(owner.Cluster, keep, made));
+        return (_removed, removal is null);
+    }
+
+    private async Task<T> MakeRoomAndRunAsync<T>(Func<Task<T>> backUp)
     {
         var orphans = (await TryMakeRoomAsync(sparesOrphans: true))?.Orphans;
         try
@@ -24,20 +52,16 @@ internal sealed class PrunedBackup(IBackupTarget target, Lineage owner, int keep
         }
     }
 
-    /// <param name="made">The name of the new backup.</param>
-    /// <returns>All that was removed, and whether the target was in use so that older backups stay.</returns>
-    /// <inheritdoc cref="OldBackups.RemoveAsync(string, int)" path="/exception"/>
-    public async Task<(Removal Removed, bool IsInUse)> PruneAsync(string made)
-    {
-        var removal = Add(await new OldBackups(target, cancellation).RemoveAsync(owner.Cluster, keep, made));
-        return (_removed, removal is null);
-    }
-
     private async Task<Removal?> TryMakeRoomAsync(bool sparesOrphans)
     {
         try
         {
-            var pruning = new OldBackups(target, cancellation) { SparesOrphans = sparesOrphans, Owner = owner };
+            var pruning = new OldBackups(target, cancellation)
+            {
+                SparesOrphans = sparesOrphans,
+                Owner = owner,
+                AcceptsShrinkage = AcceptsShrinkage,
+            };
             return Add(await pruning.RemoveAsync(owner.Cluster, keep));
         }
         catch (BackupException)

@@ -84,7 +84,7 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
             foreach (var file in new DirectoryInfo(Path.Combine(source, folder)).GetFiles())
                 file.CopyTo(Path.Combine(copy.CreateSubdirectory(folder).FullName, file.Name));
         using var target = BackupTargets.Open(copy.FullName);
-        var (catalog, pruning) = (new BackupCatalog(target), new OldBackups(target, default));
+        var (catalog, pruning) = (new BackupCatalog(target), new OldBackups(target, default) { AcceptsShrinkage = true });
         var name = Assert.Single(await catalog.NamesAsync(default));
         var old = await catalog.ReadAsync(name, default);
         var newer = old with { Taken = old.Taken.AddDays(1), Parts = [old.Parts[0]] };

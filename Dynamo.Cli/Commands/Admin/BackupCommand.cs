@@ -27,6 +27,8 @@ internal static class BackupCommand
         var keep = CommandLine.Number(
             "--keep", "Keep this many of the newest backups; delete older ones and unreferenced files, before and after the backup.");
         var prune = CommandLine.Flag("--prune", "Only delete unreferenced files, and with --keep older backups. Needs no cluster.");
+        var accept = CommandLine.Flag(
+            Shrinkage.Flag, "With --keep: do not keep a backup for a week because the next has over a quarter fewer records.");
         var cluster = new Option<string?>("--cluster")
         {
             Description = "With --prune --keep: whose backups, if the target has those of several clusters.",
@@ -37,7 +39,7 @@ internal static class BackupCommand
         });
         var command = new Command("backup", "Backs up the cluster while it serves. Parts already in the target are verified and reused.")
         {
-            target, partial, trust, keep, prune, cluster, list, verify, name,
+            target, partial, trust, keep, accept, prune, cluster, list, verify, name,
         };
         command.Validators.Add(result =>
         {
@@ -45,6 +47,7 @@ internal static class BackupCommand
             if (result.GetValue(prune) && (result.GetValue(list) || result.GetValue(verify)))
                 result.AddError("--prune cannot be combined with --list or --verify.");
             if (result.GetValue(cluster) is not null && !result.GetValue(prune)) result.AddError("--cluster requires --prune.");
+            if (result.GetValue(accept) && result.GetResult(keep) is null) result.AddError($"{accept.Name} requires --keep.");
             if (result.GetValue(name) is not null && !result.GetValue(verify)) result.AddError("--backup requires --verify.");
             if (result.GetResult(keep) is not null && (result.GetValue(list) || result.GetValue(verify))) result.AddError("--keep cannot be combined with --list or --verify.");
         });
@@ -54,10 +57,13 @@ internal static class BackupCommand
             var catalog = new BackupCatalog(files);
             if (call.Get(list)) return await ListAsync(call, catalog);
             if (call.Get(verify)) return await VerifyAsync(call, catalog, await FindAsync(call, catalog, call.Get(name)));
-            if (call.Get(prune)) return await BackupPruning.RunAsync(call, files, call.Get(keep), call.Get(cluster));
+            if (call.Get(prune))
+                return await BackupPruning.RunAsync(call, files, call.Get(keep), call.Get(cluster), call.Get(accept));
             var (contact, info) = await call.FindAsync();
             var owner = Lineage.Of(info.Name, info.Directory.State);
-            var pruned = call.Get(keep) is { } count ? new PrunedBackup(files, owner, count, call.Cancellation) : null;
+            var pruned = call.Get(keep) is { } count
+                ? new PrunedBackup(files, owner, count, call.Cancellation) { AcceptsShrinkage = call.Get(accept) }
+                : null;
             var report = await (pruned?.RunAsync(BackUpAsync) ?? BackUpAsync());
             if (call.IsJson) PrintJson(report);
             else Print(report);

@@ -10,13 +10,15 @@ internal static class BackupPruning
 {
     /// <param name="keep">Null: no complete backup is removed.</param>
     /// <param name="cluster">Null: the only one in the target.</param>
-    public static async Task<int> RunAsync(AdminCall call, IBackupTarget target, int? keep, string? cluster)
+    public static async Task<int> RunAsync(
+        AdminCall call, IBackupTarget target, int? keep, string? cluster, bool acceptsShrinkage)
     {
         // A mistyped path must not pass for a pruned target.
         if (await new BackupCatalog(target).NamesWithDoubtsAsync(call.Cancellation) is []
             && (await target.ListAsync(BackupCatalog.Parts, call.Cancellation)).Count == 0)
             throw new FailedException("there is no backup in the target");
-        var removal = await new OldBackups(target, call.Cancellation).RemoveAsync(Choose, keep ?? int.MaxValue, spared: null);
+        var pruning = new OldBackups(target, call.Cancellation) { AcceptsShrinkage = acceptsShrinkage };
+        var removal = await pruning.RemoveAsync(Choose, keep ?? int.MaxValue, spared: null);
         Print(call, removal ?? new([], 0), isInUse: removal is null);
         return removal is null ? ExitCodes.Failed : ExitCodes.Done;
 
@@ -27,6 +29,7 @@ internal static class BackupPruning
 
     public static void Print(AdminCall call, Removal removal, bool isInUse)
     {
+        foreach (var warning in removal.Warnings) LiveLine.Warn($"warning: {warning}");
         if (removal.Unowned.Count > 0)
         {
             LiveLine.Warn($"warning: {removal.Unowned.Count} backups were not pruned, because another cluster of the same "
@@ -39,6 +42,8 @@ internal static class BackupPruning
                 json.WriteStrings("removed", removal.Backups);
                 json.WriteBoolean("targetInUse", isInUse);
                 json.WriteStrings("unowned", removal.Unowned);
+                json.WriteStrings("held", removal.Held);
+                json.WriteStrings("warnings", removal.Warnings);
             });
             return;
         }

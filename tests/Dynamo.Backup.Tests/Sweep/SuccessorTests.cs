@@ -1,3 +1,4 @@
+using System.Globalization;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Restore;
 using Dynamo.Core.Backup;
@@ -39,6 +40,68 @@ public sealed class SuccessorTests
         }
 
         Assert.Equal(kept, string.Join(' ', target.Select(b => b.Name)));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Records_that_vanish_unnoticed_stay_in_a_backup_for_a_week(int keep) =>
+        Assert.Empty(SilentLossViolations(keep, TargetMutation.None));
+
+    [Theory]
+    [InlineData(TargetMutation.RecordsNotCounted)]
+    [InlineData(TargetMutation.HintsCounted)]
+    public void The_sweep_catches_a_shrinkage_that_pruning_overlooks(TargetMutation mutation) =>
+        Assert.NotEmpty(SilentLossViolations(keep: 1, mutation));
+
+    [Theory]
+    [InlineData("100 75", "1")]
+    [InlineData("100 74", "0 1")]
+    [InlineData("100 10 10 10", "0 1 3")]
+    [InlineData("100 10 10 10 10 10 10 10", "0 1 7")]
+    [InlineData("100 10 10 10 10 10 10 10 10", "8")]
+    [InlineData("100 10-partial 100", "2")]
+    public void A_backup_that_has_shrunk_by_over_a_quarter_is_held_with_its_predecessor(string nights, string kept)
+    {
+        var target = new List<(string Name, Manifest Backup)>();
+        foreach (var (day, night) in nights.Split(' ').Select(night => night.Split('-')).Index())
+        {
+            var backup = ManifestOf(Records.Owner, int.Parse(night[0], CultureInfo.InvariantCulture));
+            AddAndPrune(target, day, backup with { MayLackWrites = night is [_, "partial"] }, keep: 1);
+        }
+
+        Assert.Equal(kept, string.Join(' ', target.Select(b => b.Name)));
+    }
+
+    // Before each night's backup, the cluster gets writes (w), loses half of its records without a report (x), or does
+    // so during an outage that leaves as many hints (h).
+    private static IEnumerable<string> SilentLossViolations(int keep, TargetMutation mutation) =>
+        from number in Enumerable.Range(0, (int)Math.Pow(3, Steps))
+        let nights = "w" + string.Concat(Enumerable.Range(0, Steps).Select(at => "wxh"[number / (int)Math.Pow(3, at) % 3]))
+        where !KeepsLostRecords(nights, keep, mutation)
+        select nights;
+
+    private static bool KeepsLostRecords(string nights, int keep, TargetMutation mutation)
+    {
+        var (target, records) = (new List<(string Name, Manifest Backup)>(), 1024);
+        foreach (var (day, night) in nights.Index())
+        {
+            records = night == 'w' ? records + 100 : records / 2;
+            var backup = ManifestOf(Records.Owner, mutation == TargetMutation.RecordsNotCounted ? 1 : records);
+            var hints = backup.Parts[0] with { Sources = mutation == TargetMutation.HintsCounted ? ["a replica"] : [] };
+            AddAndPrune(target, day, night == 'h' ? backup with { Parts = [hints, .. backup.Parts] } : backup, keep);
+            var losses = Enumerable.Range(0, day + 1).Where(past => nights[past] != 'w' && day - past < 7);
+            if (!losses.All(loss => target.Exists(b => b.Name == $"{loss - 1}"))) return false;
+        }
+        return true;
+    }
+
+    private static void AddAndPrune(List<(string Name, Manifest Backup)> target, int day, Manifest backup, int keep)
+    {
+        var now = DateTimeOffset.UnixEpoch.AddDays(day);
+        target.Add(($"{day}", backup with { Taken = now }));
+        var surplus = OldBackups.Surplus(target, Records.Owner, keep, Shrinkage.Recent(target, now));
+        target.RemoveAll(b => surplus.Contains(b.Name));
     }
 
     private static IEnumerable<string> Violations(int keep, TargetMutation mutation) => Enumerable.Range(0, 1 << (2 * Steps))
@@ -86,7 +149,7 @@ public sealed class SuccessorTests
 
     private static Manifest ManifestOf(Lineage cluster, int records) => new(
         Manifest.CurrentForm, cluster.Cluster, DateTimeOffset.UnixEpoch, 1, BucketOptions.Default,
-        new Dictionary<string, BucketOptions>(), [], [], MayLackWrites: false, [new(0, "", records, records, [])])
+        new Dictionary<string, BucketOptions>(), [], [], MayLackWrites: false, [new(0, "", records, records, ["a replica"])])
     {
         Founding = cluster.Founding,
         FormerFoundings = cluster.Former,

@@ -46,4 +46,10 @@ public enum TargetMutation
 
     /// <summary>Manifests do not say that they follow a possible loss.</summary>
     LossesNotStored,
+
+    /// <summary>Manifests all count the same number of records, so that no backup seems to shrink.</summary>
+    RecordsNotCounted,
+
+    /// <summary>Manifests do not tell the parts of hints from those of replicas.</summary>
+    HintsCounted,
 }
