@@ -31,6 +31,7 @@ internal sealed class NodeGauges : IDisposable
         _meter.CreateObservableCounter(
             "dynamo.store.io_errors", () => engine.Disk.IoErrors, "{error}", "Reads, commits and compactions that the disk failed.");
         Show("dynamo.store.compaction_debt", "By", "Bytes left to compact.", () => engine.Disk.CompactionDebtBytes);
+        Show("dynamo.store.garbage", "By", "Overwritten and deleted records in blob files, at most.", () => engine.Disk.GarbageBytes);
         Show("dynamo.store.stalled", "{store}", "1 while writes wait for compaction.", () => engine.Disk.IsStalled ? 1 : 0);
         Show("dynamo.hints.held", "{hint}", "Hints stored for other nodes.", () => engine.Figures.Hints);
         Show("dynamo.hints.size", "By", "Size of the stored hints.", () => engine.Figures.HintBytes);

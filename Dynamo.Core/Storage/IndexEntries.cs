@@ -55,6 +55,9 @@ public readonly record struct DiskStats(long UsedBytes, long FreeBytes, long Com
 
     /// <summary>Reads, commits and compactions that the disk has failed since the store was opened.</summary>
     public long IoErrors { get; init; }
+
+    /// <summary>An upper estimate of the overwritten and deleted records in blob files.</summary>
+    internal long GarbageBytes { get; init; }
 }
 
 /// <param name="Reason">For the operator; null while there is enough room.</param>

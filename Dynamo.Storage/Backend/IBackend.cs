@@ -61,6 +61,9 @@ internal interface IRowReader : IDisposable
 /// <summary>A key-value engine beneath the store: any thread reads, one thread at a time writes.</summary>
 internal interface IBackend : IRowReader
 {
+    /// <summary>Records of this size or more may be kept in blob files.</summary>
+    const int MinBlobBytes = 4096;
+
     DiskStats Stats => default;
 
     /// <inheritdoc cref="IStorageEngine.Warning"/>
@@ -101,11 +104,12 @@ internal interface IBackend : IRowReader
     {
     }
 
-    /// <summary>Whether the blob files need <see cref="CollectGarbage"/>.</summary>
-    bool IsCollectionDue(long spareBytes) => false;
+    /// <summary>Estimates the garbage of the blob files, and throttles writes by its backlog until the next call.</summary>
+    /// <param name="replacedBytes">The large records that writes have replaced since all records were last compacted.</param>
+    BlobGarbage CheckGarbage(long replacedBytes, long spareBytes) => default;
 
-    /// <summary>Moves the live records out of the oldest blob files. May run beside reads and writes.</summary>
-    void CollectGarbage(long spareBytes)
+    /// <summary>Compacts all records, as the step says. May run beside reads and writes.</summary>
+    void CollectGarbage(GarbageStep step, long spareBytes)
     {
     }
 

@@ -145,12 +145,13 @@ internal sealed class DiskBackend(DataFolder folder, FileStream folderLock, IBac
     // Takes effect with the next write, which can report a failure of the disk.
     public void EnableBlobFiles() => _mayUseBlobs = options.Engine == "rocksdb";
 
-    public bool IsCollectionDue(long spareBytes) => _backend?.IsCollectionDue(spareBytes) == true;
+    public BlobGarbage CheckGarbage(long replacedBytes, long spareBytes) =>
+        _backend?.CheckGarbage(replacedBytes, spareBytes) ?? default;
 
-    public void CollectGarbage(long spareBytes)
+    public void CollectGarbage(GarbageStep step, long spareBytes)
     {
         using var use = Use();
-        if (!_closing.IsCancellationRequested) use.Backend.CollectGarbage(spareBytes);
+        if (!_closing.IsCancellationRequested) use.Backend.CollectGarbage(step, spareBytes);
     }
 
     // On a full disk, the space that compactions return comes before latency.

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Dynamo.Storage.Backend;
 
 namespace Dynamo.Storage.RocksDb;
 
@@ -17,6 +18,7 @@ internal sealed partial record BlobFiles(IReadOnlyList<BlobFile> Files, long Tab
 {
     private const long MinGarbageBytes = 32 << 20;
     private const int MinFilesToMerge = 1000;
+    private const int MaxBacklog = 8;
 
     public static BlobFiles None { get; } = new([], 0);
 
@@ -45,15 +47,30 @@ internal sealed partial record BlobFiles(IReadOnlyList<BlobFile> Files, long Tab
     }
 
     /// <summary>Garbage may reach a third of the live data, and less on a disk that is filling up.</summary>
+    /// <param name="replacedBytes">
+    /// The large records that writes have replaced since all records were last compacted. Some may be compressed, never
+    /// have been flushed or have been found already, so this number alone never makes a pass move live records.
+    /// </param>
     /// <param name="spareBytes">Free disk space beyond the reserve.</param>
     /// <param name="fileBytes">The size of a full file.</param>
-    public bool IsCollectionDue(long spareBytes, long fileBytes)
+    public BlobGarbage Garbage(long replacedBytes, long spareBytes, long fileBytes)
     {
-        var garbage = Files.Sum(file => file.GarbageBytes);
-        var live = Bytes - garbage + TableBytes;
-        return garbage > Math.Max(live / 50, Math.Min(spareBytes, Math.Max(MinGarbageBytes, live / 3)))
-            // A flush makes a file even for one large record, and each file takes a descriptor.
-            || Files.Count > MinFilesToMerge + (8 * live / fileBytes);
+        var found = Files.Sum(file => file.GarbageBytes);
+        var hidden = Math.Min(replacedBytes, Bytes - found);
+        var garbage = found + hidden;
+        var room = Math.Max(spareBytes, LiveBytes(garbage) / 50);
+        var backlog = (int)Math.Clamp((2.0 * garbage / Math.Max(room, MinGarbageBytes)) - 2, 0, MaxBacklog);
+        // A flush makes a file even for one large record, and each file takes a descriptor.
+        if (found > Limit(found) || Files.Count > MinFilesToMerge + (8 * LiveBytes(found) / fileBytes))
+            return new(garbage, GarbageStep.Collect, backlog);
+        // Each search rewrites all table files, so it waits for a quarter of the limit.
+        var isSearchDue = garbage > Limit(garbage) && hidden > Limit(garbage) / 4;
+        return isSearchDue ? new(garbage, GarbageStep.Find, backlog) : new(garbage, GarbageStep.None, Backlog: 0);
+
+        long LiveBytes(long dead) => Bytes - dead + TableBytes;
+
+        long Limit(long dead) =>
+            Math.Max(LiveBytes(dead) / 50, Math.Min(spareBytes, Math.Max(MinGarbageBytes, LiveBytes(dead) / 3)));
     }
 
     /// <summary>The number of oldest files that one pass empties. Their live records are on disk twice meanwhile.</summary>

@@ -20,6 +20,7 @@ internal sealed unsafe partial class RocksDbBackend
     private volatile BlobFiles? _blobs;
     private long _blobsVersion;
     private long _recordFileBytes;
+    private int _garbageBacklog;
     private volatile bool _hasDamagedBlob;
 
     // The failures of one record, and none of a file's header or footer.
@@ -31,10 +32,18 @@ internal sealed unsafe partial class RocksDbBackend
 
     public void EnableBlobFiles() => SetOption(Records, "enable_blob_files", "true");
 
-    public bool IsCollectionDue(long spareBytes) =>
-        _mode == CompactionMode.Automatic && ListBlobs().IsCollectionDue(spareBytes, _memory.TableFileBytes);
+    public BlobGarbage CheckGarbage(long replacedBytes, long spareBytes)
+    {
+        var garbage = ListBlobs().Garbage(replacedBytes, spareBytes, _memory.TableFileBytes);
+        _garbageBacklog = garbage.Backlog;
+        return _mode == CompactionMode.Automatic ? garbage : garbage with { Step = GarbageStep.None };
+    }
 
-    public void CollectGarbage(long spareBytes) => TryCollect(newest: long.MaxValue, spareBytes);
+    public void CollectGarbage(GarbageStep step, long spareBytes)
+    {
+        if (step == GarbageStep.Collect) TryCollect(newest: long.MaxValue, spareBytes);
+        else CompactFamilies([Records]);
+    }
 
     /// <returns>Whether the pass has removed a file.</returns>
     private bool TryCollect(long newest, long spareBytes)

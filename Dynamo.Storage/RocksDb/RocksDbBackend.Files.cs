@@ -68,7 +68,7 @@ internal sealed unsafe partial class RocksDbBackend
         var usualBytes = _memory.WriteBufferBytes / 3 * 16;
         Pacer.Share = requestsPerSecond == 0 ? 1 : CompactionPacer.ShareFor(
             requestsPerSecond / _memory.Processors,
-            _families.Max(Level0Files),
+            _families.Max(Backlog),
             Stats.CompactionDebtBytes - usualBytes,
             _families.Sum(family => Property(family, "live-sst-files-size")) + usualBytes);
     }
@@ -141,9 +141,11 @@ internal sealed unsafe partial class RocksDbBackend
         (nint)(delegate* unmanaged<nint, int, nint, nint, nint, nint, nint, nint, byte*, byte>)&CompactionPacer.Filter,
         (nint)(delegate* unmanaged<nint, byte*>)&CompactionPacer.Name);
 
-    // RocksDB has this property only as text.
-    private long Level0Files(nint family) =>
-        long.Parse(TextProperty(family, "num-files-at-level0"), CultureInfo.InvariantCulture);
+    // In files of level 0. Garbage that is about to fill the disk counts like files beyond their limit.
+    private long Backlog(nint family) => Math.Max(
+        // RocksDB has this property only as text.
+        long.Parse(TextProperty(family, "num-files-at-level0"), CultureInfo.InvariantCulture),
+        family == Records && _garbageBacklog > 0 ? CompactionPacer.MaxLevel0Files + _garbageBacklog : 0);
 
     private void Flush(Table table)
     {

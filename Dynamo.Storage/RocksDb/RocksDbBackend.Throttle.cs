@@ -43,7 +43,7 @@ internal sealed partial class RocksDbBackend
         return _throttles[(int)table].MustWait(
             (double)Property(family, "cur-size-active-mem-table") / RocksDbOptions.MemtableBytes(table, _memory),
             isFlushing: Property(family, "num-immutable-mem-table") > 0,
-            _mode == CompactionMode.Automatic ? Level0Files(family) : 0,
+            _mode == CompactionMode.Automatic ? Backlog(family) : 0,
             Stopwatch.GetElapsedTime(_openedAt));
     }
 }

@@ -71,7 +71,7 @@ internal static class RocksDbOptions
             $"level0_file_num_compaction_trigger={(table is Table.Records or Table.Summaries or Table.Names ? 8 : 4)}",
             $"compression={(hasValues ? "kLZ4Compression" : "kNoCompression")}",
             // Without effect until blob files are enabled.
-            $"min_blob_size=4096;blob_file_size={fileBytes};blob_compression_type=kLZ4Compression",
+            $"min_blob_size={IBackend.MinBlobBytes};blob_file_size={fileBytes};blob_compression_type=kLZ4Compression",
             $"memtable_prefix_bloom_size_ratio={(hasPointReads ? "0.02" : "0")}",
             "memtable_whole_key_filtering=true",
             // Queues are read from their head, across all the rows that were deleted there.

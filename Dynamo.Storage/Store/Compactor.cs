@@ -5,7 +5,7 @@ namespace Dynamo.Storage.Store;
 
 /// <summary>
 /// Runs full compactions and collections of blob files, one at a time. A back end compacts as it is written to, but
-/// deletes are small writes: they would leave the deleted values on disk for long.
+/// deletes, and the pointers to large records, are small writes: they would leave the former values on disk for long.
 /// </summary>
 internal sealed class Compactor(IBackend backend, GroupCommit writer, Action<string> log)
 {
@@ -17,6 +17,12 @@ internal sealed class Compactor(IBackend backend, GroupCommit writer, Action<str
 
     // The value of FreedBytes, which only grows, when the last compaction began.
     private long _attempted = writer.State.CompactedBytes;
+
+    // The value of ReplacedBytes, which only grows, when the last finished compaction of all records began.
+    private long _found = writer.State.FoundBytes;
+
+    /// <summary>See <see cref="DiskStats.GarbageBytes"/>. As of the last <see cref="CompactIfDue"/>.</summary>
+    public long GarbageBytes { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     private long SpareBytes => backend.Space.SpareBytes;
 
@@ -37,9 +43,14 @@ internal sealed class Compactor(IBackend backend, GroupCommit writer, Action<str
         lock (_lock)
         {
             _attempted = Math.Min(_attempted, state.FreedBytes);
-            if (!_running.IsCompleted || writer.Failure is not null) return;
+            _found = Math.Min(_found, state.ReplacedBytes);
+            if (writer.Failure is not null) return;
+            var garbage = backend.CheckGarbage(state.ReplacedBytes - _found, SpareBytes);
+            GarbageBytes = garbage.Bytes;
+            if (!_running.IsCompleted) return;
             if (state.FreedBytes - _attempted >= threshold) _ = CompactAsync();
-            else if (backend.IsCollectionDue(SpareBytes)) _ = RunInTurnAsync(() => backend.CollectGarbage(SpareBytes));
+            else if (garbage.Step != GarbageStep.None)
+                _ = RunInTurnAsync(() => backend.CollectGarbage(garbage.Step, SpareBytes));
         }
     }
 
@@ -63,9 +74,12 @@ internal sealed class Compactor(IBackend backend, GroupCommit writer, Action<str
 
     private void Run(Action compact)
     {
+        var replaced = writer.State.ReplacedBytes;
         try
         {
             compact();
+            lock (_lock) _found = replaced;
+            writer.Queue.Add(new CommitJob([]) { Exclusive = transaction => transaction.State.FoundBytes = replaced });
         }
         catch (StoreException e)
         {

@@ -71,7 +71,7 @@ public class ReplicaStore : IStorageEngine
 
     public long Tombstones => _writer.State.Tombstones;
 
-    public DiskStats Disk => _backend.Stats;
+    public DiskStats Disk => _backend.Stats with { GarbageBytes = _compactor.GarbageBytes };
 
     public TimeSpan CommitDelay => _backend.CommitDelay;
 

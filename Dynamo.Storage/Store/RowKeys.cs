@@ -23,6 +23,7 @@ internal static class RowKeys
     public static readonly byte[] FormerIds = "i"u8.ToArray();
     public static readonly byte[] Items = "t"u8.ToArray();
     public static readonly byte[] SetAsideBytes = "a"u8.ToArray();
+    public static readonly byte[] ReplacedBytes = "r"u8.ToArray();
     public static readonly byte[] Feeds = "f"u8.ToArray();
     public static readonly byte[] TreeCheckpoint = "c"u8.ToArray();
 

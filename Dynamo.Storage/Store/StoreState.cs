@@ -15,6 +15,9 @@ internal sealed record StoreState(StoreOwner Owner)
 {
     private const int MaxFormerIds = 64;
 
+    // Releases before 0.10.0 did not count, so any record in their blob files may have been replaced.
+    private const long UncountedBytes = 1L << 50;
+
     private static readonly ImmutableSortedDictionary<string, FeedIndex> NoFeeds =
         ImmutableSortedDictionary.Create<string, FeedIndex>(StringComparer.Ordinal);
 
@@ -36,11 +39,17 @@ internal sealed record StoreState(StoreOwner Owner)
     /// <summary>Records that hold only tombstones.</summary>
     public long Tombstones { get; set; }
 
-    /// <summary>Bytes that deletes, expiry and handoff have freed since the store was created.</summary>
+    /// <summary>Bytes that deletes, expiry, handoff and much smaller values have freed since the store was created.</summary>
     public long FreedBytes { get; set; }
 
     /// <summary>The part of <see cref="FreedBytes"/> that full compactions have returned to the disk.</summary>
     public long CompactedBytes { get; set; }
+
+    /// <summary>Bytes of large records that were overwritten or deleted. In a row that 0.9.0 ignores.</summary>
+    public long ReplacedBytes { get; set; }
+
+    /// <summary>The part of <see cref="ReplacedBytes"/> that compactions of all records have met. In the same row.</summary>
+    public long FoundBytes { get; set; }
 
     /// <summary>The number of hints for each owner.</summary>
     public ImmutableSortedDictionary<NodeId, long> Hints { get; set; } = ImmutableSortedDictionary<NodeId, long>.Empty;
@@ -95,6 +104,9 @@ internal sealed record StoreState(StoreOwner Owner)
             Gaps = rows.Get(Table.Meta, RowKeys.Gaps) is { } gaps ? StoreGaps.Read(new ByteReader(gaps)) : StoreGaps.None,
         };
         while (!from.AtEnd) state.Hints = state.Hints.Add(new NodeId(from.Text()), from.Count());
+        var replaced = new ByteReader(rows.Get(Table.Meta, RowKeys.ReplacedBytes));
+        state.ReplacedBytes = replaced.AtEnd ? UncountedBytes : replaced.Count();
+        state.FoundBytes = replaced.AtEnd ? 0 : replaced.Count();
         for (var ids = new ByteReader(rows.Get(Table.Meta, RowKeys.FormerIds) ?? []); !ids.AtEnd;)
             state.FormerIds = state.FormerIds.Add(new StoreId(ids.Fixed64()));
         for (var feeds = new ByteReader(rows.Get(Table.Meta, RowKeys.Feeds) ?? []); !feeds.AtEnd;)
@@ -144,6 +156,12 @@ internal sealed record StoreState(StoreOwner Owner)
         {
             to.Count(SetAsideBytes);
             batch.Put(Table.Meta, RowKeys.SetAsideBytes);
+        }
+        if (ReplacedBytes != stored?.ReplacedBytes || FoundBytes != stored.FoundBytes)
+        {
+            to.Count(ReplacedBytes);
+            to.Count(FoundBytes);
+            batch.Put(Table.Meta, RowKeys.ReplacedBytes);
         }
         if (!FormerIds.IsEmpty && FormerIds != stored?.FormerIds)
         {

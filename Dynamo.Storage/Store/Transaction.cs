@@ -227,12 +227,13 @@ internal sealed class Transaction(IBackend rows, RecordCache? cache, StoreOption
         RequeueByCommit(key, before, after);
         if (before.Digest != after.Digest) _changes.Add(RecordChange.Of(key, before.Digest ^ after.Digest));
         if (cache is not null) _written.Add((key, after.Digest, row));
+        if (before.Bytes >= IBackend.MinBlobBytes) State.ReplacedBytes += before.Bytes;
 
         var tombstones = Math.Sign(after.DeletedAt) - Math.Sign(before.DeletedAt);
         if (keys == 0 && bytes == 0 && tombstones == 0) return;
         State.Figures = State.Figures with { Keys = State.Figures.Keys + keys, Bytes = State.Figures.Bytes + bytes };
         State.Tombstones += tombstones;
-        if (after.LiveUntilMs == 0) State.FreedBytes += Math.Max(0, -bytes);
+        if (after.LiveUntilMs == 0 || after.Bytes < before.Bytes / 2) State.FreedBytes += Math.Max(0, -bytes);
         ref var bucket = ref CollectionsMarshal.GetValueRefOrAddDefault(_buckets, key.Bucket, out _);
         bucket = (bucket.Keys + keys - tombstones, bucket.Bytes + bytes);
     }

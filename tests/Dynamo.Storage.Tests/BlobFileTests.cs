@@ -3,6 +3,7 @@ using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Storage.Backend;
 using Dynamo.Storage.Legacy;
 using Dynamo.Storage.RocksDb;
 using Dynamo.Storage.Tests.Sweep;
@@ -32,13 +33,28 @@ public sealed class BlobFileTests : IDisposable
     [InlineData(100, 1, 0, -10, false)] // Too little to gain, even on a full disk.
     [InlineData(1, 30, 0, 100_000, false)] // A small store.
     public void A_collection_is_due_when_it_pays(int files, int garbageMiB, int tableMiB, int spareMiB, bool isDue) =>
-        Assert.Equal(isDue, Listing(files, 64 * MiB, garbageMiB, tableMiB).IsCollectionDue(spareMiB * MiB, 64 * MiB));
+        Assert.Equal(isDue, IsCollectionDue(Listing(files, 64 * MiB, garbageMiB, tableMiB), spareMiB));
+
+    [Theory]
+    [InlineData(0, 1500, 100_000, "None 0")] // Under a third of the live data.
+    [InlineData(0, 1700, 100_000, "Find 0")]
+    [InlineData(0, 1_000_000, 100_000, "Find 0")] // The count of a hot key moves no record.
+    [InlineData(15, 200, 100_000, "None 0")] // Too little to rewrite the table files for.
+    [InlineData(15, 500, 100_000, "Find 0")]
+    [InlineData(0, 500, 400, "Find 0")] // The disk is filling up,
+    [InlineData(0, 1200, 400, "Find 4")] // and writes slow down.
+    [InlineData(12, 0, -10, "Collect 8")]
+    public void Replaced_records_count_before_a_compaction_finds_them(int foundMiB, int replacedMiB, int spareMiB, string due)
+    {
+        var garbage = Listing(100, 64 * MiB, foundMiB, 0).Garbage(replacedMiB * MiB, spareMiB * MiB, 64 * MiB);
+        Assert.Equal(due, $"{garbage.Step} {garbage.Backlog}");
+    }
 
     [Theory]
     [InlineData(900, false)]
     [InlineData(1100, true)]
     public void Many_tiny_files_are_merged(int files, bool isDue) =>
-        Assert.Equal(isDue, Listing(files, 5000, 0, 64).IsCollectionDue(100_000 * MiB, 64 * MiB));
+        Assert.Equal(isDue, IsCollectionDue(Listing(files, 5000, 0, 64), 100_000));
 
     [Theory]
     [InlineData(100, 320, 10, 100_000, 10)] // The reserved space.
@@ -200,6 +216,9 @@ public sealed class BlobFileTests : IDisposable
         on.Reopen();
         return on;
     }
+
+    private static bool IsCollectionDue(BlobFiles blobs, int spareMiB) =>
+        blobs.Garbage(replacedBytes: 0, spareMiB * MiB, 64 * MiB).Step == GarbageStep.Collect;
 
     private static BlobFiles Listing(int files, long bytes, int garbageMiB, int tableMiB) =>
         new([.. Enumerable.Range(1, files).Select(number => new BlobFile(number, bytes, garbageMiB * MiB))], tableMiB * MiB);
