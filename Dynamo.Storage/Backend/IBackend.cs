@@ -138,6 +138,9 @@ internal interface IBackend : IRowReader
     {
     }
 
+    /// <summary>Searches the files for damage that can be undone without a loss. Changes nothing.</summary>
+    IReadOnlyList<FilePatch> FindPatches() => [];
+
     /// <returns>Null: the damage is not confined to a file that can be dropped.</returns>
     DamagedRange? Locate(StoreException damage) => null;
 

@@ -54,6 +54,19 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
         ? new SqliteBackend(path, isReadOnly: mode != OpenMode.Writable)
         : new RocksDbBackend(path, memory with { DiskBytes = Space.TotalBytes }, mode);
 
+    /// <summary>Undoes the damage that costs no record. Call before a copy, which would skip those records.</summary>
+    /// <returns>Whether a file was changed.</returns>
+    public bool Patch(IBackend backend, Action<string> log)
+    {
+        var patches = backend.FindPatches();
+        foreach (var patch in patches)
+        {
+            patch.Apply(path);
+            log($"the footer of {At(patch.Name)} was damaged, and is written again: check the disk");
+        }
+        return patches.Count > 0;
+    }
+
     /// <exception cref="StoreException">Another process holds the lock.</exception>
     public FileStream Lock(string name)
     {

@@ -23,6 +23,7 @@ internal sealed class FaultMonitor(DataFolder folder, StoreOptions options)
     private Action<IRowReader>? _damagedRead;
     private StoreException? _readError;
     private StoreException? _damage;
+    private StoreException? _unpatchedDamage;
     private bool _hasRewriteFailed;
     private (string? Reason, TimeSpan RetryAt) _failedRebuild;
     private (TimeSpan Length, TimeSpan End) _pause;
@@ -126,7 +127,15 @@ internal sealed class FaultMonitor(DataFolder folder, StoreOptions options)
         {
             NoteFailure(e);
         }
+        if (_damage is not null && _damage != _unpatchedDamage) Patch(backend);
         if (_damage is { } damage) yield return (KindOf(backend, damage), damage);
+    }
+
+    // An error names no blob file, so any damage starts a search of all. The next read reports any damage that is left.
+    private void Patch(IBackend backend)
+    {
+        if (folder.Patch(backend, options.Log)) (_damage, _hasRewriteFailed) = (null, false);
+        _unpatchedDamage = _damage;
     }
 
     private Finding KindOf(IBackend backend, StoreException damage) =>

@@ -60,7 +60,10 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
                     opened = null;
                     return (backend, source!.State.Commits);
                 case RecoveryStep.Create: Create(); break;
-                case RecoveryStep.Convert: builder.Copy(source!, ConversionOf(source!)); break;
+                case RecoveryStep.Convert:
+                    if (opened is IBackend former) folder.Patch(former, options.Log);
+                    builder.Copy(source!, ConversionOf(source!));
+                    break;
                 case RecoveryStep.Salvage:
                     Interlocked.Exchange(ref opened, null)?.Dispose();
                     Salvage();
@@ -130,6 +133,7 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
     private void Salvage()
     {
         using var backend = folder.OpenBackend(folder.Engine!, OpenMode.Salvage);
+        folder.Patch(backend, options.Log);
         new StoreBuilder(folder, options) { IsSalvage = true }
             .Copy(SourceOf(backend), $"salvaging the store {folder.Path}, which is marked as a copy");
     }

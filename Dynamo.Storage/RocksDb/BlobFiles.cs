@@ -8,6 +8,9 @@ namespace Dynamo.Storage.RocksDb;
 /// <param name="GarbageBytes">Records that compactions have found overwritten or deleted.</param>
 internal readonly record struct BlobFile(long Number, long Bytes, long GarbageBytes)
 {
+    /// <summary>Includes the garbage.</summary>
+    public long Records { get; init; }
+
     public string Name => $"{Number:D6}.blob";
 }
 
@@ -31,7 +34,8 @@ internal sealed partial record BlobFiles(IReadOnlyList<BlobFile> Files, long Tab
     public long NewestWithGarbage => Files.LastOrDefault(file => file.GarbageBytes > 0).Number;
 
     [GeneratedRegex(
-        @"^blob_file_number: (?<number>\d+) .*? total_blob_bytes: (?<bytes>\d+) .*? garbage_blob_bytes: (?<garbage>\d+)",
+        @"^blob_file_number: (?<number>\d+) total_blob_count: (?<records>\d+) total_blob_bytes: (?<bytes>\d+) "
+        + @".*? garbage_blob_bytes: (?<garbage>\d+)",
         RegexOptions.Multiline,
         -1)]
     private static partial Regex Line { get; }
@@ -39,8 +43,8 @@ internal sealed partial record BlobFiles(IReadOnlyList<BlobFile> Files, long Tab
     /// <param name="listing">The property rocksdb.sstables: the C API has no other list of blob files.</param>
     public static BlobFiles Parse(string listing, long tableBytes)
     {
-        var files = Line.Matches(listing)
-            .Select(line => new BlobFile(Field(line, "number"), Field(line, "bytes"), Field(line, "garbage")));
+        var files = Line.Matches(listing).Select(line =>
+            new BlobFile(Field(line, "number"), Field(line, "bytes"), Field(line, "garbage")) { Records = Field(line, "records") });
         return new([.. files], tableBytes);
 
         static long Field(Match line, string name) => long.Parse(line.Groups[name].Value, CultureInfo.InvariantCulture);

@@ -22,6 +22,7 @@ internal sealed unsafe partial class RocksDbBackend
     private long _recordFileBytes;
     private int _garbageBacklog;
     private volatile bool _hasDamagedBlob;
+    private bool _hasDroppedOneBlob;
 
     // The failures of one record, and none of a file's header or footer.
     [GeneratedRegex(
@@ -44,6 +45,9 @@ internal sealed unsafe partial class RocksDbBackend
         if (step == GarbageStep.Collect) TryCollect(newest: long.MaxValue, spareBytes);
         else CompactFamilies([Records]);
     }
+
+    public IReadOnlyList<FilePatch> FindPatches() =>
+        [.. ListBlobs().Files.Select(blob => BlobFooter.PatchFor(_folder, blob)).OfType<FilePatch>()];
 
     /// <returns>Whether the pass has removed a file.</returns>
     private bool TryCollect(long newest, long spareBytes)
@@ -91,10 +95,13 @@ internal sealed unsafe partial class RocksDbBackend
     }
 
     // The status names neither the file nor the key. Only a failed get knows the key.
-    private static DamagedRange? LocateBlob(StoreException damage)
+    // A second bad record starts a search of all, because a damaged extent may hold thousands.
+    private DamagedRange? LocateBlob(StoreException damage)
     {
         if (!DamagedBlob.IsMatch(damage.Message)) return null;
-        var (first, last) = damage.Row is { } row ? (row, row) : (new byte[sizeof(long)], BitConverter.GetBytes(-1L));
+        var (first, last) = damage.Row is { } row && !_hasDroppedOneBlob
+            ? (row, row)
+            : (new byte[sizeof(long)], BitConverter.GetBytes(-1L));
         return new DamagedRange("a blob file", Table.Records, first, last, Bytes: 0) { KeepsFile = true };
     }
 

@@ -89,6 +89,7 @@ internal sealed unsafe partial class RocksDbBackend
     // With compactions off, the rewritten rows are in memory or in level 0, where no file is dropped.
     public void EndRewrite(DamagedRange range, StoreException? failure)
     {
+        if (range.KeepsFile) _hasDroppedOneBlob = range.First.SequenceEqual(range.Last);
         if (failure is not null || range.KeepsFile) return;
         Flush(range.Table);
         nint error = 0;

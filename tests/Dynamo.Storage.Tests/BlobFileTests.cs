@@ -166,6 +166,70 @@ public sealed class BlobFileTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(1, true)] // The checksum.
+    [InlineData(28, false)] // The number of records.
+    [InlineData(32, true)] // The magic number.
+    public async Task A_flipped_bit_in_a_footer_costs_no_record_and_stops_no_write(int bytesFromEnd, bool isFoundByGet)
+    {
+        await FillAsync();
+        var intact = await FlipFooterAsync(bytesFromEnd);
+        var path = Blobs.Single().FullName;
+        using var on = new SteppedStore("rocksdb", _folder.Data);
+        on.Reopen();
+        var id = on.Store.Store;
+
+        if (isFoundByGet)
+        {
+            Assert.Throws<StoreException>(() => on.Store.Read(KeyOf(7)));
+        }
+        else
+        {
+            // Garbage makes the compaction move the file's records.
+            await on.Store.DropRangeAsync(KeyOf(7).Key.Token, KeyOf(7).Key.Token, on.Store.Digest(KeyOf(7)));
+            await Assert.ThrowsAsync<StoreException>(on.Store.CompactAsync);
+            await PutAsync(on.Store, [7]);
+        }
+        on.CheckHealth();
+
+        Assert.Equal(intact, await File.ReadAllBytesAsync(path));
+        Assert.Empty(Missing(on.Store));
+        Assert.Equal((id, null, true), (on.Store.Store, on.Store.Warning, on.Store.Gaps.IsEmpty));
+        Assert.Contains("was damaged, and is written again", Assert.Single(on.Log, line => line.Contains("footer of")));
+    }
+
+    [Fact]
+    public async Task Behind_a_damaged_footer_each_record_is_judged_by_its_own_checksum()
+    {
+        await FillAsync();
+        var bytes = await File.ReadAllBytesAsync(Blobs.Single().FullName);
+        bytes.AsSpan(^(10 * ValueBytes)).Clear();
+        await File.WriteAllBytesAsync(Blobs.Single().FullName, bytes);
+        using var on = new SteppedStore("rocksdb", _folder.Data);
+        on.Reopen();
+
+        // The footer, the first bad record, and all others.
+        for (var round = 0; round < 3; round++)
+        {
+            Assert.Throws<StoreException>(() => Missing(on.Store).Count());
+            on.CheckHealth();
+        }
+
+        Assert.Equal(10, Missing(on.Store).Count());
+    }
+
+    [Fact]
+    public async Task A_conversion_copies_the_records_behind_a_damaged_footer()
+    {
+        await FillAsync();
+        await FlipFooterAsync(bytesFromEnd: 1);
+        _folder.Engine = "sqlite";
+
+        using var store = _folder.Open();
+
+        Assert.Empty(Missing(store));
+    }
+
     [Fact]
     public async Task A_store_without_a_blob_file_is_refused_until_the_file_is_back()
     {
@@ -204,6 +268,16 @@ public sealed class BlobFileTests : IDisposable
         await store.CloseGapAsync(Workload.First, Workload.Last, store.Gaps.Generation);
         await PutAsync(store, Enumerable.Range(0, Keys));
         await store.CompactAsync();
+    }
+
+    /// <returns>The file's former content.</returns>
+    private async Task<byte[]> FlipFooterAsync(int bytesFromEnd)
+    {
+        var intact = await File.ReadAllBytesAsync(Blobs.Single().FullName);
+        byte[] damaged = [.. intact];
+        damaged[^bytesFromEnd] ^= 1;
+        await File.WriteAllBytesAsync(Blobs.Single().FullName, damaged);
+        return intact;
     }
 
     private async Task<SteppedStore> OpenWithBadRecordAsync(int key)
