@@ -15,7 +15,7 @@ namespace Dynamo.Hosting.Tests;
 
 /// <summary>A node of today starts on the store that a node of a released version left, and serves every key in it.</summary>
 [Trait("Level", "Gate")]
-public sealed class OldStoreTests : IDisposable
+public sealed partial class OldStoreTests : IDisposable
 {
     private const string Keys = "keys.txt";
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
@@ -46,6 +46,8 @@ public sealed class OldStoreTests : IDisposable
     [InlineData("b9e9239e/feed", "killed")]
     [InlineData("2eb76d04/feed", "stopped")]
     [InlineData("2eb76d04/feed", "killed")]
+    [InlineData("dab1e58a/feed", "stopped")]
+    [InlineData("dab1e58a/feed", "killed")]
     public async Task Items_and_a_feed_of_a_former_version_are_served_and_its_cursor_resumes(string kept, string store)
     {
         Versions.Unpack($"{kept}/{store}.tar.gz", _folder.At("n1/store.db"));
@@ -70,6 +72,7 @@ public sealed class OldStoreTests : IDisposable
     [InlineData("5a4d7f9f/links")]
     [InlineData("b9e9239e/links")]
     [InlineData("2eb76d04/links")]
+    [InlineData("dab1e58a/links")]
     public async Task Linked_data_centres_of_a_former_version_stay_linked_and_send_what_was_pending(string kept)
     {
         foreach (var site in (string[])["east", "west"]) Versions.Unpack($"{kept}/{site}.tar.gz", _folder.At($"{site}/store.db"));
@@ -91,6 +94,7 @@ public sealed class OldStoreTests : IDisposable
 
     [Theory]
     [InlineData("2eb76d04/index")]
+    [InlineData("dab1e58a/index")]
     public async Task An_index_of_a_former_version_serves_at_once_and_catches_up(string kept)
     {
         Versions.Unpack($"{kept}/stopped.tar.gz", _folder.At("n1/store.db"));
