@@ -40,12 +40,20 @@ public static class DynamoCodec
     /// <typeparam name="T">The type of the values.</typeparam>
     public static IDynamoCodec<T> Json<T>(JsonTypeInfo<T> type) => JsonCodec<T>.Of(type);
 
+    /// <summary>JSON by System.Text.Json, with exactly these options and no content type.</summary>
+    /// <param name="options">Become read-only. Reuse one instance, since each new one is slow at first.</param>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    [RequiresUnreferencedCode(UsesReflection)]
+    [RequiresDynamicCode(UsesReflection)]
+    public static IDynamoCodec<T> Json<T>(JsonSerializerOptions options) =>
+        Json((JsonTypeInfo<T>)ReadOnly(options).GetTypeInfo(typeof(T)));
+
     /// <summary>JSON that is shared with other languages: camelCase names, stored as application/json.</summary>
     /// <remarks>
     /// Reads accept names in any case, and numbers in quotes. No field is dropped or invented silently: an unknown field
     /// is kept if its type has a [JsonExtensionData] property, and fails the read otherwise. A read also fails if the
-    /// document lacks a constructor parameter that has no default value. Reads fill private setters and get-only
-    /// collections, and a write that would lose a member throws <see cref="NotSupportedException"/>.
+    /// document lacks a constructor parameter that has no default value. Reads restore private setters and get-only
+    /// properties, and a write that a read would not restore throws <see cref="NotSupportedException"/>.
     /// </remarks>
     /// <typeparam name="T">The type of the values.</typeparam>
     [RequiresUnreferencedCode(UsesReflection)]
@@ -55,6 +63,23 @@ public static class DynamoCodec
     /// <inheritdoc cref="WebJson{T}()"/>
     /// <param name="type">From the source generator: <c>MyJsonContext.Default.Cart</c>. Its converters and naming policy apply.</param>
     public static IDynamoCodec<T> WebJson<T>(JsonTypeInfo<T> type) => JsonCodec<T>.Web(type.Options);
+
+    /// <inheritdoc cref="WebJson{T}()"/>
+    /// <param name="options">
+    /// Their converters and naming policy apply. They become read-only. Reuse one instance, since each new one is slow at first.
+    /// </param>
+    [RequiresUnreferencedCode(UsesReflection)]
+    [RequiresDynamicCode(UsesReflection)]
+    public static IDynamoCodec<T> WebJson<T>(JsonSerializerOptions options) => JsonCodec<T>.Web(ReadOnly(options));
+
+    [RequiresUnreferencedCode(UsesReflection)]
+    [RequiresDynamicCode(UsesReflection)]
+    private static JsonSerializerOptions ReadOnly(JsonSerializerOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        options.MakeReadOnly(populateMissingResolver: true);
+        return options;
+    }
 
     private sealed class TextCodec : IDynamoCodec<string>
     {

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -12,23 +11,18 @@ internal sealed class JsonCodec<T> : IDynamoCodec<T>
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonCodec<T>> WebCodecs = [];
     private static readonly ConditionalWeakTable<JsonTypeInfo<T>, JsonCodec<T>> PlainCodecs = [];
 
-    // The values that were read without some stored member, and why.
-    private static readonly ConditionalWeakTable<object, string> Partial = [];
-
-    private readonly JsonTypeInfo<T> _plain, _reading, _writing;
+    private readonly JsonTypeInfo<T> _writing, _reading;
+    private readonly JsonShapes? _shapes;
 
     private JsonCodec(JsonTypeInfo<T> type, string? contentType)
     {
-        (_plain, _reading, _writing, ContentType) = (type, type, type, contentType);
+        (_writing, _reading, ContentType) = (type, type, contentType);
         // A contract that the application has made by hand cannot be derived again.
-        if (type.Options.TypeInfoResolver is not { } resolver || !type.Options.TryGetTypeInfo(typeof(T), out var known)
+        if (type.Options.TypeInfoResolver is null || !type.Options.TryGetTypeInfo(typeof(T), out var known)
             || known != type)
             return;
-        _reading = With(JsonMembers.AddSetters);
-        _writing = With(contract => JsonLossCheck.AddTo(contract, type.Options, _reading.Options));
-
-        JsonTypeInfo<T> With(Action<JsonTypeInfo> modifier) =>
-            ContractOf(new(type.Options) { TypeInfoResolver = resolver.WithAddedModifier(modifier) });
+        _shapes = new(type.Options);
+        _reading = ContractOf(_shapes.Reading);
     }
 
     public string? ContentType { get; }
@@ -52,11 +46,13 @@ internal sealed class JsonCodec<T> : IDynamoCodec<T>
     });
 
     /// <exception cref="NotSupportedException">The write would lose data.</exception>
-    public ReadOnlyMemory<byte> Encode(T value) =>
-        value is not (null or ValueType) && Partial.TryGetValue(value, out var reason)
-        ? throw new NotSupportedException(
-            $"the write would lose a stored member that {typeof(T).Name} cannot take; change its type: {reason}")
-        : JsonSerializer.SerializeToUtf8Bytes(value, _writing);
+    public ReadOnlyMemory<byte> Encode(T value)
+    {
+        // Serialize first: the serializer limits the depth, and the check does not.
+        var json = JsonSerializer.SerializeToUtf8Bytes(value, _writing);
+        if (_shapes is not null) JsonLossCheck.Run(value, _shapes.Of(typeof(T)));
+        return json;
+    }
 
     public T Decode(ReadOnlyMemory<byte> bytes)
     {
@@ -64,9 +60,10 @@ internal sealed class JsonCodec<T> : IDynamoCodec<T>
         var json = bytes.Span is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : bytes.Span;
         try
         {
-            return Read(json) ?? throw new FormatException($"the value is null: expected JSON for {typeof(T).Name}");
+            return JsonSerializer.Deserialize(json, _reading)
+                ?? throw new FormatException($"the value is null: expected JSON for {typeof(T).Name}");
         }
-        catch (JsonException e)
+        catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException)
         {
             var advice = e.Message.Contains("could not be mapped", StringComparison.Ordinal)
                 ? " Add the property to that type, or a [JsonExtensionData] property that keeps unknown fields." : "";
@@ -78,21 +75,5 @@ internal sealed class JsonCodec<T> : IDynamoCodec<T>
     {
         options.MakeReadOnly();
         return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
-    }
-
-    private T? Read(ReadOnlySpan<byte> json)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(json, _reading);
-        }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            // Earlier releases skipped the members without a public setter, and such documents stay readable.
-            var value = JsonSerializer.Deserialize(json, _plain);
-            if (value is not null)
-                Partial.AddOrUpdate(value, (e is TargetInvocationException ? e.GetBaseException() : e).Message);
-            return value;
-        }
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Dynamo.Bench;
 using Dynamo.Bench.Access;
+using Dynamo.Bench.Codec;
 using Dynamo.Bench.Compare;
 using Dynamo.Bench.Disk;
 using Dynamo.Bench.Feed;
@@ -17,6 +18,7 @@ var root = new RootCommand("Measures the product beside bare RocksDB, etcd, and 
 {
     LargeCommand.Create(), CompareCommand.Create(), TailCommand.Create(), TailCommand.CreateChildCommand(),
     DiskCommand.Create(), RangesCommand.Create(), FeedCommand.Create(), SoakCommand.Create(), AccessCommand.Create(),
+    CodecCommand.Create(),
 };
 foreach (var part in ChildCommands.Create()) root.Add(part);
 

@@ -37,9 +37,9 @@ public sealed partial class JsonLossTests
                 ["a"] = new Fields { Count = 3 }
             }, "Fields.Count: make the field a property");
         AssertRefused(new Fields { Count = 3 }, "Fields.Count", DynamoCodec.Json(Contracts.Default.Fields));
-        AssertRefused<Item[]>([new Gift("tea", "for you")], "Gift.Card: add [JsonDerivedType");
-        AssertRefused(new Meter().Advance(), "Meter.Reading: a read cannot restore it");
-        AssertRefused(new Shelf().Put("tea"), "Shelf.Items: a read cannot restore it");
+        AssertRefused<Item[]>([new Gift("tea", "for you")], "Gift: add [JsonDerivedType");
+        AssertRefused(new Meter().Advance(), "Meter._turns: make the field a property");
+        AssertRefused(new Shelf().Put("tea"), "Shelf.Items cannot be read");
     }
 
     [Fact]
@@ -52,8 +52,10 @@ public sealed partial class JsonLossTests
     }
 
     [Fact]
-    public void A_document_whose_member_cannot_be_filled_is_read_but_not_written_back() =>
-        AssertRefused(DynamoCodec.WebJson<Shelf>().Decode("""{"items":["tea"]}"""u8.ToArray()), "$.items");
+    public void A_document_whose_member_cannot_be_filled_is_not_read() => Assert.Contains(
+        "Shelf.Items",
+        Assert.Throws<FormatException>(() => DynamoCodec.WebJson<Shelf>().Decode("""{"items":["tea"]}"""u8.ToArray())).Message,
+        StringComparison.Ordinal);
 
     private static string TextOf<T>(T value) => Encoding.UTF8.GetString(DynamoCodec.WebJson<T>().Encode(value).Span);
 
@@ -110,7 +112,7 @@ public sealed partial class JsonLossTests
         private static int s_clock;
         private int _turns;
 
-        public int Reading => _turns;
+        public int Reading => 10 * _turns;
 
         public int Now => Interlocked.Increment(ref s_clock) + _turns;
 
