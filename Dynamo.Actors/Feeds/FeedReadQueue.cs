@@ -5,9 +5,9 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Storage;
 using Dynamo.Actors.Telemetry;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Quorum;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
@@ -107,7 +107,7 @@ internal sealed class FeedReadQueue(DynamoSettings settings, MajorityReads major
                 + (step == ReplicaStep.Write ? "took a write" : $"are complete and respond to node {view.Self}"));
         }
         var (rules, nowMs) = (view.State.OptionsOf(request.Bucket, settings.Bucket).Quorum, clock.NowMs);
-        var majority = QuorumGroup.Majority(rules.N);
+        var majority = QuorumRules.Majority(rules.N);
         var hasSettledUpdates = majority >= UnsettledUpdates.Settling(rules) && view.State.Ring.IsSettled;
         var (states, room) = (ImmutableArray.CreateBuilder<FeedState>(), new ByteBudget(2 * PageRoom.MaxBytes));
         foreach (var read in reads.TakeWhile(read => read.IsSettled))

@@ -3,7 +3,6 @@ using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Quorum;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -84,7 +83,7 @@ internal sealed record FeedLayout(RingVersion Ring, ImmutableArray<int> Sizes, l
                 if (members.GetValueOrDefault(node) is not { } share || share.Layout != Id) continue;
                 if (share.Serves.Contains(partition) || (isJoint && share.Receives.Contains(partition))) had++;
             }
-            return (QuorumGroup.Majority(primaries.Length), had);
+            return (QuorumRules.Majority(primaries.Length), had);
         }
     }
 

@@ -1,3 +1,4 @@
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Quorum;
 
@@ -7,7 +8,7 @@ namespace Dynamo.Core.Links;
 internal static class OrderRules
 {
     /// <summary>An order on this many members survives the disk losses that a write survives, and any two such sets overlap.</summary>
-    public static int Quorum(int members, int defaultW) => Math.Min(members, Math.Max(defaultW, QuorumGroup.Majority(members)));
+    public static int Quorum(int members, int defaultW) => Math.Min(members, Math.Max(defaultW, QuorumRules.Majority(members)));
 
     /// <summary>Whether a state has every unlink and every list of sites that another has.</summary>
     public static bool HasOrdersOf(this LinkState links, LinkState other) =>

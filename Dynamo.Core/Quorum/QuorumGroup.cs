@@ -13,9 +13,7 @@ internal sealed record QuorumGroup(ImmutableArray<NodeId> Nodes, int Needed)
     /// <summary>A group that needs all of its nodes, if it has fewer than <paramref name="needed"/>.</summary>
     public static QuorumGroup Of(ImmutableArray<NodeId> nodes, int needed) => new(nodes, Math.Min(needed, nodes.Length));
 
-    public static int Majority(int of) => QuorumRules.Majority(of);
-
-    public static QuorumGroup MajorityOf(ImmutableArray<NodeId> nodes) => new(nodes, Majority(nodes.Length));
+    public static QuorumGroup MajorityOf(ImmutableArray<NodeId> nodes) => new(nodes, QuorumRules.Majority(nodes.Length));
 
     /// <param name="min">A lower bound for each group's <see cref="Needed"/>.</param>
     /// <returns>The first group that lacks responses; null: the joint quorum is met.</returns>

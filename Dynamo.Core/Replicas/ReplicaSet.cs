@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Quorum;
 using Dynamo.Core.Ring;
 
@@ -59,7 +60,7 @@ public readonly struct ReplicaSet
     /// hold it. Anti-entropy then brings it to the others.
     /// </summary>
     internal bool IsSafeWithout(IReadOnlyCollection<NodeId> refusers, int w) =>
-        QuorumGroup.Shortfall(Groups(Math.Max(w, QuorumGroup.Majority(Primaries.Length))), node => !refusers.Contains(node)) is null;
+        QuorumGroup.Shortfall(Groups(Math.Max(w, QuorumRules.Majority(Primaries.Length))), node => !refusers.Contains(node)) is null;
 
     /// <summary>The node holds the keys once the ring is settled.</summary>
     internal bool WillHold(NodeId node) => _ring.To.IsPrimary(node, Partition, MaxN);

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
-using Dynamo.Core.Quorum;
 
 namespace Dynamo.Core.Versioning;
 
@@ -15,7 +14,7 @@ internal static class UnsettledUpdates
     public const int Max = 64;
 
     /// <summary>The number of primaries with an update at which every read meets one of them.</summary>
-    public static int Settling(QuorumRules rules) => Math.Max(QuorumGroup.Majority(rules.N), rules.N - rules.R + 1);
+    public static int Settling(QuorumRules rules) => Math.Max(QuorumRules.Majority(rules.N), rules.N - rules.R + 1);
 
     /// <summary>Resent updates come first, then the newest of each tenure.</summary>
     public static ImmutableArray<UpdateLog.Entry> Of(VersionSet set, Func<Dot, bool> isSettled) =>
