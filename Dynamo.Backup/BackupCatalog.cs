@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
+using Dynamo.Client;
 using Dynamo.Core.Wire;
 
 namespace Dynamo.Backup;

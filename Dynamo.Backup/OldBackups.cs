@@ -1,5 +1,6 @@
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
+using Dynamo.Client;
 using Dynamo.Core.Backup;
 
 namespace Dynamo.Backup;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Nodes;
+using Dynamo.Client;
 using Dynamo.Core.Backup;
 
 namespace Dynamo.Backup;

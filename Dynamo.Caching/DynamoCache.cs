@@ -68,8 +68,8 @@ internal sealed class DynamoCache(IDynamoClient client, string bucket, TimeProvi
             var put = await WriteAsync(key, next, got.Context, conflicts < MaxConflicts, token).ConfigureAwait(false);
             if (put.IsDone) return;
             if (put.Error is DynamoConditionException) conflicts++;
-            else if (put.Error is not (DynamoUnavailableException or DynamoQuorumException)) throw put.Error;
-            else if (++failures == MaxFailures) throw put.Error;
+            else if (!Retry.IsTransient(put.Error) || ++failures == MaxFailures) throw put.Error;
+            else await new Retry(ClientClock.Of(client), token).BackOffAsync(failures).ConfigureAwait(false);
         }
     }
 

@@ -13,7 +13,7 @@ namespace Dynamo.Caching;
 /// </summary>
 internal sealed class DynamoKeyRepository(IDynamoClient client, DynamoKey ring) : IXmlRepository
 {
-    private const int MaxFailures = 3;
+    private const int MaxAttempts = 3;
 
     public IReadOnlyCollection<XElement> GetAllElements() => BlockingCalls.Run(ReadAsync);
 
@@ -44,13 +44,9 @@ internal sealed class DynamoKeyRepository(IDynamoClient client, DynamoKey ring) 
     {
         var key = ring with { Sort = Convert.ToHexStringLower(SHA256.HashData(xml)) };
         var settings = new RequestSettings(Ttl: TimeSpan.Zero);
-        for (var failures = 0; ;)
-        {
-            var put = await client.TryOverwriteAsync(key, xml, settings).ConfigureAwait(false);
-            if (put.IsDone && settings.PW is not null) return;
-            // A query misses hints, so W primaries must have the key. Only a receipt tells the bucket's W.
-            if (put.IsDone) settings = settings with { PW = put.Value.W };
-            else if (put.Error is DynamoBadRequestException || ++failures == MaxFailures) throw put.Error;
-        }
+        var retry = new Retry(ClientClock.Of(client), CancellationToken.None) { MaxAttempts = MaxAttempts };
+        var put = await retry.RunAsync(() => client.OverwriteAsync(key, xml, settings)).ConfigureAwait(false);
+        // A query misses hints, so W primaries must have the key. Only a receipt tells the bucket's W.
+        await retry.RunAsync(() => client.OverwriteAsync(key, xml, settings with { PW = put.W })).ConfigureAwait(false);
     }
 }

@@ -19,14 +19,6 @@ public static class BatchReads
         InOrderAsync(keys, (key, token) => client.GetAsync(key, settings, token), cancellation);
 
     internal static async Task<IReadOnlyList<TResult>> InOrderAsync<TKey, TResult>(
-        IEnumerable<TKey> keys, Func<TKey, CancellationToken, Task<TResult>> get, CancellationToken cancellation)
-    {
-        TKey[] all = [.. keys];
-        var results = new TResult[all.Length];
-        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxInFlight, CancellationToken = cancellation };
-        await Parallel.ForAsync(
-            0, all.Length, options, async (i, token) => results[i] = await get(all[i], token).ConfigureAwait(false))
-            .ConfigureAwait(false);
-        return results;
-    }
+        IEnumerable<TKey> keys, Func<TKey, CancellationToken, Task<TResult>> get, CancellationToken cancellation) =>
+        await Concurrently.MapAsync(keys, MaxInFlight, get, cancellation).ConfigureAwait(false);
 }

@@ -37,6 +37,15 @@ public readonly struct BulkProgress(long written, long failed)
 
     /// <summary>The writes that were rejected.</summary>
     public long Failed => failed;
+
+    /// <summary>Those of the written and rejected writes that went to <see cref="BulkOptions.OnInDoubt"/>.</summary>
+    public long InDoubt { get; init; }
+
+    internal BulkProgress After(BulkOutcome outcome)
+    {
+        var rejected = outcome.Rejection is null ? 0 : 1;
+        return new(written + 1 - rejected, failed + rejected) { InDoubt = InDoubt + (outcome.IsInDoubt ? 1 : 0) };
+    }
 }
 
 /// <summary>The options of a bulk call. Its callbacks run one at a time, in the order of the stream.</summary>
@@ -45,7 +54,10 @@ public sealed class BulkOptions
     /// <summary>The writes that run at once; fewer if they add up to 8 MiB. The default is 256.</summary>
     public int MaxInFlight { get; init; } = 256;
 
-    /// <summary>How long a write is retried during an overload or outage. The default is one minute.</summary>
+    /// <summary>
+    /// How long a write is retried during an overload or outage. The default is one minute, and
+    /// <see cref="Timeout.InfiniteTimeSpan"/> sets no limit.
+    /// </summary>
     public TimeSpan RetryFor { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Called after each write.</summary>
@@ -53,4 +65,10 @@ public sealed class BulkOptions
 
     /// <summary>Called for each rejected write, such as one that is too large. Null: the first one is thrown.</summary>
     public Action<BulkWrite, DynamoException>? OnFailure { get; init; }
+
+    /// <summary>
+    /// Called for each write that was repeated after an attempt with an unknown outcome. That attempt may still take
+    /// effect, even after the key's later writes, and so leave a sibling or undo a removal.
+    /// </summary>
+    public Action<BulkWrite>? OnInDoubt { get; init; }
 }

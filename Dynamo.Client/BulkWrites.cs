@@ -4,7 +4,10 @@ namespace Dynamo.Client;
 public static class BulkWrites
 {
     /// <summary>Runs the writes concurrently, but those of one key in order, and retries through overloads.</summary>
-    /// <remarks>The writes are not atomic. After an exception, it is safe to run the stream again.</remarks>
+    /// <remarks>
+    /// The writes are not atomic. After an exception, it is safe to run the stream again. An attempt that got no response
+    /// may take effect after the key's later writes: see <see cref="BulkOptions.OnInDoubt"/>.
+    /// </remarks>
     /// <param name="client">The client.</param>
     /// <param name="writes">Read only as fast as they are stored. Adapt a list with <c>ToAsyncEnumerable()</c>.</param>
     /// <param name="options">Limits and callbacks.</param>
@@ -19,25 +22,35 @@ public static class BulkWrites
         options ??= new();
         if (options.MaxInFlight < 1)
             throw new ArgumentOutOfRangeException(nameof(options), options.MaxInFlight, "MaxInFlight must be at least 1");
-        var writer = new BulkWriter<BulkWrite>(
-            write => (write.Key, write.Value.Length),
-            write => write.IsRemove
-                ? client.RemoveAsync(write.Key, write.Settings, cancellation)
-                : client.OverwriteAsync(write.Key, write.Value, write.Settings, cancellation))
+        var writer = new BulkWriter<BulkWrite>(ClientClock.Of(client), write => (write.Key, write.Value.Length), WriteAsync)
         {
             MaxInFlight = options.MaxInFlight,
             RetryFor = options.RetryFor,
-            Yields = client is not DynamoClient { UsesThreadPool: false },
         };
         var done = default(BulkProgress);
         await writer.RunAsync(writes, Report, cancellation).ConfigureAwait(false);
         return done;
 
-        void Report(BulkWrite write, DynamoException? error)
+        Task WriteAsync(BulkWrite write, Doubt doubt)
         {
-            if (error is not null && (Retry.IsTransient(error) || options.OnFailure is null)) throw error;
-            if (error is not null) options.OnFailure?.Invoke(write, error);
-            done = error is null ? new(done.Written + 1, done.Failed) : new(done.Written, done.Failed + 1);
+            var settings = (write.Settings ?? RequestSettings.Default) with { OnResent = doubt.Raise };
+            if (!write.IsRemove) return client.OverwriteAsync(write.Key, write.Value, settings, cancellation);
+            return doubt.IsRaised
+                ? DeleteAgainAsync(write.Key, settings) : client.RemoveAsync(write.Key, settings, cancellation);
+        }
+
+        // RemoveAsync would be content to read the tombstone that the failed attempt has left on one replica.
+        async Task DeleteAgainAsync(DynamoKey key, RequestSettings settings)
+        {
+            var got = await client.GetAsync(key, RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
+            await client.DeleteAsync(key, got.Context, settings, cancellation).ConfigureAwait(false);
+        }
+
+        void Report(BulkWrite write, BulkOutcome outcome)
+        {
+            if (outcome.IsInDoubt) options.OnInDoubt?.Invoke(write);
+            if (outcome.Rejection is { } rejection) (options.OnFailure ?? throw rejection)(write, rejection);
+            done = done.After(outcome);
             options.OnProgress?.Invoke(done);
         }
     }

@@ -86,16 +86,15 @@ public sealed partial class DynamoClient
     }
 
     private static bool MayRepeatElsewhere(DynamoException? error) =>
-        error is { MayHaveTakenEffect: false } and (DynamoUnavailableException or DynamoQuorumException or DynamoOverloadedException);
+        error is { MayHaveTakenEffect: false } && Retry.IsTransient(error);
 
     /// <returns>Null if the deadline passes or the client stops first.</returns>
     private async Task<CompletionQueue?> AwaitSiteAsync(TimeSpan deadline, CancellationToken cancellation)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
         while (Now < deadline && !_isDisposed)
         {
             if (Site is { Directory: not null } site) return site;
-            await PauseAsync(ConnectionPoll, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await PauseAsync(ConnectionPoll, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
         }
         return null;

@@ -49,6 +49,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         _system = system;
         _ownsSystem = ownsSystem;
         _random = random;
+        Clock = new(system, _closing.Token);
         _overwrites = new KeyTurns(PauseAsync);
         _completions = StartProxy(options);
         if (options.Failover.Count > 0) _choice = StartFailover();
@@ -111,12 +112,11 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
 
     internal ILoggerFactory Loggers => _options.Loggers;
 
-    /// <summary>False in the simulation, which runs everything on one thread.</summary>
-    internal bool UsesThreadPool => _completions.MayBlock;
+    internal ClientClock Clock { get; }
 
-    internal Task PauseAsync(TimeSpan time, CancellationToken cancellation) => _system.Pause(time, cancellation);
+    internal Task PauseAsync(TimeSpan time, CancellationToken cancellation) => Clock.PauseAsync(time, cancellation);
 
-    internal TimeSpan Now => _system.Scheduler.MonotonicClock;
+    internal TimeSpan Now => Clock.Now;
 
     internal long WallMs => _system.Scheduler.Now.ToUnixTimeMilliseconds();
 

@@ -172,8 +172,15 @@ public sealed record RequestSettings(
     /// <summary>The get is a step of a long read, such as an export, and so waits while its response is arriving.</summary>
     internal bool IsBulk { get; init; }
 
-    /// <summary>The request does not fail over, because it depends on a feed of the client's first site.</summary>
+    /// <summary>The request does not fail over, because it depends on a feed or on majorities of the first site.</summary>
     internal bool StaysInFirstSite { get; init; }
+
+    /// <summary>Called if the client has resent the write, and the node that had it first may still carry it out.</summary>
+    internal Action? OnResent { get; init; }
+
+    /// <summary>Reads and writes majorities of the first site's primaries, which the coordinator counts.</summary>
+    internal static RequestSettings Majority { get; } =
+        new(Ttl: TimeSpan.Zero) { IsMajority = true, AllowStale = false, StaysInFirstSite = true };
 
     internal StaleReads Stale => AllowStale switch
     {

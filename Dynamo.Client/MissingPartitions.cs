@@ -31,6 +31,9 @@ internal sealed class MissingPartitions(Func<HashRing> ring)
         }
     }
 
+    /// <summary>Once a partition has proved to be missing, retries would only cost the same time for each other one.</summary>
+    public bool IsFinal(DynamoException error) => error is DynamoQuorumException && !IsEmpty;
+
     /// <summary>Awaits a request about one key. False: the key's partition is missing.</summary>
     public async Task<bool> TryAsync(DynamoKey key, Task request)
     {

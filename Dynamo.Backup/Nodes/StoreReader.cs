@@ -84,16 +84,13 @@ internal sealed class StoreReader(NodeQuestions nodes, Member node, ulong backup
 
     private async Task<T> RetryAsync<T>(Func<Task<T>> ask)
     {
-        for (var attempt = 1; ; attempt++)
+        try
         {
-            try
-            {
-                return await ask();
-            }
-            catch (DynamoUnavailableException e)
-            {
-                if (attempt == Attempts) throw new NodeLostException(node.Id, e.Message);
-            }
+            return await new Retry(nodes.Clock, cancellation) { MaxAttempts = Attempts }.RunAsync(ask);
+        }
+        catch (DynamoException e) when (Retry.IsTransient(e))
+        {
+            throw new NodeLostException(node.Id, e.Message);
         }
     }
 }

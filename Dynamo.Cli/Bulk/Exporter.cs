@@ -22,7 +22,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
     /// <param name="bucket">Null: all buckets.</param>
     public async Task RunAsync(string? bucket, ReadOnlyMemory<byte> prefix, RecordWriter writer)
     {
-        var window = new RequestWindow<(KeyRecord? Record, bool IsLate)>(_concurrency, read =>
+        var window = new RequestWindow<(KeyRecord? Record, bool IsLate)>(dynamo.Clock, _concurrency, read =>
         {
             _concurrency = Math.Clamp(_concurrency + (read.IsLate ? -1 : 1), 1, inFlight);
             if (read.Record is not { } record) return;
@@ -60,7 +60,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
                 var page = await listing;
                 listing = page.Next is { } next ? ListAsync(name, prefix, next) : null;
                 // Leave the client's completion thread before writing to the file.
-                await Task.Yield();
+                await dynamo.Clock.Yield();
                 yield return page;
             }
         }
@@ -90,9 +90,7 @@ internal sealed class Exporter(DynamoClient dynamo, RequestSettings settings, Re
             ? dynamo.ListAllPageAsync(prefix, token, settings)
             : dynamo.ListPageAsync(bucket, prefix, token, settings: StrictIn(bucket))));
 
-    // After the first partition has proved to be missing, the others do not cost the whole timeout again.
-    private Task<T> RetryAsync<T>(Func<Task<T>> attempt) =>
-        retry.RunAsync(attempt, isFinal: error => error is DynamoQuorumException && !Missing.IsEmpty);
+    private Task<T> RetryAsync<T>(Func<Task<T>> attempt) => retry.RunAsync(attempt, Missing.IsFinal);
 
     // With PR, a read during a change of N needs a majority of the former primaries.
     private RequestSettings StrictIn(string bucket) =>

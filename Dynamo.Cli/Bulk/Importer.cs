@@ -1,12 +1,17 @@
+using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Client;
 
 namespace Dynamo.Cli.Bulk;
 
 /// <summary>Stores rows by the client's bulk call, so that the last row of a key wins.</summary>
-/// <param name="store">Makes one attempt to store a record; false if it has expired.</param>
-internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, int maxErrors)
+/// <param name="store">
+/// Makes one attempt to store a record, with a <see cref="RequestSettings.OnResent"/>; false if it has expired.
+/// </param>
+internal sealed class Importer(Func<KeyRecord, Action, Task<bool>> store, int inFlight, int maxErrors)
 {
+    public ClientClock Clock { get; init; } = ClientClock.Real;
+
     /// <summary>How long a record is retried during an overload or outage.</summary>
     public TimeSpan RetryFor { get; init; }
 
@@ -16,17 +21,22 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
 
     public long Failed { get; private set; }
 
+    /// <summary>The records with an attempt that may still take effect.</summary>
+    public long InDoubt { get; private set; }
+
     /// <summary>Covers the imported records of all files.</summary>
     public RepeatedKeys Repeated { get; } = new();
 
     /// <exception cref="InvalidDataException">The file is unreadable from some line on, or too many failed.</exception>
     /// <exception cref="FailedException">The cluster is unavailable.</exception>
-    public async Task RunAsync(IEnumerable<Row> rows, Action<string> warn, CancellationToken cancellation = default)
+    public async Task RunAsync(IAsyncEnumerable<Row> rows, Action<string> warn, CancellationToken cancellation = default)
     {
-        var writer = new BulkWriter<RowWrite>(write => (write.Row.Record?.Key, write.Row.Length), StoreAsync)
+        var writer = new BulkWriter<RowWrite>(Clock, write => (write.Row.Record?.Key, write.Row.Length), StoreAsync)
         {
             MaxInFlight = inFlight,
             RetryFor = RetryFor,
+            GiveUp = (write, error) =>
+                new FailedException($"stopped at {write.Row.Place}; it is safe to import again: {error.Message}"),
         };
         var last = default(Place);
         var writes = rows.Select(row =>
@@ -37,7 +47,7 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
         });
         try
         {
-            await writer.RunAsync(writes.ToAsyncEnumerable(), (write, error) => Count(write, error, warn), cancellation);
+            await writer.RunAsync(writes, (write, outcome) => Count(write, outcome, warn), cancellation);
         }
         catch (Exception e) when (e is InvalidDataException or IOException && last.Number > 0)
         {
@@ -45,11 +55,11 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
         }
     }
 
-    private async Task StoreAsync(RowWrite write)
+    private async Task StoreAsync(RowWrite write, Doubt doubt)
     {
         try
         {
-            write.IsStored = write.Row.Record is { } record && await store(record);
+            write.IsStored = write.Row.Record is { } record && await store(record, doubt.Raise);
         }
         catch (BadRecordException e)
         {
@@ -57,17 +67,21 @@ internal sealed class Importer(Func<KeyRecord, Task<bool>> store, int inFlight, 
         }
     }
 
-    private void Count(RowWrite write, DynamoException? failure, Action<string> warn)
+    private void Count(RowWrite write, BulkOutcome outcome, Action<string> warn)
     {
         var row = write.Row;
-        if (failure is not null && Retry.IsTransient(failure))
-            throw new FailedException($"stopped at {row.Place}; it is safe to import again: {failure.Message}");
+        if (outcome.IsInDoubt)
+        {
+            InDoubt++;
+            var key = TerminalText.Line($"{row.Record!.Key}");
+            warn($"{row.Place}: an unconfirmed attempt may still take effect, also after later writes of the key '{key}'");
+        }
         if (write.IsStored)
         {
             Imported++;
             Repeated.Add(row.Record!.Key);
         }
-        else if ((failure?.Message ?? write.Error) is not { } error) Expired++;
+        else if ((outcome.Rejection?.Message ?? write.Error) is not { } error) Expired++;
         else
         {
             Failed++;

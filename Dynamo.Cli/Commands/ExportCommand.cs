@@ -25,8 +25,8 @@ internal static class ExportCommand
         command.SetAction(async (parsed, cancellation) =>
         {
             var path = parsed.GetValue(file)!;
-            var retry = new Retry(bulk.Timeout(parsed), cancellation);
             var dynamo = await bulk.ConnectAsync(parsed, cancellation);
+            var retry = new Retry(dynamo.Clock, cancellation) { Limit = bulk.Timeout(parsed) };
             var exporter = new Exporter(dynamo, bulk.Settings(parsed), retry, bulk.InFlight(parsed));
             var written = await ExportFile.WriteAsync(path, async output =>
             {

@@ -89,9 +89,12 @@ internal sealed class ImportCommand
             W = parsed.GetValue(_w),
             Ttl = parsed.GetValue(_ttl) ?? (Layout(parsed).IsExport ? TimeSpan.Zero : null),
         };
-        var replacer = new KeyReplacer(await _bulk.ConnectAsync(parsed, cancellation), settings);
-        var importer = new Importer(replacer.ReplaceAsync, _bulk.InFlight(parsed), parsed.GetValue(_maxErrors))
+        var dynamo = await _bulk.ConnectAsync(parsed, cancellation);
+        var importer = new Importer(
+            (record, onResent) => new KeyReplacer(dynamo, settings with { OnResent = onResent }).ReplaceAsync(record),
+            _bulk.InFlight(parsed), parsed.GetValue(_maxErrors))
         {
+            Clock = dynamo.Clock,
             RetryFor = _bulk.Timeout(parsed),
         };
         try
@@ -153,7 +156,7 @@ internal sealed class ImportCommand
                 new LiveLine(() => $"importing: {importer.Imported:n0} records{input.Progress: (0 %)}", logs: true);
             var rows = new RecordReader(input, layout, Warn).Read();
             if (parsed.GetValue(_bucket) is { } bucket) rows = IntoBucket(rows, bucket);
-            await importer.RunAsync(rows, Warn, cancellation);
+            await importer.RunAsync(source.CanSeek ? rows.ToAsyncEnumerable() : PipedRows.Of(rows), Warn, cancellation);
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException)
         {
@@ -183,10 +186,12 @@ internal sealed class ImportCommand
             json.WriteNumber("imported", done.Imported);
             json.WriteNumber("expired", done.Expired);
             json.WriteNumber("failed", done.Failed);
+            json.WriteNumber("inDoubt", done.InDoubt);
             json.WriteNumber("repeatedKeys", done.Repeated.Count);
             json.WriteBoolean("repeatedKeysExact", done.Repeated.IsExact);
         })
-        : $"records: {done.Imported} imported, {done.Expired} expired, {done.Failed} failed{Repeats(done.Repeated)}");
+        : $"records: {done.Imported} imported, {done.Expired} expired, {done.Failed} failed"
+            + (done.InDoubt > 0 ? $", {done.InDoubt} in doubt" : "") + Repeats(done.Repeated));
 
     private static string Repeats(RepeatedKeys keys)
     {

@@ -73,7 +73,7 @@ internal sealed class WatchCommand
         try
         {
             var dynamo = await ConnectAsync(parsed, ended.Token);
-            follower = new FeedFollower(next => dynamo.WatchAsync(next), PrintAsync, Warn, file);
+            follower = new FeedFollower(next => dynamo.WatchAsync(next), PrintAsync, Warn, file) { Clock = dynamo.Clock };
             await follower.RunAsync(watch, ended.Token);
         }
         catch (OperationCanceledException) when (ended.IsCancellationRequested)

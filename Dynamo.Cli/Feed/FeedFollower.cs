@@ -13,8 +13,9 @@ namespace Dynamo.Cli.Feed;
 internal sealed class FeedFollower(
     Func<DynamoWatch, IAsyncEnumerable<FeedPage>> open, Func<FeedPage, Task> print, Action<string> warn, CursorFile? file)
 {
-    private const int FirstPauseMs = 50;
-    private const int MaxPauseMs = 2000;
+    private bool _isInOutage;
+
+    public ClientClock Clock { get; init; } = ClientClock.Real;
 
     /// <summary>Resumes after the last page that was printed; null: there was none, and no saved cursor.</summary>
     public string? Cursor { get; private set; } = file?.Cursor;
@@ -23,40 +24,48 @@ internal sealed class FeedFollower(
     /// <exception cref="FailedException">The cursor has expired, or cannot be saved.</exception>
     public async Task RunAsync(DynamoWatch watch, CancellationToken cancellation)
     {
-        for (var pauseMs = 0; ;)
+        var retry = new Retry(Clock, cancellation);
+        try
         {
-            try
+            var isOver = false;
+            while (!isOver) isOver = await retry.RunAsync(() => FollowAsync(watch, cancellation));
+        }
+        catch (DynamoBadRequestException e) when (e.Code == FailureCodes.NoFeed)
+        {
+            var command = $"dynamo admin bucket {ShellQuoting.Quote(watch.Bucket)} --feed 24h";
+            throw new UsageException($"bucket {watch.Bucket} has no feed: turn it on with '{command}'", e);
+        }
+        catch (DynamoBadRequestException e) when (e.Code == FailureCodes.BadCursor)
+        {
+            throw new UsageException($"{(file?.Cursor is null ? "--from" : file.Name)}: {e.Message}", e);
+        }
+        catch (DynamoCursorExpiredException e)
+        {
+            var first = file?.Cursor is null ? "" : $"delete {file.Name}, and ";
+            throw new FailedException($"{e.Message} ({first}use --from beginning)", e);
+        }
+    }
+
+    /// <returns>False: a new outage has begun, whose backoff starts afresh.</returns>
+    private async Task<bool> FollowAsync(DynamoWatch watch, CancellationToken cancellation)
+    {
+        try
+        {
+            await foreach (var page in open(watch with { From = Cursor ?? watch.From }).WithCancellation(cancellation))
             {
-                await foreach (var page in open(watch with { From = Cursor ?? watch.From }).WithCancellation(cancellation))
-                {
-                    await print(page);
-                    file?.Save(page.Cursor);
-                    Cursor = page.Cursor;
-                    // Only progress ends an outage.
-                    if (page.IsCaughtUp || page.Changes.Count > 0) pauseMs = 0;
-                }
-                return;
+                await print(page);
+                file?.Save(page.Cursor);
+                Cursor = page.Cursor;
+                // Only progress ends an outage.
+                if (page.IsCaughtUp || page.Changes.Count > 0) _isInOutage = false;
             }
-            catch (DynamoException e) when (Retry.IsTransient(e))
-            {
-                if (pauseMs == 0) warn($"{e.Message}; retrying");
-                pauseMs = Math.Clamp(2 * pauseMs, FirstPauseMs, MaxPauseMs);
-                await Task.Delay(Random.Shared.Next(pauseMs / 2, pauseMs), cancellation);
-            }
-            catch (DynamoBadRequestException e) when (e.Code == FailureCodes.NoFeed)
-            {
-                var command = $"dynamo admin bucket {ShellQuoting.Quote(watch.Bucket)} --feed 24h";
-                throw new UsageException($"bucket {watch.Bucket} has no feed: turn it on with '{command}'", e);
-            }
-            catch (DynamoBadRequestException e) when (e.Code == FailureCodes.BadCursor)
-            {
-                throw new UsageException($"{(file?.Cursor is null ? "--from" : file.Name)}: {e.Message}", e);
-            }
-            catch (DynamoCursorExpiredException e)
-            {
-                var first = file?.Cursor is null ? "" : $"delete {file.Name}, and ";
-                throw new FailedException($"{e.Message} ({first}use --from beginning)", e);
-            }
+            return true;
+        }
+        catch (DynamoException e) when (Retry.IsTransient(e) && !_isInOutage)
+        {
+            _isInOutage = true;
+            warn($"{e.Message}; retrying");
+            return false;
         }
     }
 }

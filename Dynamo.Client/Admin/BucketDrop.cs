@@ -1,3 +1,4 @@
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -13,7 +14,8 @@ internal sealed class BucketDrop(
     Action? onDeleted, CancellationToken cancellation)
 {
     private const int MaxInFlight = 128;
-    private readonly Queue<Task> _deletes = [];
+    private const int MaxAttempts = 4;
+    private readonly Retry _retry = new(nodes.Clock, cancellation) { MaxAttempts = MaxAttempts };
     private readonly HashSet<StorageKey> _hinted = [];
     private readonly MissingPartitions _missing = new(() => cluster.State.Ring.Serving);
 
@@ -25,20 +27,26 @@ internal sealed class BucketDrop(
         foreach (var member in cluster.State.Holders)
             if (cluster.Unreachable.Contains(member.Id) || !await TryDeleteHintsAsync(member).ConfigureAwait(false))
                 unreached.Add(member.Id);
-        await Task.WhenAll(_deletes).ConfigureAwait(false);
         // Enough replicas to meet every acknowledged write, whatever the bucket's own R.
         var quorum = cluster.State.OptionsOf(bucket, cluster.Defaults).Quorum;
         var overlap = Math.Min(quorum.N - quorum.W + 1, cluster.State.Ring.Serving.Nodes.Count);
         var reads = RequestSettings.Unmarked(new(R: Math.Max(quorum.R, overlap), PR: overlap));
+        await Concurrently.ForEachAsync(
+            KeysAsync(reads), MaxInFlight, key => _missing.TryAsync(key, DeleteAsync(key, reads)), cancellation)
+            .ConfigureAwait(false);
+        return _missing.Failure is { } failure ? throw failure : unreached;
+    }
+
+    private async IAsyncEnumerable<DynamoKey> KeysAsync(RequestSettings reads)
+    {
         for (var token = ""; token is not null;)
         {
-            var page = client.ListPageAsync(bucket, default, token, settings: reads, cancellation: cancellation);
+            var page = _retry.RunAsync(
+                () => client.ListPageAsync(bucket, default, token, settings: reads, cancellation: cancellation),
+                _missing.IsFinal);
             (var keys, token) = await _missing.PassOverAsync(token, page).ConfigureAwait(false);
-            foreach (var key in keys)
-                await TrackAsync(key, DeleteAsync(key, reads, isCounted: _hinted.Contains(key.ToStorageKey()))).ConfigureAwait(false);
+            foreach (var key in keys) yield return key;
         }
-        await Task.WhenAll(_deletes).ConfigureAwait(false);
-        return _missing.Failure is { } failure ? throw failure : unreached;
     }
 
     private async Task<bool> TryDeleteHintsAsync(Member member)
@@ -51,11 +59,12 @@ internal sealed class BucketDrop(
             {
                 var page = await AskAsync<HintKeys>(new HintKeysRequest(hints.Owner, bucket, after)).ConfigureAwait(false);
                 if (page is null) return false;
-                foreach (var (key, context) in page.Keys)
+                await Concurrently.ForEachAsync(page.Keys, MaxInFlight, hint =>
                 {
-                    var delete = DeleteAsync(DynamoKey.Of(key), new DynamoContext(context), !_hinted.Add(key));
-                    await TrackAsync(DynamoKey.Of(key), delete).ConfigureAwait(false);
-                }
+                    var (key, context) = hint;
+                    var delete = DeleteAsync(DynamoKey.Of(key), new DynamoContext(context), isCounted: !_hinted.Add(key));
+                    return _missing.TryAsync(DynamoKey.Of(key), delete);
+                }, cancellation).ConfigureAwait(false);
                 after = page.ScannedTo;
             }
             while (after is not null);
@@ -67,21 +76,22 @@ internal sealed class BucketDrop(
             NodeQuestions.MaybeAsync(() => nodes.AskAsync<T>(member, NodePaths.Hints, request, timeout, cancellation));
     }
 
-    private async Task DeleteAsync(DynamoKey key, RequestSettings reads, bool isCounted)
+    private async Task DeleteAsync(DynamoKey key, RequestSettings reads)
     {
-        var got = await client.GetAsync(key, reads, cancellation).ConfigureAwait(false);
-        await DeleteAsync(key, got.Context, isCounted).ConfigureAwait(false);
+        var got = await _retry.RunAsync(() => client.GetAsync(key, reads, cancellation), _missing.IsFinal)
+            .ConfigureAwait(false);
+        await DeleteAsync(key, got.Context, isCounted: _hinted.Contains(key.ToStorageKey())).ConfigureAwait(false);
     }
 
     private async Task DeleteAsync(DynamoKey key, DynamoContext context, bool isCounted)
     {
-        await client.DeleteAsync(key, context, cancellation: cancellation).ConfigureAwait(false);
+        await _retry.RunAsync(
+            () => client.DeleteAsync(key, context, cancellation: cancellation),
+            error => _missing.IsFinal(error) || MayDeleteLaterWrites(error)).ConfigureAwait(false);
         if (!isCounted) onDeleted?.Invoke();
     }
 
-    private Task TrackAsync(DynamoKey key, Task delete)
-    {
-        _deletes.Enqueue(_missing.TryAsync(key, delete));
-        return _deletes.Count < MaxInFlight ? Task.CompletedTask : _deletes.Dequeue();
-    }
+    // Without siblings, an unanswered delete that arrives late wins over what was written after the drop.
+    private bool MayDeleteLaterWrites(DynamoException error) => error is DynamoUnavailableException { MayHaveTakenEffect: true }
+        && cluster.State.OptionsOf(bucket, cluster.Defaults).Conflicts == ConflictMode.LastWriteWins;
 }

@@ -15,7 +15,9 @@ internal sealed class NodeQuestions(ActorSystem system)
 {
     private static readonly TimeSpan DownGrace = TimeSpan.FromMilliseconds(300);
 
-    public TimeSpan Now => system.Scheduler.MonotonicClock;
+    public ClientClock Clock { get; } = new(system);
+
+    public TimeSpan Now => Clock.Now;
 
     /// <summary>Asks the node's root actor.</summary>
     public Task<T> AskRootAsync<T>(NodeAddress node, IWireMessage request, TimeSpan timeout, CancellationToken cancellation) =>

@@ -51,12 +51,10 @@ internal sealed class Verifier(
         var confirmed = suspects.ToDictionary();
         if (confirmed.Count == 0) return confirmed;
         var plain = await HeldAsync(partition, flags: 0).ConfigureAwait(false);
-        var unclear = plain.Where(k => confirmed.ContainsKey(k.Key) && k.Value.Values.Distinct().Count() == 1);
-        foreach (var keys in unclear.ToArray().Chunk(ExplainsAtOnce))
-        {
-            var areEqual = await Task.WhenAll(keys.Select(k => AreEqualAsync(k.Key, k.Value.Keys))).ConfigureAwait(false);
-            foreach (var (key, _) in keys.Where((_, i) => areEqual[i])) confirmed.Remove(key);
-        }
+        var unclear = plain.Where(k => confirmed.ContainsKey(k.Key) && k.Value.Values.Distinct().Count() == 1).ToArray();
+        var areEqual = await Concurrently.MapAsync(
+            unclear, ExplainsAtOnce, (k, _) => AreEqualAsync(k.Key, k.Value.Keys), CancellationToken.None).ConfigureAwait(false);
+        foreach (var (key, _) in unclear.Where((_, i) => areEqual[i])) confirmed.Remove(key);
         return confirmed;
     }
 

@@ -9,7 +9,6 @@ namespace Dynamo.Client.Indexes;
 /// </summary>
 internal sealed class IndexFollower(DynamoClient client, IndexDefinition definition, IndexHost host)
 {
-    private const int MaxSaveAttempts = 4;
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StandbyPatience = TimeSpan.FromSeconds(5);
 
@@ -113,20 +112,24 @@ internal sealed class IndexFollower(DynamoClient client, IndexDefinition definit
     /// <returns>False: see <see cref="IndexCheckpoint.Invalidates"/>.</returns>
     private static async Task<bool> SaveAsync(IndexStore store, IndexCheckpoint at, IndexCheckpoint? basis)
     {
-        for (var attempt = 1; ; attempt++)
+        // Lookups wait for the end of a build.
+        if (at.IsComplete != basis?.IsComplete) return await store.RetryAsync(TrySaveAsync).ConfigureAwait(false);
+        try
         {
-            try
-            {
-                var (stored, got) = await store.ReadCheckpointAsync().ConfigureAwait(false);
-                if (IndexCheckpoint.Invalidates(stored, basis)) return false;
-                await store.SaveAsync(at, got.Context).ConfigureAwait(false);
-                return true;
-            }
-            catch (DynamoException) when (attempt < MaxSaveAttempts)
-            {
-                // A cursor that is not saved only repeats work, but lookups wait for the end of a build.
-                if (at.IsComplete == basis?.IsComplete) return true;
-            }
+            return await TrySaveAsync().ConfigureAwait(false);
+        }
+        catch (DynamoException)
+        {
+            // A cursor that is not saved only repeats work.
+            return true;
+        }
+
+        async Task<bool> TrySaveAsync()
+        {
+            var (stored, got) = await store.ReadCheckpointAsync().ConfigureAwait(false);
+            if (IndexCheckpoint.Invalidates(stored, basis)) return false;
+            await store.SaveAsync(at, got.Context).ConfigureAwait(false);
+            return true;
         }
     }
 }

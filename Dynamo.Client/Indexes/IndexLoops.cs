@@ -3,34 +3,43 @@ namespace Dynamo.Client.Indexes;
 /// <summary>Runs the background work of an index.</summary>
 internal static class IndexLoops
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Repeats each step until the source is cancelled. Any exception but a failure of the cluster ends all loops.
     /// </summary>
     public static Task RunAsync(
         DynamoClient client, IndexHost host, CancellationTokenSource stop, params Func<Task>[] steps) =>
-        Task.WhenAll(steps.Select(async step =>
+        Task.WhenAll(steps.Select(step => RepeatAsync(client, host, stop, step)));
+
+    private static async Task RepeatAsync(DynamoClient client, IndexHost host, CancellationTokenSource stop, Func<Task> step)
+    {
+        var logged = "";
+        var retry = new Retry(client.Clock, stop.Token) { OnRetry = Log };
+        try
         {
-            try
+            while (true)
             {
-                for (var logged = ""; ; await client.PauseAsync(RetryPause, stop.Token).ConfigureAwait(false))
+                try
                 {
-                    try
-                    {
-                        await step().ConfigureAwait(false);
-                    }
-                    catch (DynamoException e)
-                    {
-                        if (e.Message != logged) host.Retries(logged = e.Message);
-                    }
+                    await retry.RunAsync(step).ConfigureAwait(false);
                 }
+                catch (DynamoException refusal)
+                {
+                    // An operator can end a refusal, such as that of a bucket without a feed.
+                    Log(refusal);
+                }
+                await client.PauseAsync(Interval, stop.Token).ConfigureAwait(false);
             }
-            finally
-            {
-#pragma warning disable CA1849, MA0042 // Ends the other loops, on this thread.
-                stop.Cancel();
-#pragma warning restore CA1849, MA0042
-            }
-        }));
+        }
+        finally
+        {
+            stop.CancelInline();
+        }
+
+        void Log(DynamoException error)
+        {
+            if (error.Message != logged) host.Retries(logged = error.Message);
+        }
+    }
 }

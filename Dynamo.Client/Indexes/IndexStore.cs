@@ -2,7 +2,6 @@ using System.Text;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Quorum;
 using Dynamo.Protocol;
 
 namespace Dynamo.Client.Indexes;
@@ -14,18 +13,19 @@ internal sealed class IndexStore
 
     // Entries are small, unlike records, and many at a time share their commits.
     private const int MaxEntriesInFlight = 512;
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
     private static readonly RequestSettings Fresh = new() { AllowStale = false, IsBulk = true, StaysInFirstSite = true };
 
     private readonly DynamoClient _client;
     private readonly IndexDefinition _definition;
     private readonly CancellationToken _stop;
+    private readonly Retry _retry;
 
     private IndexStore(DynamoClient client, IndexDefinition definition, ClusterDirectory site, CancellationToken stop)
     {
         (_client, _definition, _stop, Layout, State) =
             (client, definition, stop, definition.LayoutIn(site.ClusterName), site.State);
         Majority = MajorityOf(site, Layout.Bucket);
+        _retry = new(client.Clock, stop) { MaxAttempts = MaxAttempts, RetriesConflicts = true };
     }
 
     public IndexLayout Layout { get; }
@@ -59,12 +59,19 @@ internal sealed class IndexStore
                 $"indexes need siblings: run 'dynamo admin bucket {store.Layout.Bucket} --conflicts siblings'");
     }
 
+    /// <summary>Counts the majority itself where a coordinator cannot: below level 0.9.0, and with fewer than N nodes.</summary>
     public static RequestSettings MajorityOf(ClusterDirectory site, string bucket)
     {
+        var settings = RequestSettings.Majority with { IsBulk = true };
         var nodes = site.State.Ring.To.IsNone ? int.MaxValue : site.State.Ring.To.Nodes.Count;
-        var majority = QuorumGroup.Majority(Math.Min(site.State.OptionsOf(bucket, site.Defaults).Quorum.N, nodes));
-        return Fresh with { R = majority, PR = majority, W = majority, PW = majority, Ttl = TimeSpan.Zero };
+        var n = site.State.OptionsOf(bucket, site.Defaults).Quorum.N;
+        if (site.State.Level >= FeatureLevel.V090 && nodes >= n) return settings;
+        var majority = QuorumRules.Majority(Math.Min(n, nodes));
+        return settings with { IsMajority = false, R = majority, PR = majority, W = majority, PW = majority };
     }
+
+    /// <summary>Makes a few attempts. A failure repeats a whole page of the feed, so rare ones would stall the index.</summary>
+    public Task<T> RetryAsync<T>(Func<Task<T>> attempt) => _retry.RunAsync(attempt);
 
     /// <returns>The checkpoint of this origin, if there is one, and all that its key holds.</returns>
     public async Task<(IndexCheckpoint? Checkpoint, GetResult Stored)> ReadCheckpointAsync()
@@ -88,7 +95,7 @@ internal sealed class IndexStore
     public async Task<List<DynamoItem>> GetAsync(IEnumerable<DynamoKey> keys) =>
         (await ForEachAsync(keys, async key =>
             new DynamoItem(key, await _client.GetAsync(key, Majority, _stop).ConfigureAwait(false)))
-            .ConfigureAwait(false)).FindAll(entry => entry.Result.IsFound);
+            .ConfigureAwait(false)).Where(entry => entry.Result.IsFound).ToList();
 
     /// <summary>Deletes those of the entries that their records disprove.</summary>
     public async Task<IndexSweep> PruneAsync(IEnumerable<DynamoKey> keys)
@@ -109,15 +116,16 @@ internal sealed class IndexStore
 
     /// <summary>Reads the entries' records with their bucket's quorum. That can confirm an entry, but not disprove it.</summary>
     public Task<(DynamoItem Entry, IndexedRecord Record)[]> ReadRecordsAsync(IEnumerable<DynamoItem> entries) =>
-        WithRecordsAsync(entries, keys => ForEachAsync(
-            keys, key => _client.GetAsync(key, Fresh, _stop), attempts: 1, BatchReads.MaxInFlight));
+        WithRecordsAsync(entries, async keys => await Concurrently.MapAsync(
+            keys, ShareOf(BatchReads.MaxInFlight), (key, _) => _client.GetAsync(key, Fresh, _stop), _stop)
+            .ConfigureAwait(false));
 
     /// <summary>Reads the entries' records so that any later state causes an event, which rewrites its entries.</summary>
     public Task<(DynamoItem Entry, IndexedRecord Record)[]> SettleRecordsAsync(IEnumerable<DynamoItem> entries) =>
-        WithRecordsAsync(entries, keys => _client.ReadSettledAsync(keys, _stop));
+        WithRecordsAsync(entries, async keys => await _client.ReadSettledAsync(keys, _stop).ConfigureAwait(false));
 
     private async Task<(DynamoItem Entry, IndexedRecord Record)[]> WithRecordsAsync(
-        IEnumerable<DynamoItem> entries, Func<DynamoKey[], Task<List<GetResult>>> read)
+        IEnumerable<DynamoItem> entries, Func<DynamoKey[], Task<IReadOnlyList<GetResult>>> read)
     {
         (DynamoItem Entry, DynamoKey Key)[] pairs =
             [.. from entry in entries let key = Layout.RecordOf(entry) where key is not null select (entry, key.Value)];
@@ -127,29 +135,8 @@ internal sealed class IndexStore
         return [.. pairs.Zip(results, (pair, got) => (pair.Entry, _definition.Apply(Layout, new(pair.Key, got))))];
     }
 
-    // A failure repeats a whole page of the feed, so a cluster that fails one request in a thousand would stall the index.
-    private async Task<List<TResult>> ForEachAsync<TItem, TResult>(
-        IEnumerable<TItem> items, Func<TItem, Task<TResult>> request, int attempts = MaxAttempts,
-        int inFlight = MaxEntriesInFlight)
-    {
-        var results = new List<TResult>();
-        foreach (var batch in items.Chunk((int)Math.Ceiling(inFlight * Share)))
-            results.AddRange(await Task.WhenAll(batch.Select(RetryAsync)).ConfigureAwait(false));
-        return results;
+    private Task<TResult[]> ForEachAsync<TItem, TResult>(IEnumerable<TItem> items, Func<TItem, Task<TResult>> request) =>
+        Concurrently.MapAsync(items, ShareOf(MaxEntriesInFlight), (item, _) => RetryAsync(() => request(item)), _stop);
 
-        async Task<TResult> RetryAsync(TItem item)
-        {
-            for (var attempt = 1; ; attempt++)
-            {
-                try
-                {
-                    return await request(item).ConfigureAwait(false);
-                }
-                catch (DynamoException e) when (attempt < attempts && e is not DynamoBadRequestException)
-                {
-                    await _client.PauseAsync(RetryPause * attempt, _stop).ConfigureAwait(false);
-                }
-            }
-        }
-    }
+    private int ShareOf(int inFlight) => (int)Math.Ceiling(inFlight * Share);
 }

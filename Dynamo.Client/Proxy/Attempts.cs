@@ -20,6 +20,7 @@ internal sealed class Attempts(ClusterAccess cluster, Outbox outbox, long counte
     {
         Open[++_lastId] = call.Open = new Attempt(_lastId, node, call, call.Open);
         call.Tries++;
+        call.Node = node;
         // A large put is slow at any node.
         if (call.Steering is not null && !Outbox.IsLarge(call.Request)) cluster.Router.Lags.Sent(node, _lastId, now);
         var level = cluster.Directory?.State.Level;

@@ -60,6 +60,9 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     /// <summary>The number of attempts so far.</summary>
     public int Tries { get; set; }
 
+    /// <summary>The node that responded, or else the last one that was tried; null: the call was never sent.</summary>
+    public NodeId? Node { get; set; }
+
     /// <inheritdoc cref="CallRoute.MayHaveTakenEffect"/>
     public bool MayHaveTakenEffect => Route.MayHaveTakenEffect;
 
@@ -68,6 +71,10 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
 
     /// <summary>The kind of failure that the call ended with; null: none.</summary>
     public string? Failure => _answer is null ? _failure?.GetType().Name : (_answer as RequestFailed)?.Kind.ToString();
+
+    /// <summary>The failure that the call ended with, as its caller sees it; null: none.</summary>
+    public Exception? Error => _answer is RequestFailed failed ? Failures.Of(failed, isWrite: Request is PutRequest)
+        : _answer is null ? _failure : null;
 
     /// <summary>Set when the call begins; null: it does not go around a node that lags.</summary>
     public Steering? Steering
@@ -96,15 +103,22 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     public void EndWith(ClientReply answer) => _answer = answer;
 
     /// <inheritdoc cref="EndWith(ClientReply)"/>
+    public void EndWith(ClientReply answer, NodeId from)
+    {
+        (_answer, Node) = (answer, from);
+        if (Request.Quorum is RequestSettings { OnResent: { } onResent } && Tries > 1 && Route.MayBeDoneElsewhere)
+            onResent();
+    }
+
+    /// <inheritdoc cref="EndWith(ClientReply)"/>
     public void EndWith(Exception failure) => _failure = failure;
 
     /// <summary>Completes the caller's task; the caller's continuation runs on this thread.</summary>
     public void Complete()
     {
         t_answered = _answer is GetReply ? Request as GetRequest : null;
-        if (_answer is RequestFailed failed) Fail(Failures.Of(failed, isWrite: Request is PutRequest));
+        if (Error is { } error) Fail(error);
         else if (_answer is { } answer) Take(answer);
-        else if (_failure is { } failure) Fail(failure);
         t_answered = null;
     }
 

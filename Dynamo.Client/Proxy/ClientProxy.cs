@@ -233,7 +233,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         _hedges.Answered(attempt.Call, now);
         _shedding.Served(attempt.Call, now);
         if (reply is RequestFailed { MayBeWritten: false } refusal && attempt.Call.Route.MayBeDoneElsewhere) attempt.Call.EndWith(Failures.Unclear(refusal));
-        else attempt.Call.EndWith(reply);
+        else attempt.Call.EndWith(reply, attempt.Node);
         End(attempt.Call);
     }
 

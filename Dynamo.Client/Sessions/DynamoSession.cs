@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Dynamo.Client.DataTypes;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Sessions;
@@ -29,12 +28,11 @@ public sealed class DynamoSession
     private readonly IDynamoClient _client;
     private readonly Dictionary<StorageKey, (SeenKey Seen, DynamoContext Context)> _keys = [];
     private readonly Lock _gate = new();
-    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly ClientClock _clock;
 
-    internal DynamoSession(IDynamoClient client) => _client = client;
+    internal DynamoSession(IDynamoClient client) => (_client, _clock) = (client, ClientClock.Of(client));
 
-    // The scheduler's clock, where there is one, so that sessions run in virtual time too.
-    private TimeSpan Now => (_client as DynamoClient)?.Now ?? _clock.Elapsed;
+    private TimeSpan Now => _clock.Now;
 
     /// <summary>Reads a key; the result has seen all that this session has seen of it.</summary>
     /// <param name="key">At least 1 byte.</param>
@@ -51,8 +49,7 @@ public sealed class DynamoSession
         var got = await _client.GetAsync(key, settings, cancellation).ConfigureAwait(false);
         for (var pause = FirstPause; !TrySee(key, got); pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
-            await ((_client as DynamoClient)?.PauseAsync(pause, cancellation) ?? Task.Delay(pause, cancellation))
-                .ConfigureAwait(false);
+            await _clock.PauseAsync(pause, cancellation).ConfigureAwait(false);
             got = await GetAgainAsync(key, settings ?? RequestSettings.Default, deadline - Now, cancellation).ConfigureAwait(false) ?? throw new DynamoStaleException(key, limit);
         }
         return got;

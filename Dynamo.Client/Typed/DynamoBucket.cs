@@ -1,7 +1,5 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text;
-using System.Threading.Channels;
 using Dynamo.Core.Errors;
 
 namespace Dynamo.Client.Typed;
@@ -10,8 +8,6 @@ namespace Dynamo.Client.Typed;
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed class DynamoBucket<T>
 {
-    private const int AtOnce = BatchReads.MaxInFlight;
-
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
     private readonly IDynamoClient _client;
     private readonly IDynamoCodec<T> _codec;
@@ -147,6 +143,17 @@ public sealed class DynamoBucket<T>
             values, (v, token) => PutAsync(v.Key, v.Value, DynamoContext.None, settings, token),
             (v, put) => ResultOf(v.Key, put), cancellation);
 
+    /// <summary>Overwrites the keys of a stream of any length, by <see cref="BulkWrites.WriteAllAsync"/>.</summary>
+    /// <param name="values">Read only as fast as they are stored. A value that the codec refuses ends the stream.</param>
+    /// <param name="options">Limits and callbacks.</param>
+    /// <param name="settings">Overrides of the bucket's options for each write.</param>
+    /// <param name="cancellation">Stops the call. Writes in flight may still take effect.</param>
+    /// <inheritdoc cref="BulkWrites.WriteAllAsync" path="/exception"/>
+    public Task<BulkProgress> WriteAllAsync(
+        IAsyncEnumerable<KeyValuePair<string, T>> values, BulkOptions? options = null, RequestSettings? settings = null,
+        CancellationToken cancellation = default) =>
+        _client.WriteAllAsync(values.Select(v => BulkOverwrite(v.Key, v.Value, settings)), options, cancellation);
+
     /// <summary>Lists the keys of the bucket; those that are not UTF-8 are left out.</summary>
     /// <remarks>
     /// A string cannot name an item, so the listing fails with a <see cref="DynamoBadRequestException"/> when it meets
@@ -200,19 +207,21 @@ public sealed class DynamoBucket<T>
         string key, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl, int maxTries,
         CancellationToken cancellation)
     {
+        var clock = ClientClock.Of(_client);
         for (var tries = 1; ; tries++)
         {
-            var started = Stopwatch.GetTimestamp();
+            var started = clock.Now;
             var got = await _client.GetAsync(Key(key), RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
             var next = mutate(Resolved(key, got).Value);
             var write = WithType(KeptMetadata.WithContent(settings ?? RequestSettings.Default, got.Metadata))!;
             if (keepsTtl && got.IsFound)
             {
-                var ttl = KeptMetadata.RemainingTtl(got, Stopwatch.GetElapsedTime(started));
+                var ttl = KeptMetadata.RemainingTtl(got, clock.Now - started);
                 // Rounding up to the minimum instead would keep a busy key alive for ever.
                 if (ttl < KeptMetadata.MinTtl && tries < maxTries)
                 {
-                    await Task.Delay(ttl > TimeSpan.Zero ? ttl.Value + FirstPause : FirstPause, cancellation).ConfigureAwait(false);
+                    var untilExpired = ttl > TimeSpan.Zero ? ttl.Value + FirstPause : FirstPause;
+                    await clock.PauseAsync(untilExpired, cancellation).ConfigureAwait(false);
                     continue;
                 }
                 write = write with { Ttl = ttl < KeptMetadata.MinTtl ? KeptMetadata.MinTtl : ttl ?? TimeSpan.Zero };
@@ -226,8 +235,8 @@ public sealed class DynamoBucket<T>
             catch (DynamoConditionException) when (tries < maxTries)
             {
                 // Drawn anew each time, so that two writers do not meet again and again.
-                var pause = FirstPause * Math.Pow(2, Math.Min(tries, 8) * Random.Shared.NextDouble());
-                await Task.Delay(pause, cancellation).ConfigureAwait(false);
+                var pause = FirstPause * Math.Pow(2, Math.Min(tries, 8) * ClientClock.Jitter);
+                await clock.PauseAsync(pause, cancellation).ConfigureAwait(false);
             }
         }
     }
@@ -235,32 +244,16 @@ public sealed class DynamoBucket<T>
     private static KeyResult<TValue> ResultOf<TValue>(string key, DynamoResult<TValue> result)
         where TValue : class => new(key, result.Value, result.Error);
 
-    internal static async IAsyncEnumerable<TResult> ManyAsync<TItem, TValue, TResult>(
+    internal static IAsyncEnumerable<TResult> ManyAsync<TItem, TValue, TResult>(
         IEnumerable<TItem> items, Func<TItem, CancellationToken, Task<TValue>> act,
-        Func<TItem, DynamoResult<TValue>, TResult> resultOf, [EnumeratorCancellation] CancellationToken cancellation)
-        where TValue : class
-    {
-        // Bounded, so that a slow reader holds up the requests.
-        var results = Channel.CreateBounded<TResult>(AtOnce);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var acting = Parallel.ForEachAsync(items, new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = ended.Token }, async (item, token) =>
-        {
-            var outcome = await DynamoResult.OfAsync(act(item, token)).ConfigureAwait(false);
-            await results.Writer.WriteAsync(resultOf(item, outcome), token).ConfigureAwait(false);
-        }).ContinueWith(done => results.Writer.Complete(CauseOf(done.Exception)), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
-        try
-        {
-            await foreach (var result in results.Reader.ReadAllAsync(cancellation).ConfigureAwait(false)) yield return result;
-        }
-        finally
-        {
-            await ended.CancelAsync().ConfigureAwait(false);
-            await acting.ConfigureAwait(false);
-        }
-    }
+        Func<TItem, DynamoResult<TValue>, TResult> resultOf, CancellationToken cancellation)
+        where TValue : class => Concurrently.SelectAsync(
+            items.ToAsyncEnumerable(), BatchReads.MaxInFlight,
+            async (item, token) => resultOf(item, await DynamoResult.OfAsync(act(item, token)).ConfigureAwait(false)),
+            cancellation);
 
-    // The first failure cancels the requests under way, and these are in the same exception.
-    private static Exception? CauseOf(AggregateException? failed) => failed?.Flatten().InnerExceptions is { } all ? all.FirstOrDefault(e => e is not OperationCanceledException, all[0]) : null;
+    internal BulkWrite BulkOverwrite(string key, T value, RequestSettings? settings) =>
+        BulkWrite.Overwrite(Key(key), Encoded(value), WithType(settings));
 
     internal Versioned<T> Resolved(string key, GetResult got)
     {

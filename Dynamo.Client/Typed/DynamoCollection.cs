@@ -146,6 +146,13 @@ public sealed class DynamoCollection<T>
             values, (v, token) => PutAsync(v.Key, v.Value, DynamoContext.None, settings, token),
             (v, put) => ResultOf(v.Key, put), cancellation);
 
+    /// <inheritdoc cref="DynamoBucket{T}.WriteAllAsync"/>
+    public Task<BulkProgress> WriteAllAsync(
+        IAsyncEnumerable<KeyValuePair<DynamoSortKey, T>> values, BulkOptions? options = null,
+        RequestSettings? settings = null, CancellationToken cancellation = default) =>
+        _client.WriteAllAsync(
+            values.Select(v => _bucket.At(v.Key).BulkOverwrite(Key, v.Value, settings)), options, cancellation);
+
     private static ItemResult<TValue> ResultOf<TValue>(DynamoSortKey sort, DynamoResult<TValue> result)
         where TValue : class => new(sort, result.Value, result.Error);
 

@@ -47,14 +47,8 @@ internal static class Records
         }
     }
 
-    public static async Task DeleteAsync(this IRecords records, IEnumerable<DynamoItem> items)
-    {
-        foreach (var window in items.Chunk(Window))
-        {
-            var deletes = window.Select(item => records.DeleteAsync(item.Key, item.Result.Context));
-            await Task.WhenAll(deletes).ConfigureAwait(false);
-        }
-    }
+    public static Task DeleteAsync(this IRecords records, IEnumerable<DynamoItem> items) => Concurrently.ForEachAsync(
+        items, Window, item => records.DeleteAsync(item.Key, item.Result.Context), CancellationToken.None);
 
     public static async Task OverwriteAsync(this IRecords records, DynamoKey key, ReadOnlyMemory<byte> value)
     {

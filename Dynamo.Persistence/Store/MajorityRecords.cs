@@ -1,10 +1,8 @@
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
-using Akka.Util;
 using Dynamo.Client;
 using Dynamo.Persistence.Format;
-using Dynamo.Protocol;
 
 namespace Dynamo.Persistence.Store;
 
@@ -12,10 +10,12 @@ namespace Dynamo.Persistence.Store;
 internal sealed class MajorityRecords(IDynamoClient client, Layout layout, ActorSystem system) : IRecords
 {
     private const int MaxAttempts = 4;
-    private static readonly RequestSettings Majority = new(Ttl: TimeSpan.Zero) { IsMajority = true, AllowStale = false };
+    private const int MaxDoublings = 4;
+    private static readonly RequestSettings Majority = RequestSettings.Majority;
 
     private readonly ILoggingAdapter _log = Logging.GetLogger(system, "Dynamo.Persistence");
     private readonly BucketCheck _bucket = new(client, layout, Majority);
+    private readonly Retry _retry = new(ClientClock.Of(client), CancellationToken.None) { MaxAttempts = MaxAttempts };
 
     public Layout Layout => layout;
 
@@ -42,28 +42,20 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
         await client.GetAsync(layout.Marker, Majority, cancellation).ConfigureAwait(false);
     }
 
-    public Task BackOffAsync(int attempt) => system.Pause(
-        TimeSpan.FromMilliseconds(25 << Math.Min(attempt, 5)) * (0.5 + ThreadLocalRandom.Current.NextDouble()));
+    public Task BackOffAsync(int attempt) => _retry.BackOffAsync(1 + Math.Min(attempt, MaxDoublings));
 
     public void Warn(string message) => _log.Warning("{0}", message);
 
-    private async Task<T> SendAsync<T>(Func<Task<T>> request)
+    private Task<T> SendAsync<T>(Func<Task<T>> request) => _retry.RunAsync(async () =>
     {
-        for (var attempt = 1; ; attempt++)
+        try
         {
-            try
-            {
-                await _bucket.PassAsync().ConfigureAwait(false);
-                return await request().ConfigureAwait(false);
-            }
-            catch (DynamoBadRequestException e) when (e.Field == "n")
-            {
-                throw new DynamoBadRequestException("the journal needs nodes of 0.9.0 or later: upgrade all nodes first");
-            }
-            catch (DynamoException e) when (attempt < MaxAttempts && e is not DynamoBadRequestException)
-            {
-                await BackOffAsync(attempt).ConfigureAwait(false);
-            }
+            await _bucket.PassAsync().ConfigureAwait(false);
+            return await request().ConfigureAwait(false);
         }
-    }
+        catch (DynamoBadRequestException e) when (e.Field == "n")
+        {
+            throw new DynamoBadRequestException("the journal needs nodes of 0.9.0 or later: upgrade all nodes first");
+        }
+    });
 }

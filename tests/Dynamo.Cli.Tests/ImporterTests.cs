@@ -20,7 +20,7 @@ public sealed class ImporterTests
         await running;
         Assert.Equal(5, importer.Imported);
 
-        Task<bool> Store(KeyRecord record)
+        Task<bool> Store(KeyRecord record, Action onResent)
         {
             Interlocked.Increment(ref started);
             return gate.Task;
@@ -31,7 +31,7 @@ public sealed class ImporterTests
     public async Task Rejected_lines_are_reported_up_to_the_limit()
     {
         var lines = new List<string>();
-        var importer = new Importer(_ => throw new DynamoBadRequestException("too large"), inFlight: 3, maxErrors: 2);
+        var importer = new Importer((_, _) => throw new DynamoBadRequestException("too large"), inFlight: 3, maxErrors: 2);
         var error = await Assert.ThrowsAsync<InvalidDataException>(() => importer.RunAsync(Rows("a b c"), lines.Add));
         Assert.Equal(["line 1: too large", "line 2: too large"], lines);
         Assert.StartsWith("stopped after line 2", error.Message);
@@ -47,16 +47,52 @@ public sealed class ImporterTests
         static Task ImportAsync(TimeSpan limit)
         {
             var calls = 0;
-            return new Importer(_ => Store(), 1, 1) { RetryFor = limit }.RunAsync(Rows("a b c"), Assert.Fail);
+            return new Importer((_, _) => Store(), 1, 1) { RetryFor = limit }.RunAsync(Rows("a b c"), Assert.Fail);
 
             Task<bool> Store() => ++calls == 2 ? throw new DynamoUnavailableException("down") : Task.FromResult(true);
         }
     }
 
     [Fact]
+    public async Task A_record_that_was_resent_or_retried_in_doubt_is_reported()
+    {
+        var (calls, lines) = (0, new List<string>());
+        var importer = new Importer(Store, inFlight: 1, maxErrors: 1) { RetryFor = Timeout.InfiniteTimeSpan };
+        await importer.RunAsync(Rows("a b c"), lines.Add);
+        Assert.Equal((3, 2), (importer.Imported, importer.InDoubt));
+        Assert.Equal(["line 1", "line 3"], lines.Select(line => line.Split(':')[0]));
+        Assert.EndsWith("later writes of the key 'c'", lines[1]);
+
+        Task<bool> Store(KeyRecord record, Action onResent)
+        {
+            calls++;
+            if (calls == 1) throw new DynamoUnavailableException("no response") { MayHaveTakenEffect = true };
+            if (calls == 3) throw new DynamoOverloadedException("full");
+            if (calls == 5) onResent();
+            return Task.FromResult(true);
+        }
+    }
+
+    [Fact]
+    public async Task An_outage_ends_the_import_while_its_pipe_is_silent()
+    {
+        using var pipe = new System.Collections.Concurrent.BlockingCollection<Row> { await Rows("a").SingleAsync() };
+        var importer = new Importer(FailAsync, inFlight: 3, maxErrors: 1);
+        var running = importer.RunAsync(PipedRows.Of(pipe.GetConsumingEnumerable()), Assert.Fail);
+        Assert.StartsWith("stopped at line 1", (await Assert.ThrowsAsync<FailedException>(() => running)).Message);
+        pipe.CompleteAdding();
+
+        static async Task<bool> FailAsync(KeyRecord record, Action onResent)
+        {
+            await Task.Yield();
+            throw new DynamoUnavailableException("down");
+        }
+    }
+
+    [Fact]
     public async Task A_repeated_key_counts_once_across_files()
     {
-        var importer = new Importer(_ => Task.FromResult(true), inFlight: 3, maxErrors: 1);
+        var importer = new Importer((_, _) => Task.FromResult(true), inFlight: 3, maxErrors: 1);
         await importer.RunAsync(Rows("a b b b c"), Assert.Fail);
         await importer.RunAsync(Rows("d a"), Assert.Fail);
         var keys = importer.Repeated;
@@ -81,6 +117,6 @@ public sealed class ImporterTests
         Assert.Equal((100, 100, false), (keys.Distinct, keys.Count, keys.IsExact));
     }
 
-    private static IEnumerable<Row> Rows(string keys, int length = 1) =>
-        keys.Split(' ').Select((key, i) => new Row(new(i + 1), length, new KeyRecord(key, []), null));
+    private static IAsyncEnumerable<Row> Rows(string keys, int length = 1) =>
+        keys.Split(' ').ToAsyncEnumerable().Select((key, i) => new Row(new(i + 1), length, new KeyRecord(key, []), null));
 }

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Threading.Channels;
 using Akka.Actor;
+using Dynamo.Client.Typed;
 using Dynamo.Protocol;
 using Dynamo.Tests.Support;
 
@@ -60,6 +62,57 @@ public sealed class BulkTests(Peers peers) : ClientTest(peers)
         var options = new BulkOptions { RetryFor = TimeSpan.Zero, OnFailure = (_, _) => { } };
 
         await Assert.ThrowsAsync<DynamoOverloadedException>(() => dynamo.WriteAllAsync(writes, options));
+    }
+
+    [Fact]
+    public async Task Progress_and_failures_come_while_the_stream_waits()
+    {
+        var isFull = false;
+        await using var dynamo = await ConnectToAsync(refuses: _ => Volatile.Read(ref isFull));
+        var queue = Channel.CreateUnbounded<BulkWrite>();
+        var written = new TaskCompletionSource<long>();
+        var options = new BulkOptions { RetryFor = TimeSpan.Zero, OnProgress = done => written.SetResult(done.Written) };
+        var call = dynamo.WriteAllAsync(IgnoringCancellationAsync(), options);
+
+        queue.Writer.TryWrite(BulkWrite.Overwrite("first", new byte[1]));
+        Assert.Equal(1, await written.Task.WaitAsync(Given.Long));
+        Volatile.Write(ref isFull, true);
+        queue.Writer.TryWrite(BulkWrite.Overwrite("second", new byte[1]));
+        await Assert.ThrowsAsync<DynamoOverloadedException>(() => call.WaitAsync(Given.Long));
+
+        async IAsyncEnumerable<BulkWrite> IgnoringCancellationAsync()
+        {
+            await foreach (var write in queue.Reader.ReadAllAsync()) yield return write;
+        }
+    }
+
+    [Fact]
+    public async Task An_infinite_limit_retries_until_the_client_is_closed()
+    {
+        var retried = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var dynamo = await ConnectToAsync(refuses: number =>
+        {
+            if (number == 12) retried.SetResult();
+            return true;
+        });
+        var writes = AsyncEnumerable.Repeat(BulkWrite.Remove("key"), 1);
+        var call = dynamo.WriteAllAsync(writes, new() { RetryFor = Timeout.InfiniteTimeSpan });
+
+        Assert.Same(retried.Task, await Task.WhenAny(retried.Task, call).WaitAsync(Given.Long));
+        await dynamo.DisposeAsync();
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => call.WaitAsync(Given.Long));
+    }
+
+    [Fact]
+    public async Task A_typed_bucket_writes_in_bulk()
+    {
+        await using var dynamo = await ConnectToAsync(refuses: _ => false);
+        var bucket = dynamo.Bucket("default", DynamoCodec.Text);
+        KeyValuePair<string, string>[] values = [new("a", "1"), new("b", "22"), new("a", "333")];
+
+        Assert.Equal(3, (await bucket.WriteAllAsync(values.ToAsyncEnumerable())).Written);
+
+        Assert.Equal([2, 3], _stored.Values.Order());
     }
 
     private async Task<DynamoClient> ConnectToAsync(Func<int, bool> refuses)

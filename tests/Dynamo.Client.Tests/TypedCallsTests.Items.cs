@@ -32,6 +32,7 @@ public sealed partial class TypedCallsTests
             (() => Orders.PutAsync("7", "b", default), "Put"),
             (() => Orders.TryPutAsync("7", "b", default), "Put"),
             (async () => Assert.Equal("7", (await Orders.PutManyAsync([new("7", "b")]).SingleAsync()).Sort), "Put"),
+            (() => Orders.WriteAllAsync(AsyncEnumerable.Repeat(new KeyValuePair<DynamoSortKey, string>("7", "b"), 1)), "Overwrite"),
             (() => Orders.OverwriteAsync("7", "b"), "Overwrite"),
             (() => Orders.PutIfAbsentAsync("7", "b"), "PutIfAbsent"),
             (() => Orders.PutIfUnchangedAsync("7", "b", default), "PutIfUnchanged"),

@@ -1,4 +1,4 @@
-namespace Dynamo.Backup.Tests;
+namespace Dynamo.Client.Tests;
 
 public sealed class ConcurrentlyTests
 {
@@ -17,5 +17,20 @@ public sealed class ConcurrentlyTests
         actions[0].SetException(new IOException("broken too"));
         await Assert.ThrowsAsync<IOException>(() => all);
         Assert.Equal([0, 1], started);
+    }
+
+    [Fact]
+    public async Task Results_come_as_they_end_and_a_consumer_that_stops_cancels_the_rest()
+    {
+        TaskCompletionSource<int>[] actions = [new(), new(), new()];
+        var tokens = new List<CancellationToken>();
+        var first = Concurrently.SelectAsync(AsyncEnumerable.Range(0, 3), limit: 2, (i, token) =>
+        {
+            tokens.Add(token);
+            return actions[i].Task.WaitAsync(token);
+        }, default).FirstAsync();
+        actions[1].SetResult(1);
+        Assert.Equal(1, await first);
+        Assert.Equal([true, true], tokens.Select(token => token.IsCancellationRequested));
     }
 }
