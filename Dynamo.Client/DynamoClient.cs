@@ -335,7 +335,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         // The call may have been made after the proxy ended.
         if (_isDisposed) call.EndAtOnce(new ObjectDisposedException(nameof(DynamoClient)));
         var result = cancellation.CanBeCanceled ? call.Result.WaitAsync(cancellation) : call.Result;
-        return measured?.EndAsync(result, call) ?? result;
+        return measured?.EndAsync(result, call, site) ?? result;
     }
 
     internal static StorageKey Stored(DynamoKey key) => key.ToStorageKey();

@@ -14,6 +14,9 @@ public static class NodeMetrics
     /// <summary>All that a node's process measures: this meter, those of store, network and client, and the runtime's own.</summary>
     public static readonly string[] Meters = [MeterName, $"{MeterName}.*", "System.Runtime"];
 
+    /// <summary>Has a series per bucket, and HTTP callers choose the buckets' names. So nodes drop this instrument.</summary>
+    internal const string Dropped = Client.Telemetry.DatabaseConventions.OperationDuration;
+
     private static readonly Meter Meter = new(MeterName, ProductVersion.Text);
 
     /// <summary>Time from a request's arrival at its coordinator to the answer, by operation, bucket and outcome.</summary>

@@ -10,6 +10,9 @@ internal static class Failures
     /// <summary>The node had too few answers from other nodes.</summary>
     public static bool IsWantOfAnswers(ClientReply reply) => reply is RequestFailed { Kind: FailureKind.QuorumNotMet };
 
+    /// <summary>A stable name of the kind of failure.</summary>
+    public static string? CodeOf(Exception error) => (error as DynamoException)?.Code ?? error.GetType().FullName;
+
     /// <summary>A node did not carry a write out. But another node may have carried the same write out before.</summary>
     public static DynamoException Unclear(RequestFailed refusal) =>
         new DynamoUnavailableException($"{refusal.Reason.Replace(LegacyTexts.NothingWritten, "", StringComparison.Ordinal)}, and a node that was sent this write before did not answer: the write may have taken effect") { IsTimeout = true, MayHaveTakenEffect = true };

@@ -16,9 +16,14 @@ internal sealed class MeasuredRequest
     private static readonly ActivitySource Source = new(Name, Version);
     public static readonly Meter Meter = new(Name, Version);
 
+    private static readonly InstrumentAdvice<double> Seconds =
+        new() { HistogramBucketBoundaries = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5] };
+
     private static readonly Histogram<double> Duration = Meter.CreateHistogram(
-        "dynamo.client.request.duration", "s", "Client request latency, including retries.",
-        advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5] });
+        "dynamo.client.request.duration", "s", "Client request latency, including retries.", advice: Seconds);
+
+    private static readonly Histogram<double> OperationDuration = Meter.CreateHistogram(
+        DatabaseConventions.OperationDuration, "s", "Duration of database client operations.", advice: Seconds);
 
     private static readonly Counter<long> Retries = Meter.CreateCounter<long>(
         "dynamo.client.retries", "{try}", "Attempts after the first, following a rejection or timeout.");
@@ -34,43 +39,51 @@ internal sealed class MeasuredRequest
         var current = Activity.Current;
         _span = Source.StartActivity($"dynamo {_operation}", ActivityKind.Client);
         Activity.Current = current;
-        _span?.SetTag("db.system.name", "akkadynamo").SetTag("db.operation.name", _operation).SetTag("db.collection.name", request.Key.Bucket);
     }
 
     /// <returns>Null: nobody listens.</returns>
     public static MeasuredRequest? Begin(ClientRequest request) =>
-        Duration.Enabled || Retries.Enabled || Source.HasListeners() ? new MeasuredRequest(request) : null;
+        Duration.Enabled || OperationDuration.Enabled || Retries.Enabled || Source.HasListeners()
+            ? new MeasuredRequest(request) : null;
 
     /// <summary>The request as it goes to the nodes: with its span, if that is recorded.</summary>
     public ClientRequest Marked(ClientRequest request) => TraceParent.Of(_span) is { } parent ? request with { Trace = parent } : request;
 
     /// <param name="result">Of the marked request.</param>
     /// <param name="call">The call that carries the request.</param>
-    public async Task<T> EndAsync<T>(Task<T> result, Call call)
+    /// <param name="site">Knows the addresses of the nodes.</param>
+    public async Task<T> EndAsync<T>(Task<T> result, Call call, CompletionQueue site)
     {
-        var thrown = "";
+        Exception? thrown = null;
         try
         {
             return await result.ConfigureAwait(false);
         }
         catch (Exception e)
         {
-            thrown = e.GetType().Name;
+            thrown = e;
             throw;
         }
         finally
         {
-            // A failure may also be a part of the result; and a caller that gives up is gone before the call has its outcome.
-            End(call.Failure ?? thrown, call.Tries);
+            End(call, thrown, site);
         }
     }
 
-    private void End(string failure, int tries)
+    private void End(Call call, Exception? thrown, CompletionQueue site)
     {
-        Duration.Record(Stopwatch.GetElapsedTime(_began).TotalSeconds, new("operation", _operation), new("outcome", failure.Length == 0 ? "ok" : failure));
-        if (tries > 1) Retries.Add(tries - 1, new KeyValuePair<string, object?>("operation", _operation));
+        var seconds = Stopwatch.GetElapsedTime(_began).TotalSeconds;
+        // A failure may also be a part of the result; and a caller that gives up is gone before the call has its outcome.
+        var failure = call.Failure ?? thrown?.GetType().Name;
+        Duration.Record(seconds, new("operation", _operation), new("outcome", failure ?? "ok"));
+        if (call.Tries > 1) Retries.Add(call.Tries - 1, new KeyValuePair<string, object?>("operation", _operation));
+        if (_span is null && !OperationDuration.Enabled) return;
+        var server = call.Node is { } node ? site.Directory?.State.Members.GetValueOrDefault(node)?.Address : null;
+        var tags = DatabaseConventions.TagsOf(call.Request, server, thrown ?? call.Error);
+        OperationDuration.Record(seconds, tags);
         if (_span is null) return;
-        _span.SetTag("dynamo.tries", tries);
-        TraceParent.End(_span, failure.Length == 0 ? null : failure);
+        foreach (var (name, value) in tags) _span.SetTag(name, value);
+        _span.SetTag("dynamo.tries", call.Tries);
+        TraceParent.End(_span, failure);
     }
 }

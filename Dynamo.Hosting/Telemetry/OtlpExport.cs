@@ -24,7 +24,9 @@ internal sealed class OtlpExport(DynamoSettings settings, ILogger<OtlpExport> lo
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _parts.Add(new ExportFailures(logger, settings.Telemetry.OtlpEndpoint!));
-        _parts.Add(_metrics = Sdk.CreateMeterProviderBuilder().ConfigureResource(Describe).AddMeter(NodeMetrics.Meters).AddOtlpExporter((otlp, reader) =>
+        var meters = Sdk.CreateMeterProviderBuilder().ConfigureResource(Describe).AddMeter(NodeMetrics.Meters)
+            .AddView(NodeMetrics.Dropped, MetricStreamConfiguration.Drop);
+        _parts.Add(_metrics = meters.AddOtlpExporter((otlp, reader) =>
         {
             Set(otlp, "v1/metrics");
             reader.PeriodicExportingMetricReaderOptions.ExportIntervalMilliseconds = (int)settings.Telemetry.MetricsInterval.TotalMilliseconds;

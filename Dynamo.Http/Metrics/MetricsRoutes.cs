@@ -17,6 +17,7 @@ internal static class MetricsRoutes
     public static IServiceCollection AddMetricsOf(this IServiceCollection services, string node) => services.AddSingleton(_ => Sdk.CreateMeterProviderBuilder()
         .ConfigureResource(resource => resource.AddService("dynamo", serviceVersion: ProductVersion.Text, serviceInstanceId: node))
         .AddMeter(NodeMetrics.Meters)
+        .AddView(NodeMetrics.Dropped, MetricStreamConfiguration.Drop)
         .AddPrometheusExporter()
         .Build());
 

@@ -36,13 +36,32 @@ public sealed class MetricsTests(Peers peers) : ClientTest(peers)
         Assert.Equal(["put ok", "delete BadContext", "put ConditionFailed", "get TaskCanceledException"], measured);
     }
 
-    private static MeterListener Listen()
+    [Fact]
+    public async Task The_database_conventions_name_the_bucket_the_server_and_the_error()
+    {
+        await using var dynamo = await ConnectAsync();
+        using var listener = Listen("db.client.operation.duration");
+        listener.SetMeasurementEventCallback<double>((_, _, tags, _) =>
+            Mine.Value?.Add(string.Join(' ', tags.ToArray().Select(tag => $"{tag.Key}={tag.Value}"))));
+        var measured = Mine.Value = [];
+
+        var refused = dynamo.TryPutIfAbsentAsync("cart", "apple"u8.ToArray());
+        Answer(id => new RequestFailed(id, FailureKind.ConditionFailed, "the key has a value"));
+        await refused.WaitAsync(Given.Long);
+
+        Assert.Matches(
+            "^db.system.name=akkadynamo db.operation.name=put db.collection.name=default "
+            + "server.address=[^ ]+ server.port=[0-9]+ error.type=condition-failed$",
+            Assert.Single(measured));
+    }
+
+    private static MeterListener Listen(string name = "dynamo.client.request.duration")
     {
         var listener = new MeterListener
         {
             InstrumentPublished = (instrument, listener) =>
             {
-                if (instrument.Name == "dynamo.client.request.duration") listener.EnableMeasurementEvents(instrument);
+                if (instrument.Name == name) listener.EnableMeasurementEvents(instrument);
             },
         };
         listener.SetMeasurementEventCallback<double>((_, _, tags, _) => Mine.Value?.Add($"{tags[0].Value} {tags[1].Value}"));

@@ -37,6 +37,7 @@ public sealed partial class MetricsTests
         // The names are made as the exporter makes them.
         Assert.All(Family().Matches(shown), family => Assert.Contains(family.Groups["name"].Value, table));
         Assert.Contains("service_instance_id=\"n1\"", shown, StringComparison.Ordinal);
+        Assert.DoesNotContain("db_client", shown, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -83,10 +84,10 @@ public sealed partial class MetricsTests
 
     private static string Docs([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "docs", "reference", "metrics.md");
 
-    [GeneratedRegex(@"^\| (`dynamo_\w+`(, )?)+ \|", RegexOptions.Multiline, 1000)]
+    [GeneratedRegex(@"^\| (`(dynamo|db)_\w+`(, )?)+ \|", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Row();
 
-    [GeneratedRegex(@"dynamo_\w+", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"(dynamo|db)_\w+", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Name();
 
     [GeneratedRegex(@"^# TYPE (?<name>dynamo_\w+)", RegexOptions.Multiline, 1000)]
