@@ -1,6 +1,7 @@
 using System.Text;
 using Dynamo.Client;
 using Dynamo.Client.Sessions;
+using Dynamo.Core.Buckets;
 
 namespace Dynamo.Tests.Checker;
 
@@ -8,6 +9,8 @@ namespace Dynamo.Tests.Checker;
 public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool resendsPuts = false) : IEndpoint
 {
     private readonly DynamoSession _session = client.Session();
+    private int _batches;
+    private int _updates;
 
     /// <summary>Of the values of plain puts.</summary>
     public string? ContentType { get; init; }
@@ -15,40 +18,88 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
     /// <summary>A mutation: the writes of a bulk call do not wait for each other.</summary>
     public bool RacesBulkWrites { get; init; }
 
+    /// <summary>A mutation: a bulk call does not report the writes whose earlier attempts may still take effect.</summary>
+    public bool HidesDoubts { get; init; }
+
+    public static Ending EndingOf(DynamoException failure) =>
+        failure is DynamoConditionException or DynamoUpdateException ? Ending.Denied
+        : failure.MayHaveTakenEffect ? Ending.Unknown : Ending.NoEffect;
+
     public bool Supports(Verb verb) => verb != Verb.PutIfPresent;
 
-    public Task SendAsync(IReadOnlyList<Operation> operations) =>
-        !operations[0].IsInBulk ? Task.WhenAll([.. operations.Select(SendAsync)])
-        : RacesBulkWrites ? Task.WhenAll([.. operations.Select(write => WriteAllAsync([write]))])
-        : WriteAllAsync(operations);
+    public Task SendAsync(IReadOnlyList<Operation> operations) => operations[0] switch
+    {
+        { IsInBulk: true } when RacesBulkWrites => Task.WhenAll([.. operations.Select(write => WriteAllAsync([write]))]),
+        { IsInBulk: true } => WriteAllAsync(operations),
+        { IsInBatch: true, Verb: Verb.Get } when ++_batches % 2 == 0 => GetBatchAsync(operations),
+        { IsInBatch: true, Verb: Verb.Get } =>
+            new TypedCalls(client, SettingsOf(operations[0].Quorum)).GetManyAsync(operations),
+        _ => Task.WhenAll([.. operations.Select(SendAsync)]),
+    };
 
-    // Without retries, which wait in real time. The writes that the call does not report stay unknown.
+    /// <inheritdoc cref="TypedCalls.UpdateAsync"/>
+    public Task UpdateAsync(Key key, QuorumRules quorum, Workload workload) =>
+        new TypedCalls(client, SettingsOf(quorum)).UpdateAsync(key, keepsTtl: ++_updates % 2 == 0, workload.History, step =>
+        {
+            step.MayRepeat = resendsPuts && step.IsWrite;
+            return workload.Begin(step, quorum);
+        });
+
+    private RequestSettings SettingsOf(QuorumRules quorum) =>
+        new(R: quorum.R, W: quorum.W, PR: quorum.PR, PW: quorum.PW, Timeout: timeout);
+
+    private async Task GetBatchAsync(IReadOnlyList<Operation> gets)
+    {
+        try
+        {
+            var results = await client.GetBatchAsync(gets.Select(get => get.Key.ForClient), SettingsOf(gets[0].Quorum));
+            foreach (var (get, got) in gets.Zip(results)) Note(get, got);
+        }
+        catch (DynamoException e)
+        {
+            foreach (var get in gets) (get.Ending, get.Error) = (Ending.NoEffect, e.Message);
+        }
+    }
+
+    // The writes that the call does not report stay unknown, and may have had several attempts.
     private async Task WriteAllAsync(IReadOnlyList<Operation> operations)
     {
-        var (quorum, next) = (operations[0].Quorum, 0);
-        var asked = new RequestSettings(R: quorum.R, W: quorum.W, PR: quorum.PR, PW: quorum.PW, Timeout: timeout);
-        foreach (var o in operations) o.MayRepeat = resendsPuts;
+        var asked = SettingsOf(operations[0].Quorum);
+        var (next, isInDoubt) = (0, false);
+        foreach (var o in operations) o.MayRepeat = true;
         var writes = operations.Select(o => o.IsDelete
             ? BulkWrite.Remove(o.Key.ForClient, asked)
             : BulkWrite.Overwrite(o.Key.ForClient, Encoding.UTF8.GetBytes(Values.Of(o)), asked));
+        var options = new BulkOptions
+        {
+            RetryFor = timeout + TimeSpan.FromSeconds(2),
+            OnInDoubt = _ => isInDoubt = !HidesDoubts,
+            OnProgress = Acknowledge,
+        };
         try
         {
-            await client.WriteAllAsync(writes.ToAsyncEnumerable(), new() { RetryFor = TimeSpan.Zero, OnProgress = Acknowledge });
+            await client.WriteAllAsync(writes.ToAsyncEnumerable(), options);
         }
         catch (DynamoException e)
         {
             operations[next].Error = e.Message;
         }
 
-        void Acknowledge(BulkProgress done) => (operations[next].Ending, operations[next++].Primaries) = (Ending.Ok, quorum.PW);
+        void Acknowledge(BulkProgress done)
+        {
+            var write = operations[next++];
+            (write.Ending, write.Primaries, write.MayRepeat) = (Ending.Ok, write.Quorum.PW, isInDoubt);
+            isInDoubt = false;
+        }
     }
 
     private async Task SendAsync(Operation o)
     {
         var (key, quorum) = (o.Key.ForClient, o.Quorum);
         var ttl = o.Ttl is { } seconds ? TimeSpan.FromSeconds(double.IsInfinity(seconds) ? 0 : seconds) : (TimeSpan?)null;
-        var asked = new RequestSettings(R: quorum.R, W: quorum.W, PR: quorum.PR, PW: quorum.PW, Timeout: timeout, Ttl: ttl)
+        var asked = SettingsOf(quorum) with
         {
+            Ttl = ttl,
             WaitFor = o.WaitFor,
             AllowStale = o.AllowsStale,
             ContentType = o.Verb == Verb.Put ? ContentType : null,
@@ -60,9 +111,7 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
             switch (o.Verb)
             {
                 case Verb.Get:
-                    var got = await (o.Session is null ? client.GetAsync(key, asked) : _session.GetAsync(key, asked));
-                    Values.Show(o, got.Values, got.Data);
-                    (o.Context, o.TtlShown, o.MayBeStale) = ($"{got.Context}", got.DataTtl?.TotalSeconds, got.MayBeStale);
+                    Note(o, await (o.Session is null ? client.GetAsync(key, asked) : _session.GetAsync(key, asked)));
                     break;
                 case Verb.List when o.SpansBuckets:
                     await ListPagesAsync(o, token => client.ListAllPageAsync(default, token, new(Timeout: timeout)));
@@ -91,9 +140,7 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
         }
         catch (DynamoException e)
         {
-            o.Error = e.Message;
-            o.Ending = e is DynamoConditionException or DynamoUpdateException ? Ending.Denied
-                : e.MayHaveTakenEffect ? Ending.Unknown : Ending.NoEffect;
+            (o.Ending, o.Error) = (EndingOf(e), e.Message);
         }
     }
 
@@ -129,6 +176,13 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
             var names = keys.Where(key => key.Bucket == o.Key.Bucket).Select(Key.NameOf);
             o.Names = [.. o.Names, .. names];
         }
+    }
+
+    private static void Note(Operation get, GetResult got)
+    {
+        Values.Show(get, got.Values, got.Data);
+        (get.Ending, get.Context) = (Ending.Ok, $"{got.Context}");
+        (get.TtlShown, get.MayBeStale) = (got.DataTtl?.TotalSeconds, got.MayBeStale);
     }
 
     private static void Note(Operation o, PutResult receipt)

@@ -112,7 +112,7 @@ public sealed class Operation(Verb verb, Key key)
     /// <summary>The request's own quorum, or the bucket's new one.</summary>
     public QuorumRules Quorum { get; set; } = QuorumRules.Default;
 
-    /// <summary>The client resends writes, so this write may take effect twice.</summary>
+    /// <summary>The client resends writes, or a bulk call has repeated this one, so it may take effect twice.</summary>
     public bool MayRepeat { get; set; }
 
     /// <summary>The data centre that got the request; null: there is only one.</summary>

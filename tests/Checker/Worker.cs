@@ -6,7 +6,7 @@ namespace Dynamo.Tests.Checker;
 public enum Step
 {
     Modify, Delete, Overwrite, Lock, LastWrite, Expire, OwnData, SharedData, Scratch, Batch, Race, List, Export, Query,
-    Bulk,
+    Bulk, TypedUpdate,
 }
 
 /// <summary>Makes random requests of every kind through one endpoint.</summary>
@@ -22,7 +22,7 @@ public sealed class Worker(Workload workload, int number, Random steps)
         .. Enum.GetValues<Step>().SelectMany(step => Enumerable.Repeat(step, step switch
         {
             Step.Export => 0,
-            Step.Race or Step.List or Step.Bulk => 1,
+            Step.Race or Step.List or Step.Bulk or Step.TypedUpdate => 1,
             Step.Modify or Step.OwnData or Step.LastWrite => 6,
             _ => 3,
         })),
@@ -67,6 +67,7 @@ public sealed class Worker(Workload workload, int number, Random steps)
         Step.Scratch => SendAsync(new Operation(Verb.Put, workload.FreshKey(Workload.Scratch))),
         Step.Batch => BatchAsync(),
         Step.Bulk => BulkAsync(),
+        Step.TypedUpdate => workload.RaceUpdatesAsync(_isStrict),
         Step.Query => QueryAsync(),
         Step.Race => workload.RaceAsync(),
         _ => SendAsync(new Operation(Verb.List, new Key(Any([.. workload.History.Buckets.Keys]), ""))

@@ -72,14 +72,27 @@ public sealed class Workload(
     /// <returns>The first operation.</returns>
     public async Task<Operation> SendAsync(IEndpoint endpoint, bool isStrict, params Operation[] operations)
     {
-        var quorum = Quorums[operations[0].Key.Bucket];
-        foreach (var operation in operations)
-            history.Begin(operation).Quorum = isStrict ? quorum with { PR = quorum.R, PW = quorum.W } : quorum;
-        foreach (var operation in operations) operation.Site = site;
+        var quorum = QuorumOf(operations[0].Key, isStrict);
+        foreach (var operation in operations) Begin(operation, quorum);
         await endpoint.SendAsync(operations);
         foreach (var operation in operations) history.End(operation);
         foreach (var item in operations[0].Items) (item.End, item.MayBeStale) = (operations[0].End, operations[0].MayBeStale);
         return operations[0];
+    }
+
+    public Operation Begin(Operation operation, QuorumRules quorum)
+    {
+        (operation.Quorum, operation.Site) = (quorum, site);
+        return history.Begin(operation);
+    }
+
+    /// <summary>All clients update one new key at once through typed buckets, so that most have to try again.</summary>
+    public async Task RaceUpdatesAsync(bool isStrict)
+    {
+        var key = FreshKey(Plain);
+        ClientEndpoint[] clients = [.. endpoints.OfType<ClientEndpoint>()];
+        await Task.WhenAll([.. clients.Select(client => client.UpdateAsync(key, QuorumOf(key, isStrict), this))]);
+        await SendAsync(endpoints[0], isStrict, new Operation(Verb.Get, key));
     }
 
     /// <summary>All endpoints create one key at once, and then all replace its value at once.</summary>
@@ -92,6 +105,12 @@ public sealed class Workload(
         if (endpoints.Any(endpoint => endpoint.Supports(Verb.PutIfPresent))) await ContendAsync();
 
         Task AllAsync(Func<Operation> put) => Task.WhenAll([.. endpoints.Select(to => SendAsync(to, false, put()))]);
+    }
+
+    private QuorumRules QuorumOf(Key key, bool isStrict)
+    {
+        var quorum = Quorums[key.Bucket];
+        return isStrict ? quorum with { PR = quorum.R, PW = quorum.W } : quorum;
     }
 
     // Many writers on a key that always has a value.

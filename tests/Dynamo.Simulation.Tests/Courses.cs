@@ -40,6 +40,7 @@ internal static class Courses
         ["VouchesIgnored"] = new(Rule.Progress, new(Nodes: 8) { Grace = TimeSpan.FromSeconds(4) }, DeleteBesideOutages),
         ["StopsIgnoreMoves"] = new(Rule.SafeStops, new(Nodes: 3), StopAfterRaisingN),
         ["PatchesWriteBack"] = new(Rule.OptionsHold, new(Nodes: 3), ChangeTwoOptionsAtOnce),
+        ["BulkHidesDoubts"] = new(Rule.BulkOrder, Three, BulkCourse.RemoveBesidePausedNode),
         ["BothPlansWin"] = new(Rule.Convergence, Five, CommitRivalPlans),
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
     };

@@ -242,6 +242,9 @@ public enum WireMutation
     /// <summary>A bulk call starts a write before the previous one of its key has ended.</summary>
     BulkWritesRace,
 
+    /// <summary>A bulk call does not report a write whose unanswered attempt may still take effect.</summary>
+    BulkHidesDoubts,
+
     /// <summary>On the fast path, a put keeps its value in the receive buffer, which is then overwritten.</summary>
     FastPathKeepsBuffer,
 
