@@ -15,7 +15,6 @@ internal sealed class BucketModel(History history, string bucket)
     ];
 
     private readonly Period[] _ringChanges = [.. history.Periods.Where(p => p.Name == History.RingChange)];
-    private readonly Period[] _removals = [.. history.Periods.Where(p => p.Name == History.Removal)];
 
     public Tally Tally => history.Tally;
 
@@ -102,8 +101,8 @@ internal sealed class BucketModel(History history, string bucket)
 
     // A transfer may skip owners that are down: fewer than a majority, and fewer than the bucket's W.
     private bool SurvivesMoves(Operation write, double until) =>
-        !Tally.Grants(Excuse.RemovedNode, write.Site?.ChangesRing != false
-            && _removals.Any(removal => removal.Overlaps(write.Start, until)))
+        !Tally.Grants(Excuse.RemovedNode, history.RemovedStores.Exists(store =>
+            store.Site == write.Site && store.Removal.Overlaps(write.Start, until) && store.Keys.Contains(write.Key.Stored)))
         && !Tally.Grants(Excuse.WeakQuorumInMove, MeetsRingChange(write.Start, until) && !IsMajority(write, Copies(write))
             && Copies(write) < Quorums(write.Site, write.Start, until).Max(quorum => quorum.W));
 

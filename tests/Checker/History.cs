@@ -1,4 +1,5 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
 
 namespace Dynamo.Tests.Checker;
 
@@ -11,6 +12,10 @@ public sealed class Period(string name, double start)
 
     public bool Overlaps(double from, double to) => start <= to && from <= End;
 }
+
+/// <summary>The store of a node that was removed without handoff.</summary>
+/// <param name="Keys">All that it has ever held. It may take further writes until the removal ends.</param>
+public sealed record RemovedStore(Period Removal, Site? Site, ICollection<StorageKey> Keys);
 
 /// <summary>The operations and faults of one run, and the facts about its cluster that the promises depend on.</summary>
 /// <param name="buckets">The options at the start.</param>
@@ -51,6 +56,8 @@ public sealed class History(IReadOnlyDictionary<string, BucketOptions> buckets, 
     /// <summary>The times at which a replica may have lost writes. It takes part in write quorums while it refills.</summary>
     public List<double> Losses { get; } = [];
 
+    public List<RemovedStore> RemovedStores { get; } = [];
+
     public IEnumerable<Key> Keys => _operations.Select(o => o.Key).Where(key => key.Name != "").Distinct();
 
     /// <summary>The items that have been written so far.</summary>
@@ -89,6 +96,14 @@ public sealed class History(IReadOnlyDictionary<string, BucketOptions> buckets, 
     {
         var period = new Period(fault, Now);
         lock (_gate) _periods.Add(period);
+        return period;
+    }
+
+    /// <param name="stores">The <see cref="RemovedStore.Keys"/> of each node that is removed.</param>
+    public Period BeginRemoval(Site? site, IEnumerable<ICollection<StorageKey>> stores)
+    {
+        var period = Begin(Removal);
+        RemovedStores.AddRange(stores.Select(keys => new RemovedStore(period, site, keys)));
         return period;
     }
 }

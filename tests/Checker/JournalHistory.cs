@@ -23,7 +23,7 @@ public sealed class JournalHistory(string id, Tally tally)
 
     public string Id => id;
 
-    /// <summary>A node was removed without handoff, so majorities need not overlap.</summary>
+    /// <summary>A node that held keys of this id was removed without handoff, so majorities need not overlap.</summary>
     public Func<bool> HasLostNode { get; init; } = () => false;
 
     public IEnumerable<Violation> Violations => _found.Take(2);
@@ -82,6 +82,20 @@ public sealed class JournalHistory(string id, Tally tally)
             bool IsWithin(int name, long end) => NumberOf(name) > _deleting && NumberOf(name) <= end;
         };
     }
+
+    /// <summary>
+    /// Like <see cref="BeginRecovery"/>, from the latest snapshot in a restored backup. The state may be old, but must
+    /// be one that the actor had.
+    /// </summary>
+    public Recovered BeginRestoredRecovery() => (snapshot, replayed, highest) =>
+    {
+        long[] missing = [.. _final.Except(snapshot).Except(replayed).Select(NumberOf).Where(number => number <= highest).Order()];
+        if (!tally.Judges(Rule.RestoreHolds, highest > 0) || missing.Length == 0) return;
+        var text = $"a restored recovery of {id} ends at {highest} without the events {missing[0]} to {missing[^1]}";
+        var isTorn = missing[0] > snapshot.Select(NumberOf).LastOrDefault() && missing[^1] <= _deleting;
+        if (!tally.Excuses(Rule.RestoreHolds, Excuse.RemovedNode, HasLostNode()))
+            _found.Add(new(Rule.RestoreHolds, isTorn ? $"{text}, which were deleted after its snapshot" : text));
+    };
 
     private IEnumerable<int> AtomicWriteOf(int name) => Enumerable.Range(_sent[name].FirstEvent, _sent[name].Count);
 

@@ -53,5 +53,11 @@ public enum Rule
 
 public sealed record Violation(Rule Rule, string Text)
 {
+    /// <summary>Null: the violation concerns no single bucket.</summary>
+    public string? Bucket { get; init; }
+
+    /// <summary>When the response and the requests that it contradicts ran, in seconds.</summary>
+    public IReadOnlyList<(double Start, double End)> Times { get; init; } = [];
+
     public override string ToString() => $"{Rule}: {Text}";
 }

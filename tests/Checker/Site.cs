@@ -13,9 +13,6 @@ public sealed class Site(string name, IReadOnlyDictionary<string, BucketOptions>
 
     public int Nodes => nodes;
 
-    /// <summary>False: the history's ring changes and removals are those of other sites.</summary>
-    public bool ChangesRing { get; init; } = true;
-
     /// <summary>Destroyed or unlinked: the other sites owe only the writes that were reported there.</summary>
     public bool IsLost { get; set; }
 

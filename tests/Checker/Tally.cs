@@ -60,7 +60,8 @@ public sealed class Tally
         foreach (var excuse in _granted.ToArray())
         {
             _withheld = excuse;
-            foreach (var violation in check().Except(found)) Add($"{violation.Rule} {excuse}", 1);
+            foreach (var violation in check().ExceptBy(found.Select(known => $"{known}"), other => $"{other}"))
+                Add($"{violation.Rule} {excuse}", 1);
         }
         _withheld = null;
         return found;

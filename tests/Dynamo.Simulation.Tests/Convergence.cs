@@ -59,14 +59,15 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
     }
 
     /// <summary>
-    /// A run loses fewer than W nodes' data, so a key loses every replica only if its other primary is a late founder.
+    /// A run loses fewer than W nodes' data, so a report is true only of a partition whose one primary without a loss is
+    /// a late founder. That partition's primaries report a loss, and any node may report a possible one.
     /// </summary>
     public IEnumerable<Violation> ReportedLosses() =>
         from node in cluster.Members
         let isLost = node.Engine!.GetMeta("losses") is { Length: > 0 }
         where history.Tally.Judges(Rule.TrueLosses) && (isLost || PossibleLoss.Stands(node.FullState))
-            && !history.Tally.Excuses(
-                Rule.TrueLosses, Excuse.LateFounder, isLost ? MayHaveBeenOnlyReplica(node) : cluster.LateFounder is not null)
+            && !history.Tally.Excuses(Rule.TrueLosses, Excuse.LateFounder, (
+                isLost ? [node] : cluster.Nodes).Any(MayHaveBeenOnlyReplica))
         select new Violation(Rule.TrueLosses, $"{node.Id} reports a loss that did not happen");
 
     /// <summary>Adds to the history a final read of each distinct copy of each key.</summary>
@@ -102,7 +103,7 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
 
     private bool MayHaveBeenOnlyReplica(SimNode node) => cluster.LateFounder is { } late && (
         from n in cluster.Shape.Buckets.Values.Select(bucket => bucket.Quorum.N)
-        // The late founder may have been removed since.
+            // The late founder may have been removed since.
         from ring in new[] { cluster.State.Ring.Serving, FirstRing }
         from owners in ring.Owners
         select cluster.Nodes.Where(other => owners.Take(n).Contains(other.Id)).ToArray())

@@ -3,6 +3,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.Backups;
+using Dynamo.Simulation.Tests.Disasters;
 using Dynamo.Simulation.Tests.Feeds;
 using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
@@ -43,6 +44,10 @@ internal static class Courses
         ["BulkHidesDoubts"] = new(Rule.BulkOrder, Three, BulkCourse.RemoveBesidePausedNode),
         ["BothPlansWin"] = new(Rule.Convergence, Five, CommitRivalPlans),
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
+        ["RemovalsLowerQuorums"] = new(Rule.StrictQuorums, Three with { Shape = Five.Shape }, ReadBesideRemovalOfStranger),
+        ["LateFoundersCountAsLost"] = new(Rule.TrueLosses, new(Nodes: 3) { HasLateFounder = true }, StartLateFounder),
+        ["OldStoresTrustedInOutages"] = new(Rule.DeletedStaysDeleted, DisasterSite.OptionsOf(nodes: 5, hasSingle: false), run =>
+            new DisasterRun(new DisasterSite(run.Cluster)).RollBackBesideLostDisk()),
     };
 
     /// <returns>The key's primaries, which run but have no room for the hints.</returns>
@@ -269,6 +274,32 @@ internal static class Courses
         Assert.True(run.Cluster.State.Ring.IsSettled);
         run.Cluster.Finish(restores.ReadAsync(run.Await(restores.RestoreAsync(run.Nodes[0], unreachable: null, undeletes: false))));
         return restores.Check();
+    }
+
+    // The removed node has never held the key, so its removal excuses nothing.
+    private static IReadOnlyList<Violation> ReadBesideRemovalOfStranger(ScriptedRun run)
+    {
+        var key = new Key(Workload.Plain, "k");
+        var primaries = run.Cluster.PrimariesOf(key.Stored);
+        var stranger = run.Cluster.Members.Except(primaries).First();
+        run.Cluster.World.StallsRepair = true;
+        run.Kill([.. run.Cluster.Members.Except(primaries[..2])]);
+        run.Put(key);
+        // The coordinator gives up on the third copy.
+        run.Pass(6);
+        run.Start([.. run.Cluster.Members.Except(primaries[..2]).Except([stranger])]);
+        run.Workload.History.BeginRemoval(site: null, [stranger.Disk.EverHeld.Keys]);
+        run.Commit(primaries[2], ChangeKind.ForceRemove, stranger);
+        foreach (var node in primaries[..2]) run.Cluster.World.Network.Cut("c1", node.Id.Name);
+        foreach (var _ in primaries)
+            run.Await(run.Workload.SendAsync(run.Workload.Endpoints[0], isStrict: true, new Operation(Verb.Get, key)));
+        return run.Check();
+    }
+
+    private static IEnumerable<Violation> StartLateFounder(ScriptedRun run)
+    {
+        run.Start(run.Cluster.LateFounder!);
+        return run.Stores.ReportedLosses();
     }
 
     internal sealed record Course(Rule Rule, SimOptions Options, Func<ScriptedRun, IEnumerable<Violation>> Script)

@@ -3,15 +3,13 @@ using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
-using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
-using Xunit.Abstractions;
 
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>Jobs beside nodes that are down, in courses that the scenario "fleet" does not take.</summary>
-public sealed class FleetJobTests(ITestOutputHelper output)
+public sealed class FleetJobTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
@@ -119,29 +117,11 @@ public sealed class FleetJobTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_recovery_point_follows_while_outages_overlap() => OwnThread.Run(() =>
+    public void The_recovery_point_follows_while_outages_overlap()
     {
-        var world = new SimWorld(1);
-        using var east = new SimCluster(world, new(Nodes: 9) { Site = "east" });
-        var (west, admin) = (new SimCluster(world, new(Nodes: 3) { Site = "west" }), east.Admin("watcher"));
-        world.RunFor(TimeSpan.FromSeconds(5));
-        east.Finish(admin.LinkAsync(east.Nodes[0].Address, west.Nodes[0].Address, 5 * Timeout));
-        world.RunFor(TimeSpan.FromSeconds(5));
-        var outages = new Outages(east, new History(east.Shape.Buckets, () => world.Now.TotalSeconds), new Random(1));
-        var lags = new List<double>();
+        var run = OwnThread.Run(() =>
+            Known.LinkScripts.WatchRecoveryPoint(nodes: 9, samples: 35, (east, history) => new(east, history, new Random(1))));
 
-        for (outages.Begin(); lags.Count < 35; world.RunFor(TimeSpan.FromSeconds(3)))
-        {
-            var info = east.Run(NodeQuestions.MaybeAsync(() => admin.DatacenterAsync(outages.Up.First().Address, Timeout)), 2 * Timeout);
-            if (info?.Links[0].Lag is { } lag) lags.Add(lag.TotalSeconds);
-        }
-
-        output.WriteLine($"lags beside outages of {Outages.Length.TotalSeconds} s: {string.Join(' ', lags.Select(lag => $"{lag:0}"))}");
-        // A proof gathers, compares and reports, and each step may wait for an outage and for dynamo.links.timeout. The
-        // point is the start of the last finished proof, so its age moves between one and two proofs.
-        var proof = 3 * (Outages.Length.TotalSeconds + 3);
-        Assert.InRange(lags.Max(), 0, 2 * proof);
-        Assert.InRange(lags.Average(), 0, 1.5 * proof);
-        return lags;
-    });
+        Assert.Empty(run.Faults.Concat(run.Known.Values));
+    }
 }

@@ -77,7 +77,10 @@ public static class Program
         {
             Console.WriteLine("interrupted");
         }
-        Console.WriteLine($"{runs.Count} runs, {broken.Count} with faults: {string.Join(", ", broken)}\n\n{MeetingTable.Of(runs)}");
+        Console.WriteLine($"{runs.Count} runs, {broken.Count} with faults: {string.Join(", ", broken)}");
+        foreach (var (name, count) in runs.SelectMany(run => run.Known.Keys).CountBy(name => name))
+            Console.WriteLine($"{count} runs, known as {name}");
+        Console.WriteLine($"\n{MeetingTable.Of(runs)}");
         var coverage = new Coverage(runs.Select(run => run.Covered), Chaos.FaultNames);
         var tally = Tally.Sum(runs.Select(run => run.Judged));
         string[] empty = mustCover && runs.Count >= MinSeedsToCover
@@ -104,6 +107,7 @@ public static class Program
     {
         Console.WriteLine($"{scenario} {run}");
         foreach (var fault in run.Faults) Console.WriteLine($"  {fault}");
+        foreach (var (name, violation) in run.Known) Console.WriteLine($"  known as {name}: {violation}");
         if (run.Faults.Count > 0) Console.WriteLine($"  {ReplayLine(scenario, run.Seed)}");
     }
 }

@@ -98,7 +98,8 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
             return;
         }
         _open.Add((plan.Epoch, workload.History.Begin(History.RingChange)));
-        if (plan.Removed.Count > 0) _open.Add((plan.Epoch, workload.History.Begin(History.Removal)));
+        var removed = cluster.Nodes.Where(node => plan.Removed.Contains(node.Id)).Select(node => node.Disk.EverHeld.Keys);
+        if (removed.Any()) _open.Add((plan.Epoch, workload.History.BeginRemoval(workload.Site, removed)));
         if (random.Next(3) > 0) await _admin.SubmitAsync(contact, plan, RequestTimeout);
         else await _admin.CommitWhenPossibleAsync(contact, plan, RequestTimeout);
         Commits++;

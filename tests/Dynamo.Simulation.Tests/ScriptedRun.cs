@@ -19,7 +19,7 @@ internal sealed class ScriptedRun : IDisposable
         var world = new SimWorld(1) { Mutation = scenario.Wire };
         var buckets = Workload.BucketsOf(() => BucketOptions.Default).ToImmutableSortedDictionary();
         Cluster = new(world, options with { Mutation = scenario.Storage, Shape = options.Shape with { Buckets = buckets } });
-        Pass(3);
+        Cluster.AwaitFounding();
         Cluster.MakeBuckets();
         var history = new History(buckets, () => world.Now.TotalSeconds) { Nodes = Nodes.Length };
         Workload = new(history, [Simulation.Endpoint(1, Cluster, scenario)], world.Delay);
@@ -79,6 +79,9 @@ internal sealed class ScriptedRun : IDisposable
     }
 
     public IReadOnlyList<Violation> Check() => HistoryChecker.Check(Workload.History);
+
+    /// <inheritdoc cref="Simulation.Summary"/>
+    public SimulationRun Summary(IEnumerable<Violation> found) => Simulation.Summary(Cluster.World, Workload.History, found);
 
     public void Dispose() => Cluster.Dispose();
 }

@@ -1,5 +1,6 @@
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
+using Dynamo.Simulation.Tests.Known;
 using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
@@ -9,6 +10,9 @@ namespace Dynamo.Simulation.Tests;
 /// <summary>The result of one run.</summary>
 public sealed record SimulationRun(int Seed, IReadOnlyList<string> Faults)
 {
+    /// <summary>The first violation of each <see cref="KnownFault"/>, by its name. They are not among the faults.</summary>
+    public IReadOnlyDictionary<string, string> Known { get; init; } = new Dictionary<string, string>();
+
     public int Acked { get; init; }
 
     public int Failed { get; init; }
@@ -123,8 +127,7 @@ public static class Simulation
         var chaos = new Chaos(cluster, world.Stream("faults"), scenario, history);
         world.Arrived += new RingWatcher(cluster, history).Saw;
         if (scenario.HasLastingFaults && random.Next(4) == 0) RestartFoundersApart(cluster);
-        // The founders wait ten rounds for a missing one.
-        world.RunFor(TimeSpan.FromSeconds(scenario.HasLateFounder ? 14 : 3));
+        cluster.AwaitFounding();
         cluster.MakeBuckets();
         var (index, indexing, checkIndex) = Indexes.IndexUsers.Start(cluster, workload, scenario, chaos);
 
@@ -176,13 +179,13 @@ public static class Simulation
             cluster.Finish(buckets.DropAsync());
         }
 
-        string[] faults = [.. refusals.Select(v => $"{v}"), .. Check(cluster, workload, mirror, scenario, volume)];
+        Violation[] faults = [.. refusals, .. Check(cluster, workload, mirror, scenario, volume)];
         if (checkIndex is not null && faults.Length == 0) cluster.Finish(checkIndex());
-        faults = [.. faults, .. index?.Violations.Select(violation => $"{violation}") ?? []];
+        faults = [.. faults, .. index?.Violations ?? []];
         if (tenant is not null && faults.Length == 0) cluster.Finish(tenant.CheckAsync());
-        faults = [.. faults, .. tenant?.Violations.Select(violation => $"{violation}") ?? []];
+        faults = [.. faults, .. tenant?.Violations ?? []];
         if (journals is not null && faults.Length == 0) cluster.Finish(journals.CheckAsync());
-        faults = [.. faults, .. journals?.Violations.Select(violation => $"{violation}") ?? []];
+        faults = [.. faults, .. journals?.Violations ?? []];
         return Summary(world, history, backups?.Check(faults) ?? faults) with
         {
             RingChanges = operators.Sum(o => o.Commits),
@@ -207,8 +210,18 @@ public static class Simulation
         foreach (var node in cluster.Members) cluster.Start(node);
     }
 
-    internal static SimulationRun Summary(SimWorld world, History history, string[] faults) => new(
-        world.Seed, [.. faults, .. world.Crashes.Take(3).Select(crash => $"an actor crashed {crash}")])
+    /// <summary>The result of a run, with its violations divided into known and new faults.</summary>
+    internal static SimulationRun Summary(SimWorld world, History history, IEnumerable<Violation> violations)
+    {
+        var byFault = violations.ToLookup(found => KnownFaults.NameOf(found, world), found => $"{found}");
+        string[] faults = [.. byFault[null], .. world.Crashes.Take(3).Select(crash => $"an actor crashed {crash}")];
+        return Summary(world, history, faults) with
+        {
+            Known = byFault.Where(known => known.Key is not null).ToDictionary(known => known.Key!, known => known.First()),
+        };
+    }
+
+    private static SimulationRun Summary(SimWorld world, History history, string[] faults) => new(world.Seed, faults)
     {
         Acked = history.Operations.Count(o => o.IsWrite && o.IsOk),
         Failed = history.Operations.Count(o => o.IsWrite && o.Ending is Ending.Unknown or Ending.NoEffect),
@@ -246,7 +259,7 @@ public static class Simulation
             [.. cluster.Members.Where(node => node.Process is { IsAlive: true, IsPaused: false }).Select(node => node.Address)];
     }
 
-    private static string[] Check(SimCluster cluster, Workload workload, Mirror mirror, Scenario scenario, OldVolume? volume)
+    private static Violation[] Check(SimCluster cluster, Workload workload, Mirror mirror, Scenario scenario, OldVolume? volume)
     {
         var (history, convergence) = (workload.History, new Convergence(cluster, workload.History, scenario.Reaps));
         string[] Settle() => Await(cluster, scenario, () => convergence.Obstacles().Concat(Suspicions(cluster)));
@@ -274,7 +287,7 @@ public static class Simulation
         history.Tally.Judges(Rule.Convergence);
         var violations = HistoryChecker.Check(history).Concat(obstacles.Select(text => new Violation(Rule.Convergence, text)))
             .Concat(convergence.ReportedLosses()).Concat(mirrored);
-        return [.. violations.Select(violation => $"{violation}"), .. obstacles.Length > 0 ? Views(cluster) : []];
+        return [.. violations, .. (obstacles.Length > 0 ? Views(cluster) : []).Select(view => new Violation(Rule.Convergence, view))];
     }
 
     private static async Task ReadAllAsync(Workload workload)

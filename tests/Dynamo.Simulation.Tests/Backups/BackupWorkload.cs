@@ -13,10 +13,9 @@ internal sealed class BackupWorkload(SimCluster cluster, Workload workload)
 
     /// <summary>The last check of a run, because it leaves nodes down.</summary>
     /// <param name="faults">Those found so far. Without any, the cluster has converged.</param>
-    public string[] Check(string[] faults) =>
+    public Violation[] Check(Violation[] faults) =>
     [
         .. faults,
-        .. (faults.Length == 0 ? _backups.CheckLiveness() : []).Concat(_backups.CheckContents()).Concat(_restores.Check())
-            .Select(violation => $"{violation}"),
+        .. (faults.Length == 0 ? _backups.CheckLiveness() : []).Concat(_backups.CheckContents()).Concat(_restores.Check()),
     ];
 }

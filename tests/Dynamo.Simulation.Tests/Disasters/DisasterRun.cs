@@ -17,8 +17,8 @@ internal sealed class DisasterRun(DisasterSite site)
     // Snapshots and detached volumes, oldest first.
     private readonly List<Disk> _shelf = [];
 
-    // The disks that the current incident has attached. Null is an empty one.
-    private readonly List<(SimNode Node, Disk? Disk, bool IsMarked)> _attached = [];
+    // The disks that the current incident has attached.
+    private readonly List<Attachment> _attached = [];
 
     // Most nodes have run on empty or unmarked old disks since the last recovery, so the history may have forked unseen.
     private bool _mayHaveForked;
@@ -38,13 +38,25 @@ internal sealed class DisasterRun(DisasterSite site)
         var run = new DisasterRun(site);
         bool HasFailed() => site.Ledger.Violations.Any(found => found.Rule == (scenario.Sought ?? found.Rule));
         for (var i = 1; i <= Incidents && !HasFailed(); i++) run.Incident(isLast: i == Incidents);
-        string[] faults =
-            [.. site.Ledger.Violations.DistinctBy(violation => violation.Rule).Select(violation => $"{violation}")];
+        var faults = site.Ledger.Violations.DistinctBy(violation => violation.Rule);
         return Simulation.Summary(world, new History(cluster.Shape.Buckets, () => 0), faults) with
         {
             Acked = site.Ledger.Keys.Count,
             EarlyReaps = cluster.Reaps,
         };
+    }
+
+    /// <summary>A scripted incident: one node is rolled back past some reaped deletes, and another loses its disk.</summary>
+    public IReadOnlyList<Violation> RollBackBesideLostDisk()
+    {
+        SimNode[] struck = [.. _cluster.Members.Take(2)];
+        site.Work(16);
+        var snapshot = DiskOf(struck[0], isVolume: false);
+        site.DeleteAll();
+        _cluster.World.RunUntil(() => _cluster.Members.All(node => node.Engine!.Tombstones == 0), DisasterSite.Limit);
+        Strike(struck, node => node == snapshot.Node ? Swap.Unmarked : Swap.Empty, _ => snapshot);
+        Judge(retires: false);
+        return site.Ledger.Violations;
     }
 
     private void Incident(bool isLast)
@@ -67,10 +79,15 @@ internal sealed class DisasterRun(DisasterSite site)
                     Strike(all[.._random.Next(1, all.Length + 1)], _ => (Swap)_random.Next(3));
                 break;
         }
+        Judge(retires: isLast && all.Length > 3);
+    }
+
+    private void Judge(bool retires)
+    {
         site.Settle();
         GrantExcuses();
         JudgeBystanders();
-        _operator.Visit(retires: isLast && all.Length > 3);
+        _operator.Visit(retires);
     }
 
     private Swap MarkedOrNot() => _random.Next(3) == 0 ? Swap.Marked : Swap.Unmarked;
@@ -117,14 +134,20 @@ internal sealed class DisasterRun(DisasterSite site)
     private void Attach(SimNode node, Swap swap, Disk disk)
     {
         _shelf.Add(DiskOf(node, isVolume: true));
+        LedgerKey[] deleted = [.. site.Ledger.Keys.Where(entry => entry.IsDeleteAcknowledged is not null)];
+        _attached.Add(new(node, swap == Swap.Empty ? null : disk, swap == Swap.Marked)
+        {
+            OldValues = swap == Swap.Empty ? [] : [.. deleted.Where(disk.Values.Contains)],
+            LostDeletes = [.. deleted.Where(entry => site.HoldsDelete(node, entry.Key))],
+        });
         (swap == Swap.Empty ? node.Disk.Wipe : swap == Swap.Marked ? disk.AttachMarked : disk.Attach)();
-        _attached.Add((node, swap == Swap.Empty ? null : disk, swap == Swap.Marked));
         _cluster.World.Note($"disk of {node.Id}: {swap}{(swap == Swap.Empty ? "" : $" from {disk.TakenAt}")}");
     }
 
     private Disk DiskOf(SimNode node, bool isVolume) => new(
         node, _cluster.World.Now, isVolume, node.Disk.Copy(isMarked: false), node.Disk.Copy(isMarked: true))
     {
+        Values = [.. site.Ledger.Keys.Where(entry => site.Serves(node, entry.Key))],
         Founding = node.State.Header.FoundingId,
         IsTrusted = node.Engine!.GetMeta("roll-calls") is { } log && new Core.Wire.ByteReader(log) is var from
             && Core.Tombstones.AnswerLog.Read(ref from).IsTrusted,
@@ -137,15 +160,21 @@ internal sealed class DisasterRun(DisasterSite site)
             _attached.Count == members && _attached.DistinctBy(disk => disk.Node).Count(disk => disk.IsMarked) == members;
         var isUnseen = !isSingle && (_attached.Exists(disk => disk is { Disk: not null, IsMarked: false })
             || _attached.Where(disk => disk.Disk is null).DistinctBy(disk => disk.Node).Count() == members);
+        var hadForked = _mayHaveForked;
         _mayHaveForked = !isRecovery && (_mayHaveForked || isUnseen);
         // A key that an attached disk has set aside needs no excuse: the cluster has met both histories.
         foreach (var key in isUnseen ? site.Look() : []) key.Entry.IsLostUnseen |= key.Holders is [];
         var hasFoundings =
             _shelf.Select(disk => disk.Founding).Append(_cluster.State.Header.FoundingId).Distinct().Count() > 1;
-        var isRecognisable = isSingle && !_mayHaveForked && !hasFoundings
-            && _attached[0] is { IsMarked: false, Disk: not { IsTrusted: true } };
-        site.AllowRevivals(entry => !isRecognisable || entry.Key.Bucket == DisasterSite.Single);
+        var isRecognisable = !hadForked && !hasFoundings;
+        site.AllowRevivals(entry => HasLostDelete(entry) || _attached.Exists(disk => disk.OldValues.Contains(entry)
+            && (disk.IsMarked || disk.Disk!.IsTrusted || !isRecognisable)));
     }
+
+    // W of the disks that held the delete were detached in this incident.
+    private bool HasLostDelete(LedgerKey entry) =>
+        _attached.Where(disk => disk.LostDeletes.Contains(entry)).DistinctBy(disk => disk.Node).Count()
+        >= _cluster.Shape.Buckets.GetValueOrDefault(entry.Key.Bucket, _cluster.Shape.Default).Quorum.W;
 
     private void JudgeBystanders()
     {
@@ -159,9 +188,22 @@ internal sealed class DisasterRun(DisasterSite site)
         }
     }
 
+    /// <param name="Disk">Null: an empty one.</param>
+    private sealed record Attachment(SimNode Node, Disk? Disk, bool IsMarked)
+    {
+        /// <summary>The keys that had been deleted, and whose values the disk still has.</summary>
+        public required HashSet<LedgerKey> OldValues { get; init; }
+
+        /// <summary>The deletes that the detached disk held.</summary>
+        public required HashSet<LedgerKey> LostDeletes { get; init; }
+    }
+
     /// <param name="IsVolume">The disk was detached, and is no snapshot.</param>
     private sealed record Disk(SimNode Node, TimeSpan TakenAt, bool IsVolume, Action Attach, Action AttachMarked)
     {
+        /// <summary>The keys whose values it has, as records or hints.</summary>
+        public required HashSet<LedgerKey> Values { get; init; }
+
         public long Founding { get; init; }
 
         /// <summary>The store still carries the operator's mark of an earlier start.</summary>

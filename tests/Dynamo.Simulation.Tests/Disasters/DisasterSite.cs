@@ -14,7 +14,7 @@ internal sealed class DisasterSite(SimCluster cluster)
     public const string Single = "single";
 
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
-    private readonly DynamoClient _client = cluster.Client("c1", resendsPuts: false);
+    private readonly DynamoClient _client = cluster.Client("app", resendsPuts: false);
     private readonly Random _random = cluster.Stream("application");
     private readonly List<(LedgerKey Entry, DynamoContext Context)> _undeleted = [];
     private int _puts;
@@ -54,6 +54,11 @@ internal sealed class DisasterSite(SimCluster cluster)
         cluster.Finish(Task.WhenAll(requests));
     }
 
+    public void DeleteAll()
+    {
+        while (_undeleted.Count > 0) cluster.Finish(DeleteAsync());
+    }
+
     public void Wait(double seconds) => cluster.World.RunFor(TimeSpan.FromSeconds(seconds));
 
     public void AllowRevivals(Func<LedgerKey, bool>? of = null)
@@ -79,13 +84,21 @@ internal sealed class DisasterSite(SimCluster cluster)
     /// <summary>The value is a record or hint of some node, and not only set aside.</summary>
     public bool IsServed(Key key) => cluster.Members.Any(node => Serves(node, key));
 
+    /// <summary>The node has the value as a record or hint.</summary>
+    public bool Serves(SimNode node, Key key) => RecordsOf(key).Any(record => Has(node, record));
+
+    /// <summary>The node has the tombstone of a deleted key, or is a primary that has reaped it.</summary>
+    public bool HoldsDelete(SimNode node, Key key) =>
+        RecordsOf(key).Any(record => node.Engine!.Read(record).Versions is { IsEmpty: false, IsDeleted: true })
+        || (!Serves(node, key) && !node.State.Ring.To.IsNone && cluster.PrimariesOf(key.Stored, node.State).Contains(node));
+
     public static bool HasSetAside(SimNode node, Key key) => Has(node, new RecordKey(key.Stored, RecordKey.SetAside));
 
     private static bool Has(SimNode node, RecordKey key) =>
         node.Engine!.Read(key).Versions is { IsEmpty: false, IsDeleted: false };
 
-    private bool Serves(SimNode node, Key key) =>
-        Has(node, new RecordKey(key.Stored)) || cluster.Nodes.Any(owner => Has(node, new RecordKey(key.Stored, owner.Id)));
+    private IEnumerable<RecordKey> RecordsOf(Key key) =>
+        cluster.Nodes.Select(owner => new RecordKey(key.Stored, owner.Id)).Prepend(new RecordKey(key.Stored));
 
     private async Task<Sighting> LookAsync(LedgerKey entry)
     {

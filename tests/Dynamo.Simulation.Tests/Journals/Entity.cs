@@ -11,7 +11,9 @@ internal sealed class Entity(Incarnation life, Random random) : UntypedPersisten
     private const int SnapshotBytesPerEvent = 16;
 
     private readonly JournalHistory _history = life.History;
-    private readonly JournalHistory.Recovered _recovered = life.History.BeginRecovery(life.LoadsSnapshot);
+    private readonly JournalHistory.Recovered _recovered =
+        life.IsRestored ? life.History.BeginRestoredRecovery() : life.History.BeginRecovery(life.LoadsSnapshot);
+
     private readonly List<int> _events = [];
     private int _inSnapshot;
     private long _lastSent;
@@ -50,8 +52,8 @@ internal sealed class Entity(Incarnation life, Random random) : UntypedPersisten
                 var last = _events.Select(_history.NumberOf).Last(n => n <= number);
                 _history.SnapshotSaved(last);
                 DeleteSnapshots(new(number - 1));
-                if (random.Next(3) > 0) break;
-                var to = random.NextInt64(last + 1);
+                if (!life.IsCompacting && random.Next(3) > 0) break;
+                var to = life.IsCompacting ? last : random.NextInt64(last + 1);
                 _history.Deleting(to);
                 DeleteMessages(to);
                 break;
@@ -76,7 +78,7 @@ internal sealed class Entity(Incarnation life, Random random) : UntypedPersisten
 
     private void TakeStep()
     {
-        switch (random.Next(16))
+        switch (life.IsCompacting && random.Next(3) == 0 ? 0 : random.Next(16))
         {
             case 0 when _events.Count > 0:
                 SaveSnapshot(_events.SelectMany(name => Padded(name, SnapshotBytesPerEvent)).ToArray());

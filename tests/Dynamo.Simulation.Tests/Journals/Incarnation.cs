@@ -9,6 +9,12 @@ namespace Dynamo.Simulation.Tests.Journals;
 /// <param name="AcksAreFinal">It is the only writer, or its journal checks each write.</param>
 internal sealed record Incarnation(JournalHistory History, bool LoadsSnapshot, bool AcksAreFinal)
 {
+    /// <summary>It saves a snapshot every few steps, and then deletes all events that the snapshot covers.</summary>
+    public bool IsCompacting { get; init; }
+
+    /// <summary>Its cluster was restored from a backup.</summary>
+    public bool IsRestored { get; init; }
+
     public bool HasRecovered { get; set; }
 
     public bool HasPersisted { get; set; }

@@ -1,3 +1,4 @@
+using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using Dynamo.Client;
@@ -15,6 +16,7 @@ namespace Dynamo.Simulation.Tests.Journals;
 /// </summary>
 internal sealed class JournalUsers
 {
+    public const string Bucket = "persistence";
     private const int Ids = 4;
     private const int SharedIds = 2;
 
@@ -31,13 +33,17 @@ internal sealed class JournalUsers
         _changesN = changesN;
         (_cluster, _workload, _random) = (cluster, workload, cluster.Stream("journals"));
         _checksEachWrite = _random.Next(2) == 0;
-        _apps = [.. Enumerable.Range(1, 3).Select(i => cluster.World.Network.Add($"app{i}"))];
-        _histories = [.. Enumerable.Range(0, Ids).Select(i => new JournalHistory($"entity {i}", cluster.World.Tally)
+        _apps = [.. Enumerable.Range(1, 3).Select(i => cluster.AddProcess($"app{i}"))];
+        _histories = [.. Enumerable.Range(0, Ids).Select(i => $"entity {i}").Select(id => new JournalHistory(id, cluster.World.Tally)
         {
-            HasLostNode = () => workload.History.Periods.Any(period => period.Name == History.Removal),
+            HasLostNode = () => workload.History.RemovedStores.SelectMany(store => store.Keys)
+                .Any(key => key.Bucket == Bucket && key.Key.EndsWith(Encoding.UTF8.GetBytes(id))),
         })];
-        foreach (var app in _apps) Start(app);
+        foreach (var app in _apps) Start(app, cluster);
     }
+
+    /// <inheritdoc cref="Incarnation.IsCompacting"/>
+    public bool IsCompacting { get; init; }
 
     public IEnumerable<Violation> Violations => _histories.SelectMany(history => history.Violations);
 
@@ -61,6 +67,20 @@ internal sealed class JournalUsers
         }
     }
 
+    /// <summary>Recovers each actor in another cluster: a linked one that has converged, or a restored one.</summary>
+    public async Task CheckCopyAsync(SimCluster copy, bool isRestored)
+    {
+        var app = copy.AddProcess("app");
+        Start(app, copy);
+        foreach (var history in _histories)
+        {
+            var life = new Incarnation(history, LoadsSnapshot: true, AcksAreFinal: false) { IsRestored = isRestored };
+            app.System!.ActorOf(Props.Create<Entity>(life, _random));
+            while (life is { HasRecovered: false, HasStopped: false }) await PauseAsync(0.1);
+            history.Require(life.HasRecovered, () => $"fails in {app.Site}: {life.Failure?.Message}");
+        }
+    }
+
     private async Task ChangeNAsync()
     {
         await PauseAsync(15);
@@ -71,7 +91,7 @@ internal sealed class JournalUsers
         try
         {
             await admin.ChangeBucketAsync(
-                contact.Address, "persistence", options => options with { Quorum = new(n, (n / 2) + 1, (n / 2) + 1) },
+                contact.Address, Bucket, options => options with { Quorum = new(n, (n / 2) + 1, (n / 2) + 1) },
                 TimeSpan.FromSeconds(3));
         }
         catch (DynamoException)
@@ -93,7 +113,10 @@ internal sealed class JournalUsers
         JournalHistory history, bool isAlone, Func<Incarnation, bool>? isDone = null, bool writes = true)
     {
         var app = _apps[_random.Next(_apps.Length)];
-        var life = new Incarnation(history, writes || _random.Next(2) == 0, isAlone || _checksEachWrite);
+        var life = new Incarnation(history, writes || _random.Next(2) == 0, isAlone || _checksEachWrite)
+        {
+            IsCompacting = IsCompacting,
+        };
         var (process, actor) = (app.Life, app.System!.ActorOf(Props.Create<Entity>(life, _random)));
         isDone ??= _ => _workload.IsOver || _random.Next(12) == 0;
         while (IsAlive() && !isDone(life))
@@ -121,15 +144,15 @@ internal sealed class JournalUsers
         app.Resume();
         if (_random.Next(2) == 0) return;
         app.Kill();
-        Start(app);
+        Start(app, _cluster);
     }
 
-    private void Start(SimProcess app)
+    private void Start(SimProcess app, SimCluster cluster)
     {
         var checks = _checksEachWrite && _cluster.World.Mutation != WireMutation.WritersNotChecked;
         // A circuit breaker times its calls by the wall clock.
         var config = ConfigurationFactory.ParseString($$"""
-            {{_cluster.Links}}
+            {{cluster.Links}}
             akka { log-dead-letters = off, remote.retry-gate-closed-for = 100ms }
             akka.persistence {
               journal.plugin = "{{DynamoPersistence.JournalId}}"
@@ -145,7 +168,7 @@ internal sealed class JournalUsers
             $"dynamo-client-{app.Name}-{app.Life}");
         var options = new DynamoClientOptions
         {
-            Contacts = [.. _cluster.Nodes.Select(node => node.Address)],
+            Contacts = [.. cluster.Nodes.Select(node => node.Address)],
             ResendsPuts = _random.Next(2) == 0,
         };
         DynamoPersistence.UseClient(system, DynamoClient.In(system, options, _cluster.Stream(system.Name)));

@@ -82,7 +82,7 @@ internal sealed class LinkedRun
         var violations = Check();
         if (violations.Count == 0 && !followed.Site.IsLost)
             violations.AddRange(Host.Cluster.Run(mirror.CheckAsync(), TimeSpan.FromMinutes(5)));
-        return Simulation.Summary(_world, _history, [.. violations.Select(violation => $"{violation}")]) with
+        return Simulation.Summary(_world, _history, violations) with
         {
             EarlyReaps = early,
             LateReaps = _sites.Sum(site => site.Cluster.Reaps) - early,
@@ -105,7 +105,7 @@ internal sealed class LinkedRun
             HasColdReads = true,
             MoveRate = "1MiB",
         });
-        var site = new Site(name, shape.Buckets, cluster.Nodes.Count) { ChangesRing = changesRing };
+        var site = new Site(name, shape.Buckets, cluster.Nodes.Count);
         site.Arrived(Rule.AwaitedWrites, reportedAt: 0, write => write.Reached.Contains(name));
         IEndpoint[] endpoints = [Simulation.Endpoint(1, cluster, _scenario)];
         var workload = new Workload(_history, endpoints, _world.Delay,

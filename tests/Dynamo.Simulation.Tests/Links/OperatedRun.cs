@@ -85,7 +85,7 @@ internal sealed class OperatedRun
             node.NoteFailure();
             if (node.Failure is { } failure) _ledger.Report(Rule.Convergence, failure);
         }
-        return Simulation.Summary(_world, _history, [.. _ledger.Violations.Select(violation => $"{violation}")]) with
+        return Simulation.Summary(_world, _history, _ledger.Violations) with
         {
             Acked = _ledger.Keys.Count(key => key.Origin is not null),
         };

@@ -137,7 +137,7 @@ internal sealed class LivenessCheck(SimCluster cluster, Workload workload, Chaos
         cluster.Start(spare);
         cluster.World.RunFor(DetectionTime);
         var change = workload.History.Begin(History.RingChange);
-        if (dead.Length > 0) workload.History.Begin(History.Removal);
+        if (dead.Length > 0) workload.History.BeginRemoval(workload.Site, dead.Select(node => node.Disk.EverHeld.Keys));
         try
         {
             cluster.Finish(dead.FirstOrDefault(leaving) is { Engine: not null } old

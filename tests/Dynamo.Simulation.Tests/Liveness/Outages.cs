@@ -18,13 +18,17 @@ internal sealed class Outages(SimCluster cluster, History history, Random random
 
     public IReadOnlyList<Fault> Faults { get; init; } = [Fault.Crash, Fault.Stop, Fault.Pause, Fault.CutOff];
 
+    /// <summary>The nodes that single outages strike.</summary>
+    public IEnumerable<SimNode> Victims { get; init; } = cluster.Members;
+
     public IEnumerable<SimNode> Up => cluster.Members.Except(_down);
 
     public void Begin()
     {
         if (_isOver) return;
         var zone = random.Next(Math.Max(1, cluster.Shape.Zones));
-        var struck = _count++ == _zoneLoss ? [.. Up.Where(node => cluster.ZoneOf(node) == $"z{zone}")] : random.GetItems([.. Up], 1);
+        var struck = _count++ == _zoneLoss ? [.. Up.Where(node => cluster.ZoneOf(node) == $"z{zone}")]
+            : random.GetItems([.. Victims.Except(_down)], 1);
         var fault = struck.Length > 1 ? Fault.CutOff : Faults[random.Next(Faults.Count)];
         history.Begin($"{fault}").End = history.Now + Length.TotalSeconds;
         foreach (var node in struck) Strike(node, fault, struck);

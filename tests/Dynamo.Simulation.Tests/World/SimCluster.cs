@@ -66,7 +66,7 @@ public sealed class SimCluster : IDisposable
         for (var i = 1; i <= Shape.Spares; i++)
             _nodes.Add(Made($"n{Shape.Nodes + i}"));
         if (Shape.Spares > 0) BuryTheGone();
-        world.Cluster = this;
+        world.Clusters.Add(this);
     }
 
     public SimWorld World { get; }
@@ -126,6 +126,7 @@ public sealed class SimCluster : IDisposable
         var settings = DynamoSettings.From(given);
         var system = node.Process.Start(given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback));
         node.Engine = new SimEngine(node.Process, node.Disk, _options.SyncsCommits);
+        node.RestartedUndecided |= node.Engine.Gaps.IsUndecided && node.State.Members.Count > 1;
         node.HadTrees |= node.Engine.LoadTrees() is not null;
         node.Root = DynamoNode.Start(system, settings, node.Engine, () => _options.Processors);
         MutantGate.Install(system, World.Mutation);
@@ -187,6 +188,9 @@ public sealed class SimCluster : IDisposable
         }
     }
 
+    /// <summary>The founders wait ten rounds for a missing one.</summary>
+    public void AwaitFounding() => World.RunFor(TimeSpan.FromSeconds(_options.HasLateFounder ? 14 : 3));
+
     /// <summary>Creates the shape's buckets, and awaits the end of their changes of N, which no history records.</summary>
     public void MakeBuckets()
     {
@@ -203,14 +207,14 @@ public sealed class SimCluster : IDisposable
 
     /// <summary>An administrator on a machine of its own.</summary>
     public DynamoAdmin Admin(string name) =>
-        DynamoAdmin.In(Add(name).Start(ConfigurationFactory.ParseString(Links + "akka.log-dead-letters = off")
+        DynamoAdmin.In(AddProcess(name).Start(ConfigurationFactory.ParseString(Links + "akka.log-dead-letters = off")
             .WithFallback(WireConfig.Fallback), $"dynamo-client-{name}"));
 
     /// <summary>A client on a machine of its own.</summary>
     public DynamoClient Client(string name, bool resendsPuts, double? hedgeBudget = null, Func<DynamoClientOptions,
         DynamoClientOptions>? change = null)
     {
-        var process = Add(name);
+        var process = AddProcess(name);
         var options = new DynamoClientOptions { Contacts = [.. _nodes.Select(n => new NodeAddress(n.Id.Name, n.Process.Port))], ResendsPuts = resendsPuts };
         if (hedgeBudget is { } budget) options = options with { HedgeBudget = budget };
         // The gate as in a client's own system.
@@ -240,11 +244,12 @@ public sealed class SimCluster : IDisposable
 
     public string NameOf(string process) => _options.Site == "" ? process : $"{_options.Site}-{process}";
 
-    private SimProcess Add(string name) => World.Network.Add(NameOf(name), _options.Site);
+    /// <summary>A machine in this cluster's data centre.</summary>
+    public SimProcess AddProcess(string name) => World.Network.Add(NameOf(name), _options.Site);
 
     // A marked copy brings deleted data back on purpose, so the checker marks only young ones. OldVolume has the others.
     private SimNode Made(string name) =>
-        new(Add(name),
+        new(AddProcess(name),
             new SimDisk(Stream($"disk {name}"), _options.Grace / 2)
             {
                 Mutation = _options.Mutation,
@@ -326,6 +331,9 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
     }
 
     public IActorRef Root { get; set; } = ActorRefs.Nobody;
+
+    /// <summary>It has restarted on a new store that had met a peer, and not yet learnt whether it replaces a lost one.</summary>
+    public bool RestartedUndecided { get; set; }
 
     /// <summary>True once it has loaded hash trees that it had saved.</summary>
     public bool HadTrees { get; set; }

@@ -47,6 +47,9 @@ public enum StorageMutation
 
     /// <summary>A store keeps its id after a failed commit, and mints that commit's dots again.</summary>
     KeepsIdAfterFailedCommit = 1 << 10,
+
+    /// <summary>An old store is treated as a marked copy if it starts while another node is down.</summary>
+    OldStoresTrustedInOutages = 1 << 11,
 }
 
 /// <summary>The back end of a simulated store: rows that outlive the process, and how to undo the last writes.</summary>

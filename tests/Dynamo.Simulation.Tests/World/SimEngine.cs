@@ -33,7 +33,9 @@ public sealed class SimEngine(SimProcess process, SimDisk disk, bool syncsCommit
 
     private static StoreOptions Options(SimProcess process, SimDisk disk, bool syncsCommits)
     {
-        var isCopy = disk.Mount(() => process.World.Now);
+        var isCopy = disk.Mount(() => process.World.Now)
+            || (disk.Mutation.HasFlag(StorageMutation.OldStoresTrustedInOutages) && disk.WasRolledBack
+                && process.World.Cluster!.Members.Any(node => !node.Process.IsAlive));
         return new StoreOptions(disk.IsVolatile ? "memory" : "simulated", new StoreOwner("", process.Name), disk.NewId)
         {
             IsDurable = true,

@@ -68,8 +68,10 @@ public sealed class SimWorld
     /// <summary>Told of each message that arrives from another process.</summary>
     public Action<SimProcess, object>? Arrived { get; set; }
 
-    /// <summary>The cluster, for a tampering serializer that has to know the true state.</summary>
-    public SimCluster? Cluster { get; set; }
+    public List<SimCluster> Clusters { get; } = [];
+
+    /// <summary>The latest cluster, for a tampering serializer that has to know the true state.</summary>
+    public SimCluster? Cluster => Clusters.LastOrDefault();
 
     /// <summary>Hash trees cannot be compared, as while those of a large store are built: repairs and refills wait.</summary>
     public bool StallsRepair { get; set; }

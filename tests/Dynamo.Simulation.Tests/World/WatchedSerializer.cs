@@ -132,6 +132,11 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
             (WireMutation.PWIgnored, ClientBatch batch) => Changed(batch, p => p with { Quorum = p.Quorum with { PW = 0 } }),
             (WireMutation.OldOwnersSuffice, ClientBatch batch) when OwnRing() is { IsSettled: false } =>
                 new ClientBatch([.. batch.Requests.Select(r => r with { Quorum = r.Quorum with { PR = 0, PW = 0 } })]),
+            (WireMutation.RemovalsLowerQuorums, ClientBatch batch)
+                when OwnRing() is { IsSettled: false } ring && ring.Standings.ContainsValue(MemberStatus.Removed) =>
+                new ClientBatch([.. batch.Requests.Select(r => r with { Quorum = r.Quorum with { R = 1, PR = 0 } })]),
+            (WireMutation.LateFoundersCountAsLost, GossipDelta delta) when _world.Cluster!.LateFounder?.Process == _process =>
+                delta with { Difference = delta.Difference.With(TaggedEntries.Empty.WithFlag(EntryTag.PossibleLoss, "late", true)) },
             (WireMutation.BothPlansWin, GossipDelta delta) when IsRival(delta.Difference.Ring) => delta with { Difference = delta.Difference with { Ring = RingVersion.None } },
             (WireMutation.VouchesHideHints or WireMutation.VouchesIgnored, GossipDelta delta) =>
                 delta with { Difference = delta.Difference with { Entries = WithoutHints(delta.Difference.Entries) } },

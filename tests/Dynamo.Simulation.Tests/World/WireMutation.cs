@@ -265,4 +265,10 @@ public enum WireMutation
 
     /// <summary>A command sends all options as it has read them, as below feature level 0.9.0.</summary>
     PatchesWriteBack,
+
+    /// <summary>While a node is being removed, reads of all keys are content with one replica.</summary>
+    RemovalsLowerQuorums,
+
+    /// <summary>The start of a late founder counts as a possible loss, although no other store has lost anything.</summary>
+    LateFoundersCountAsLost,
 }
