@@ -6,10 +6,8 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Access;
 using Dynamo.Core.Backup;
-using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
-using Dynamo.Core.Patches;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -107,15 +105,9 @@ public sealed class ClusterBackup(
             FormerFoundings = lineage.Former is [] ? null : lineage.Former,
             FollowsPossibleLoss = PossibleLoss.IsSuspected(cluster.State, cluster.Defaults),
             Doubts = isInDoubt ? doubts : [],
-            BucketDatacenters = site.Links.SitesByBucket(),
-            Options = [.. cluster.State.BucketTable.Records.Keys.SelectMany(
-                bucket => RegisterOption.InForce(cluster.State, bucket),
-                (bucket, set) => new SavedOption(bucket, set.Option.Name, set.Value))],
             Indexes = [.. IndexGeneration.DeclaredIn(cluster.State)
                 .Select(of => new SavedIndex(of.Bucket, of.Name, of.Register.Value))],
-            AllowStale = [.. cluster.State.StaleBuckets()],
-            FeedRetentionsMs = cluster.State.Feeds().ToDictionary(entry => entry.Bucket, entry => entry.Feed.RetentionMs),
-        };
+        }.WithSettingsOf(cluster.State, site.Links);
         var catalog = new BackupCatalog(target);
         var name = await catalog.WriteAsync(backup, cancellation);
         List<string> warnings =

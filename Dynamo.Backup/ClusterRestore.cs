@@ -122,7 +122,7 @@ public sealed class ClusterRestore(
         // Any earlier, protection would keep an interrupted restore from resuming.
         plan = await SetOptionalAsync(plan, SetAsync, protects: true);
         // Last of all: after an interrupted restore, the cluster's backups must not displace the one that it still needs.
-        if (options is { IsDryRun: false, Bucket: null } && !await TryAdoptAsync(cluster, backup.Lineage))
+        if (options is { IsDryRun: false, Bucket: null } && !backup.IsSalvage && !await TryAdoptAsync(cluster, backup.Lineage))
             warnings.Add("the keys are restored, but no node has recorded their source, so pruning will skip its backups");
         return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
         {

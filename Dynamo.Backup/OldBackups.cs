@@ -64,7 +64,8 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
         var all = new List<(string Name, Manifest Backup)>();
         foreach (var name in await BeforeRemovalAsync(catalog.AllNamesAsync(spared, cancellation)))
             all.Add((name, await BeforeRemovalAsync(catalog.ReadAsync(name, cancellation))));
-        var prunable = all.Where(b => TargetLayout.BackupName.IsMatch(b.Name)).OrderBy(b => b.Backup.Taken).ToArray();
+        var prunable = all.Where(b => TargetLayout.BackupName.IsMatch(b.Name) && !b.Backup.IsSalvage)
+            .OrderBy(b => b.Backup.Taken).ToArray();
         var cluster = choose([.. prunable.Select(b => b.Backup.Cluster).Distinct().Order(StringComparer.Ordinal)]);
         var named = prunable.Where(b => b.Backup.Cluster == cluster).ToArray();
         var owner = Owner ?? named.OrderBy(b => b.Name == spared).Select(b => b.Backup.Lineage)

@@ -15,6 +15,7 @@ var reuseName = new Option<bool>("--reuse-name")
     Description = "If the data directory is empty and a former member had the node's name, start as NAME.2, NAME.3, …",
 };
 var command = new RootCommand("Runs one node of an AkkaDynamo cluster until Ctrl-C or SIGTERM.") { config, check, print, log, reuseName };
+command.Subcommands.Add(DumpCommand.Create());
 command.SetAction(async (parsed, _) =>
 {
     if (parsed.GetValue(check) || parsed.GetValue(print))

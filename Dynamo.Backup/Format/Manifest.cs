@@ -5,6 +5,8 @@ using System.Text.Json.Serialization;
 using Dynamo.Core.Access;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Feeds;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 
 namespace Dynamo.Backup.Format;
@@ -123,6 +125,11 @@ public sealed record Manifest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool DeniesByDefault { get; init; }
 
+    /// <summary>The backup holds what could be read of one stopped node's store, whose deleted keys it may bring back.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsSalvage { get; init; }
+
     internal Lineage Lineage => new(Cluster, Founding, FormerFoundings ?? []);
 
     [JsonIgnore]
@@ -138,8 +145,20 @@ public sealed record Manifest(
     {
         // With deltas it names thousands of parts, and would be a large share of a night.
         var content = JsonSerializer.SerializeToUtf8Bytes(this, Form == DeltasForm ? CompactJson : Json);
-        return ($"{Taken.UtcDateTime:yyyyMMdd-HHmmss}-{HashOf(content)}", content);
+        // No release prunes a backup whose name has a prefix.
+        return ($"{(IsSalvage ? "salvage-" : "")}{Taken.UtcDateTime:yyyyMMdd-HHmmss}-{HashOf(content)}", content);
     }
+
+    /// <summary>Adds the buckets' data centres, and their options that <see cref="Buckets"/> lacks.</summary>
+    internal Manifest WithSettingsOf(ClusterState state, LinkState links) => this with
+    {
+        BucketDatacenters = links.SitesByBucket(),
+        Options = [.. state.BucketTable.Records.Keys.SelectMany(
+            bucket => RegisterOption.InForce(state, bucket),
+            (bucket, set) => new SavedOption(bucket, set.Option.Name, set.Value))],
+        AllowStale = [.. state.StaleBuckets()],
+        FeedRetentionsMs = state.Feeds().ToDictionary(entry => entry.Bucket, entry => entry.Feed.RetentionMs),
+    };
 
     /// <exception cref="BackupException">It is damaged, or of a newer program.</exception>
     public static Manifest Read(string name, byte[] content)

@@ -65,5 +65,7 @@ internal sealed class BackupRecords(IBackupTarget target, Manifest backup, Resto
         }
     }
 
-    private ConflictMode ModeOf(StorageKey key) => backup.Buckets.GetValueOrDefault(key.Bucket, backup.Defaults).Conflicts;
+    // The modes of a salvage may be stale or wrong, so only the cluster may collapse its siblings.
+    private ConflictMode ModeOf(StorageKey key) =>
+        backup.IsSalvage ? ConflictMode.Siblings : backup.Buckets.GetValueOrDefault(key.Bucket, backup.Defaults).Conflicts;
 }

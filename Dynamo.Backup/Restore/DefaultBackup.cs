@@ -12,6 +12,7 @@ internal static class DefaultBackup
     /// <exception cref="BackupException">There is none, or all with the cluster's name have failed.</exception>
     public static (string Name, IReadOnlyList<string> Warnings) Choose(IReadOnlyList<NamedBackup> all, Lineage cluster)
     {
+        all = [.. all.Where(b => !b.Backup.IsSalvage)];
         var name = all.Any(b => b.Backup.Cluster == cluster.Cluster) ? cluster.Cluster
             : all.Where(b => !b.Backup.IsInDoubt).Select(b => b.Backup.Cluster).LastOrDefault()
             ?? throw new BackupException("there is no usable backup in the target: see 'dynamo admin backup --list'");

@@ -109,11 +109,15 @@ internal static partial class NodeProcesses
         string[] last = [.. File.ReadLines(log).Where(l => l.Trim().Length > 0).TakeLast(LastLines)];
         if (last.Length == 0) return $"its log is empty (see {log})";
         // What the host says is the reason; the actor system may still log its end after it.
-        return last.LastOrDefault(l => l.StartsWith(HostSays, StringComparison.Ordinal))?[HostSays.Length..] ?? last[^1];
+        return ReasonIn(last) ?? last[^1];
     }
 
+    /// <summary>The host's reason for ending, among the lines of its output; null: it gave none.</summary>
+    public static string? ReasonIn(IEnumerable<string> lines) =>
+        lines.LastOrDefault(l => l.StartsWith(HostSays, StringComparison.Ordinal))?[HostSays.Length..];
+
     // Built and published programs are executables. A .NET tool is for any system, so its package has none, and the runtime is named.
-    private static ProcessStartInfo HostProgram(params string[] arguments)
+    public static ProcessStartInfo HostProgram(params string[] arguments)
     {
         var folder = Path.Combine(AppContext.BaseDirectory, "host");
         var (program, library) = (Path.Combine(folder, Executable("dynamo-host")), Path.Combine(folder, "dynamo-host.dll"));

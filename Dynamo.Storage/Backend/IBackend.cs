@@ -21,7 +21,7 @@ internal enum OpenMode
     /// <summary>No file is changed; the write-ahead log is replayed in memory only.</summary>
     ReadOnly,
 
-    /// <summary>Read-only, and skips damaged files and log records. The tables may not match each other.</summary>
+    /// <summary>Needs no write access, and skips damaged files and log records. The tables may not match each other.</summary>
     Salvage,
 }
 

@@ -10,6 +10,14 @@ namespace Dynamo.Storage.Disk;
 /// <summary>The files of a store in dynamo.storage.data-dir. Other files in the folder are left alone.</summary>
 internal sealed partial class DataFolder(string path, MemoryBudget memory)
 {
+    // Earlier releases lock `lock`, which is RocksDB's `LOCK` on a case-insensitive file system.
+    public const string LockFile = "node.lock";
+    public const string LegacyLockFile = "lock";
+
+    private const string VerifiedName = "new-store.verified";
+    private const string SalvagedName = "new-store.salvaged";
+    private const string InstallingName = "new-store.installing";
+
     public string Path => path;
 
     /// <summary>The operator's mark on a copy: the store starts with the commits that it has, under a new id.</summary>
@@ -20,6 +28,12 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
 
     /// <summary>Where the store that will replace this one is built.</summary>
     public DataFolder Staging => new(At("new-store.building"), memory);
+
+    /// <summary>The whole store that <see cref="FinishReplacement"/> has yet to move here, or null.</summary>
+    public DataFolder? Committed => Subfolder(VerifiedName) ?? Subfolder(SalvagedName);
+
+    /// <summary>The files that an interrupted <see cref="FinishReplacement"/> has not moved to the others, or null.</summary>
+    public DataFolder? Installing => Subfolder(InstallingName);
 
     /// <summary>The engine whose files are here, or null.</summary>
     public string? Engine => Files.Select(file => file.Name switch
@@ -51,7 +65,7 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
     public string At(string name) => System.IO.Path.Combine(path, name);
 
     public IBackend OpenBackend(string engine, OpenMode mode) => engine == "sqlite"
-        ? new SqliteBackend(path, isReadOnly: mode != OpenMode.Writable)
+        ? new SqliteBackend(path, mode)
         : new RocksDbBackend(path, memory with { DiskBytes = Space.TotalBytes }, mode);
 
     /// <summary>Undoes the damage that costs no record. Call before a copy, which would skip those records.</summary>
@@ -82,12 +96,27 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
         }
     }
 
+    /// <summary>Keeps the nodes of all releases from starting on the folder. Creates no file.</summary>
+    /// <exception cref="StoreException">A node runs on the folder.</exception>
+    public IEnumerable<FileStream> ShareLocks() =>
+        new DirectoryInfo(path).GetFiles().Where(file => file.Name is LockFile or LegacyLockFile).Select(file =>
+        {
+            try
+            {
+                return file.Open(FileMode.Open, FileAccess.Read, FileShare.Read);
+            }
+            catch (IOException e)
+            {
+                throw new StoreException($"a node runs on the folder {path}: stop it first ({e.Message.TrimEnd('.')})", e);
+            }
+        });
+
     /// <summary>The commit point of a replacement: from here on, the verified store in staging is the store.</summary>
     /// <param name="keepsOld">Some records could not be copied, so the old files move to a subfolder.</param>
     public void CommitStaging(bool keepsOld)
     {
         DiskSync.Sync(Staging.Path);
-        Rename(Staging.Path, At(keepsOld ? "new-store.salvaged" : "new-store.verified"));
+        Rename(Staging.Path, At(keepsOld ? SalvagedName : VerifiedName));
     }
 
     /// <summary>
@@ -96,8 +125,8 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
     /// </summary>
     public void FinishReplacement()
     {
-        var (verified, salvaged) = (At("new-store.verified"), At("new-store.salvaged"));
-        var installing = At("new-store.installing");
+        var (verified, salvaged) = (At(VerifiedName), At(SalvagedName));
+        var installing = At(InstallingName);
         DiscardStaging();
         if (Directory.Exists(salvaged))
         {
@@ -139,6 +168,8 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
         foreach (var file in files) file.MoveTo(System.IO.Path.Combine(folder, file.Name), overwrite: true);
         DiskSync.Sync(folder);
     }
+
+    private DataFolder? Subfolder(string name) => Directory.Exists(At(name)) ? new(At(name), memory) : null;
 
     private void Rename(string from, string to)
     {

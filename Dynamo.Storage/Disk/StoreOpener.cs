@@ -11,9 +11,6 @@ namespace Dynamo.Storage.Disk;
 /// <summary>Inspects the files of a closed store, and runs the step that <see cref="Recovery"/> chooses for them.</summary>
 internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
 {
-    // Earlier releases lock `lock`, which is RocksDB's `LOCK` on a case-insensitive file system.
-    private const string LockFile = "node.lock";
-    private const string LegacyLockFile = "lock";
     private const string Refill = "move the folder away, and the node's peers fill a new one";
 
     private readonly string _marker = folder.At(FormatMarker.FileName);
@@ -25,7 +22,7 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
     public FileStream Lock() => Explained(() =>
     {
         if (Directory.CreateDirectory(folder.Path).Parent is { } parent) DiskSync.Sync(parent.FullName);
-        return folder.Lock(LockFile);
+        return folder.Lock(DataFolder.LockFile);
     });
 
     /// <summary>Opens the store read-only. Every start and every reopen passes through here.</summary>
@@ -43,7 +40,7 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
 
     private (IBackend, long)? InspectAndAct(StorePhase phase, bool isMarked)
     {
-        using var legacyLock = File.Exists(folder.At(LegacyLockFile)) ? folder.Lock(LegacyLockFile) : null;
+        using var legacyLock = File.Exists(folder.At(DataFolder.LegacyLockFile)) ? folder.Lock(DataFolder.LegacyLockFile) : null;
         IDisposable? opened = null;
         try
         {
@@ -118,10 +115,7 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
 
     private void CheckFormat(int? format, string? engine)
     {
-        if (format is > FormatMarker.Blobs or < FormatMarker.Oldest)
-            throw Refusal($"has format {format}; this program reads {FormatMarker.Oldest} to {FormatMarker.Blobs}");
-        if (format < FormatMarker.Current && engine is not null)
-            throw Refusal($"has files of two stores: {FormatMarker.FileName} of format {format}, and those of {engine}");
+        if (FormatMarker.WhyUnreadable(format, engine) is { } reason) throw Refusal(reason);
         if (engine is null && format is not >= FormatMarker.Current && folder.ClashingFile is { } foreign)
             throw Refusal($"needs a folder of its own, because RocksDB would take over the file {foreign}: move it away");
     }

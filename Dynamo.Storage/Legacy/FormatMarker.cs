@@ -20,10 +20,26 @@ internal static class FormatMarker
     public const int Blobs = 7;
 
     /// <returns>Null: the file is missing, or an older release crashed while creating it.</returns>
-    public static int? Read(string file)
+    public static int? Read(string file) => Read(file, name => Connection.Open(name, mayCreate: false));
+
+    /// <summary>See <see cref="Connection.OpenUntouched"/>.</summary>
+    /// <inheritdoc cref="Read(string)"/>
+    public static int? ReadUntouched(string file) => Read(file, Connection.OpenUntouched);
+
+    /// <param name="engine">The engine whose files are beside the marker, or null.</param>
+    /// <returns>The end of a sentence about the store; null: this program reads it.</returns>
+    public static string? WhyUnreadable(int? format, string? engine)
+    {
+        if (format is > Blobs or < Oldest) return $"has format {format}; this program reads {Oldest} to {Blobs}";
+        return format < Current && engine is not null
+            ? $"has files of two stores: {FileName} of format {format}, and those of {engine}"
+            : null;
+    }
+
+    private static int? Read(string file, Func<string, Connection> open)
     {
         if (new FileInfo(file) is not { Exists: true, Length: > 0 }) return null;
-        using var connection = Connection.Open(file, mayCreate: false);
+        using var connection = open(file);
         connection.KeepsLog = true;
         if (!connection.HasRows("sqlite_master")) return null;
         var row = connection.Prepare("SELECT value FROM meta WHERE name = 'store'");

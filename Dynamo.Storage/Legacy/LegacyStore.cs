@@ -20,7 +20,10 @@ internal sealed class LegacyStore(Connection connection, int format) : IStoreSou
 
     public int Format => format;
 
-    public StoreState State => field ??= ReadState();
+    /// <summary>A damaged key or log entry is skipped too, although that may uncover an older record.</summary>
+    public bool IsSalvage { get; init; }
+
+    public StoreState State { get => field ??= ReadState(); set; }
 
     // The other values are caches: hash trees and a transfer's cursor.
     public IEnumerable<(string Name, byte[] Value)> NamedValues() =>
@@ -31,16 +34,17 @@ internal sealed class LegacyStore(Connection connection, int format) : IStoreSou
 
     private IEnumerable<(RecordKey Key, Record Record)> Records(Action<string> skipped)
     {
-        var latest = new Dictionary<RecordKey, int>();
-        foreach (var (position, (key, value)) in Log().Index())
+        // The setting dynamo.storage.recent-bytes has bounded the log.
+        var latest = new Dictionary<RecordKey, Row>();
+        foreach (var row in Log(skipped))
         {
             // An empty entry says that the tables are right again.
-            if (value.IsEmpty) latest.Remove(key);
-            else latest[key] = position;
+            if (row.Value.IsEmpty) latest.Remove(row.Key);
+            else latest[row.Key] = row;
         }
         var rows = Rows("NULL", "kv", skipped).Concat(Rows("NULL", "kvx", skipped)).Concat(Rows("o", "hint", skipped))
             .Where(row => !latest.ContainsKey(row.Key))
-            .Concat(Log().Where((row, position) => latest.GetValueOrDefault(row.Key, -1) == position));
+            .Concat(latest.Values.OrderBy(row => row.Key.HintFor).ThenBy(row => row.Key.Key.Token));
         foreach (var (key, value) in rows)
             if (Decode(key.Key, value.Span, skipped) is { } record) yield return (key, record);
     }
@@ -85,21 +89,39 @@ internal sealed class LegacyStore(Connection connection, int format) : IStoreSou
                 continue;
             }
             (token, skip) = (rows.Number(1), FirstSkip);
+            RecordKey? key = null;
             // The stored token has its top bit flipped, so that SQLite's signed order is the ring's.
-            var key = KeyOf(rows.Blob(0), (ulong)(token ^ long.MinValue), rows.Blob(2));
-            yield return new Row(key, rows.Blob(3).ToArray());
+            Tolerate(skipped, () => key = KeyOf(rows.Blob(0), (ulong)(token ^ long.MinValue), rows.Blob(2)));
+            if (key is not null) yield return new Row(key.Value, rows.Blob(3).ToArray());
         }
     }
 
-    private IEnumerable<Row> Log()
+    private List<Row> Log(Action<string> skipped)
     {
-        if (!connection.HasRows("sqlite_master WHERE name = 'recent'")) yield break;
-        var rows = connection.Prepare("SELECT n, v FROM recent ORDER BY n");
-        for (long? next = null; rows.Step(); next++)
+        var entries = new List<Row>();
+        Tolerate(skipped, () =>
         {
-            if ((next ??= rows.Number(0)) != rows.Number(0))
-                throw new MalformedBytesException($"row {next} of the table recent is missing");
-            foreach (var entry in LogEntries(next.Value, rows.Blob(1).ToArray())) yield return entry;
+            if (!connection.HasRows("sqlite_master WHERE name = 'recent'")) return;
+            var rows = connection.Prepare("SELECT n, v FROM recent ORDER BY n");
+            for (long? next = null; rows.Step(); next = rows.Number(0) + 1)
+            {
+                if (next < rows.Number(0))
+                    Tolerate(skipped, () => throw new MalformedBytesException($"row {next} of the table recent is missing"));
+                Tolerate(skipped, () => entries.AddRange(LogEntries(rows.Number(0), rows.Blob(1).ToArray())));
+            }
+        });
+        return entries;
+    }
+
+    private void Tolerate(Action<string> skipped, Action read)
+    {
+        try
+        {
+            read();
+        }
+        catch (Exception e) when (IsSalvage && e is MalformedBytesException or StoreException { IsOfDisk: false })
+        {
+            skipped(e.Message);
         }
     }
 

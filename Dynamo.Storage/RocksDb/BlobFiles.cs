@@ -44,7 +44,10 @@ internal sealed partial record BlobFiles(IReadOnlyList<BlobFile> Files, long Tab
     public static BlobFiles Parse(string listing, long tableBytes)
     {
         var files = Line.Matches(listing).Select(line =>
-            new BlobFile(Field(line, "number"), Field(line, "bytes"), Field(line, "garbage")) { Records = Field(line, "records") });
+            new BlobFile(Field(line, "number"), Field(line, "bytes"), Field(line, "garbage"))
+            {
+                Records = Field(line, "records"),
+            });
         return new([.. files], tableBytes);
 
         static long Field(Match line, string name) => long.Parse(line.Groups[name].Value, CultureInfo.InvariantCulture);

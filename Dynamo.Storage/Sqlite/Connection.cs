@@ -27,7 +27,25 @@ internal sealed class Connection : IDisposable
     public sqlite3 Handle { get; }
 
     /// <exception cref="StoreException">The file cannot be opened.</exception>
-    public static Connection Open(string file, bool mayCreate)
+    public static Connection Open(string file, bool mayCreate) =>
+        Open(file, file, raw.SQLITE_OPEN_READWRITE | (mayCreate ? raw.SQLITE_OPEN_CREATE : 0), Locking);
+
+    /// <summary>Reads a database that nobody writes to, without creating, changing or locking any file.</summary>
+    /// <inheritdoc cref="Open(string, bool)" path="/exception"/>
+    public static Connection OpenUntouched(string file)
+    {
+        // An immutable database ignores its log, and any other would create a missing one.
+        var hasLog = new FileInfo($"{file}-wal") is { Exists: true, Length: > 0 };
+        var uri = $"file:{Uri.EscapeDataString(Path.GetFullPath(file))}{(hasLog ? "" : "?immutable=1")}";
+        var connection = Open(
+            file, uri, raw.SQLITE_OPEN_READONLY | raw.SQLITE_OPEN_URI, OperatingSystem.IsWindows() ? "win32-none" : "unix-none");
+        connection.KeepsLog = true;
+        // Keeps the log's index in memory, and not in a file.
+        connection.Execute("PRAGMA locking_mode = EXCLUSIVE");
+        return connection;
+    }
+
+    private static Connection Open(string file, string name, int flags, string? locking)
     {
         try
         {
@@ -37,8 +55,7 @@ internal sealed class Connection : IDisposable
         {
             throw NativeLibraries.LoadFailure("SQLite", "every durable engine needs it, so check the installation", e);
         }
-        var flags = raw.SQLITE_OPEN_READWRITE | raw.SQLITE_OPEN_NOMUTEX | (mayCreate ? raw.SQLITE_OPEN_CREATE : 0);
-        var code = raw.sqlite3_open_v2(file, out var handle, flags, Locking);
+        var code = raw.sqlite3_open_v2(name, out var handle, flags | raw.SQLITE_OPEN_NOMUTEX, locking);
         var connection = new Connection(file, handle);
         try
         {

@@ -13,21 +13,23 @@ internal sealed class SqliteBackend : IBackend
     private const long CheckpointBytes = 16 << 20;
 
     private readonly string _file;
+    private readonly bool _isSalvage;
     private readonly Lock _writing = new();
     private readonly Session _writer;
     private readonly ConcurrentBag<Session> _readers = [];
     private volatile StoreException? _checkpointError;
     private volatile bool _isInterrupted;
 
-    /// <param name="isReadOnly">No file is changed.</param>
-    public SqliteBackend(string folder, bool isReadOnly)
+    public SqliteBackend(string folder, OpenMode mode)
     {
         _file = Path.Combine(folder, FileName);
+        _isSalvage = mode == OpenMode.Salvage;
+        var isReadOnly = mode != OpenMode.Writable;
         // SQLite would delete the write-ahead log of an empty file.
         if (isReadOnly && new FileInfo(_file) is not { Exists: true, Length: > 0 })
             throw StoreErrors.Damaged(_file, "the file is missing or empty");
         // Small pages would put most of each 1 KB value on an overflow page. Automatic checkpoints fail silently.
-        _writer = new Session(_file, isReadOnly ? null : $"""
+        _writer = new Session(_file, _isSalvage, isReadOnly ? null : $"""
             PRAGMA page_size = 16384; PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL;
             PRAGMA fullfsync = ON; PRAGMA wal_autocheckpoint = 0; PRAGMA journal_size_limit = {CheckpointBytes};
             PRAGMA cache_size = -16384;
@@ -58,7 +60,7 @@ internal sealed class SqliteBackend : IBackend
 
     public IRowReader Snapshot()
     {
-        var session = new Session(_file, setUp: null);
+        var session = new Session(_file, _isSalvage, setUp: null);
         session.Connection.Execute("BEGIN; SELECT 1 FROM sqlite_master");
         return session;
     }
@@ -101,7 +103,7 @@ internal sealed class SqliteBackend : IBackend
 
     private void Read(Action<Session> read)
     {
-        if (!_readers.TryTake(out var session)) session = new Session(_file, setUp: null);
+        if (!_readers.TryTake(out var session)) session = new Session(_file, _isSalvage, setUp: null);
         try
         {
             read(session);
@@ -126,10 +128,10 @@ internal sealed class SqliteBackend : IBackend
         private readonly Statement _freePages;
 
         /// <param name="setUp">Null: the connection only reads.</param>
-        public Session(string file, string? setUp)
+        public Session(string file, bool isSalvage, string? setUp)
         {
             _file = file;
-            Connection = Connection.Open(file, mayCreate: setUp is not null);
+            Connection = isSalvage ? Connection.OpenUntouched(file) : Connection.Open(file, mayCreate: setUp is not null);
             try
             {
                 Connection.KeepsLog = setUp is null;

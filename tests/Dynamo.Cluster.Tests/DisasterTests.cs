@@ -50,6 +50,22 @@ public sealed class DisasterTests : IDisposable
         Assert.Equal("pear\nplum\n", await ShellAsync("dynamo get late; dynamo get since"));
     }
 
+    [Fact]
+    public async Task A_disk_that_cannot_rejoin_is_salvaged_and_merged()
+    {
+        await FoundAsync();
+        var salvage = Block("salvage");
+        var refusal = await PasteAsync($"data=.dynamo/data/n3; {salvage}");
+        Assert.Equal((3, true), (refusal.Status, refusal.Errors.Contains("a node runs on", StringComparison.Ordinal)));
+        await RestartAsync("n1 n2 n3", "mv $data volume-$node");
+        await AwaitAsync("dynamo put late pear && echo stored", "stored");
+
+        var printed = await ShellAsync($"data=volume-n3; {salvage}");
+        await ShellAsync(printed[printed.IndexOf("dynamo admin restore", StringComparison.Ordinal)..]);
+
+        Assert.Equal("apple\npear\n", await ShellAsync("dynamo get early; dynamo get late"));
+    }
+
     [OldProgramsFact]
     public async Task An_upgrade_guards_the_set_aside_records_and_continues_the_backups_of_the_last_release()
     {

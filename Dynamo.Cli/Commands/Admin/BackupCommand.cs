@@ -92,13 +92,16 @@ internal static class BackupCommand
         if (name is not null && (names.Contains(name) || await catalog.HasAsync(name, call.Cancellation))) return name;
         if (names.Count == 0) throw new FailedException("there is no backup in the target");
         if (name is not null) throw new UsageException($"no backup {name} is in the target: see --list");
-        return (await catalog.NewestAsync(backup => !backup.IsInDoubt, call.Cancellation))?.Name ?? throw new FailedException(
-            $"every backup in the target has failed, and may lack writes: to use the newest anyway, pass --backup {names[^1]}");
+        if (await catalog.NewestAsync(backup => !backup.IsInDoubt, call.Cancellation) is { } usable) return usable.Name;
+        throw new FailedException((await catalog.ReadAsync(names[^1], call.Cancellation)).IsSalvage
+            ? $"a salvage is used only by name, because it may bring back deleted keys: pass --backup {names[^1]}"
+            : $"every backup in the target has failed, and may lack writes: to use the newest anyway, pass --backup {names[^1]}");
     }
 
     /// <summary>The line for a backup that may lack writes.</summary>
-    public static string Incomplete(Manifest backup) =>
-        $"the backup is incomplete: it may lack {(backup.IsInDoubt ? Shortfall.TextOf(backup.Doubts) : "acknowledged writes")}";
+    public static string Incomplete(Manifest backup) => backup.IsSalvage
+        ? "the backup is a salvage of one node: it may lack any record, and may hold keys that were deleted since"
+        : $"the backup is incomplete: it may lack {(backup.IsInDoubt ? Shortfall.TextOf(backup.Doubts) : "acknowledged writes")}";
 
     private static async Task<int> ListAsync(AdminCall call, BackupCatalog catalog)
     {
@@ -129,10 +132,18 @@ internal static class BackupCommand
         }
         var table = Tables.New(("backup", false), ("cluster", false), ("taken", false), ("records", true), ("bytes", true), ("missing nodes", false), ("state", false));
         foreach (var (name, backup) in all)
-            table.Add(name, backup.Cluster, $"{backup.Taken:yyyy-MM-dd HH:mm:ss}Z", $"{backup.Records}", Human.Bytes(backup.Bytes), string.Join(", ", backup.Missing), backup.IsInDoubt ? "failed" : backup.MayLackWrites ? "incomplete" : "complete");
+            table.Add(name, backup.Cluster, $"{backup.Taken:yyyy-MM-dd HH:mm:ss}Z", $"{backup.Records}", Human.Bytes(backup.Bytes), string.Join(", ", backup.Missing), StateOf(backup));
         Tables.Print(table);
         return status;
     }
+
+    private static string StateOf(Manifest backup) => backup switch
+    {
+        { IsSalvage: true } => "salvage",
+        { IsInDoubt: true } => "failed",
+        { MayLackWrites: true } => "incomplete",
+        _ => "complete",
+    };
 
     private static async Task<int> VerifyAsync(AdminCall call, BackupCatalog catalog, string name)
     {
@@ -176,7 +187,7 @@ internal static class BackupCommand
         json.WriteStrings("warnings", report.Warnings);
     });
 
-    private static void Write(System.Text.Json.Utf8JsonWriter json, string name, Manifest backup)
+    public static void Write(System.Text.Json.Utf8JsonWriter json, string name, Manifest backup)
     {
         json.WriteString("backup", name);
         json.WriteString("cluster", backup.Cluster);
@@ -188,5 +199,6 @@ internal static class BackupCommand
         json.WriteBoolean("mayLackWrites", backup.MayLackWrites);
         json.WriteStrings("doubts", backup.Doubts.Select(doubt => doubt.Text));
         json.WriteNumber("founding", backup.Founding);
+        json.WriteBoolean("salvage", backup.IsSalvage);
     }
 }
