@@ -31,6 +31,9 @@ public sealed record GetResult(IReadOnlyList<ReadOnlyMemory<byte>> Values, Dynam
     /// <summary>The get missed its quorum, and may lack acknowledged writes: see <see cref="RequestSettings.AllowStale"/>.</summary>
     public bool MayBeStale { get; init; }
 
+    /// <inheritdoc cref="Protocol.GetReply.IsSettled"/>
+    internal bool IsSettled { get; init; }
+
     /// <summary>True when there is at least one value.</summary>
     public bool IsFound => Values.Count + Data.Count > 0;
 }

@@ -60,6 +60,8 @@ internal sealed class Query
         foreach (var (key, set) in merged)
         {
             var got = set is null ? null : Replies.GotOf(key, new(set, replicas.Length), isSettled, _context.Tokens, nowMs);
+            // Every replica of the majority has listed this very set.
+            if (got is not null && _request.Quorum.Settles && !_quorum.MayBeStale) got = got with { IsSettled = true };
             var item = new QueriedItem(key.Encoded.AsMemory(^key.SortKey.Length), got);
             if (!room.TryTake(Replies.SizeOf(item)))
             {

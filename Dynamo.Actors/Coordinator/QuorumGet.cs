@@ -98,6 +98,7 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
                 var cause = put.Terms?.Operation is null ? LegacyTexts.NotChecked : LegacyTexts.NotRead;
                 Reply(notMet, Context.Replies.FailureOf(put.Id, notMet) with { Reason = $"{cause}: {notMet.Reason}", IsBeforeWrite = true });
                 break;
+            case (GetRequest { Quorum.Settles: true, IsContextOnly: false }, Outcome.Found found): Settle(found); break;
             case (_, Outcome.Found found): Reply(found, ReplyOf(found, Context.Clock.NowMs)); break;
             case (_, Outcome.NotMet notMet) when AllowsStale: ReadStale(notMet); break;
             case (GetRequest { Stale: StaleReads.AsBucket }, Outcome.NotMet notMet):
@@ -105,6 +106,17 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
                 break;
             default: Reply(outcome); break;
         }
+    }
+
+    private void Settle(Outcome.Found found)
+    {
+        var reply = ReplyOf(found, Context.Clock.NowMs);
+        Context.Admission.Delegated.Add(Call);
+        new WriteBack(Context, Key, Coordination.Merged, Coordination.HoldersOfMerged()).Start(isSettled =>
+        {
+            Context.Admission.Delegated.Remove(Call);
+            Reply(found, reply with { IsSettled = isSettled });
+        });
     }
 
     private void ReadStale(Outcome.NotMet notMet)

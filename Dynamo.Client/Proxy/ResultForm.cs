@@ -51,6 +51,7 @@ internal static class ResultForm
             DataTtl = TtlOf(got.Metadata?.DataTtlMs ?? 0),
             HasMetadata = got.Metadata is not null,
             MayBeStale = got.MayBeStale,
+            IsSettled = got.IsSettled,
         };
     }
 

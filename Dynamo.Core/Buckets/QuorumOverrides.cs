@@ -16,6 +16,12 @@ public record QuorumOverrides(int? N = null, int? R = null, int? W = null, int? 
     /// <summary>R, W, PR and PW are a majority of the coordinator's N for the bucket. Needs nodes of 0.9.0.</summary>
     internal bool IsMajority { get; init; }
 
+    /// <summary>
+    /// With <see cref="IsMajority"/>: a get or query stores its result on a majority before it responds, and says so.
+    /// Nodes of 0.9.0 do neither.
+    /// </summary>
+    internal bool Settles { get; init; }
+
     public bool IsNone => !IsMajority && N is null && R is null && W is null && PR is null && PW is null && DW is null;
 
     /// <summary>The rules of one request. Numbers that it leaves to the bucket shrink with a smaller N of its own.</summary>

@@ -234,6 +234,18 @@ public sealed class GetCoordination : Coordination
         AskSpares(effects);
     }
 
+    /// <summary>The primaries, former and incoming ones too, that have responded with all of <see cref="Merged"/>.</summary>
+    internal HashSet<NodeId> HoldersOfMerged()
+    {
+        var whole = DigestOfMerged();
+        return
+        [
+            .. from known in _known
+               where Participants[known.Place].IsPrimary && Quorum.HasAcked(known.Place) && !Lags(known, whole)
+               select Participants[known.Place].Node,
+        ];
+    }
+
     /// <summary>A write of the key has overtaken this get, which is answered: what replicas hold now does not show what they had missed.</summary>
     public void Overtaken(List<Effect> effects)
     {
@@ -278,11 +290,12 @@ public sealed class GetCoordination : Coordination
         var whole = DigestOfMerged();
         foreach (var known in _known)
         {
-            var lags = known.Digest != whole || (known.Set is { } set && Merged.Revives(set));
-            if (lags && Participants[known.Place].IsPrimary && !Quorum.IsObserver(known.Place))
+            if (Lags(known, whole) && Participants[known.Place].IsPrimary && !Quorum.IsObserver(known.Place))
                 effects.Add(new Effect.Repair(known.Place));
         }
     }
+
+    private bool Lags(Known known, ulong merged) => known.Digest != merged || (known.Set is { } set && Merged.Revives(set));
 
     private ulong DigestOfMerged()
     {

@@ -124,6 +124,9 @@ public sealed record GetReply(long Id, ImmutableArray<ReadOnlyMemory<byte>> Valu
 
     /// <summary>In the last reply, for the values of all replies. Null: not requested, or the node is older.</summary>
     public ReadMetadata? Metadata { get; init; }
+
+    /// <summary>A majority of the primaries holds this state. Set only if the request asked for a settled read.</summary>
+    internal bool IsSettled { get; init; }
 }
 
 /// <param name="W">The number of nodes needed.</param>

@@ -19,6 +19,9 @@ internal static class ReplyCodec
     // Prefix of the reply to a get, listing or query, before any other prefix.
     private const byte MayBeStale = 11;
 
+    // Prefix of a get's reply, before its metadata.
+    private const byte Settled = 13;
+
     public static void Write(ByteWriter to, ClientReplies replies)
     {
         to.Fixed64(replies.StateHash);
@@ -46,6 +49,7 @@ internal static class ReplyCodec
         switch (reply)
         {
             case GetReply got:
+                if (got.IsSettled) to.Byte(Settled);
                 if (got.Metadata is { } metadata) Write(to, metadata);
                 to.Byte(!got.Data.IsEmpty ? GotData : got.HasMore ? GotPart : Got);
                 to.Count(got.Id);
@@ -95,6 +99,7 @@ internal static class ReplyCodec
 
     private static ClientReply ReadReply(ref ByteReader from, ref ReceiptReader receipts)
     {
+        if (from.Rest is [Settled, ..]) return ReadGot(ref from);
         var kind = from.Byte();
         var metadata = kind == WithMetadata ? ReadMetadataOf(ref from) : null;
         if (metadata is not null) kind = from.Byte();
@@ -134,9 +139,11 @@ internal static class ReplyCodec
     /// <summary>Reads the reply of a get within another message.</summary>
     public static GetReply ReadGot(ref ByteReader from)
     {
+        var isSettled = from.TrySkip([Settled]);
         var metadata = from.TrySkip([WithMetadata]) ? ReadMetadataOf(ref from) : null;
-        return from.Byte() is (Got or GotPart or GotData) and var kind
+        var got = from.Byte() is (Got or GotPart or GotData) and var kind
             ? ReadGot(ref from, kind, from.Count(), metadata) : throw new MalformedBytesException("an item has no values");
+        return isSettled ? got with { IsSettled = true } : got;
     }
 
     private static void Write(ByteWriter to, RequestFailed failed)

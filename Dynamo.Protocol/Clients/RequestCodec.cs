@@ -14,6 +14,9 @@ internal static class RequestCodec
     // Asks for majorities. A node before 0.9.0 refuses the one request as invalid, and still reads its batch.
     private const int MajorityN = 100;
 
+    // Beside MajorityN, asks for a settled read. A node of 0.9.0 ignores R there.
+    private const int SettlingR = 1;
+
     private const byte Get = 1, Put = 2, Delete = 3, PutOnTerms = 4, List = 5, Traced = 6, GetContext = 7, ListAll = 8;
     private const byte ListWithItems = 9, ListAllWithItems = 10, Query = 11, GetQueried = 12;
 
@@ -211,7 +214,7 @@ internal static class RequestCodec
         to.Bool(!asked.IsNone);
         if (asked.IsNone) return;
         to.MaybeCount(asked.IsMajority ? MajorityN : asked.N);
-        to.MaybeCount(asked.R);
+        to.MaybeCount(!asked.IsMajority ? asked.R : asked.Settles ? SettlingR : null);
         to.MaybeCount(asked.W);
         to.MaybeCount(asked.PR);
         to.MaybeCount(asked.PW);
@@ -224,7 +227,8 @@ internal static class RequestCodec
         var asked = new QuorumOverrides(
             N: from.MaybeCount(), R: from.MaybeCount(), W: from.MaybeCount(),
             PR: from.MaybeCount(), PW: from.MaybeCount(), DW: from.MaybeCount());
-        return asked.N == MajorityN ? asked with { N = null, IsMajority = true } : asked;
+        if (asked.N != MajorityN) return asked;
+        return asked with { N = null, R = null, IsMajority = true, Settles = asked.R == SettlingR };
     }
 
     public static void Write(ByteWriter to, ListPlace place)
