@@ -58,6 +58,9 @@ public sealed class ClusterBackup(
         { StoredBackup = report.Name };
     }
 
+    // That of AkkaDynamo.Persistence.
+    private static TimeSpan DefaultPurgeDelay => TimeSpan.FromMinutes(10);
+
     private static bool HasNewFormat(ClusterDirectory cluster) => cluster.State.Level >= FeatureLevel.V080;
 
     /// <returns>The backup, and the reason if it is in doubt.</returns>
@@ -81,6 +84,7 @@ public sealed class ClusterBackup(
         var hintParts = new HintParts(stores, parts, cancellation);
         var hints = await hintParts.SaveAsync();
         var copies = await TakeSnapshotsAsync(stores);
+        var spread = admin.Nodes.Now - startedAt;
         var partitions = new PartitionParts(stores, copies, parts, progress, cancellation);
         var saved = await partitions.SaveAsync();
         CheckCoverage(stores);
@@ -116,6 +120,11 @@ public sealed class ClusterBackup(
             warnings.Add("status reports that writes may be lost, so pruning keeps the last backup from before");
         if (!backup.MayLackWrites && HasNewFormat(cluster) && !await TryAnnounceAsync(stores, admin.Nodes.Now - startedAt))
             warnings.Add("no node has confirmed this backup, so status may show the age of an older one");
+        if (spread > DefaultPurgeDelay)
+        {
+            warnings.Add($"the nodes took {spread.TotalMinutes:0} minutes to take their snapshots, so restored persistent "
+                + "actors may fail to recover unless their journal's purge-delay is longer");
+        }
         if (GrantKeeper.WhyUnreadable(cluster) is { } unreadable) warnings.Add($"{unreadable}, so the backup has none");
         var report = new BackupReport(
             name, backup, parts.Written, partitions.BytesRead, stores.Lost, copies.Sum(c => c.State.Unreadable))

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Persistence;
 using Dynamo.Client;
@@ -10,13 +11,24 @@ internal sealed class Backend
 {
     public Backend(ExtendedActorSystem system, IDynamoClient client, JournalSettings settings)
     {
+        Settings = settings;
         Records = new(client, new(settings.Bucket), system);
-        Writers = new(Records, settings.WriterCheckInterval);
         Snapshots = new(Records, settings.ValueBytes);
+        Writers = new(Records, Admission);
+        Deletions = new(Records, Snapshots, Admission, settings.PurgeDelay);
         Codec = new(system, settings);
     }
 
+    public JournalSettings Settings { get; }
+
     public MajorityRecords Records { get; }
+
+    public Admission Admission { get; } = new();
+
+    /// <summary>What each recovering actor has asked the snapshot store for.</summary>
+    public ConditionalWeakTable<IActorRef, SnapshotSelectionCriteria> SnapshotCriteria { get; } = [];
+
+    public Deletions Deletions { get; }
 
     public Writers Writers { get; }
 

@@ -5,27 +5,31 @@ using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Store;
-using Dynamo.Protocol;
 
 namespace Dynamo.Persistence;
 
 /// <summary>The journal plugin. Users' HOCON names this class.</summary>
-internal sealed class DynamoJournal(Config config) : AsyncWriteJournal
+internal sealed class DynamoJournal(Config config) : AsyncWriteJournal, IDisposable
 {
-    // A longer purge goes on in the background, so that it cannot open the circuit breaker.
-    private static readonly TimeSpan PurgeWait = TimeSpan.FromSeconds(5);
+    // Flows from a ReplayMessages to the two calls that Akka makes for it.
+    private static readonly AsyncLocal<ActorRecovery?> Current = new();
 
-    private readonly ActorSystem _system = Context.System;
     private readonly Backend _backend = Backends.Of(Context.System).For(config);
+
+    // Ends the background jobs.
+    private readonly CancellationTokenSource _stop = new();
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
         _backend.CheckHealthAsync(base.CheckHealthAsync(cancellationToken), cancellationToken);
 
+    // Akka limits the number of recoveries, and times them, so they do not wait for admission.
     public override async Task<long> ReadHighestSequenceNrAsync(
         string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
         await _backend.Writers.WhenIdleAsync(persistenceId).ConfigureAwait(false);
-        return (await _backend.LogOf(persistenceId).ConfirmAsync().ConfigureAwait(false)).Highest;
+        var confirmed = await RecoveryOf(persistenceId).ConfirmAsync(fromSequenceNr).ConfigureAwait(false);
+        _backend.Writers.Recovered(persistenceId, confirmed.Stored);
+        return confirmed.Highest;
     }
 
     public override async Task ReplayMessagesAsync(
@@ -33,10 +37,10 @@ internal sealed class DynamoJournal(Config config) : AsyncWriteJournal
         Action<IPersistentRepresentation> recoveryCallback)
     {
         if (max <= 0) return;
-        var pages = _backend.LogOf(persistenceId).ReplayAsync(fromSequenceNr, toSequenceNr);
-        await foreach (var page in pages.ConfigureAwait(false))
+        var pages = RecoveryOf(persistenceId).ReplayAsync(fromSequenceNr, toSequenceNr);
+        await foreach (var (page, to) in pages.ConfigureAwait(false))
         {
-            foreach (var (message, _) in _backend.Codec.Decode(persistenceId, page, toSequenceNr))
+            foreach (var (message, _) in _backend.Codec.Decode(persistenceId, page, to))
             {
                 recoveryCallback(message);
                 if (--max == 0) return;
@@ -44,36 +48,47 @@ internal sealed class DynamoJournal(Config config) : AsyncWriteJournal
         }
     }
 
+    public void Dispose() => _stop.Dispose();
+
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        if (message is not ReplayMessages replay) return base.AroundReceive(receive, message);
+        _backend.SnapshotCriteria.Remove(replay.PersistentActor, out var criteria);
+        Current.Value = new(_backend.LogOf(replay.PersistenceId), _backend.Snapshots, criteria);
+        try
+        {
+            return base.AroundReceive(receive, message);
+        }
+        finally
+        {
+            Current.Value = null;
+        }
+    }
+
+    protected override void PreStart() =>
+        _ = new Purger(_backend.Records, _backend.Snapshots, _backend.Settings.PurgeDelay).RunAsync(_stop.Token);
+
+    protected override void PostStop() => _stop.Cancel();
+
     protected override async Task<IImmutableList<Exception?>> WriteMessagesAsync(
         IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
     {
         var encoded = messages.Select(Encode).ToArray();
-        var writes = encoded.GroupBy(write => (write.Id, write.Guid), write => write.Append)
-            .Select(own => _backend.Writers.AppendAsync(own.Key.Id, own.Key.Guid, [.. own], cancellationToken));
+        var writes =
+            from write in encoded
+            group write.Append by (write.Id, write.Guid) into own
+            let packed = Append.Pack(own, _backend.Settings.ValueBytes)
+            select _backend.Writers.AppendAsync(own.Key.Id, own.Key.Guid, packed, cancellationToken);
         await Task.WhenAll(writes).ConfigureAwait(false);
         return encoded.Select(write => write.Rejection).ToImmutableArray();
     }
 
-    protected override async Task DeleteMessagesToAsync(
-        string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
-    {
-        await _backend.Writers.WhenIdleAsync(persistenceId).ConfigureAwait(false);
-        var log = _backend.LogOf(persistenceId);
-        var purge = PurgeAsync(log, await log.DeleteAsync(toSequenceNr).ConfigureAwait(false));
-        await Task.WhenAny(purge, _system.Pause(PurgeWait, CancellationToken.None)).ConfigureAwait(false);
-    }
+    protected override Task DeleteMessagesToAsync(
+        string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
+        _backend.Deletions.DeleteEventsAsync(persistenceId, toSequenceNr, _backend.Writers.WhenIdleAsync(persistenceId));
 
-    private static async Task PurgeAsync(EventLog log, long to)
-    {
-        try
-        {
-            await log.PurgeAsync(to).ConfigureAwait(false);
-        }
-        catch (Exception e)
-        {
-            log.Records.Warn($"deleted events of '{log.Id}' stay stored until its next deletion: {e.Message}");
-        }
-    }
+    private static ActorRecovery RecoveryOf(string id) =>
+        Current.Value ?? throw new InvalidOperationException($"Akka has asked for the events of '{id}' outside a recovery");
 
     private (string Id, string Guid, Append Append, Exception? Rejection) Encode(AtomicWrite write)
     {

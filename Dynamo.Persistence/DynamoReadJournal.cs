@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
+using Akka.Streams;
 using Akka.Streams.Dsl;
 using Dynamo.Client;
 using Dynamo.Persistence.Format;
@@ -44,30 +45,37 @@ public sealed class DynamoReadJournal
     /// <summary>The stored events within the inclusive bounds.</summary>
     public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(
         string persistenceId, long fromSequenceNr, long toSequenceNr) =>
-        Source.From(() => EventsAsync(persistenceId, fromSequenceNr, toSequenceNr, isLive: false));
+        SourceOf(() => EventsAsync(persistenceId, fromSequenceNr, toSequenceNr, isLive: false));
 
     /// <summary>The stored and future events within the inclusive bounds.</summary>
     public Source<EventEnvelope, NotUsed> EventsByPersistenceId(
         string persistenceId, long fromSequenceNr, long toSequenceNr) =>
-        Source.From(() => EventsAsync(persistenceId, fromSequenceNr, toSequenceNr, isLive: true));
+        SourceOf(() => EventsAsync(persistenceId, fromSequenceNr, toSequenceNr, isLive: true));
 
     /// <summary>The ids that have begun to persist an event, each once and in no order.</summary>
-    public Source<string, NotUsed> CurrentPersistenceIds() => Source.From(() => IdsAsync(isLive: false));
+    public Source<string, NotUsed> CurrentPersistenceIds() => SourceOf(() => IdsAsync(isLive: false));
 
     /// <summary>As <see cref="CurrentPersistenceIds"/>, and then the new ids. It keeps all ids in memory.</summary>
-    public Source<string, NotUsed> PersistenceIds() => Source.From(() => IdsAsync(isLive: true));
+    public Source<string, NotUsed> PersistenceIds() => SourceOf(() => IdsAsync(isLive: true));
+
+    // The buffer reads ahead, so that the stream completes after its last element without further demand.
+    private static Source<T, NotUsed> SourceOf<T>(Func<IAsyncEnumerable<T>> elements) =>
+        Source.From(elements).Buffer(1, OverflowStrategy.Backpressure);
 
     private async IAsyncEnumerable<EventEnvelope> EventsAsync(
         string id, long from, long to, bool isLive, [EnumeratorCancellation] CancellationToken stop = default)
     {
         var log = _backend.LogOf(id);
-        for (var done = Math.Max(from, 1) - 1; ; await _system.Pause(_refresh, stop).ConfigureAwait(false))
+        var reading = new Reading(Math.Max(from, 1)) { IsPoll = true };
+        while (reading.From <= to)
         {
-            var end = Math.Min(to, (await log.ConfirmAsync(done).ConfigureAwait(false)).Highest);
-            await foreach (var page in log.ReplayAsync(done + 1, end).WithCancellation(stop).ConfigureAwait(false))
+            var confirmed = await log.ConfirmAsync(reading).ConfigureAwait(false);
+            var end = Math.Min(to, confirmed.Highest);
+            await foreach (var page in log.ReplayAsync(reading, end, confirmed).WithCancellation(stop).ConfigureAwait(false))
                 foreach (var envelope in EnvelopesOf(id, page, end)) yield return envelope;
-            done = Math.Max(done, end);
-            if (!isLive || done >= to) yield break;
+            if (!isLive || end == to) yield break;
+            reading = reading.After(end);
+            await _system.Pause(_refresh, stop).ConfigureAwait(false);
         }
     }
 

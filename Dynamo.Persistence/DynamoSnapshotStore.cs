@@ -1,6 +1,9 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
+using Dynamo.Persistence.Format;
 
 namespace Dynamo.Persistence;
 
@@ -9,8 +12,18 @@ internal sealed class DynamoSnapshotStore(Config config) : SnapshotStore
 {
     private readonly Backend _backend = Backends.Of(Context.System).NamedIn(config);
 
+    // The saves that are in flight or have failed.
+    private readonly ConcurrentDictionary<(string Id, SnapshotName Name), bool> _unsaved = [];
+
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
         _backend.CheckHealthAsync(base.CheckHealthAsync(cancellationToken), cancellationToken);
+
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        if (message is LoadSnapshot { Criteria: var criteria, ToSequenceNr: var to })
+            _backend.SnapshotCriteria.AddOrUpdate(Sender, new(Math.Min(criteria.MaxSequenceNr, to), criteria.MaxTimeStamp));
+        return base.AroundReceive(receive, message);
+    }
 
     protected override async Task<SelectedSnapshot?> LoadAsync(
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
@@ -24,21 +37,29 @@ internal sealed class DynamoSnapshotStore(Config config) : SnapshotStore
     protected override async Task SaveAsync(
         SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)
     {
-        var (id, number, payload) = (metadata.PersistenceId, metadata.SequenceNr, _backend.Codec.Serialize(snapshot));
-        await _backend.Writers.RequireFinalAsync(id, number).ConfigureAwait(false);
-        await _backend.Snapshots.SaveAsync(id, new(number, metadata.Timestamp.Ticks), payload, cancellationToken)
+        var (id, name) = KeyOf(metadata);
+        _unsaved[(id, name)] = true;
+        var payload = _backend.Codec.Serialize(snapshot);
+        await _backend.Admission.RunAsync(() => _backend.Snapshots.SaveAsync(id, name, payload, cancellationToken))
             .ConfigureAwait(false);
+        _unsaved.TryRemove((id, name), out _);
     }
 
     // Akka also calls this after a failed save, which must not delete an earlier snapshot with the same number.
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken)
     {
         var (number, time) = (metadata.SequenceNr, metadata.Timestamp);
-        var latest = time == DateTime.MinValue ? DateTime.MaxValue : time;
-        return DeleteAsync(metadata.PersistenceId, new(number, latest, number, time), cancellationToken);
+        var criteria = new SnapshotSelectionCriteria(number, time == DateTime.MinValue ? DateTime.MaxValue : time, number, time);
+        // Such a cleanup does not mean that the actor has given up the state before its deleted events.
+        return _unsaved.TryRemove(KeyOf(metadata), out _)
+            ? _backend.Admission.RunAsync(() => _backend.Snapshots.DeleteAsync(metadata.PersistenceId, criteria))
+            : DeleteAsync(metadata.PersistenceId, criteria, cancellationToken);
     }
 
     protected override Task DeleteAsync(
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
-        _backend.Snapshots.DeleteAsync(persistenceId, criteria);
+        _backend.Deletions.DeleteSnapshotsAsync(persistenceId, criteria);
+
+    private static (string Id, SnapshotName Name) KeyOf(SnapshotMetadata metadata) =>
+        (metadata.PersistenceId, new(metadata.SequenceNr, metadata.Timestamp.Ticks));
 }

@@ -5,7 +5,7 @@ namespace Dynamo.Persistence;
 
 /// <summary>A journal's section of persistence.conf.</summary>
 internal sealed record JournalSettings(
-    string ConnectionString, string Bucket, int ValueBytes, TimeSpan WriterCheckInterval, string? Serializer)
+    string ConnectionString, string Bucket, int ValueBytes, TimeSpan PurgeDelay, string? Serializer)
 {
     /// <exception cref="ConfigurationException">A setting is invalid.</exception>
     public static JournalSettings From(Config section)
@@ -19,7 +19,7 @@ internal sealed record JournalSettings(
             bytes => bytes is >= 1 << 10 and <= 8 << 20);
         return new(
             section.GetString("connection-string", "") ?? "", bucket, (int)valueBytes,
-            Interval(section, "writer-check-interval", minMs: 0),
+            Interval(section, "purge-delay", minMs: 100),
             section.GetString("serializer", "") is { Length: > 0 } name ? name : null);
     }
 

@@ -2,7 +2,7 @@ using Dynamo.Core.Wire;
 
 namespace Dynamo.Persistence.Format;
 
-/// <summary>One atomic write, stored as one item.</summary>
+/// <summary>One or more whole atomic writes, stored as one item.</summary>
 /// <param name="Epoch">The epoch of its writer.</param>
 /// <param name="First">Follows the previous batch, so a batch also covers numbers that its actor has skipped.</param>
 /// <param name="Last">The sequence number of its last event.</param>

@@ -19,7 +19,7 @@ internal readonly record struct Payload(int SerializerId, string Manifest, byte[
 internal readonly record struct StoredEvent(
     long SequenceNr, long Ticks, string AdapterManifest, Payload Payload, string[] Tags);
 
-/// <summary>The events of one atomic write.</summary>
+/// <summary>The events of one or more whole atomic writes.</summary>
 internal sealed record EventList(string WriterGuid, StoredEvent[] Events)
 {
     private const int MinEventBytes = 17;
@@ -32,6 +32,24 @@ internal sealed record EventList(string WriterGuid, StoredEvent[] Events)
             stored = new(from.Count(), (long)from.Fixed64(), from.Text(), Payload.Read(ref from), ReadTags(ref from));
         from.End();
         return list;
+    }
+
+    /// <summary>Joins the encoded lists of one writer.</summary>
+    public static byte[] Concat(IReadOnlyList<byte[]> lists)
+    {
+        var (guid, count, events) = ("", 0L, new ByteWriter(lists.Sum(list => list.Length)));
+        foreach (var list in lists)
+        {
+            var from = new ByteReader(list);
+            guid = from.Text();
+            count += from.Count();
+            events.Append(from.Rest);
+        }
+        var to = new ByteWriter(events.Written.Length + StoredValue.HeaderBytes);
+        to.Text(guid);
+        to.Count(count);
+        to.Append(events.Written);
+        return to.ToArray();
     }
 
     public byte[] Encode()

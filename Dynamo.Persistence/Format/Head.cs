@@ -39,6 +39,12 @@ internal sealed record Head
     /// <summary>All live events have higher sequence numbers.</summary>
     public long Floor => Math.Max(DeletedTo, Claim.Origin);
 
+    /// <summary>The lowest start of a batch that may end the log.</summary>
+    public long TailStart => Math.Max(Claim.After + 1, EarliestStartOf(Floor + 1));
+
+    /// <summary>No batch starts later.</summary>
+    public long LastStart => ((LastSegment + 1) * Layout.SegmentLength) - 1;
+
     public bool HasOpenRound => Promised > Accepted;
 
     public static Head Decode(ReadOnlyMemory<byte> value)

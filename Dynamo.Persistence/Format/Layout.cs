@@ -10,8 +10,13 @@ internal sealed record Layout(string Bucket)
     public const long SegmentLength = 100_000;
     public const string EventsPrefix = "events ";
     public const string IdPrefix = "id ";
+    public const string RetiredPrefix = "retired ";
+    public const string HeadSort = "head";
 
     public DynamoKey Marker => new("format", Bucket);
+
+    /// <summary>The queue of <see cref="PurgeTask"/>s.</summary>
+    public DynamoKey Purges => new("purges", Bucket);
 
     public static long SegmentOf(long sequenceNr) => sequenceNr / SegmentLength;
 
@@ -27,12 +32,18 @@ internal sealed record Layout(string Bucket)
         return text.StartsWith(EventsPrefix, StringComparison.Ordinal) ? text.Split(' ', 3).ElementAtOrDefault(2) : null;
     }
 
+    public static string IdOfPurge(DynamoItem task) => Encoding.UTF8.GetString(task.Sort.Bytes.Span).Split(' ', 2)[^1];
+
     public DynamoKey Id(string id) => new(IdPrefix + id, Bucket);
 
     public DynamoKey Segment(string id, long segment) => new($"{EventsPrefix}{segment} {id}", Bucket);
 
     /// <summary>The head shares a partition with the first segment, so that a backup copies both together.</summary>
-    public DynamoKey HeadOf(string id) => Segment(id, 0) with { Sort = "head" };
+    public DynamoKey HeadOf(string id) => Segment(id, 0) with { Sort = HeadSort };
+
+    public DynamoKey NoteOf(string id) => Segment(id, 0) with { Sort = "note" };
+
+    public DynamoKey Purge(long dueTicks, string id) => Purges with { Sort = $"{dueTicks:D19} {id}" };
 
     public DynamoKey KeyOf(string id, Batch batch) =>
         Segment(id, SegmentOf(batch.First)) with { Sort = $"{batch.First:D19} {batch.Epoch}" };
@@ -40,6 +51,9 @@ internal sealed record Layout(string Bucket)
     public DynamoKey Snapshots(string id) => new($"snapshots {id}", Bucket);
 
     public DynamoKey Snapshot(string id, SnapshotName name) => Snapshots(id) with { Sort = $"{name}" };
+
+    /// <summary>The root of a deleted snapshot, outside every <see cref="Range"/>.</summary>
+    public DynamoKey Retired(string id, SnapshotName name) => Snapshots(id) with { Sort = $"{RetiredPrefix}{name}" };
 
     public DynamoKey Parts(string id) => new($"parts {id}", Bucket);
 
@@ -51,7 +65,8 @@ internal sealed record Layout(string Bucket)
 internal readonly record struct SnapshotName(long SequenceNr, long Ticks)
 {
     public static SnapshotName Of(DynamoItem item) =>
-        item.Sort.ToString().Split(' ') is [var first, var second, ..]
+        item.Sort.ToString().Replace(Layout.RetiredPrefix, "", StringComparison.Ordinal).Split(' ')
+            is [var first, var second, ..]
         && long.TryParse(first, CultureInfo.InvariantCulture, out var sequenceNr)
         && long.TryParse(second, CultureInfo.InvariantCulture, out var ticks)
             ? new(sequenceNr, ticks)

@@ -39,6 +39,9 @@ internal static class StoredValue
         }
     }
 
+    public static IEnumerable<T> DecodeAll<T>(DynamoKey key, GetResult got, Func<ReadOnlyMemory<byte>, T> decode) =>
+        got.Values.Select(value => Decode(key, value, decode));
+
     /// <summary>Siblings are copies, unless two sites wrote the item. All readers then choose the same one.</summary>
     public static T Decode<T>(DynamoItem item, Func<ReadOnlyMemory<byte>, T> decode)
     {

@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Core.Errors;
 using Dynamo.Persistence.Format;
 
 namespace Dynamo.Persistence.Store;
@@ -8,14 +9,15 @@ internal sealed class BucketCheck(IDynamoClient client, Layout layout, RequestSe
 {
     private readonly Lock _lock = new();
     private Task? _check;
+    private volatile bool _hasPassed;
 
     /// <summary>Starts the check, unless it is running or has passed.</summary>
     public Task PassAsync()
     {
-        if (_check is { IsCompletedSuccessfully: true } passed) return passed;
+        if (_hasPassed) return Task.CompletedTask;
         lock (_lock)
         {
-            var check = _check is null or { IsFaulted: true } or { IsCanceled: true } ? _check = CheckAsync() : _check;
+            var check = _check is null or { IsCompleted: true } ? _check = CheckAsync() : _check;
             return check.ContinueInline(() => check).Unwrap();
         }
     }
@@ -28,14 +30,23 @@ internal sealed class BucketCheck(IDynamoClient client, Layout layout, RequestSe
             var marker = await client.GetAsync(layout.Marker, majority).ConfigureAwait(false);
             foreach (var value in marker.Values)
                 StoredValue.Decode(layout.Marker, value, bytes => StoredValue.Open(bytes).AtEnd);
-            if (marker.Values.Count >= 2) return;
+            _hasPassed = marker.Values.Count >= 2;
+            if (_hasPassed) return;
             if (puts == 2)
             {
                 throw new DynamoBadRequestException(
                     $"the journal needs siblings: run 'dynamo admin bucket {layout.Bucket} --conflicts siblings'");
             }
             byte[] sibling = [StoredValue.Version, (byte)marker.Values.Count];
-            await client.PutAsync(layout.Marker, sibling, DynamoContext.None, majority).ConfigureAwait(false);
+            try
+            {
+                await client.PutAsync(layout.Marker, sibling, DynamoContext.None, majority).ConfigureAwait(false);
+            }
+            catch (DynamoException e) when (e.Code == FailureCodes.Forbidden)
+            {
+                // A client that may only read has come before the first writer.
+                return;
+            }
         }
     }
 }

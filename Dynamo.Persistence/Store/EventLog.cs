@@ -4,37 +4,98 @@ using Dynamo.Persistence.Format;
 namespace Dynamo.Persistence.Store;
 
 /// <summary>Batches to replay. The first may begin before <paramref name="From"/>, with events to skip.</summary>
-internal sealed record ReplayPage(long From, List<Batch> Batches);
+internal sealed record ReplayPage(long From, List<Batch> Batches)
+{
+    /// <summary>Where the next page continues, unless events are deleted meanwhile.</summary>
+    public long Next => Batches is [.., var last] ? last.Last + 1 : From;
+}
 
-/// <summary>The head and the batches of one persistence id.</summary>
+/// <summary>The merged siblings of a head, as one read has found them.</summary>
+internal sealed record StoredHead(Head Head, DynamoContext Context, bool IsSettled)
+{
+    public static StoredHead Of(DynamoKey key, GetResult got) => new(
+        StoredValue.DecodeAll(key, got, Head.Decode).Aggregate(Head.Empty, (a, b) => a.Merge(b)),
+        got.Context, got.IsSettled);
+}
+
+/// <summary>The head, the note and the batches of one persistence id.</summary>
 internal sealed class EventLog(IRecords records, string id)
 {
+    // A recovery from a snapshot usually needs no more batches.
+    private const int LastPageItems = 128;
+
     public IRecords Records => records;
 
     public string Id => id;
 
+    private Layout Layout => records.Layout;
+
     public static Batch BatchOf(DynamoItem item) => StoredValue.Decode(item, Batch.Decode);
 
-    public async Task<(Head Head, DynamoContext Context)> GetHeadAsync()
+    /// <summary>Lists the id. Call it before the first head is stored.</summary>
+    public Task RegisterAsync() => records.PutAsync(Layout.Id(id), default, default);
+
+    public async Task<StoredHead> GetHeadAsync()
     {
-        var key = records.Layout.HeadOf(id);
-        var got = await records.GetAsync(key).ConfigureAwait(false);
-        var siblings = got.Values.Select(value => StoredValue.Decode(key, value, Head.Decode));
-        return (siblings.Aggregate(Head.Empty, (a, b) => a.Merge(b)), got.Context);
+        var key = Layout.HeadOf(id);
+        return StoredHead.Of(key, await records.GetAsync(key).ConfigureAwait(false));
+    }
+
+    public async Task<StoredHead> GetSettledHeadAsync()
+    {
+        var key = Layout.HeadOf(id);
+        return StoredHead.Of(key, await records.GetSettledAsync(key).ConfigureAwait(false));
     }
 
     /// <summary>Stores a head, which must include the one that was read with the context.</summary>
-    public Task PutHeadAsync(Head head, DynamoContext context) =>
-        records.PutAsync(records.Layout.HeadOf(id), head.Encode(), context);
+    public Task PutHeadAsync(Head head, DynamoContext context) => records.PutAsync(Layout.HeadOf(id), head.Encode(), context);
 
     public async Task MergeHeadAsync(Head change)
     {
-        var (head, context) = await GetHeadAsync().ConfigureAwait(false);
-        await PutHeadAsync(head.Merge(change), context).ConfigureAwait(false);
+        var stored = await GetHeadAsync().ConfigureAwait(false);
+        await PutHeadAsync(stored.Head.Merge(change), stored.Context).ConfigureAwait(false);
+    }
+
+    public async Task<(DeletionNote Note, DynamoContext Context)> GetNoteAsync()
+    {
+        var key = Layout.NoteOf(id);
+        var got = await records.GetAsync(key).ConfigureAwait(false);
+        var siblings = StoredValue.DecodeAll(key, got, DeletionNote.Decode);
+        return (siblings.Aggregate(DeletionNote.Empty, (a, b) => a.Merge(b)), got.Context);
+    }
+
+    public Task PutNoteAsync(DeletionNote note, DynamoContext context) =>
+        records.PutAsync(Layout.NoteOf(id), note.Encode(), context);
+
+    /// <summary>Reads the last batches, down to those that a replay needs.</summary>
+    public async Task<LastPage> LastPageAsync(Head head, Reading reading)
+    {
+        var from = Math.Clamp(reading.StartIn(head), head.LastSegment * Layout.SegmentLength, head.LastStart);
+        var range = Layout.Range(Layout.Segment(id, head.LastSegment), from, head.LastStart);
+        var page = await records.QueryAsync(range with { Descending = true, Limit = LastPageItems }, "").ConfigureAwait(false);
+        return LastPage.Of(page.Items, page.Next is null ? from : null);
+    }
+
+    /// <summary>Reads the head. While the log has one segment, the same request reads the last batch.</summary>
+    /// <param name="earlier">A former head.</param>
+    public async Task<(StoredHead Head, LastPage? Page)> HeadAndLastPageAsync(Head earlier)
+    {
+        if (earlier.LastSegment == 0)
+        {
+            var range = Layout.Range(Layout.Segment(id, 0), earlier.TailStart, 0) with { To = Layout.HeadSort };
+            var page = await records.QueryAsync(range with { Descending = true, Limit = 2 }, "").ConfigureAwait(false);
+            if (page.Items is [var first, ..] && first.Sort == Layout.HeadSort)
+            {
+                var stored = StoredHead.Of(first.Key, first.Result);
+                var last = LastPage.Of(page.Items.Skip(1), page.Next is null ? earlier.TailStart : null);
+                return (stored, stored.Head.LastSegment == 0 ? last : null);
+            }
+        }
+        return (await GetHeadAsync().ConfigureAwait(false), null);
     }
 
     public Task<PutResult> PutAsync(Batch batch, DynamoContext context = default) =>
-        records.PutAsync(records.Layout.KeyOf(id, batch), batch.Encode(), context);
+        records.PutAsync(Layout.KeyOf(id, batch), batch.Encode(), context);
 
     /// <summary>The items of all epochs whose batches start within the inclusive bounds.</summary>
     public async IAsyncEnumerable<(IReadOnlyList<DynamoItem> Items, bool IsLast)> ScanAsync(
@@ -44,7 +105,7 @@ internal sealed class EventLog(IRecords records, string id)
         var (low, high) = (Layout.SegmentOf(from), Layout.SegmentOf(to));
         for (var left = high - low; left >= 0; left--)
         {
-            var query = Layout.Range(records.Layout.Segment(id, descending ? low + left : high - left), from, to);
+            var query = Layout.Range(Layout.Segment(id, descending ? low + left : high - left), from, to);
             if (descending) query = query with { Descending = true, Limit = 1 };
             await foreach (var page in records.PagesAsync(query).ConfigureAwait(false))
                 yield return (page.Items, left == 0 && page.Next is null);
@@ -52,42 +113,41 @@ internal sealed class EventLog(IRecords records, string id)
     }
 
     /// <summary>Replays up to a sequence number that <see cref="Ownership.ConfirmAsync"/> has covered.</summary>
+    /// <param name="reading">Where to start.</param>
+    /// <param name="to">The last sequence number wanted.</param>
+    /// <param name="confirmed">Saves requests. A deletion that has followed it may go unnoticed.</param>
     /// <exception cref="InvalidDataException">The store has lost a batch.</exception>
-    public async IAsyncEnumerable<ReplayPage> ReplayAsync(long from, long to)
+    public async IAsyncEnumerable<ReplayPage> ReplayAsync(Reading reading, long to, Confirmed? confirmed = null)
     {
+        if (reading.From > to) yield break;
+        var head = (confirmed?.Stored ?? await GetHeadAsync().ConfigureAwait(false)).Head;
+        var from = await FirstAvailableAsync(head, reading).ConfigureAwait(false);
         if (from > to) yield break;
-        var (head, _) = await GetHeadAsync().ConfigureAwait(false);
-        from = Math.Max(from, head.Floor + 1);
+        var start = Math.Max(reading.MinStart, head.EarliestStartOf(from));
+        if (confirmed?.Page?.TryReplay(head.Claim, start, from, to) is { } kept)
+        {
+            WarnOf(kept.Superseded);
+            yield return new(from, kept.Chosen);
+            yield break;
+        }
         List<Batch> batches = [];
-        await foreach (var (items, isLast) in ScanAsync(head.EarliestStartOf(from), to).ConfigureAwait(false))
+        await foreach (var (items, isLast) in ScanAsync(start, to).ConfigureAwait(false))
         {
             batches.AddRange(items.Select(BatchOf));
             // A concurrent purge may have removed a batch, and left one that it supersedes.
-            (head, _) = await GetHeadAsync().ConfigureAwait(false);
-            from = Math.Max(from, head.Floor + 1);
+            head = (await GetHeadAsync().ConfigureAwait(false)).Head;
+            from = await FirstAvailableAsync(head, reading with { From = from }).ConfigureAwait(false);
             var complete = isLast ? to : batches is [.., var last] ? last.First - 1 : 0;
             var replay = Replay.Of(batches, from, complete);
-            if (replay.Next <= complete)
-            {
-                throw new InvalidDataException(
-                    $"event {replay.Next} of '{id}' is missing from the bucket {records.Layout.Bucket}");
-            }
+            if (replay.Next <= complete) throw Missing(replay.Next);
             WarnOf(replay.Superseded);
             yield return new(from, replay.Chosen);
             (from, batches) = (replay.Next, replay.Undecided);
         }
     }
 
-    /// <summary>Removes the batches that hold only events up to a number that the head has stored as deleted.</summary>
-    public async Task PurgeAsync(long to)
-    {
-        var (head, _) = await GetHeadAsync().ConfigureAwait(false);
-        var from = Math.Max(head.PurgedTo, head.Claim.Origin) + 1;
-        if (from > to) return;
-        await foreach (var (items, _) in ScanAsync(head.EarliestStartOf(from), to).ConfigureAwait(false))
-            await records.DeleteAsync(items.Where(item => BatchOf(item).Last <= to)).ConfigureAwait(false);
-        await MergeHeadAsync(new() { PurgedTo = to }).ConfigureAwait(false);
-    }
+    public InvalidDataException Missing(long sequenceNr) =>
+        new($"event {sequenceNr} of '{id}' is missing from the bucket {Layout.Bucket}");
 
     public void WarnOf(List<Batch> superseded)
     {
@@ -95,5 +155,12 @@ internal sealed class EventLog(IRecords records, string id)
         var (first, last) = (superseded.Min(batch => batch.First), superseded.Max(batch => batch.Last));
         records.Warn($"conflict in '{id}': ignoring a replaced writer's events between {first} and {last}; "
             + "either their writes had failed, or two writers overlapped");
+    }
+
+    private async ValueTask<long> FirstAvailableAsync(Head head, Reading reading)
+    {
+        if (!reading.IncludesHidden || head.Floor < reading.From) return Math.Max(reading.From, head.Floor + 1);
+        var (note, _) = await GetNoteAsync().ConfigureAwait(false);
+        return Math.Max(reading.From, note.IntactAfter(head) + 1);
     }
 }

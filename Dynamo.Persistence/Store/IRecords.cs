@@ -5,7 +5,8 @@ namespace Dynamo.Persistence.Store;
 
 /// <summary>
 /// What the journal needs from its surroundings. A read sees every write that succeeded before the read began. A write
-/// that failed may be seen by any read, and missed by the next.
+/// that failed may be seen by any read, and missed by the next, unless a read has returned it as
+/// <see cref="GetResult.IsSettled"/>.
 /// </summary>
 internal interface IRecords
 {
@@ -14,7 +15,13 @@ internal interface IRecords
     /// <summary>A monotonic clock.</summary>
     TimeSpan Now { get; }
 
+    /// <summary>The wall clock.</summary>
+    long UtcTicks { get; }
+
     Task<GetResult> GetAsync(DynamoKey key);
+
+    /// <summary>Asks the coordinator to settle the result, as every query does. It may be unable to.</summary>
+    Task<GetResult> GetSettledAsync(DynamoKey key);
 
     Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context);
 
@@ -24,6 +31,8 @@ internal interface IRecords
 
     /// <summary>Waits for a random time that grows with the attempt.</summary>
     Task BackOffAsync(int attempt);
+
+    Task PauseAsync(TimeSpan time, CancellationToken cancellation);
 
     void Warn(string message);
 }

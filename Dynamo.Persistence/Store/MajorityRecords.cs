@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Dynamo.Client;
 using Dynamo.Persistence.Format;
+using Dynamo.Protocol;
 
 namespace Dynamo.Persistence.Store;
 
@@ -17,11 +18,21 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
     private readonly BucketCheck _bucket = new(client, layout, Majority);
     private readonly Retry _retry = new(ClientClock.Of(client), CancellationToken.None) { MaxAttempts = MaxAttempts };
 
+    // An overloaded cluster is healthy, and a request that it has refused costs it next to nothing.
+    private readonly Retry _whileOverloaded =
+        new(ClientClock.Of(client), CancellationToken.None) { Limit = TimeSpan.FromSeconds(30) };
+
+    public static RequestSettings Settled { get; } = Majority with { Settles = true };
+
     public Layout Layout => layout;
 
     public TimeSpan Now => system.Scheduler.MonotonicClock;
 
+    public long UtcTicks => system.Scheduler.Now.UtcTicks;
+
     public Task<GetResult> GetAsync(DynamoKey key) => SendAsync(() => client.GetAsync(key, Majority));
+
+    public Task<GetResult> GetSettledAsync(DynamoKey key) => SendAsync(() => client.GetAsync(key, Settled));
 
     public Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context) =>
         SendAsync(() => client.PutAsync(key, value, context, Majority));
@@ -30,7 +41,7 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
         SendAsync(() => client.DeleteAsync(key, context, Majority));
 
     public Task<QueryPage> QueryAsync(DynamoQuery query, string token) =>
-        SendAsync(() => client.QueryPageAsync(query, token, Majority));
+        SendAsync(() => client.QueryPageAsync(query, token, Settled));
 
     public Task<ListPage> ListAsync(string prefix, string token) => SendAsync(() =>
         client.ListPageAsync(layout.Bucket, Encoding.UTF8.GetBytes(prefix), token, settings: Majority));
@@ -44,9 +55,15 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
 
     public Task BackOffAsync(int attempt) => _retry.BackOffAsync(1 + Math.Min(attempt, MaxDoublings));
 
+    public Task PauseAsync(TimeSpan time, CancellationToken cancellation) => system.Pause(time, cancellation);
+
     public void Warn(string message) => _log.Warning("{0}", message);
 
-    private Task<T> SendAsync<T>(Func<Task<T>> request) => _retry.RunAsync(async () =>
+    private Task<T> SendAsync<T>(Func<Task<T>> request) => _retry.RunAsync(
+        () => _whileOverloaded.RunAsync(() => SendOnceAsync(request), isFinal: e => e is not DynamoOverloadedException),
+        isFinal: e => e is DynamoOverloadedException);
+
+    private async Task<T> SendOnceAsync<T>(Func<Task<T>> request)
     {
         try
         {
@@ -57,5 +74,5 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
         {
             throw new DynamoBadRequestException("the journal needs nodes of 0.9.0 or later: upgrade all nodes first");
         }
-    });
+    }
 }

@@ -15,90 +15,101 @@ internal static class Ownership
 
     /// <summary>Finds the highest sequence number, and makes all events up to it final. It replaces no writer.</summary>
     /// <param name="log">The log.</param>
-    /// <param name="known">If the log ends here or earlier, nothing is written, and the result is not final.</param>
-    public static async Task<(Head Head, long Highest)> ConfirmAsync(this EventLog log, long known = -1)
+    /// <param name="reading">The replay that follows, whose batches are fetched with the tail if they are few.</param>
+    public static async Task<Confirmed> ConfirmAsync(this EventLog log, Reading? reading = null)
     {
         for (var attempt = 0; ; await log.BackOffAsync(attempt++).ConfigureAwait(false))
         {
-            var (head, context) = await log.GetHeadAsync().ConfigureAwait(false);
-            if (head.Promised == 0) return (head, 0);
-            if (head.HasOpenRound)
+            var stored = await log.GetSettledHeadAsync().ConfigureAwait(false);
+            if (stored.Head.Promised == 0) return new(stored, 0, null);
+            if (!stored.Head.HasOpenRound)
             {
-                if (attempt >= Patience) await log.TryRoundAsync(position: null).ConfigureAwait(false);
-                continue;
+                if (await log.TryConfirmAsync(stored, reading).ConfigureAwait(false) is { } confirmed) return confirmed;
             }
-            var tail = await Tail.FindAsync(log, head).ConfigureAwait(false);
-            if (tail.Highest > known)
+            else if (attempt >= Patience)
             {
-                var writeBack = tail.TryWriteBackAsync();
-                await Task.WhenAll(writeBack, log.PutHeadAsync(head, context)).ConfigureAwait(false);
-                if (!await writeBack.ConfigureAwait(false)) continue;
+                await log.TryRoundAsync(position: null, stored).ConfigureAwait(false);
             }
-            if (!await log.IsCurrentAsync(head, tail).ConfigureAwait(false)) continue;
-            if (tail.Highest > known) log.WarnOf(tail.Superseded);
-            return (head, tail.Highest);
         }
     }
 
     /// <summary>Takes a new epoch for a writer that knows the events up to a position.</summary>
+    /// <param name="log">The log.</param>
+    /// <param name="position">The writer's last sequence number.</param>
+    /// <param name="recovered">A head of any age, which saves a request unless another round has begun since.</param>
     /// <returns>The head with its claim; null: the log has later events, and keeps its writer.</returns>
-    public static async Task<Head?> ClaimAsync(this EventLog log, long position)
+    public static async Task<Head?> ClaimAsync(this EventLog log, long position, StoredHead? recovered = null)
     {
         for (var attempt = 0; ; await log.BackOffAsync(attempt++).ConfigureAwait(false))
         {
-            if (await log.TryRoundAsync(position).ConfigureAwait(false) is { } head)
+            var stored = (attempt == 0 ? recovered : null) ?? await log.GetHeadAsync().ConfigureAwait(false);
+            if (await log.TryRoundAsync(position, stored).ConfigureAwait(false) is { } head)
                 return head.Claim.Epoch == head.Accepted ? head : null;
         }
     }
 
-    /// <summary>Hides the events up to a sequence number, but no future ones.</summary>
-    /// <returns>The number up to which batches may now be purged.</returns>
-    public static async Task<long> DeleteAsync(this EventLog log, long to)
+    private static async Task<Confirmed?> TryConfirmAsync(this EventLog log, StoredHead stored, Reading? reading)
     {
-        var (head, highest) = await log.ConfirmAsync().ConfigureAwait(false);
-        to = Math.Min(to, highest);
-        if (to > head.DeletedTo) await log.MergeHeadAsync(new() { DeletedTo = to }).ConfigureAwait(false);
-        return Math.Max(to, head.DeletedTo);
+        var head = stored.Head;
+        var page = reading is null ? null : await log.LastPageAsync(head, reading).ConfigureAwait(false);
+        var minStart = reading is { IsPoll: true } ? reading.StartIn(head) : 1;
+        var tail = await Tail.FindAsync(log, head, page, minStart).ConfigureAwait(false);
+        var isKnown = reading is { IsPoll: true } && tail.Highest < reading.From;
+        if (isKnown && tail.IsWhole) return new(stored, tail.Highest, null);
+        if (!isKnown)
+        {
+            if (!stored.IsSettled) await log.PutHeadAsync(head, stored.Context).ConfigureAwait(false);
+            if (!await tail.TryWriteBackAsync().ConfigureAwait(false)) return null;
+        }
+        if (await log.CurrentHeadAsync(head, tail).ConfigureAwait(false) is not { } current) return null;
+        if (!isKnown) log.WarnOf(tail.Superseded);
+        return new(current, tail.Highest, page);
     }
 
     // Without a position, the round keeps the claim that it finds. Returns null if another round has interfered.
-    private static async Task<Head?> TryRoundAsync(this EventLog log, long? position)
+    private static async Task<Head?> TryRoundAsync(this EventLog log, long? position, StoredHead before)
     {
-        var (head, context) = await log.GetHeadAsync().ConfigureAwait(false);
-        if (head.Promised == 0)
-            await log.Records.PutAsync(log.Records.Layout.Id(log.Id), default, default).ConfigureAwait(false);
-        var (round, proposer) = (head.Promised + 1, (ulong)Random.Shared.NextInt64(1, long.MaxValue));
-        await log.PutHeadAsync(head with { Promised = round, Proposer = proposer }, context).ConfigureAwait(false);
-        (head, context) = await log.GetHeadAsync().ConfigureAwait(false);
+        if (before.Head.Promised == 0) await log.RegisterAsync().ConfigureAwait(false);
+        var round = before.Head.Promised + 1;
+        var proposer = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+        var promise = before.Head with { Promised = round, Proposer = proposer };
+        await log.PutHeadAsync(promise, before.Context).ConfigureAwait(false);
+        var (stored, page) = await log.HeadAndLastPageAsync(promise).ConfigureAwait(false);
+        var head = stored.Head;
         if ((head.Promised, head.Proposer) != (round, proposer)) return null;
 
+        var highest = long.MaxValue;
         if (position is { } after)
         {
-            var tail = await Tail.FindAsync(log, head).ConfigureAwait(false);
+            var tail = await Tail.FindAsync(log, head, page).ConfigureAwait(false);
             if (!await tail.TryWriteBackAsync().ConfigureAwait(false)) return null;
-            if (!await log.IsCurrentAsync(head, tail).ConfigureAwait(false)) return null;
-            if (tail.Highest == 0) head = head with { Claim = new(round, after, Origin: after) };
-            else if (tail.Highest <= after) head = head with { Claim = new(round, tail.Highest, head.Claim.Origin) };
+            // A purge can hide live events only behind a hole. Any other purge shows in the check after the claim.
+            if (!tail.IsWhole && await log.CurrentHeadAsync(head, tail).ConfigureAwait(false) is null) return null;
+            highest = tail.Highest;
+            if (highest == 0) head = head with { Claim = new(round, after, Origin: after) };
+            else if (highest <= after) head = head with { Claim = new(round, highest, head.Claim.Origin) };
         }
         head = head with { Accepted = round };
-        await log.PutHeadAsync(head, context).ConfigureAwait(false);
-        return (await log.GetHeadAsync().ConfigureAwait(false)).Head.Promised == round ? head : null;
+        await log.PutHeadAsync(head, stored.Context).ConfigureAwait(false);
+        var now = (await log.GetHeadAsync().ConfigureAwait(false)).Head;
+        return now.Promised == round && now.DeletedTo <= highest ? head : null;
     }
 
-    // False if a round has begun since the head was read, or if a purge may have hidden the true tail.
-    private static async Task<bool> IsCurrentAsync(this EventLog log, Head head, Tail tail)
+    // Null if a round has begun since the head was read, or if a purge may have hidden the true tail.
+    private static async Task<StoredHead?> CurrentHeadAsync(this EventLog log, Head head, Tail tail)
     {
-        var (now, context) = await log.GetHeadAsync().ConfigureAwait(false);
-        if (tail.Newer is not { } newer) return now.Promised == head.Promised && now.Floor <= tail.Highest;
-        if (newer.Epoch <= now.Claim.Epoch) return false;
+        var stored = await log.GetHeadAsync().ConfigureAwait(false);
+        var now = stored.Head;
+        if (tail.Newer is not { } newer) return now.Promised == head.Promised && now.Floor <= tail.Highest ? stored : null;
+        if (newer.Epoch <= now.Claim.Epoch) return null;
 
         // A restore or a link has brought a batch without the claim that preceded it.
         log.Records.Warn($"the head of '{log.Id}' is older than its events: continuing with epoch {newer.Epoch}");
         var round = Math.Max(now.Promised, newer.Epoch) + 1;
         var claim = now.Claim with { Epoch = newer.Epoch, After = newer.Stored };
         var repaired = now.Covering(newer) with { Promised = round, Proposer = 0, Accepted = round, Claim = claim };
-        await log.PutHeadAsync(repaired, context).ConfigureAwait(false);
-        return false;
+        await log.PutHeadAsync(repaired, stored.Context).ConfigureAwait(false);
+        return null;
     }
 
     private static Task BackOffAsync(this EventLog log, int attempt) => attempt < MaxAttempts

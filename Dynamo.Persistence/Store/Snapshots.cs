@@ -11,6 +11,10 @@ internal sealed class Snapshots(IRecords records, int valueBytes)
 {
     private Layout Layout => records.Layout;
 
+    public static bool Selects(SnapshotSelectionCriteria criteria, SnapshotName name) =>
+        criteria.MinSequenceNr <= name.SequenceNr && name.SequenceNr <= criteria.MaxSequenceNr
+        && (criteria.MinTimestamp?.Ticks ?? 0) <= name.Ticks && name.Ticks <= criteria.MaxTimeStamp.Ticks;
+
     public async Task SaveAsync(string id, SnapshotName name, Payload payload, CancellationToken cancellation)
     {
         var whole = new ByteWriter();
@@ -32,24 +36,98 @@ internal sealed class Snapshots(IRecords records, int valueBytes)
     {
         // Each search starts at the top, because a snapshot is usually deleted after a newer one was saved.
         HashSet<SnapshotName> incomplete = [];
-        while (await NewestAsync(id, criteria, incomplete).ConfigureAwait(false) is { } item)
+        while (await NewestAsync(id, criteria, name => !incomplete.Contains(name)).ConfigureAwait(false) is { } item)
         {
             var name = SnapshotName.Of(item);
             if (await ReadAsync(id, name, item).ConfigureAwait(false) is { } payload) return (name, payload);
-            records.Warn($"ignoring snapshot {name.SequenceNr} of '{id}', whose parts were deleted");
+            records.Warn($"ignoring snapshot {name.SequenceNr} of '{id}', whose parts are missing");
             incomplete.Add(name);
+        }
+        if (incomplete.Count == 0) return null;
+
+        // A backup may hold a root without its parts, and the deletion of the snapshot that it has replaced.
+        await foreach (var items in RetiredAsync(id, criteria).ConfigureAwait(false))
+        {
+            foreach (var item in items)
+            {
+                var name = SnapshotName.Of(item);
+                if (await ReadAsync(id, name, item).ConfigureAwait(false) is { } payload) return (name, payload);
+            }
         }
         return null;
     }
 
-    /// <summary>Also deletes the parts that failed saves have left.</summary>
+    /// <summary>Whether a recovery would find a whole snapshot with all events up to a sequence number.</summary>
+    public async Task<bool> CoversAsync(string id, long sequenceNr)
+    {
+        if (sequenceNr <= 0) return true;
+        var criteria = new SnapshotSelectionCriteria(long.MaxValue, DateTime.MaxValue, sequenceNr);
+        return await LoadAsync(id, criteria).ConfigureAwait(false) is not null;
+    }
+
+    /// <summary>The root of the newest snapshot that the criteria and the filter select, or null.</summary>
+    public async Task<DynamoItem?> NewestAsync(string id, SnapshotSelectionCriteria criteria, Func<SnapshotName, bool> filter)
+    {
+        await foreach (var items in MatchesAsync(Layout.Snapshots(id), criteria, firstPage: 1).ConfigureAwait(false))
+            if (items.FirstOrDefault(item => filter(SnapshotName.Of(item))) is { } newest) return newest;
+        return null;
+    }
+
+    /// <summary>Removes snapshots at once, with retired ones and the parts that failed saves have left.</summary>
     public async Task DeleteAsync(string id, SnapshotSelectionCriteria criteria)
     {
-        foreach (var collection in new[] { Layout.Snapshots(id), Layout.Parts(id) })
+        await DeleteAllAsync(MatchesAsync(Layout.Snapshots(id), criteria, firstPage: null)).ConfigureAwait(false);
+        await DeleteAllAsync(RetiredAsync(id, criteria)).ConfigureAwait(false);
+        await DeleteAllAsync(MatchesAsync(Layout.Parts(id), criteria, firstPage: null)).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Hides snapshots that a newer one has replaced. Parts are in another partition than roots, so a backup may hold
+    /// either without the other. A snapshot is therefore only retired if it or its successor has parts.
+    /// </summary>
+    /// <param name="id">The persistence id.</param>
+    /// <param name="criteria">Selects the snapshots.</param>
+    /// <param name="successor">The root of the newer snapshot.</param>
+    /// <param name="schedule">Arranges for <see cref="PurgeAsync"/> of a snapshot, before it is retired.</param>
+    public async Task RetireAsync(
+        string id, SnapshotSelectionCriteria criteria, DynamoItem successor, Func<SnapshotName, Task> schedule)
+    {
+        await foreach (var items in MatchesAsync(Layout.Snapshots(id), criteria, firstPage: null).ConfigureAwait(false))
+            await Concurrently.ForEachAsync(items, Records.Window, HideAsync, CancellationToken.None).ConfigureAwait(false);
+
+        async Task HideAsync(DynamoItem item)
         {
-            await foreach (var items in MatchesAsync(collection, criteria, firstPage: null).ConfigureAwait(false))
-                await records.DeleteAsync(items).ConfigureAwait(false);
+            var (name, root) = (SnapshotName.Of(item), RootOf(item));
+            if (root.Parts > 0 || RootOf(successor).Parts > 0)
+            {
+                await schedule(name).ConfigureAwait(false);
+                await records.OverwriteAsync(Layout.Retired(id, name), root.Encode()).ConfigureAwait(false);
+            }
+            await records.DeleteAsync(item.Key, item.Result.Context).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Removes the retired snapshots up to a name, and all parts up to it that no root needs.</summary>
+    public async Task PurgeAsync(string id, SnapshotName upTo)
+    {
+        var criteria = new SnapshotSelectionCriteria(upTo.SequenceNr, new(upTo.Ticks, DateTimeKind.Utc));
+        // After a restore, a retired snapshot may be the only whole one.
+        var latest = await LoadAsync(id, SnapshotSelectionCriteria.Latest).ConfigureAwait(false);
+        if (latest is var (name, _) && Selects(criteria, name)) criteria = new(name.SequenceNr - 1, criteria.MaxTimeStamp);
+        await DeleteAllAsync(RetiredAsync(id, criteria)).ConfigureAwait(false);
+        HashSet<SnapshotName> live = [];
+        await foreach (var items in MatchesAsync(Layout.Snapshots(id), criteria, firstPage: null).ConfigureAwait(false))
+            live.UnionWith(items.Select(SnapshotName.Of));
+        var parts = MatchesAsync(Layout.Parts(id), criteria, firstPage: null);
+        await DeleteAllAsync(parts.Select(items => items.Where(part => !live.Contains(SnapshotName.Of(part)))))
+            .ConfigureAwait(false);
+    }
+
+    private static SnapshotRoot RootOf(DynamoItem item) => StoredValue.Decode(item, SnapshotRoot.Decode);
+
+    private async Task DeleteAllAsync(IAsyncEnumerable<IEnumerable<DynamoItem>> pages)
+    {
+        await foreach (var items in pages.ConfigureAwait(false)) await records.DeleteAsync(items).ConfigureAwait(false);
     }
 
     // An idle actor that saves on a timer would otherwise pile up snapshots with one sequence number.
@@ -67,29 +145,29 @@ internal sealed class Snapshots(IRecords records, int valueBytes)
         }
     }
 
-    private async Task<DynamoItem?> NewestAsync(
-        string id, SnapshotSelectionCriteria criteria, HashSet<SnapshotName> except)
-    {
-        await foreach (var items in MatchesAsync(Layout.Snapshots(id), criteria, firstPage: 1).ConfigureAwait(false))
-            if (items.FirstOrDefault(item => !except.Contains(SnapshotName.Of(item))) is { } newest) return newest;
-        return null;
-    }
+    private IAsyncEnumerable<IEnumerable<DynamoItem>> RetiredAsync(string id, SnapshotSelectionCriteria criteria) =>
+        MatchesAsync(Layout.Snapshots(id), criteria, firstPage: null, Layout.RetiredPrefix);
 
     private async IAsyncEnumerable<IEnumerable<DynamoItem>> MatchesAsync(
-        DynamoKey collection, SnapshotSelectionCriteria criteria, int? firstPage)
+        DynamoKey collection, SnapshotSelectionCriteria criteria, int? firstPage, string prefix = "")
     {
-        if (criteria.MaxSequenceNr < Math.Max(0, criteria.MinSequenceNr)) yield break;
-        var (earliest, latest) = (criteria.MinTimestamp?.Ticks ?? 0, criteria.MaxTimeStamp.Ticks);
-        var range = Layout.Range(collection, criteria.MinSequenceNr, criteria.MaxSequenceNr);
-        var last = new SnapshotName(criteria.MaxSequenceNr, latest);
-        var query = range with { To = $"{last}~", Descending = true, Limit = firstPage };
+        var first = new SnapshotName(Math.Max(0, criteria.MinSequenceNr), 0);
+        var last = new SnapshotName(criteria.MaxSequenceNr, criteria.MaxTimeStamp.Ticks);
+        if (last.SequenceNr < first.SequenceNr) yield break;
+        var query = new DynamoQuery(collection)
+        {
+            From = $"{prefix}{first}",
+            To = $"{prefix}{last}~",
+            Descending = true,
+            Limit = firstPage,
+        };
         await foreach (var page in records.PagesAsync(query).ConfigureAwait(false))
-            yield return page.Items.Where(item => SnapshotName.Of(item).Ticks is var t && earliest <= t && t <= latest);
+            yield return page.Items.Where(item => Selects(criteria, SnapshotName.Of(item)));
     }
 
     private async Task<Payload?> ReadAsync(string id, SnapshotName name, DynamoItem item)
     {
-        var (root, whole) = (StoredValue.Decode(item, SnapshotRoot.Decode), new ByteWriter());
+        var (root, whole) = (RootOf(item), new ByteWriter());
         whole.Append(root.Start.Span);
         for (var part = 1; part <= root.Parts; part++)
         {

@@ -26,6 +26,8 @@ public sealed class JournalHistory(string id, Tally tally)
     /// <summary>A node that held keys of this id was removed without handoff, so majorities need not overlap.</summary>
     public Func<bool> HasLostNode { get; init; } = () => false;
 
+    public int SavedSnapshots { get; private set; }
+
     public IEnumerable<Violation> Violations => _found.Take(2);
 
     /// <summary>Names the events of an atomic write.</summary>
@@ -44,7 +46,11 @@ public sealed class JournalHistory(string id, Tally tally)
 
     public void Deleted(long to) => _deleted = Math.Max(_deleted, to);
 
-    public void SnapshotSaved(long lastEvent) => _snapshot = Math.Max(_snapshot, lastEvent);
+    public void SnapshotSaved(long lastEvent)
+    {
+        _snapshot = Math.Max(_snapshot, lastEvent);
+        SavedSnapshots++;
+    }
 
     public long NumberOf(int name) => _sent[name].SequenceNr;
 
@@ -56,7 +62,7 @@ public sealed class JournalHistory(string id, Tally tally)
     }
 
     /// <summary>Call when a recovery begins, and call the result when it has succeeded.</summary>
-    /// <param name="loadsSnapshot">It starts at the latest snapshot.</param>
+    /// <param name="loadsSnapshot">It starts at the latest snapshot, which covers all deleted events.</param>
     /// <param name="from">The first sequence number that it asks for.</param>
     public Recovered BeginRecovery(bool loadsSnapshot = false, long from = 1)
     {
@@ -65,7 +71,7 @@ public sealed class JournalHistory(string id, Tally tally)
         return (snapshot, replayed, highest) =>
         {
             int[] all = [.. snapshot, .. replayed];
-            var (shown, floor) = (all.ToHashSet(), Math.Max(_deleting, from - 1));
+            var (shown, floor) = (all.ToHashSet(), loadsSnapshot ? 0 : Math.Max(_deleting, from - 1));
             Require(highest >= minHighest, () => $"ends at {highest}, before {minHighest}");
             Require(snapshot.Select(NumberOf).LastOrDefault() >= saved, () => $"misses the snapshot at {saved}");
             Forbid(all.Where((name, i) => i > 0 && NumberOf(name) <= NumberOf(all[i - 1])), "is out of order at");

@@ -7,7 +7,7 @@ namespace Dynamo.Persistence.Tests;
 
 /// <summary>
 /// The weakest store that <see cref="IRecords"/> allows, in virtual time. Nothing repairs a failed write, so each read
-/// sees it or not, for ever. Pages may be short or empty.
+/// sees it or not, for ever, unless a read has settled it. Pages may be short or empty, and are no snapshots.
 /// </summary>
 internal sealed class FlakyRecords(Random random) : IRecords
 {
@@ -19,7 +19,18 @@ internal sealed class FlakyRecords(Random random) : IRecords
 
     public TimeSpan Now { get; private set; }
 
+    public long UtcTicks => DateTime.UnixEpoch.Ticks + Now.Ticks;
+
     public double FailureRate { get; set; }
+
+    /// <summary>The share of coordinators that settle reads, which those of 0.9.0 do not.</summary>
+    public double SettledShare { get; set; } = 1;
+
+    public bool HasShortPages { get; set; } = true;
+
+    public int Requests { get; private set; }
+
+    public int Writes { get; private set; }
 
     /// <summary>Selects puts that are acknowledged and not stored, given a key and whether it has that value.</summary>
     public Func<DynamoKey, bool, bool> Drops { get; set; } = (_, _) => false;
@@ -50,13 +61,23 @@ internal sealed class FlakyRecords(Random random) : IRecords
         return timer.Task;
     }
 
-    public async Task<GetResult> GetAsync(DynamoKey key)
+    public Task PauseAsync(TimeSpan time, CancellationToken cancellation) => PauseAsync(time.TotalMilliseconds);
+
+    /// <summary>Copies some keys, as a node does for a backup.</summary>
+    /// <returns>Puts the copies in place of those keys.</returns>
+    public Action BackUp(Func<DynamoKey, bool> selects)
     {
-        await TravelAsync();
-        var got = Read(key);
-        await TravelAsync();
-        return got;
+        var copy = _records.Where(record => selects(record.Key)).ToDictionary(record => record.Key, record => record.Value.ToList());
+        return () =>
+        {
+            foreach (var key in _records.Keys.Where(selects).ToArray()) _records.Remove(key);
+            foreach (var (key, writes) in copy) _records[key] = [.. writes];
+        };
     }
+
+    public Task<GetResult> GetAsync(DynamoKey key) => GetAsync(key, settles: false);
+
+    public Task<GetResult> GetSettledAsync(DynamoKey key) => GetAsync(key, random.NextDouble() < SettledShare);
 
     public Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context) =>
         WriteAsync(key, value.ToArray(), context);
@@ -65,6 +86,7 @@ internal sealed class FlakyRecords(Random random) : IRecords
 
     public async Task<QueryPage> QueryAsync(DynamoQuery query, string token)
     {
+        Requests++;
         await TravelAsync();
         var (order, sign) = (StringComparer.Ordinal, query.Descending ? -1 : 1);
         var keys = _records.Keys.Where(key => key.Bytes.Span.SequenceEqual(query.Collection.Bytes.Span))
@@ -72,8 +94,13 @@ internal sealed class FlakyRecords(Random random) : IRecords
             .Where(k => order.Compare(k.Sort, $"{query.From}") >= 0 && order.Compare(k.Sort, $"{query.To}") <= 0)
             .Where(k => token == "" || sign * order.Compare(k.Sort, token) > 0).ToList();
         keys.Sort((a, b) => sign * order.Compare(a.Sort, b.Sort));
-        var size = Math.Min(query.Limit!.Value, random.Next(1, 20));
-        DynamoItem[] items = [.. keys.Take(size).Select(k => new DynamoItem(k.Key, Read(k.Key)))];
+        var size = Math.Min(query.Limit!.Value, HasShortPages ? random.Next(1, 20) : int.MaxValue);
+        var (items, settles) = (new List<DynamoItem>(), random.NextDouble() < SettledShare);
+        foreach (var (key, _) in keys.Take(size))
+        {
+            if (random.Next(8) == 0) await TravelAsync();
+            items.Add(new(key, Read(key, settles)));
+        }
         await TravelAsync();
         return new([.. items.Where(item => item.Result.IsFound)], size < keys.Count ? keys[size - 1].Sort : null);
     }
@@ -84,8 +111,19 @@ internal sealed class FlakyRecords(Random random) : IRecords
 
     private Task TravelAsync() => PauseAsync(random.NextDouble() * (random.Next(25) == 0 ? 100 : 1));
 
+    private async Task<GetResult> GetAsync(DynamoKey key, bool settles)
+    {
+        Requests++;
+        await TravelAsync();
+        var got = Read(key, settles);
+        await TravelAsync();
+        return got;
+    }
+
     private async Task<PutResult> WriteAsync(DynamoKey key, byte[]? value, DynamoContext context)
     {
+        Requests++;
+        Writes++;
         var seen = context.IsNone ? [] : _contexts[BitConverter.ToInt32(Base64Url.DecodeFromChars($"{context}"))];
         var write = new Write(value, seen);
         await TravelAsync();
@@ -99,14 +137,18 @@ internal sealed class FlakyRecords(Random random) : IRecords
         return new(default, 2, []);
     }
 
-    private GetResult Read(DynamoKey key)
+    private GetResult Read(DynamoKey key, bool settles = false)
     {
         Write[] seen = [.. _records.GetValueOrDefault(key, []).Where(w => w.IsOnMajority || random.Next(2) == 0)];
         Write[] replaced = [.. seen.SelectMany(write => write.Replaces).Where(_records.GetValueOrDefault(key, []).Contains)];
+        foreach (var write in seen) write.IsOnMajority |= settles;
         _contexts.Add([.. seen.Union(replaced)]);
         return new(
             [.. seen.Except(replaced).Select(write => write.Value).OfType<byte[]>()],
-            DynamoContext.Parse(Base64Url.EncodeToString(BitConverter.GetBytes(_contexts.Count - 1))), 2);
+            DynamoContext.Parse(Base64Url.EncodeToString(BitConverter.GetBytes(_contexts.Count - 1))), 2)
+        {
+            IsSettled = settles,
+        };
     }
 
     private sealed class Write(byte[]? value, Write[] replaces)

@@ -9,6 +9,8 @@ public sealed class FormatTests
     private const string HeadBytes = "01 09 0800000000000000 07 060501 04 03 02 20";
     private const string BatchBytes = "01 02 04 05 03 0177 01 05 0600000000000000 0161 07000000 016D 01FF 01 0174";
     private const string RootBytes = "01 0900000000000000 02 FF";
+    private const string NoteBytes = "01 03 02 01";
+    private const string PurgeBytes = "01 04 05 06";
 
     [Fact]
     public void Values_keep_their_bytes()
@@ -19,6 +21,8 @@ public sealed class FormatTests
         Assert.Equal(Bytes(HeadBytes), head.Encode());
         Assert.Equal(Bytes(BatchBytes), new Batch(2, 4, 5, 3, events.Encode()).Encode());
         Assert.Equal(Bytes(RootBytes), new SnapshotRoot(9, 2, new byte[] { 255 }).Encode());
+        Assert.Equal(Bytes(NoteBytes), new DeletionNote(3, 2, 1).Encode());
+        Assert.Equal(Bytes(PurgeBytes), new PurgeTask(4, new(5, 6)).Encode());
     }
 
     [Fact]
@@ -32,6 +36,9 @@ public sealed class FormatTests
         const string name = "0000000000000000005 0000000000000000006";
         Assert.Equal(Item("snapshots a", name), layout.Snapshot("a", new(5, 6)));
         Assert.Equal(Item("parts a", $"{name} 00000000000000ff 1"), layout.Part("a", new(5, 6), 255, 1));
+        Assert.Equal(Item("snapshots a", $"retired {name}"), layout.Retired("a", new(5, 6)));
+        Assert.Equal(Item("events 0 a", "note"), layout.NoteOf("a"));
+        Assert.Equal(Item("purges", "0000000000000000005 a 1"), layout.Purge(5, "a 1"));
 
         static DynamoKey Item(string key, string sort) => new(key, "b") { Sort = sort };
     }
@@ -40,6 +47,8 @@ public sealed class FormatTests
     [InlineData(HeadBytes)]
     [InlineData(BatchBytes)]
     [InlineData(RootBytes)]
+    [InlineData(NoteBytes)]
+    [InlineData(PurgeBytes)]
     public void A_value_round_trips_and_damage_or_a_later_format_names_the_key(string hex)
     {
         var (bytes, random) = (Bytes(hex), new Random(1));
@@ -55,6 +64,8 @@ public sealed class FormatTests
         byte[] Recode(byte[] stored) => StoredValue.Decode("the-key", stored, value => hex switch
         {
             HeadBytes => Head.Decode(value).Encode(),
+            NoteBytes => DeletionNote.Decode(value).Encode(),
+            PurgeBytes => PurgeTask.Decode(value).Encode(),
             RootBytes => SnapshotRoot.Decode(value).Encode(),
             _ => (Batch.Decode(value) with { Events = EventList.Decode(Batch.Decode(value).Events).Encode() }).Encode(),
         });

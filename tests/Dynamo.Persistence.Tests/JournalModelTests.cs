@@ -31,15 +31,17 @@ public sealed class JournalModelTests
 
     private sealed class Run(Random random)
     {
-        private readonly FlakyRecords _records = new(random) { FailureRate = random.Next(4) * 0.06 };
+        private readonly FlakyRecords _records = new(random)
+        {
+            FailureRate = random.Next(4) * 0.06,
+            SettledShare = random.Next(3) / 2d,
+        };
+
         private readonly JournalHistory _history = new("a", new());
         private readonly int _writers = random.Next(1, 3);
-        private readonly TimeSpan _checkInterval = TimeSpan.FromHours(random.Next(2));
 
         // Half of the logs begin after a snapshot, just before the end of a segment.
         private readonly long _origin = random.Next(2) * (Layout.SegmentLength - 10);
-
-        private EventLog Log => new(_records, "a");
 
         public IEnumerable<Violation> Violations(Func<DynamoKey, bool, bool>? drops)
         {
@@ -47,7 +49,7 @@ public sealed class JournalModelTests
             _records.Run(() => Task.WhenAll(
                 [RepeatAsync(ReadAsync), .. Enumerable.Range(0, _writers).Select(_ => RepeatAsync(LiveAsync))]));
             _records.FailureRate = 0;
-            _records.Run(() => SucceedsAsync(RecoverAsync(1)));
+            _records.Run(() => SucceedsAsync(RecoverAsync(new(_records), 1)));
             return _history.Violations;
         }
 
@@ -73,20 +75,21 @@ public sealed class JournalModelTests
         private async Task ReadAsync()
         {
             await _records.PauseAsync(random.Next(100));
-            var highest = await RecoverAsync(_origin + 1 + (random.Next(2) * random.Next(60)));
+            var process = new Process(_records);
+            var highest = await RecoverAsync(process, _origin + 1 + (random.Next(2) * random.Next(60)));
             if (random.Next(6) > 0) return;
             var to = highest - (random.Next(2) * random.Next(10));
             _history.Deleting(to);
-            var purgeTo = await Log.DeleteAsync(to);
+            await process.DeleteAsync(to);
             _history.Deleted(to);
-            await Log.PurgeAsync(purgeTo);
+            await process.Purger.PurgeEventsAsync(process.Log, to);
         }
 
-        private async Task<long> RecoverAsync(long from)
+        private async Task<long> RecoverAsync(Process process, long from)
         {
             var (recovered, names) = (_history.BeginRecovery(from: from), new List<int>());
-            var (_, highest) = await Log.ConfirmAsync();
-            await foreach (var page in Log.ReplayAsync(from, highest))
+            var (highest, pages) = await process.ReplayAsync(from);
+            foreach (var page in pages)
             {
                 names.AddRange(page.Batches.SelectMany(batch => batch.Events.ToArray().Chunk(4))
                     .Select(bytes => BitConverter.ToInt32(bytes)).Where(name => _history.NumberOf(name) >= page.From));
@@ -97,8 +100,8 @@ public sealed class JournalModelTests
 
         private async Task LiveAsync()
         {
-            var used = Math.Max(_origin, await RecoverAsync(1));
-            var writer = new Writer(Log, used, _checkInterval);
+            var process = new Process(_records);
+            var used = Math.Max(_origin, await RecoverAsync(process, 1));
             while (true)
             {
                 var (appends, sent) = (new List<Append>(), new List<int>());
@@ -110,13 +113,10 @@ public sealed class JournalModelTests
                     if (events.Length > 0) sent.AddRange(names);
                 }
                 // The journal goes on with the write of an actor that has stopped.
-                var writing = SucceedsAsync(writer.AppendAsync(appends, default));
+                var writing = SucceedsAsync(process.Writers.AppendAsync("a", "w", appends, default));
                 if (random.Next(4) == 0 || !await writing) return;
-                if (_writers == 1 || _checkInterval == TimeSpan.Zero) sent.ForEach(_history.Acknowledged);
-                await _records.PauseAsync(random.Next(2) * random.Next(60));
-                if (random.Next(6) > 0) continue;
-                await writer.RequireFinalAsync(used);
                 sent.ForEach(_history.Acknowledged);
+                await _records.PauseAsync(random.Next(2) * random.Next(60));
             }
         }
     }

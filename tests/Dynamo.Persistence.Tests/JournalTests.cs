@@ -1,4 +1,6 @@
 using Akka.Persistence;
+using Akka.Persistence.Query;
+using Akka.Streams;
 using Dynamo.Client;
 
 namespace Dynamo.Persistence.Tests;
@@ -45,7 +47,7 @@ public sealed class JournalTests(SharedCluster cluster) : PluginTest(cluster)
         Recover("c3 3");
         Call<DeleteMessagesSuccess>(puppet, actor => actor.DeleteMessages(long.MaxValue));
         var items = Cluster.Client.QueryAsync(new(new($"events 0 {Id}", Bucket)));
-        await AwaitAssertAsync(async () => Assert.Equal("head", $"{Assert.Single(await items.ToListAsync()).Sort}"));
+        await AwaitAssertAsync(async () => Assert.Equal(["head", "note"], await items.Select(i => $"{i.Sort}").ToListAsync()));
         Write(Recover("3"), "d");
         Recover("d4 4");
     }
@@ -84,6 +86,41 @@ public sealed class JournalTests(SharedCluster cluster) : PluginTest(cluster)
         Write(Recover("a1 1"), "b");
         Assert.StartsWith("conflict in", Call<Exception>(old, actor => actor.Write("x")).Message, StringComparison.Ordinal);
         Recover("a1 b2 2");
+    }
+
+    [Fact]
+    public void The_conflicts_of_one_id_do_not_fail_the_writes_of_another()
+    {
+        var other = Recover("0", id: "other");
+        var outdated = Enumerable.Range(0, 12).Select(_ => Recover("0")).ToArray();
+        Write(Recover("0"), "a");
+        Assert.All(outdated, old => Assert.IsType<Store.WriterConflictException>(Call<Exception>(old, actor => actor.Write("x"))));
+        Write(other, "b");
+    }
+
+    [Fact]
+    public async Task Recoveries_and_queries_change_no_record()
+    {
+        Write(Write(Recover("0"), "a"), "b");
+        var before = await ContextsAsync();
+        Recover("a1 b2 2");
+        var queries = Sys.ReadJournalFor<DynamoReadJournal>(DynamoReadJournal.Identifier);
+        await queries.CurrentEventsByPersistenceId(Id, 0, 9).RunForeach(_ => { }, Sys.Materializer());
+        Assert.Equal(before, await ContextsAsync());
+
+        ValueTask<List<string>> ContextsAsync() => Cluster.Client.QueryAsync(new(new($"events 0 {Id}", Bucket)))
+            .Select(item => $"{item.Sort} {item.Result.Context}").ToListAsync();
+    }
+
+    [Fact]
+    public async Task The_writes_that_gather_behind_one_in_flight_share_their_items()
+    {
+        Do(Recover("0"), actor =>
+        {
+            for (var i = 0; i < 200; i++) actor.Write("e");
+        });
+        ReceiveN(200);
+        Assert.InRange(await Cluster.Client.QueryAsync(new(new($"events 0 {Id}", Bucket))).CountAsync(), 3, 4);
     }
 
     [Fact]

@@ -58,6 +58,9 @@ public abstract class PluginTest : TestKit
           snapshot-store.plugin = "akka.persistence.snapshot-store.dynamo"
           journal.dynamo {
             bucket = b{{Guid.NewGuid():n}}
+            purge-delay = 200ms
+            # Accepted, and ignored.
+            writer-check-interval = 1s
             event-adapters.split = "{{typeof(Splitter).AssemblyQualifiedName}}"
             event-adapter-bindings { "{{typeof(Pair).AssemblyQualifiedName}}" = split }
           }

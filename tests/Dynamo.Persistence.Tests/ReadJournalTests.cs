@@ -27,6 +27,15 @@ public sealed class ReadJournalTests(SharedCluster cluster) : PluginTest(cluster
     }
 
     [Fact]
+    public void A_current_query_completes_without_further_demand()
+    {
+        Write(Recover("0"), "a", "b");
+        var (ended, _) = Queries.CurrentEventsByPersistenceId(Id, 0, long.MaxValue).WatchTermination(Keep.Right)
+            .ToMaterialized(Sink.FromSubscriber(new Demand<EventEnvelope>(2)), Keep.Both).Run(Sys.Materializer());
+        AwaitCondition(() => ended.IsCompletedSuccessfully);
+    }
+
+    [Fact]
     public void Live_events_follow_the_writers_up_to_the_bound()
     {
         var events = Observe(Queries.EventsByPersistenceId(Id, 0, 2).Select(e => e.Event));
@@ -66,5 +75,22 @@ public sealed class ReadJournalTests(SharedCluster cluster) : PluginTest(cluster
         var probe = CreateTestProbe();
         source.RunWith(Sink.ActorRef<T>(probe, "end", error => error), Sys.Materializer());
         return probe;
+    }
+
+    private sealed class Demand<T>(int count) : Reactive.Streams.ISubscriber<T>
+    {
+        public void OnSubscribe(Reactive.Streams.ISubscription subscription) => subscription.Request(count);
+
+        public void OnNext(T element)
+        {
+        }
+
+        public void OnError(Exception cause)
+        {
+        }
+
+        public void OnComplete()
+        {
+        }
     }
 }

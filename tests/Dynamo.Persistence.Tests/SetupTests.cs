@@ -57,6 +57,27 @@ public sealed class SetupTests(SharedCluster cluster) : PluginTest(cluster)
     }
 
     [Fact]
+    [Trait("Level", "Soak")]
+    public async Task The_journal_does_not_follow_its_client_to_another_site()
+    {
+        await using var east = await TestCluster.StartAsync(1);
+        var west = await east.AddDatacenterAsync("west", 1);
+        await east.CrashAsync(east.Nodes[0]);
+        await using var client = await DynamoClient.ConnectAsync(east.ClientOptions with
+        {
+            Failover = [$"{west.AddressOf(west.Nodes[0])}"],
+            AttemptTimeout = TimeSpan.FromSeconds(0.5),
+            Timeout = TimeSpan.FromSeconds(4),
+        });
+        await client.GetAsync("k");
+        Assert.Equal("west", client.Datacenter);
+        using var host = await StartAsync(client, akka => akka.WithDynamoPersistence());
+        SpawnIn(host);
+        ExpectMsg<DynamoUnavailableException>();
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task A_last_write_wins_bucket_is_refused()
     {
         await using var admin = DynamoAdmin.Open();
@@ -74,7 +95,7 @@ public sealed class SetupTests(SharedCluster cluster) : PluginTest(cluster)
     [InlineData("bucket = ok", "has no client")]
     [InlineData("bucket = \"\"", "bucket is invalid")]
     [InlineData("value-bytes = lots", "value-bytes must be from 1KiB to 8MiB (got 'lots')")]
-    [InlineData("writer-check-interval = -1s", "writer-check-interval must be from 0ms to 1d")]
+    [InlineData("purge-delay = -1s", "purge-delay must be from 100ms to 1d")]
     public async Task A_wrong_setting_fails_the_start(string setting, string message)
     {
         var error = await Assert.ThrowsAsync<ConfigurationException>(() => StartAsync(null, akka =>

@@ -38,6 +38,24 @@ public sealed class SnapshotTests(SharedCluster cluster) : PluginTest(cluster)
     }
 
     [Fact]
+    public async Task A_recovery_that_lacks_the_snapshot_of_purged_events_fails_unless_it_declines_snapshots()
+    {
+        var puppet = Write(Recover("0"), "a", "b");
+        Save(puppet, "s");
+        Call<DeleteMessagesSuccess>(Write(puppet, "c"), actor => actor.DeleteMessages(2));
+        var batches = Cluster.Client.QueryAsync(new(new($"events 0 {Id}", Bucket)) { Below = "head" });
+        await AwaitAssertAsync(async () => Assert.Equal(1, await batches.CountAsync()));
+        var root = await Cluster.Client.QueryAsync(new(new($"snapshots {Id}", Bucket))).SingleAsync();
+        await Cluster.Client.DeleteAsync(root.Key, root.Result.Context);
+
+        Spawn();
+        Assert.StartsWith("events 1 to 2 of", ExpectMsg<InvalidDataException>().Message, StringComparison.Ordinal);
+        Recover("c3 3", new(SnapshotSelectionCriteria.None));
+        Call<DeleteMessagesSuccess>(Recover("3", Recovery.None), actor => actor.DeleteMessages(2));
+        Recover("c3 3");
+    }
+
+    [Fact]
     public void A_log_may_begin_after_an_imported_snapshot_which_the_cleanup_of_a_failed_save_keeps()
     {
         var store = Akka.Persistence.Persistence.Instance.Apply(Sys).SnapshotStoreFor(null);

@@ -12,23 +12,74 @@ public sealed class StoreTests
     private EventLog Log => new(_records, "a");
 
     [Fact]
-    public void A_replaced_writer_saves_no_snapshot_stops_at_its_next_check_and_is_logged() => _records.Run(async () =>
+    public void A_replaced_writer_fails_its_next_write_and_is_logged() => _records.Run(async () =>
     {
         var (old, current) = (NewProcess(), NewProcess());
         await AppendAsync(old, 'o', 1);
         await AppendAsync(old, 'o', 2);
         await AppendAsync(current, 'c', 3);
-        await AppendAsync(old, 'o', 3);
-        Assert.Equal("ooc", await ReplayAsync());
-        Assert.Contains("between 3 and 3", Assert.Single(_records.Warnings), StringComparison.Ordinal);
-
-        await _records.PauseAsync(60_000);
-        await Assert.ThrowsAsync<WriterConflictException>(() => AppendAsync(old, 'o', 4));
+        await Assert.ThrowsAsync<WriterConflictException>(() => AppendAsync(old, 'o', 3));
         Assert.Contains("has taken over", _records.Warnings[^1], StringComparison.Ordinal);
-        await old.RequireFinalAsync("a", 2);
-        await Assert.ThrowsAsync<WriterConflictException>(() => old.RequireFinalAsync("a", 3));
         Assert.Equal("ooc", await ReplayAsync());
+        Assert.Contains("between 3 and 3", _records.Warnings[^1], StringComparison.Ordinal);
     });
+
+    [Fact]
+    public void An_entity_takes_nine_requests_up_to_its_first_acknowledgement_and_ten_if_it_exists() => _records.Run(async () =>
+    {
+        _records.HasShortPages = false;
+        foreach (var (state, requests, puts) in new[] { ("", 9, 4), ("w", 10, 3), ("ww", 10, 3) })
+        {
+            var (process, before) = (new Process(_records), (_records.Requests, _records.Writes));
+            Assert.Equal(state, await process.RecoverAsync());
+            Assert.Equal(before.Writes, _records.Writes);
+            await AppendAsync(process.Writers, 'w', state.Length + 1);
+            Assert.Equal((before.Requests + requests, before.Writes + puts), (_records.Requests, _records.Writes));
+        }
+    });
+
+    [Fact]
+    public void A_recovery_writes_back_what_an_older_node_has_not_settled() => _records.Run(async () =>
+    {
+        await AppendAsync(NewProcess(), 'w', 1);
+        _records.SettledShare = 0;
+        var before = _records.Writes;
+        await ReplayAsync();
+        Assert.Equal(before + 2, _records.Writes);
+    });
+
+    [Fact]
+    public void A_burst_is_admitted_in_order_and_a_failure_frees_its_place() => _records.Run(async () =>
+    {
+        var (admission, started, running, peak) = (new Admission(), new List<int>(), 0, 0);
+        Task[] burst = [.. Enumerable.Range(0, 2000).Select(i => admission.RunAsync(async () =>
+        {
+            started.Add(i);
+            peak = Math.Max(peak, ++running);
+            await _records.GetAsync("k");
+            running--;
+            if (i % 2 == 0) throw new IOException();
+        }))];
+        await Assert.ThrowsAsync<IOException>(() => Task.WhenAll(burst));
+        Assert.Equal(Enumerable.Range(0, 2000), started);
+        Assert.Equal((Admission.Limit, 1000), (peak, burst.Count(task => task.IsCompletedSuccessfully)));
+    });
+
+    [Fact]
+    public void Packing_keeps_atomic_writes_whole_and_within_the_limits()
+    {
+        // A rejected write, a jump, a write that fills a value, and a long one.
+        Append[] writes = [Write(1, 2), Write(3, 3, count: 0), Write(4, 4), Write(6, 6), Write(7, 7, bytes: 4000), Write(8, 8), Write(9, 136)];
+        var packed = Append.Pack(writes, valueBytes: 4096);
+        Assert.Equal([(1, 4), (6, 6), (7, 7), (8, 8), (9, 136)], packed.Select(batch => ((int)batch.First, (int)batch.Last)));
+        Assert.Equal([1L, 2, 4], EventList.Decode(packed[0].Events).Events.Select(stored => stored.SequenceNr));
+
+        static Append Write(int first, int last, int? count = null, int bytes = 0)
+        {
+            var numbers = Enumerable.Range(first, count ?? (last - first + 1));
+            return new(first, last, new EventList("w", [.. numbers.Select(n => new StoredEvent(n, 0, "", new(1, "", new byte[bytes]), []))]).Encode());
+        }
+    }
 
     [Fact]
     public void An_outdated_newcomer_fails_and_the_writer_goes_on_even_after_a_long_rest() => _records.Run(async () =>
@@ -48,7 +99,7 @@ public sealed class StoreTests
     public void A_head_from_an_older_copy_is_repaired() => _records.Run(async () =>
     {
         await AppendAsync(NewProcess(), 'a', 1);
-        var (old, _) = await Log.GetHeadAsync();
+        var old = (await Log.GetHeadAsync()).Head;
         await AppendAsync(NewProcess(), 'b', 2);
         await _records.OverwriteAsync(_records.Layout.HeadOf("a"), old.Encode());
         Assert.Equal("ab", await ReplayAsync());
@@ -64,7 +115,7 @@ public sealed class StoreTests
         for (var number = 1; number <= 3; number++) await AppendAsync(writers, 'w', number);
         var error = await Assert.ThrowsAsync<InvalidDataException>(ReplayAsync);
         Assert.Equal("event 2 of 'a' is missing from the bucket persistence", error.Message);
-        await Log.DeleteAsync(2);
+        await new Process(_records).DeleteAsync(2);
         Assert.Equal("w", await ReplayAsync());
     });
 
@@ -86,11 +137,7 @@ public sealed class StoreTests
     private static Task AppendAsync(Writers process, char writer, long number) =>
         process.AppendAsync("a", $"{writer}", [new(number, number, [(byte)writer])], default);
 
-    private Writers NewProcess() => new(_records, TimeSpan.FromMinutes(1));
+    private Writers NewProcess() => new Process(_records).Writers;
 
-    private async Task<string> ReplayAsync()
-    {
-        var pages = await Log.ReplayAsync(1, (await Log.ConfirmAsync()).Highest).ToListAsync();
-        return string.Concat(pages.SelectMany(page => page.Batches).Select(batch => (char)batch.Events.Span[0]));
-    }
+    private Task<string> ReplayAsync() => new Process(_records).RecoverAsync();
 }

@@ -55,7 +55,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.GrantsHold, "grants+ResponsesNotRedacted" },
         { Rule.TrueReplays, "journals+JournalsUseOneReplica" },
         { Rule.TrueReplays, "journals+OldestEpochsWin" },
-        { Rule.TrueReplays, "journals+WritersNotChecked" },
+        { Rule.TrueReplays, "journals+ClaimsMissTails" },
         { Rule.Available, "lasting+EveryCrashLosesTail" },
         { Rule.Available, "lasting+StaleNotAllowed" },
         { Rule.Progress, "full-disks+FullNodesBlockFills" },

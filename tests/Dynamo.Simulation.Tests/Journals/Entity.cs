@@ -106,6 +106,6 @@ internal sealed class Entity(Incarnation life, Random random) : UntypedPersisten
     {
         _events.Add(NameOf(stored));
         life.HasPersisted = true;
-        if (life.AcksAreFinal) _history.Acknowledged(_events[^1]);
+        _history.Acknowledged(_events[^1]);
     }
 }

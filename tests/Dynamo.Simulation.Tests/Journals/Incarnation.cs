@@ -6,14 +6,22 @@ using Dynamo.Tests.Checker;
 namespace Dynamo.Simulation.Tests.Journals;
 
 /// <summary>One life of an <see cref="Entity"/>.</summary>
-/// <param name="AcksAreFinal">It is the only writer, or its journal checks each write.</param>
-internal sealed record Incarnation(JournalHistory History, bool LoadsSnapshot, bool AcksAreFinal)
+internal sealed record Incarnation(JournalHistory History, bool LoadsSnapshot)
 {
+    private readonly int _snapshotsAtStart = History.SavedSnapshots;
+
     /// <summary>It saves a snapshot every few steps, and then deletes all events that the snapshot covers.</summary>
     public bool IsCompacting { get; init; }
 
     /// <summary>Its cluster was restored from a backup.</summary>
     public bool IsRestored { get; init; }
+
+    /// <summary>The purges of its journal wait so briefly that they can overtake a recovery or a backup.</summary>
+    public bool HasQuickPurges { get; init; }
+
+    /// <summary>Its recovery has refused to skip purged events, whose snapshot came too late for it.</summary>
+    public bool IsOvertaken => HasQuickPurges && (IsRestored || History.SavedSnapshots > _snapshotsAtStart)
+        && Failure?.Message.EndsWith("lacks the snapshot that covered them", StringComparison.Ordinal) == true;
 
     public bool HasRecovered { get; set; }
 
@@ -31,6 +39,6 @@ internal sealed record Incarnation(JournalHistory History, bool LoadsSnapshot, b
     public void Fail(Exception cause)
     {
         Failure = cause;
-        History.Require(IsExpected(cause), () => $"or a write fails with {cause.GetType().Name}: {cause.Message}");
+        History.Require(IsExpected(cause) || IsOvertaken, () => $"or a write fails with {cause.GetType().Name}: {cause.Message}");
     }
 }

@@ -23,7 +23,7 @@ internal sealed class JournalUsers
     private readonly SimCluster _cluster;
     private readonly Workload _workload;
     private readonly Random _random;
-    private readonly bool _checksEachWrite;
+    private readonly bool _purges;
     private readonly bool _changesN;
     private readonly SimProcess[] _apps;
     private readonly JournalHistory[] _histories;
@@ -32,7 +32,7 @@ internal sealed class JournalUsers
     {
         _changesN = changesN;
         (_cluster, _workload, _random) = (cluster, workload, cluster.Stream("journals"));
-        _checksEachWrite = _random.Next(2) == 0;
+        _purges = _random.Next(2) == 0;
         _apps = [.. Enumerable.Range(1, 3).Select(i => cluster.AddProcess($"app{i}"))];
         _histories = [.. Enumerable.Range(0, Ids).Select(i => $"entity {i}").Select(id => new JournalHistory(id, cluster.World.Tally)
         {
@@ -49,9 +49,9 @@ internal sealed class JournalUsers
 
     public Task RunAsync() => Task.WhenAll(
     [
-        .. _histories.Select((history, i) => RepeatAsync(() => LiveAsync(history, isAlone: i >= SharedIds))),
-        .. _histories.Take(SharedIds).Select(history => RepeatAsync(() => LiveAsync(history, isAlone: false))),
-        RepeatAsync(() => LiveAsync(_histories[_random.Next(Ids)], isAlone: false, life => life.HasRecovered, writes: false)),
+        .. _histories.Select(history => RepeatAsync(() => LiveAsync(history))),
+        .. _histories.Take(SharedIds).Select(history => RepeatAsync(() => LiveAsync(history))),
+        RepeatAsync(() => LiveAsync(_histories[_random.Next(Ids)], life => life.HasRecovered, writes: false)),
         RepeatAsync(StrikeAsync),
         _changesN ? RepeatAsync(ChangeNAsync) : Task.CompletedTask,
     ]);
@@ -61,9 +61,9 @@ internal sealed class JournalUsers
     {
         foreach (var history in _histories)
         {
-            var life = await LiveAsync(history, isAlone: true, life => life.HasPersisted);
+            var life = await LiveAsync(history, life => life.HasPersisted);
             history.Require(life.HasPersisted, () => $"or a write fails after all faults: {life.Failure?.Message}");
-            await LiveAsync(history, isAlone: true, life => life.HasRecovered, writes: false);
+            await LiveAsync(history, life => life.HasRecovered, writes: false);
         }
     }
 
@@ -74,10 +74,10 @@ internal sealed class JournalUsers
         Start(app, copy);
         foreach (var history in _histories)
         {
-            var life = new Incarnation(history, LoadsSnapshot: true, AcksAreFinal: false) { IsRestored = isRestored };
+            var life = new Incarnation(history, LoadsSnapshot: true) { IsRestored = isRestored, HasQuickPurges = _purges };
             app.System!.ActorOf(Props.Create<Entity>(life, _random));
             while (life is { HasRecovered: false, HasStopped: false }) await PauseAsync(0.1);
-            history.Require(life.HasRecovered, () => $"fails in {app.Site}: {life.Failure?.Message}");
+            history.Require(life.HasRecovered || life.IsOvertaken, () => $"fails in {app.Site}: {life.Failure?.Message}");
         }
     }
 
@@ -110,12 +110,13 @@ internal sealed class JournalUsers
     }
 
     private async Task<Incarnation> LiveAsync(
-        JournalHistory history, bool isAlone, Func<Incarnation, bool>? isDone = null, bool writes = true)
+        JournalHistory history, Func<Incarnation, bool>? isDone = null, bool writes = true)
     {
         var app = _apps[_random.Next(_apps.Length)];
-        var life = new Incarnation(history, writes || _random.Next(2) == 0, isAlone || _checksEachWrite)
+        var life = new Incarnation(history, writes || _random.Next(2) == 0)
         {
             IsCompacting = IsCompacting,
+            HasQuickPurges = _purges,
         };
         var (process, actor) = (app.Life, app.System!.ActorOf(Props.Create<Entity>(life, _random)));
         isDone ??= _ => _workload.IsOver || _random.Next(12) == 0;
@@ -149,17 +150,13 @@ internal sealed class JournalUsers
 
     private void Start(SimProcess app, SimCluster cluster)
     {
-        var checks = _checksEachWrite && _cluster.World.Mutation != WireMutation.WritersNotChecked;
-        // A circuit breaker times its calls by the wall clock.
         var config = ConfigurationFactory.ParseString($$"""
             {{cluster.Links}}
             akka { log-dead-letters = off, remote.retry-gate-closed-for = 100ms }
             akka.persistence {
               journal.plugin = "{{DynamoPersistence.JournalId}}"
               snapshot-store.plugin = "{{DynamoPersistence.SnapshotStoreId}}"
-              journal.dynamo { value-bytes = {{Entity.ValueBytes}}B, writer-check-interval = {{(checks ? 0 : 1)}}s }
-              journal.dynamo.circuit-breaker.call-timeout = infinite
-              snapshot-store.dynamo.circuit-breaker.call-timeout = infinite
+              journal.dynamo { value-bytes = {{Entity.ValueBytes}}B, purge-delay = {{(_purges ? "1s" : "10m")}} }
             }
             """);
         var system = app.Start(

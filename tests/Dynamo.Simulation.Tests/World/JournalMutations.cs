@@ -8,11 +8,16 @@ internal static class JournalMutations
     public static object Apply(WireMutation mutation, object message) => (mutation, message) switch
     {
         (WireMutation.JournalsUseOneReplica, ClientBatch batch) => new ClientBatch([.. batch.Requests.Select(request =>
-            request is { Quorum.PR: > 0, Key.Bucket: "persistence" } ? request with { Quorum = new(R: 1, W: 1) } : request)]),
+            request is { Quorum.IsMajority: true, Key.Bucket: "persistence" } ? request with { Quorum = new(R: 1, W: 1) } : request)]),
         (WireMutation.OldestEpochsWin, ClientReplies replies) => replies with
         {
             Replies = [.. replies.Replies.Select(reply =>
                 reply is QueryReply page ? page with { Items = [.. page.Items.DistinctBy(SequenceNrOf)] } : reply)],
+        },
+        (WireMutation.ClaimsMissTails, ClientReplies replies) => replies with
+        {
+            Replies = [.. replies.Replies.Select(reply => reply is QueryReply { Items: [var head, ..] } page
+                && head.SortKey.Span.SequenceEqual("head"u8) ? page with { Items = [head], ScannedTo = default } : reply)],
         },
         _ => message,
     };

@@ -236,8 +236,8 @@ public enum WireMutation
     /// <summary>Of the journal's batches with one sequence number, a replay sees only the first.</summary>
     OldestEpochsWin,
 
-    /// <summary>A journal ignores writer-check-interval = 0.</summary>
-    WritersNotChecked,
+    /// <summary>A new writer of a journal does not see the last batch of the writer that it replaces.</summary>
+    ClaimsMissTails,
 
     /// <summary>A bulk call starts a write before the previous one of its key has ended.</summary>
     BulkWritesRace,

@@ -1,0 +1,55 @@
+using Akka.Persistence;
+using Dynamo.Persistence.Store;
+
+namespace Dynamo.Persistence.Tests;
+
+/// <summary>The journal of one process without Akka, for the id "a". Its events and snapshots are characters.</summary>
+internal sealed class Process
+{
+    public static readonly TimeSpan PurgeDelay = TimeSpan.FromMinutes(10);
+
+    public Process(IRecords records)
+    {
+        var admission = new Admission();
+        Log = new(records, "a");
+        Snapshots = new(records, valueBytes: 1024);
+        Writers = new(records, admission);
+        Deletions = new(records, Snapshots, admission, PurgeDelay);
+        Purger = new(records, Snapshots, PurgeDelay);
+    }
+
+    public EventLog Log { get; }
+
+    public Snapshots Snapshots { get; }
+
+    public Writers Writers { get; }
+
+    public Deletions Deletions { get; }
+
+    public Purger Purger { get; }
+
+    public Task DeleteAsync(long to) => Deletions.DeleteEventsAsync("a", to, Task.CompletedTask);
+
+    public async Task<(long Highest, List<ReplayPage> Pages)> ReplayAsync(long from, SnapshotSelectionCriteria? criteria = null)
+    {
+        var recovery = new ActorRecovery(Log, Snapshots, criteria);
+        var (head, highest, _) = await recovery.ConfirmAsync(from - 1);
+        Writers.Recovered("a", head);
+        return (highest, await recovery.ReplayAsync(from, highest).Select(replayed => replayed.Page).ToListAsync());
+    }
+
+    /// <param name="criteria">Null: the latest snapshot.</param>
+    /// <param name="meanwhile">Runs between the load of the snapshot and the replay.</param>
+    /// <returns>The snapshot's manifest, and then the first byte of each batch.</returns>
+    public async Task<string> RecoverAsync(SnapshotSelectionCriteria? criteria = null, Func<Task>? meanwhile = null)
+    {
+        criteria ??= SnapshotSelectionCriteria.Latest;
+        var snapshot = await Snapshots.LoadAsync("a", criteria);
+        var (after, state) = (snapshot?.Name.SequenceNr ?? 0, snapshot?.Payload.Manifest ?? "");
+        if (meanwhile is not null) await meanwhile();
+        var (_, pages) = await ReplayAsync(after + 1, criteria);
+        foreach (var page in pages)
+            state += string.Concat(page.Batches.Select(batch => (char)batch.Events.Span[0]));
+        return state;
+    }
+}
