@@ -97,7 +97,13 @@ internal sealed class BucketModel(History history, string bucket)
 
     // A receipt names the old owners only. PW also holds for the new ones.
     private int Copies(Operation write) =>
-        MeetsRingChange(write.Start, write.End) ? Math.Min(write.Primaries, write.Quorum.PW) : write.Primaries;
+        MeetsRingChange(write.Start, write.End) ? Math.Min(write.Primaries, write.Quorum.PW)
+        : IsOnWholeRing(write) ? Math.Max(write.Primaries, Ns(write.Site, write.Start, write.End).Min())
+        : write.Primaries;
+
+    // A ring with fewer than N nodes has no replica without such a write, and so neither has the ring that it grows into.
+    private bool IsOnWholeRing(Operation write) =>
+        write.Primaries >= (write.Site?.Founders ?? history.Founders) && !MeetsRingChange(0, write.End);
 
     // A transfer may skip owners that are down: fewer than a majority, and fewer than the bucket's W.
     private bool SurvivesMoves(Operation write, double until) =>

@@ -17,15 +17,18 @@ public sealed class BucketOperator(
     /// <summary>Draws a bucket's next quorum; null: quorums never change.</summary>
     public Func<QuorumRules>? NextQuorum { get; init; }
 
+    public bool Drops { get; init; } = true;
+
     public async Task RunAsync()
     {
         while (!workload.IsOver)
         {
             await (random.Next(7) switch
             {
-                0 or 1 => DropAsync(),
-                2 => SendBadPatchAsync(),
+                0 or 1 when Drops => DropAsync(),
                 3 or 4 when NextQuorum is not null => SetQuorumAsync(NextQuorum()),
+                _ when !workload.HasTtls => Task.CompletedTask,
+                2 => SendBadPatchAsync(),
                 5 => ToggleTtlAsync(rivalAfter: TimeSpan.FromSeconds(0.3 * random.NextDouble())),
                 _ => ToggleTtlAsync(),
             });

@@ -36,6 +36,9 @@ public sealed class History(IReadOnlyDictionary<string, BucketOptions> buckets, 
     /// <summary>The most nodes that the ring can have. A bucket with as many replicas has no fallbacks.</summary>
     public int Nodes { get; init; } = int.MaxValue;
 
+    /// <summary>The nodes of the first ring.</summary>
+    public int Founders { get; init; } = int.MaxValue;
+
     /// <summary>The largest difference between two nodes' cluster time, in seconds.</summary>
     public double ClockError { get; set; }
 

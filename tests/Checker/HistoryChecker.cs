@@ -176,7 +176,9 @@ public sealed class HistoryChecker
     private void RequireOnly(Rule rule, Operation read, IReadOnlyList<int> shown)
     {
         if (Tally.IsCounting && _model.LastOwed(read) is { } owed) Tally.Judges(RuleFor(owed));
-        foreach (var value in _model.Missing(read, shown).Take(1)) Report(RuleFor(value), read, $"misses {value}", value);
+        // A last-write-wins put that has missed an earlier stamp shows that only in later reads.
+        foreach (var value in _model.Missing(read, shown).Take(1))
+            Report(RuleFor(value), read, $"misses {value}", _key.Kind == KeyKind.LastWrite ? value : null);
 
         Rule RuleFor(Operation value) => (value.Site != read.Site ? read.Site!.PromiseOf(value, read.Start) : null)
             ?? (read.IsFinal && _bucket.UsesChangedTtl(value) ? Rule.OptionsHold : rule);

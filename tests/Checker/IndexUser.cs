@@ -13,7 +13,6 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
     public const string Bucket = "indexed", Name = "term";
     private const int Records = 8;
     private static readonly string[] Terms = ["a", "b"];
-    private static readonly RequestSettings Majority = new(PR: 2, PW: 2);
 
     private readonly DynamoIndex<Tagged> _index = IndexOf(client);
     private readonly List<Violation> _found = [];
@@ -28,7 +27,10 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
     /// <summary>The cluster keeps the index, and an operator declares it.</summary>
     public bool IsDeclared { get; init; }
 
-    public IEnumerable<Violation> Violations => _found.Take(3);
+    /// <summary>Of the records' writes.</summary>
+    public RequestSettings Majority { get; init; } = new(PR: 2, PW: 2);
+
+    public IEnumerable<Violation> Violations => _found.GroupBy(found => found.Rule).SelectMany(ofRule => ofRule.Take(3));
 
     public async Task RunAsync()
     {
@@ -36,7 +38,7 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
         {
             for (var i = random.Next(6); i >= 0; i--) await FailureOf(WriteAsync(random.Next(Records)));
             await PauseAsync(0.3);
-            await FailureOf(LookUpAsync(isCaughtUp: random.Next(2) == 0));
+            await FailureOf(LookUpAsync(client, _index, isCaughtUp: random.Next(2) == 0));
         }
     }
 
@@ -58,15 +60,48 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
 
     /// <summary>Call once the replicas have converged.</summary>
     /// <param name="bucket">The bucket, or a restored copy of it.</param>
-    public async Task CheckAsync(string bucket = Bucket)
+    public Task CheckAsync(string bucket = Bucket) => CheckAsync(client, _index, bucket, "the index");
+
+    /// <summary>Call once the replicas of both sites have converged. The linked site has an index of its own.</summary>
+    public Task CheckLinkedAsync(DynamoClient linked) => CheckAsync(linked, IndexOf(linked), Bucket, "the index of the linked site");
+
+    /// <summary>Call as soon as a restore has ended. A lookup may fail at first, but must not miss a restored record.</summary>
+    public async Task CheckRestoredAsync(DynamoClient restored)
+    {
+        for (var attempts = 20; await FailureOf(LookUpRestoredAsync(restored)) is { } failure; await PauseAsync(1))
+        {
+            if (--attempts > 0) continue;
+            _found.Add(new(Rule.Available, $"the restored index fails: {failure.Message}"));
+            return;
+        }
+    }
+
+    private async Task CheckAsync(DynamoClient via, DynamoIndex<Tagged> index, string bucket, string subject)
     {
         if (await FailureOf(SweepAndLookUpAsync()) is { } failure)
-            _found.Add(new(Rule.Available, $"the index fails after all faults: {failure.Message}"));
+            _found.Add(new(Rule.Available, $"{subject} fails after all faults: {failure.Message}"));
 
         async Task SweepAndLookUpAsync()
         {
-            if (!IsDeclared) await _index.SweepAsync();
-            await LookUpAsync(isCaughtUp: true, bucket);
+            if (!IsDeclared) await index.SweepAsync();
+            await LookUpAsync(via, index, isCaughtUp: true, bucket);
+        }
+    }
+
+    private async Task LookUpRestoredAsync(DynamoClient restored)
+    {
+        var (bucket, index, found) = (BucketOf(restored), IndexOf(restored), new List<Tagged>());
+        if (!IsDeclared) await index.CatchUpAsync();
+        foreach (var term in Terms)
+        {
+            var matches = IsDeclared ? bucket.DeclaredIndex(Name).FindAsync(new(term)) : index.FindAsync(term);
+            found.AddRange(await matches.Select(match => match.Value).ToListAsync());
+        }
+        for (var id = 0; id < Records; id++)
+        {
+            var record = await (id % 2 == 0 ? bucket.GetAsync($"{id}") : bucket.Collection("items").GetAsync($"{id}"));
+            if (workload.History.Tally.Judges(Rule.RestoreHolds, record.IsFound) && !found.Contains(record.Value!))
+                _found.Add(new(Rule.RestoreHolds, $"a lookup in the restored {(IsDeclared ? "declared " : "")}index misses {record.Value}"));
         }
     }
 
@@ -104,14 +139,14 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
         _acknowledged[id] = value;
     }
 
-    private async Task LookUpAsync(bool isCaughtUp, string bucket = Bucket)
+    private async Task LookUpAsync(DynamoClient via, DynamoIndex<Tagged> index, bool isCaughtUp, string bucket = Bucket)
     {
         var (history, tally) = (workload.History, workload.History.Tally);
-        if (isCaughtUp && !IsDeclared) await _index.CatchUpAsync();
+        if (isCaughtUp && !IsDeclared) await index.CatchUpAsync();
         foreach (var term in Terms)
         {
-            var matches = !IsDeclared ? _index.FindAsync(term)
-                : BucketOf(client, bucket).DeclaredIndex(Name)
+            var matches = !IsDeclared ? index.FindAsync(term)
+                : BucketOf(via, bucket).DeclaredIndex(Name)
                     .FindAsync(new(term) { CatchUp = isCaughtUp && term == Terms[0] });
             var found = await matches.Select(match => match.Value).ToListAsync();
             if (isCaughtUp) _indexed.UnionWith(_acknowledged.Values);

@@ -13,6 +13,9 @@ public sealed class Site(string name, IReadOnlyDictionary<string, BucketOptions>
 
     public int Nodes => nodes;
 
+    /// <inheritdoc cref="History.Founders"/>
+    public int Founders { get; init; } = int.MaxValue;
+
     /// <summary>Destroyed or unlinked: the other sites owe only the writes that were reported there.</summary>
     public bool IsLost { get; set; }
 

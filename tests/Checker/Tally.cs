@@ -14,6 +14,9 @@ public sealed class Tally
 
     public IEnumerable<Rule> IdleRules => Enum.GetValues<Rule>().Where(rule => CountOf(rule) == 0);
 
+    /// <summary>Of all rules and excuses.</summary>
+    public int Total => _counts.Values.Sum();
+
     /// <summary>False while <see cref="Audit"/> repeats a check.</summary>
     public bool IsCounting => _withheld is null;
 

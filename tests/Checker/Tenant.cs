@@ -20,7 +20,7 @@ public sealed class Tenant(
 
     private const int Kinds = 8;
     private const string Named = "tenant", Prefixed = "team.a", Foreign = "tenant2";
-    private static readonly string[] Buckets = [Named, Prefixed, Foreign];
+    public static readonly IReadOnlyList<string> Buckets = [Named, Prefixed, Foreign];
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     // The bounds of each right over all nodes. They differ while the last command has not reached every node.
@@ -59,6 +59,14 @@ public sealed class Tenant(
             Judge(!(await owner.GetAsync(key)).Context.IsNone, $"{key} was written without a grant");
     }
 
+    /// <summary>A restored cluster confines the tenant too.</summary>
+    /// <param name="restored">A client of that cluster with the <see cref="Credential"/>.</param>
+    public async Task CheckRestoredAsync(DynamoClient restored)
+    {
+        var get = await DynamoResult.OfAsync(restored.GetAsync(new("k", Foreign)));
+        Judge(get.Error?.Code != FailureCodes.Forbidden, $"a restored cluster does not forbid a get in {Foreign}: {get.Error?.Message}");
+    }
+
     private async Task SetAsync(string bucket, AccessRight right)
     {
         var (min, max) = _rights.GetValueOrDefault(bucket);
@@ -72,7 +80,7 @@ public sealed class Tenant(
     // At once, so that allowed and forbidden requests share their batches.
     private Task TryAllAsync() => Task.WhenAll(
     [
-        .. Enumerable.Range(0, Kinds).Select(_ => TryAsync(Buckets[random.Next(Buckets.Length)])),
+        .. Enumerable.Range(0, Kinds).Select(_ => TryAsync(Buckets[random.Next(Buckets.Count)])),
         ListNamesAsync(), workload.PauseAsync(TimeSpan.FromSeconds(1)),
     ]);
 

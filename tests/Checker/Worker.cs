@@ -53,14 +53,17 @@ public sealed class Worker(Workload workload, int number, Random steps)
 
     private Task TakeAsync(Step step) => step switch
     {
+        Step.OwnData or Step.SharedData when !workload.HasDataTypes => TakeAsync(Step.Modify),
+        Step.Expire when !workload.HasTtls => TakeAsync(Step.Modify),
         Step.Modify => ModifyAsync(KeyOf(Workload.Plain), Any(Verb.Put, Verb.Put, Verb.PutIfUnchanged)),
         Step.Delete => ModifyAsync(KeyOf(Workload.Plain, keys: 3 * workload.Keys), Any(Verb.Delete, Verb.DeleteIfUnchanged)),
         Step.Overwrite => WriteAndReadAsync(KeyOf(Workload.Plain, "over"), Any(Verb.Overwrite, Verb.PutIfPresent, Verb.Remove)),
         Step.Lock => LockAsync(KeyOf(Workload.Plain, "lock")),
         Step.LastWrite => WriteAndReadAsync(
             KeyOf(Workload.LastWrite, keys: 2 * workload.Keys) with { Kind = KeyKind.LastWrite }, OneIn(8) ? Verb.Remove : Verb.Put),
-        Step.Expire when OneIn(4) => KeepTtlAsync(workload.FreshKey(Workload.Data, KeyKind.Counter)),
-        Step.Expire when OneIn(4) => RenewAsync(workload.FreshKey(Workload.Data, Any(KeyKind.Counter, KeyKind.Set))),
+        Step.Expire when workload.HasDataTypes && OneIn(4) => KeepTtlAsync(workload.FreshKey(Workload.Data, KeyKind.Counter)),
+        Step.Expire when workload.HasDataTypes && OneIn(4) =>
+            RenewAsync(workload.FreshKey(Workload.Data, Any(KeyKind.Counter, KeyKind.Set))),
         Step.Expire => ModifyAsync(KeyOf(Workload.Brief), Verb.Put, Any<double?>(null, null, Workload.BriefTtl, Day, double.PositiveInfinity)),
         Step.OwnData => UpdateAsync(OwnDataKey(), mayDelete: true),
         Step.SharedData => UpdateAsync(SharedDataKey(Any(DataKinds)), mayDelete: OneIn(4)),

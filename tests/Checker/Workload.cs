@@ -46,6 +46,12 @@ public sealed class Workload(
 
     public bool HasSessions { get; init; }
 
+    public bool HasItems { get; init; } = true;
+
+    public bool HasDataTypes { get; init; } = true;
+
+    public bool HasTtls { get; init; } = true;
+
     public bool IsOver { get; set; }
 
     public static Dictionary<string, BucketOptions> BucketsOf(Func<BucketOptions> options) => new()
@@ -60,7 +66,7 @@ public sealed class Workload(
     public Task PauseAsync(TimeSpan time) => pause(time);
 
     /// <summary>Keys with odd numbers are the items of a collection.</summary>
-    public string NameOf(string stem, int number) => $"{Prefix}{stem}{(number % 2 == 1 ? '/' : '-')}{number}";
+    public string NameOf(string stem, int number) => $"{Prefix}{stem}{(HasItems && number % 2 == 1 ? '/' : '-')}{number}";
 
     /// <summary>The key with its kind, which the bucket or the name tells.</summary>
     public static Key KeyOf(string bucket, string name) => new(bucket, name, bucket == LastWrite ? KeyKind.LastWrite

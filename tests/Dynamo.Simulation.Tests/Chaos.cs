@@ -219,11 +219,11 @@ public sealed class Chaos
         Alternate();
     });
 
-    private void Next() => _cluster.World.At(TimeSpan.FromMilliseconds(_strikes.Next(100, _scenario.IsEverything ? 1500 : 3000)), () =>
+    private void Next() => _cluster.World.At(TimeSpan.FromMilliseconds(_strikes.Next(100, _scenario.IsSwarm ? 1500 : 3000)), () =>
     {
         if (_isOver) return;
         _random = new Random(_strikes.Next());
-        if (_scenario.IsEverything && (IsCalm || _random.Next(2) == 0))
+        if (_scenario.IsSwarm && (IsCalm || _random.Next(2) == 0))
         {
             Aim();
             return;
@@ -256,7 +256,7 @@ public sealed class Chaos
     {
         var nodes = _cluster.Members.ToArray();
         // A cut lasts until the network heals.
-        if (_random.Next(_scenario.IsEverything ? 6 : 9) == 0) Reconnect();
+        if (_random.Next(_scenario.IsSwarm ? 6 : 9) == 0) Reconnect();
         else Strike(nodes[_random.Next(nodes.Length)]);
     }
 
@@ -281,6 +281,7 @@ public sealed class Chaos
     private bool MayStrike(Fault fault, SimNode node) => fault switch
     {
         Fault.CrashOfAll => !_cluster.IsVolatile,
+        Fault.Cut => _cluster.Members.Any(other => other != node),
         Fault.BadBlock => node.Process.IsAlive && TryLose(node.Id),
         Fault.Crash or Fault.Stop => !_cluster.IsVolatile || TryLose(node.Id),
         _ => true,

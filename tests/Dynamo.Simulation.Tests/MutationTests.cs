@@ -84,7 +84,7 @@ public sealed class MutationTests(ITestOutputHelper output)
 
     /// <summary>A scenario that exercises the rule.</summary>
     internal static string ScenarioOf(Rule rule) => Mutations.Where(row => (Rule)row[0] == rule)
-        .Select(row => ((string)row[1]).Split('+')[0]).FirstOrDefault("everything");
+        .Select(row => ((string)row[1]).Split('+')[0]).FirstOrDefault("swarm");
 
     [Theory]
     [MemberData(nameof(Scripted))]

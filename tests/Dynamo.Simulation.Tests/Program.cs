@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Dynamo.Simulation.Tests.Swarm;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests;
@@ -11,7 +12,10 @@ namespace Dynamo.Simulation.Tests;
 public static class Program
 {
     private const string All = "all";
-    private const int MinSeedsToCover = 200;
+    private const int MinSeedsToCover = 400;
+
+    // Some pairs need a topology and two actions in one short run.
+    private const int MinSeedsToCoverPairs = 4000;
 
     public static int Main(string[] args)
     {
@@ -85,7 +89,9 @@ public static class Program
         var tally = Tally.Sum(runs.Select(run => run.Judged));
         string[] empty = mustCover && runs.Count >= MinSeedsToCover
             ? [.. coverage.EmptyCells, .. tally.IdleRules.Select(rule => $"{rule}")] : [];
-        Console.WriteLine($"{coverage}\n{tally}{(empty.Length > 0 ? $"\nnot covered: {string.Join(", ", empty)}" : "")}");
+        var pairs = new PairCoverage(runs.Select(run => run.Pairs));
+        if (mustCover && runs.Count >= MinSeedsToCoverPairs) empty = [.. empty, .. pairs.Missing];
+        Console.WriteLine($"{coverage}\n{pairs}\n{tally}{(empty.Length > 0 ? $"\nnot covered: {string.Join(", ", empty)}" : "")}");
         return broken.Count == 0 && empty.Length == 0;
 
         void Stop(PosixSignalContext signal)

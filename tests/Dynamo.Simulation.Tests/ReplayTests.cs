@@ -9,7 +9,7 @@ public sealed class ReplayTests
     [Theory]
     [InlineData("usual")]
     [InlineData("reaps")]
-    [InlineData("everything")]
+    [InlineData("swarm")]
     [Trait("Level", "Soak")]
     public void The_same_seed_gives_the_same_events_twice(string scenario)
     {
@@ -23,7 +23,7 @@ public sealed class ReplayTests
     [Theory]
     [InlineData("usual", 3)]
     [InlineData("reaps", 4)]
-    [InlineData("everything", 5)]
+    [InlineData("swarm", 5)]
     [Trait("Level", "Soak")]
     public void The_same_seed_gives_the_same_events_in_another_process(string scenario, int seed)
     {

@@ -3,17 +3,25 @@ using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
+using Dynamo.Simulation.Tests.Swarm;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>
-/// An administrator that at random times starts a spare node and joins it, lets a node leave, replaces or removes one,
+/// An administrator that at random times starts a spare node and joins it, lets nodes leave, replaces or removes them,
 /// or splits the ring, through any node.
 /// </summary>
 public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workload, string name, Random random)
 {
+    public static readonly IReadOnlyList<OperatorAction> UsualActions =
+    [
+        OperatorAction.Join, OperatorAction.Join, OperatorAction.Join, OperatorAction.Leave, OperatorAction.Leave,
+        OperatorAction.Replace, OperatorAction.Replace, OperatorAction.ForceRemove, OperatorAction.ForceRemove,
+        OperatorAction.Split,
+    ];
+
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     private readonly DynamoAdmin _admin = cluster.Admin(name);
@@ -21,6 +29,8 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
 
     /// <inheritdoc cref="Scenario.MinNodes"/>
     public int MinNodes { get; init; } = 3;
+
+    public IReadOnlyList<OperatorAction> Actions { get; init; } = UsualActions;
 
     public int Commits { get; private set; }
 
@@ -64,27 +74,33 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
         var up = members.Where(m => m.Status == MemberStatus.Up).ToArray();
         var waiting = members.Where(m => m.Status == MemberStatus.Joining).ToArray();
         if (up.Length == 0) return;
-        var victim = up[random.Next(up.Length)].Id;
-        switch (random.Next(11) / 2)
+        random.Shuffle(up);
+        var surplus = up.Length - MinNodes;
+        var action = Actions[random.Next(Actions.Count)];
+        switch (action)
         {
-            case 0 when cluster.Nodes.FirstOrDefault(n => n.Engine is null) is { } spare:
+            case OperatorAction.Join when waiting.Length > 0:
+                await StageAsync(waiting.Take(1), ChangeKind.Join);
+                break;
+            case OperatorAction.JoinSeveral when waiting.Length > 1:
+                await StageAsync(waiting.Take(random.Next(2, waiting.Length + 1)), ChangeKind.Join);
+                break;
+            case OperatorAction.Replace when waiting.Length > 0:
+                await _admin.StageAsync(contact, up[0].Id, ChangeKind.Replace, waiting[0].Id, RequestTimeout);
+                break;
+            case OperatorAction.Join or OperatorAction.Replace when cluster.Nodes.FirstOrDefault(n => n.Engine is null) is { } spare:
                 cluster.Start(spare);
                 return;
-            case 1 when waiting.Length > 0:
-                await _admin.StageAsync(contact, waiting[0].Id, ChangeKind.Join, null, RequestTimeout);
+            case OperatorAction.Leave when surplus > 0:
+                await StageAsync(up.Take(1), ChangeKind.Leave);
                 break;
-            case 2 when up.Length > MinNodes:
-                await _admin.StageAsync(contact, victim, ChangeKind.Leave, null, RequestTimeout);
+            case OperatorAction.RemoveSeveral when surplus > 1:
+                await StageAsync(up.Take(random.Next(2, surplus + 1)), ChangeKind.Leave);
                 break;
-            case 3 when waiting.Length > 0:
-                await _admin.StageAsync(contact, victim, ChangeKind.Replace, waiting[0].Id, RequestTimeout);
+            case OperatorAction.ForceRemove when surplus > 0:
+                await StageAsync(up.Take(Math.Clamp(cluster.Shape.MaxLosses, 1, surplus)), ChangeKind.ForceRemove);
                 break;
-            case 4 when up.Length > MinNodes:
-                random.Shuffle(up);
-                foreach (var member in up.Take(Math.Clamp(cluster.Shape.MaxLosses, 1, up.Length - MinNodes)))
-                    await _admin.StageAsync(contact, member.Id, ChangeKind.ForceRemove, null, RequestTimeout);
-                break;
-            case 5 when cluster.State.Ring.To.PartitionCount < 4 * cluster.Shape.Partitions:
+            case OperatorAction.Split when cluster.State.Ring.To.PartitionCount < 4 * cluster.Shape.Partitions:
                 await _admin.SplitAsync(contact, RequestTimeout);
                 break;
             default:
@@ -103,6 +119,13 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
         if (random.Next(3) > 0) await _admin.SubmitAsync(contact, plan, RequestTimeout);
         else await _admin.CommitWhenPossibleAsync(contact, plan, RequestTimeout);
         Commits++;
-        cluster.World.Note($"commit epoch {plan.Epoch} plan {plan.Id}");
+        cluster.World.Actions.Add(action);
+        if (plan.Removed.Count > 1) cluster.World.Actions.Add(OperatorAction.RemoveSeveral);
+        cluster.World.Note($"{action}: commit epoch {plan.Epoch} plan {plan.Id}");
+
+        async Task StageAsync(IEnumerable<Member> nodes, ChangeKind change)
+        {
+            foreach (var node in nodes) await _admin.StageAsync(contact, node.Id, change, null, RequestTimeout);
+        }
     }
 }

@@ -1,8 +1,13 @@
+using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests;
+
+/// <summary>A ring change that adds nodes.</summary>
+/// <param name="State">Of a node that knew of the plan.</param>
+public sealed record RingGrowth(Period Period, ClusterState State);
 
 /// <summary>Records ring changes that no operator made: nodes commit a plan themselves when an N outgrows the ring.</summary>
 public sealed class RingWatcher(SimCluster cluster, History history)
@@ -13,9 +18,11 @@ public sealed class RingWatcher(SimCluster cluster, History history)
     public void Saw(SimProcess at, object message)
     {
         if (message is not (GossipDelta or GossipAck)) return;
-        if (cluster.Members.Any(node => !node.State.Ring.IsSettled))
+        if (cluster.Members.Select(node => node.State).FirstOrDefault(state => !state.Ring.IsSettled) is { } moving)
         {
             _change ??= history.Begin(History.RingChange);
+            var isNew = cluster.Growths is not [.., var last] || last.Period != _change || !ReferenceEquals(last.State, moving);
+            if (isNew && moving.Ring.To.Nodes.Count > moving.Ring.From.Nodes.Count) cluster.Growths.Add(new(_change, moving));
             return;
         }
         _change?.End = history.Now;

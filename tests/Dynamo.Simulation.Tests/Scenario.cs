@@ -1,4 +1,5 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Simulation.Tests.Swarm;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -7,6 +8,8 @@ namespace Dynamo.Simulation.Tests;
 /// <summary>The kind of a run, beyond what its seed draws.</summary>
 public sealed record Scenario
 {
+    public const string SwarmName = "swarm";
+
     public static readonly Scenario Usual = new();
 
     private static readonly Dictionary<string, Scenario> ByName = new()
@@ -22,8 +25,9 @@ public sealed record Scenario
         ["clock-bucket"] = new() { Nodes = 3, Focus = Step.LastWrite, Faults = [Fault.Crash, Fault.FullDisk] },
         ["data-types"] = new() { Nodes = 3, Focus = Step.OwnData },
         ["drops"] = new() { Focus = Step.Scratch, Faults = [Fault.Crash, Fault.CutOff] },
-        ["backups"] = new() { BacksUp = true, ChangesRing = true, ChangesN = true },
-        ["restores"] = new() { BacksUp = true, ChangesRing = true, ChangesN = true, Faults = [Fault.SlowDisk, Fault.Crash] },
+        ["backups"] = new() { BacksUp = true, Restores = true, ChangesRing = true, ChangesN = true },
+        ["restores"] =
+            new() { BacksUp = true, Restores = true, ChangesRing = true, ChangesN = true, Faults = [Fault.SlowDisk, Fault.Crash] },
         ["sessions"] = new() { HasSessions = true },
         ["grants"] = new() { Nodes = 4, HasTenant = true },
         ["journals"] = new() { HasJournals = true },
@@ -48,14 +52,16 @@ public sealed record Scenario
         ["pauses"] =
             new() { HasLastingFaults = true, Lasting = (Dead: 1, Full: 0), PausesSurvivors = true, Faults = [Fault.SlowDisk] },
         ["restarts"] = new() { RestartsNodes = true, Faults = [Fault.SlowDisk, Fault.ClockJump] },
-        ["linked"] = new() { IsLinked = true },
+        ["linked"] = new() { Sites = 2, Partitions = 8 },
         ["operators"] = new() { IsOperated = true },
         ["disasters"] = new() { HasDisasters = true },
-        ["everything"] = new() { IsEverything = true },
+        [SwarmName] = new() { IsSwarm = true },
         ["fleet"] = new()
         {
             IsFleet = true,
             Nodes = 30,
+            Partitions = 64,
+            Zones = 3,
             Reaps = true,
             Focus = Step.Delete,
             StallsRepair = false,
@@ -66,10 +72,16 @@ public sealed record Scenario
     public static IReadOnlyList<string> Names { get; } = [.. ByName.Keys];
 
     /// <summary>
-    /// The scenario of a seed when all are searched: each in turn. The turn shifts after every fourth round, so that no
-    /// scenario is tied to one message path (<see cref="SimWorld.HasFastPath"/>).
+    /// The scenario of a seed when all are searched: four seeds for the swarm, and then four for the others in turn. The
+    /// turn shifts after every fourth round, so that no scenario is tied to one message path (<see cref="SimWorld.HasFastPath"/>).
     /// </summary>
-    public static string NameFor(int seed) => Names[(seed + (seed / Names.Count / 4)) % Names.Count];
+    public static string NameFor(int seed)
+    {
+        if (seed / 4 % 2 == 0) return SwarmName;
+        string[] others = [.. Names.Where(name => name != SwarmName)];
+        var turn = (seed / 8 * 4) + (seed % 4);
+        return others[(turn + (turn / others.Length / 4)) % others.Length];
+    }
 
     public static Scenario Named(string name) => Find(name) ?? throw new ArgumentException($"no scenario is called {name}", nameof(name));
 
@@ -97,8 +109,17 @@ public sealed record Scenario
     /// <inheritdoc cref="ViewSplitter"/>
     public bool SplitsViews { get; init; }
 
-    /// <inheritdoc cref="Links.LinkedRun"/>
-    public bool IsLinked { get; init; }
+    /// <summary>What those operators draw from.</summary>
+    public IReadOnlyList<OperatorAction> RingActions { get; init; } = RingOperator.UsualActions;
+
+    /// <summary>The number of data centres; see <see cref="Links.LinkedSites"/>.</summary>
+    public int Sites { get; init; } = 1;
+
+    /// <summary>The buckets that stay in the first data centre.</summary>
+    public IReadOnlyList<string> LocalBuckets { get; init; } = [];
+
+    /// <summary>One data centre is destroyed or unlinked.</summary>
+    public bool LosesSite { get; init; }
 
     /// <inheritdoc cref="Links.OperatedRun"/>
     public bool IsOperated { get; init; }
@@ -136,8 +157,39 @@ public sealed record Scenario
     /// <inheritdoc cref="IndexUser"/>
     public bool HasIndex { get; init; }
 
-    /// <inheritdoc cref="Backups.BackupWorkload"/>
+    public bool HasItems { get; init; } = true;
+
+    public bool HasDataTypes { get; init; } = true;
+
+    public bool HasTtls { get; init; } = true;
+
+    /// <inheritdoc cref="Mirror"/>
+    public bool HasFeed { get; init; } = true;
+
+    /// <summary>dynamo.bucket.conflicts</summary>
+    public ConflictMode DefaultConflicts { get; init; }
+
+    public int Partitions { get; init; } = 16;
+
+    /// <inheritdoc cref="Shape.Zones"/>
+    public int Zones { get; init; }
+
+    public bool Drops { get; init; } = true;
+
+    /// <inheritdoc cref="Backups.BackupOperator"/>
     public bool BacksUp { get; init; }
+
+    /// <inheritdoc cref="Backups.BackupOperator.Prunes"/>
+    public bool Prunes { get; init; }
+
+    /// <inheritdoc cref="Backups.RestoreOperator"/>
+    public bool Restores { get; init; }
+
+    /// <inheritdoc cref="Backups.Rebuild"/>
+    public bool Rebuilds { get; init; }
+
+    /// <inheritdoc cref="Liveness.StopProbe"/>
+    public bool AsksCanStop { get; init; }
 
     /// <summary>The feed's consumer is away for about its retention, so clocks must keep to dynamo.clock.max-skew.</summary>
     public bool HasAbsentConsumer { get; init; }
@@ -154,7 +206,7 @@ public sealed record Scenario
     public QuorumRules? Quorum { get; init; }
 
     /// <summary>The smallest ring that operators leave: enough nodes for any R or W that the run may draw.</summary>
-    public int MinNodes => ChangesN || IsEverything ? 4 : ChangesRing ? Quorum?.W ?? 2 : 3;
+    public int MinNodes => IsSwarm ? Math.Min(Nodes, 3) : ChangesN ? 4 : ChangesRing && Sites == 1 ? Quorum?.W ?? 2 : 3;
 
     /// <summary>The nodes that stay dead and the disks that stay full; null: the seed draws them.</summary>
     public (int Dead, int Full)? Lasting { get; init; }
@@ -187,14 +239,19 @@ public sealed record Scenario
     /// <summary>All requests have PR = R and PW = W.</summary>
     public bool IsStrict { get; init; }
 
-    /// <summary>The seed draws the cluster, the quorums and the options above. Some faults aim at work in progress.</summary>
-    public bool IsEverything { get; init; }
+    /// <summary>A short run in the world that <see cref="SwarmDraw"/> draws. Some faults aim at work in progress.</summary>
+    public bool IsSwarm { get; init; }
+
+    /// <summary>A script has set the options, and the seed draws none of them.</summary>
+    public bool IsPinned { get; init; }
 
     /// <summary>Dots are reused only where one store often meets one key: few nodes, few keys, and a tail to lose.</summary>
     public bool IsCrowded => Storage == StorageMutation.ReusesStoreId;
 
     public Scenario Drawn(Random random) =>
-        IsEverything ? this with { Reaps = random.Next(3) == 0, ChangesRing = random.Next(2) == 0, ChangesN = random.Next(2) == 0 }
+        IsPinned ? this
+        : IsSwarm ? SwarmDraw.Of(this, random)
+        : Sites > 1 ? Links.LinkedSites.Draw(this, random)
         : HasAbsentConsumer ? this with { ChangesRing = random.Next(4) == 0, ChangesN = random.Next(4) == 0 }
         : HasIndex ? this with { Reaps = random.Next(2) == 0, ChangesRing = random.Next(3) == 0 }
         : HasLastingFaults && Lasting is null ? this with
@@ -217,14 +274,14 @@ public sealed record Scenario
         : this;
 
     /// <summary>An idle cluster takes most of a run's CPU time, so more workers cost little, unless their steps are large.</summary>
-    public int Workers => IsIndexDeclared ? 1 : HasJournals ? 2
+    public int Workers => IsSwarm ? 4 : Sites > 1 ? 5 : IsIndexDeclared ? 1 : HasJournals ? 2
         : HasTenant || HasIndex || Focus is Step.Export or Step.Race or Step.Batch ? 6 : 16;
 
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 
     /// <summary>The virtual time with faults and requests.</summary>
-    public TimeSpan Length => TimeSpan.FromSeconds(IsIndexDeclared ? 20 :
+    public TimeSpan Length => TimeSpan.FromSeconds(IsSwarm ? 12 : IsIndexDeclared ? 20 :
         KeepsNodesUp || HasLastingFaults ? 8 : IsFleet ? 15 : Reaps || ChangesRing ? 35 : RestartsNodes ? 50 : 25);
 
-    public TimeSpan MaxPause => TimeSpan.FromMilliseconds(Reaps || ChangesRing ? 1200 : 600);
+    public TimeSpan MaxPause => TimeSpan.FromMilliseconds(IsSwarm ? 300 : Reaps || ChangesRing ? 1200 : 600);
 }

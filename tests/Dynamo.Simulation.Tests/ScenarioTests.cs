@@ -13,12 +13,15 @@ public sealed class ScenarioTests(ITestOutputHelper output) : Judging(output)
     public void Every_promise_holds(string scenario) => AssertReached(scenario, run => run.Acked > 0);
 
     [Fact]
-    public void A_search_shares_its_seeds_evenly_and_each_scenario_meets_both_message_paths()
+    public void A_search_gives_half_of_its_seeds_to_the_swarm_and_each_scenario_meets_both_message_paths()
     {
-        var seeds = Enumerable.Range(5_000_001, 16 * Scenario.Names.Count).ToLookup(Scenario.NameFor);
+        string[] others = [.. Scenario.Names.Except([Scenario.SwarmName])];
+        var seeds = Enumerable.Range(5_000_001, 32 * others.Length).ToLookup(Scenario.NameFor);
 
-        Assert.All(Scenario.Names, name => Assert.InRange(seeds[name].Count(), 15, 17));
-        Assert.All(Scenario.Names, name => Assert.InRange(seeds[name].Count(seed => seed % 4 == 0), 2, 6));
+        Assert.Equal(16 * others.Length, seeds[Scenario.SwarmName].Count());
+        Assert.Equal(4 * others.Length, seeds[Scenario.SwarmName].Count(seed => seed % 4 == 0));
+        Assert.All(others, name => Assert.InRange(seeds[name].Count(), 15, 17));
+        Assert.All(others, name => Assert.InRange(seeds[name].Count(seed => seed % 4 == 0), 2, 6));
     }
 
     [Fact]

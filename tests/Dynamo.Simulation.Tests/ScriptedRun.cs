@@ -21,7 +21,7 @@ internal sealed class ScriptedRun : IDisposable
         Cluster = new(world, options with { Mutation = scenario.Storage, Shape = options.Shape with { Buckets = buckets } });
         Cluster.AwaitFounding();
         Cluster.MakeBuckets();
-        var history = new History(buckets, () => world.Now.TotalSeconds) { Nodes = Nodes.Length };
+        var history = new History(buckets, () => world.Now.TotalSeconds) { Nodes = Nodes.Length, Founders = options.Shape.Nodes };
         Workload = new(history, [Simulation.Endpoint(1, Cluster, scenario)], world.Delay);
         Stores = new(Cluster, history, reaps: false);
     }

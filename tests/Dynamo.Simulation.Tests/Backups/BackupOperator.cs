@@ -9,6 +9,8 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
+using Dynamo.Protocol;
+using Dynamo.Simulation.Tests.Swarm;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -17,23 +19,49 @@ namespace Dynamo.Simulation.Tests.Backups;
 /// <summary>An administrator who makes one backup after another, through any node, and checks each against the history.</summary>
 internal sealed class BackupOperator(SimCluster cluster, Workload workload, Random random)
 {
+    private const int Keep = 2;
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(700);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
     private readonly DynamoAdmin _admin = cluster.Admin(BackupMutations.BackupProcess);
-    private readonly MemoryTarget _target = new();
-    private readonly List<Made> _made = [];
+    private readonly string _process = cluster.NameOf(BackupMutations.BackupProcess);
+    private readonly List<MadeBackup> _made = [];
+    private readonly List<string> _pruned = [];
+
+    /// <summary>Each backup during the faults is followed by the removal of all but the newest two.</summary>
+    public bool Prunes { get; init; }
+
+    public MemoryTarget Target { get; } = new();
+
+    /// <summary>The complete backups that the target should still have, oldest first.</summary>
+    public IEnumerable<MadeBackup> Restorable => _made.Where(made => !made.Manifest.MayLackWrites && !_pruned.Contains(made.Name));
 
     public async Task RunAsync()
     {
         while (!workload.IsOver)
         {
             await cluster.World.Delay(TimeSpan.FromMilliseconds(random.Next(300, 3000)));
-            // Hints and the other replicas must stand in for a node that serves, but that the command cannot reach.
-            var unreachable = random.Next(2) == 0 ? random.GetItems([.. cluster.Members], 1)[0] : null;
-            if (unreachable is not null) cluster.World.Network.Cut(BackupMutations.BackupProcess, unreachable.Id.Name);
-            await TryBackUpAsync(cluster.Members.Where(node => node != unreachable));
-            if (unreachable is not null) cluster.World.Network.Heal(BackupMutations.BackupProcess, unreachable.Id.Name);
+            var node = random.GetItems([.. cluster.Members], 1)[0];
+            var failure = await (random.Next(2) == 0 ? TryBackUpWithoutAsync(node) : TryBackUpWithLagAsync(node));
+            if (failure is null && Prunes) await PruneAsync();
+        }
+    }
+
+    /// <summary>The command's requests reach one node late, so that node takes its snapshot after the others.</summary>
+    /// <inheritdoc cref="TryBackUpAsync" path="/returns"/>
+    public async Task<string?> TryBackUpWithLagAsync(SimNode late)
+    {
+        var (world, link) = (cluster.World, (_process, late.Id.Name));
+        world.Network.Lags[link] = 0.9 * Timeout * Math.Sqrt(random.NextDouble());
+        world.Arrived += EndLag;
+        var failure = await TryBackUpAsync(cluster.Members);
+        world.Arrived -= EndLag;
+        world.Network.Lags.Remove(link);
+        return failure;
+
+        void EndLag(SimProcess at, object message)
+        {
+            if (at == late.Process && message is TakeSnapshot) world.Network.Lags.Remove(link);
         }
     }
 
@@ -65,17 +93,55 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
         foreach (var key in history.Keys.Where(key => key.Kind != KeyKind.Flag))
         {
             var model = new KeyModel(key, [.. byKey[key], .. byKey[new Key(key.Bucket, "")]], buckets[key.Bucket], history.ClockError);
-            foreach (var (name, start, end, records, _) in _made.Where(made => !made.Doubts(key.Stored)))
+            foreach (var (i, made) in _made.Index().Where(backup => !backup.Item.Doubts(key.Stored)))
             {
-                var read = new Operation(Verb.Get, key) { IsFinal = true, Ending = Ending.Ok, Start = start, End = end };
-                var found = new Outcome.Found(records.GetValueOrDefault(key.Stored, VersionSet.Empty), 1);
+                var read = new Operation(Verb.Get, key)
+                {
+                    IsFinal = true,
+                    Ending = Ending.Ok,
+                    Start = made.Start,
+                    End = made.End,
+                    Site = workload.Site,
+                };
+                var found = new Outcome.Found(made.Records.GetValueOrDefault(key.Stored, VersionSet.Empty), 1);
                 // At time 0 no value has expired.
                 Values.Show(read, found.Values(0), found.Data(0).Select(DynamoData.Of));
                 history.Tally.Judges(Rule.BackupHolds, model.LastOwed(read) is not null);
-                foreach (var write in model.Missing(read, read.Shown).Take(1))
-                    yield return new(Rule.BackupHolds, $"backup {name}, as {read}: misses {write}");
+                if (model.Missing(read, read.Shown).FirstOrDefault(write =>
+                    write.Site == read.Site || read.Site!.PromiseOf(write, read.Start) is not null) is not { } missed) continue;
+                var text = $"backup {i + 1} without [{string.Join(' ', made.Manifest.Missing)}], as {read}: misses {missed}";
+                yield return new(Rule.BackupHolds, text) { Bucket = key.Bucket, Times = [(made.Start, made.End)] };
             }
         }
+    }
+
+    /// <summary>Pruning has spared the newest backups, and damaged none that is left.</summary>
+    public IEnumerable<Violation> CheckPruning()
+    {
+        if (!workload.History.Tally.Judges(Rule.BackupHolds, _pruned.Count > 0)) yield break;
+        if (_made.Where(made => !made.Manifest.MayLackWrites).TakeLast(Keep).Except(Restorable).Any())
+            yield return new(Rule.BackupHolds, $"pruning has removed one of the newest {Keep} backups");
+        foreach (var made in Restorable)
+        {
+            foreach (var (_, reason) in cluster.Run(new BackupCatalog(Target).CheckAsync(made.Manifest, null, default), Limit))
+                yield return new(Rule.BackupHolds, $"pruning has damaged a backup: {reason}");
+        }
+    }
+
+    // Hints and the other replicas must stand in for a node that serves, but that the command cannot reach.
+    private async Task<string?> TryBackUpWithoutAsync(SimNode unreachable)
+    {
+        cluster.World.Network.Cut(_process, unreachable.Id.Name);
+        var failure = await TryBackUpAsync(cluster.Members.Where(node => node != unreachable));
+        cluster.World.Network.Heal(_process, unreachable.Id.Name);
+        return failure;
+    }
+
+    private async Task PruneAsync()
+    {
+        var removal = await new OldBackups(Target, default).RemoveAsync(cluster.Name, Keep, spared: _made[^1].Name);
+        _pruned.AddRange(removal!.Backups);
+        if (_pruned.Count > 0) cluster.World.Actions.Add(OperatorAction.Prune);
     }
 
     private bool IsDeparting(SimNode node) =>
@@ -88,30 +154,35 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
         var (start, contact) = (workload.History.Now, alive[random.Next(alive.Length)].Address);
         try
         {
-            var report = await new ClusterBackup(_admin, contact, _target, Timeout, isPartial: false, null, default).RunAsync();
-            await KeepAsync(report.Backup, start);
+            var report = await new ClusterBackup(_admin, contact, Target, Timeout, isPartial: false, null, default).RunAsync();
+            await KeepAsync(report.Name, start);
+            cluster.World.Actions.Add(OperatorAction.Backup);
             return null;
         }
         catch (Exception e) when (e is BackupException or DynamoException)
         {
-            cluster.World.Note($"backup: {e.Message}");
-            if (e is BackupException { StoredBackup: { } name })
-                await KeepAsync(await new BackupCatalog(_target).ReadAsync(name, default), start);
+            // A backup's name has the real time in it, which must not reach the log.
+            var stored = (e as BackupException)?.StoredBackup;
+            cluster.World.Note($"backup: {(stored is null ? e.Message : e.Message.Replace(stored, "NAME", StringComparison.Ordinal))}");
+            if (stored is not null) await KeepAsync(stored, start);
             return e.Message;
         }
     }
 
-    private async Task KeepAsync(Manifest backup, double start)
+    private async Task KeepAsync(string name, double start)
     {
+        var backup = await new BackupCatalog(Target).ReadAsync(name, default);
         var records = new Dictionary<StorageKey, VersionSet>();
-        await foreach (var (key, set) in new BackupRecords(_target, backup, new RestoreOptions()).ReadAsync(_ => { }, default))
+        await foreach (var (key, set) in new BackupRecords(Target, backup, new RestoreOptions()).ReadAsync(_ => { }, default))
             records[key] = records.GetValueOrDefault(key, VersionSet.Empty).Merge(set);
-        var ring = HashRing.Founding([new NodeId("any")], backup.Partitions, replicas: 1);
-        _made.Add(new($"{_made.Count + 1} without [{string.Join(' ', backup.Missing)}]", start, workload.History.Now, records,
-            key => backup.Doubts.Any(doubt => doubt.Partitions.Contains(ring.PartitionOf(key.Token)))));
-        cluster.World.Note($"backup {_made[^1].Name}");
+        _made.Add(new(name, backup, start, workload.History.Now, records));
+        cluster.World.Note($"backup {_made.Count} without [{string.Join(' ', backup.Missing)}]");
     }
+}
 
-    private sealed record Made(
-        string Name, double Start, double End, Dictionary<StorageKey, VersionSet> Records, Func<StorageKey, bool> Doubts);
+/// <summary>A backup that a <see cref="BackupOperator"/> has stored, with the times of its command.</summary>
+internal sealed record MadeBackup(string Name, Manifest Manifest, double Start, double End, Dictionary<StorageKey, VersionSet> Records)
+{
+    public bool Doubts(StorageKey key) =>
+        Manifest.Doubts.Any(doubt => doubt.Partitions.Contains(key.Token.PartitionOf(Manifest.Partitions)));
 }

@@ -8,6 +8,7 @@ using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
+using Dynamo.Simulation.Tests.Swarm;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -22,6 +23,7 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
     private const int KeysPerBackup = 16;
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(400);
     private readonly DynamoAdmin _admin = cluster.Admin(BackupMutations.RestoreProcess);
+    private readonly string _process = cluster.NameOf(BackupMutations.RestoreProcess);
     private readonly List<Operation> _restored = [];
     // The last write of each key that the next undelete has in its backup.
     private readonly List<Operation> _replaced = [];
@@ -33,9 +35,10 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
         {
             await ReplaceAsync(keys: 4);
             await cluster.World.Delay(TimeSpan.FromMilliseconds(random.Next(100, 1000)));
-            if (cluster.Members.Where(node => node.Process.IsAlive).ToArray() is not [_, _, ..] alive) continue;
+            if (cluster.Members.Where(node => node.Process.IsAlive).ToArray() is not [_, ..] alive) continue;
             random.Shuffle(alive);
-            await ReadAsync(await RestoreAsync(alive[0], random.Next(4) > 0 ? alive[1] : null, undeletes: random.Next(2) == 0));
+            await ReadAsync(await RestoreAsync(
+                alive[0], random.Next(4) > 0 ? alive.ElementAtOrDefault(1) : null, undeletes: random.Next(2) == 0));
         }
     }
 
@@ -79,13 +82,13 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
         Operation[] puts =
         [
             .. Enumerable.Range(0, KeysPerBackup).Select(_ => workload.FreshKey(Workload.Plain)).Concat(replaced.Keys)
-                .Select(key => history.Begin(new Operation(Verb.Put, key))),
+                .Select(key => history.Begin(new Operation(Verb.Put, key) { Site = workload.Site })),
         ];
         _restored.AddRange(puts);
         using var target = new MemoryTarget();
         var name = await WriteBackupAsync(
-            target, cluster.Shape.Default, puts.Select(put => (put.Key.Stored, Encoding.UTF8.GetBytes(Values.Of(put)))));
-        if (unreachable is not null) network.Cut(BackupMutations.RestoreProcess, unreachable.Id.Name);
+            target, cluster.Shape.Buckets[Workload.Plain], puts.Select(put => (put.Key.Stored, Encoding.UTF8.GetBytes(Values.Of(put)))));
+        if (unreachable is not null) network.Cut(_process, unreachable.Id.Name);
         // A part is read once to check it, and once to restore it.
         var (opens, isSlow) = (0, random.Next(3) > 0);
         target.OnOpen = folder => folder == TargetLayout.Parts && ++opens == 2 && isSlow ? UntilAMoveAsync() : Task.CompletedTask;
@@ -96,18 +99,19 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
                 .RunAsync(name, options);
             // The restore used the W of some moment in its course.
             var bucket = new BucketModel(history, Workload.Plain);
-            var w = bucket.Quorums(null, puts[0].Start, history.Now).Min(rules => rules.W);
+            var w = bucket.Quorums(workload.Site, puts[0].Start, history.Now).Min(rules => rules.W);
             foreach (var put in puts.Where(put =>
                 !replaced.TryGetValue(put.Key, out var last) || (last.IsDelete && bucket.MustSee(ReadOf(put), last))))
                 (put.Ending, put.Primaries, put.Quorum) = (Ending.Ok, w, quorum with { W = w, PW = w });
             cluster.World.Note("restored");
+            cluster.World.Actions.Add(OperatorAction.Restore);
         }
         catch (Exception e) when (e is BackupException or DynamoException)
         {
             foreach (var put in puts) put.Error = e.Message;
             cluster.World.Note($"restore: {e.Message}");
         }
-        if (unreachable is not null) network.Heal(BackupMutations.RestoreProcess, unreachable.Id.Name);
+        if (unreachable is not null) network.Heal(_process, unreachable.Id.Name);
         foreach (var put in puts) history.End(put);
         _undeletes.AddRange(puts.Where(put => replaced.GetValueOrDefault(put.Key) is { IsDelete: false })
             .Select(put => (replaced[put.Key], ReadOf(put), put)));
@@ -118,9 +122,15 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
     private Operation ReadOf(Operation restore)
     {
         var (history, nodes) = (workload.History, cluster.State.Ring.To.Nodes.Count);
-        var quorums = new BucketModel(history, Workload.Plain).Quorums(null, restore.Start, history.Now).ToArray();
+        var quorums = new BucketModel(history, Workload.Plain).Quorums(workload.Site, restore.Start, history.Now).ToArray();
         var r = quorums.Min(quorum => Math.Min(quorum.N, nodes) - quorum.W + 1);
-        return new(Verb.Get, restore.Key) { Start = restore.Start, End = history.Now, Quorum = quorums[0] with { R = r, PR = r } };
+        return new(Verb.Get, restore.Key)
+        {
+            Start = restore.Start,
+            End = history.Now,
+            Quorum = quorums[0] with { R = r, PR = r },
+            Site = workload.Site,
+        };
     }
 
     // A slow download, within which the ring changes.

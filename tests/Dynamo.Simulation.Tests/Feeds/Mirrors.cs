@@ -1,6 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Versioning;
+using Dynamo.Simulation.Tests.Swarm;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -11,6 +12,24 @@ internal static class Mirrors
 {
     // Seconds from the read behind an event to its delivery.
     private const double MaxEventAge = 10;
+
+    public static Application ApplicationOf(Mirror mirror)
+    {
+        IReadOnlyList<Violation>? atEnd = null;
+        List<Violation> afterRestores = [];
+        return new(
+            Feature.Feed, mirror.RunAsync, async () => atEnd = await mirror.CheckAsync(),
+            () => (atEnd ?? mirror.Copy.Violations).Concat(afterRestores))
+        {
+            CheckRestoredAsync = async (restored, backup) =>
+            {
+                var world = restored.World;
+                var history = new History(backup.Buckets, () => world.Now.TotalSeconds) { Tally = world.Tally };
+                var fresh = Of(restored, new Workload(history, [], world.Delay), Scenario.Usual, () => false, mirror.Copy.Bucket);
+                afterRestores.AddRange(await fresh.CheckAsync());
+            },
+        };
+    }
 
     /// <param name="bucket">Null: the scenario's focus or the seed chooses one of the workload's.</param>
     public static Mirror Of(

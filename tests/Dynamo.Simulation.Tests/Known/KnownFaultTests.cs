@@ -6,15 +6,21 @@ namespace Dynamo.Simulation.Tests.Known;
 /// <summary>Each known fault is an expected failure, which fails once its script passes.</summary>
 public sealed class KnownFaultTests(ITestOutputHelper output)
 {
-    [Fact]
-    public void Each_known_fault_still_shows_and_matches_its_signature() => Assert.All(KnownFaults.All, fault =>
+    // A theory needs a row, also once the list is empty.
+    public static TheoryData<string> Names => [.. KnownFaults.All.Select(fault => fault.Name).DefaultIfEmpty("")];
+
+    [Theory]
+    [MemberData(nameof(Names))]
+    public void A_known_fault_still_shows_and_matches_its_signature(string name)
     {
+        if (KnownFaults.All.SingleOrDefault(known => known.Name == name) is not { } fault) return;
+
         var run = OwnThread.Run(fault.Script);
 
         Assert.True(run.Faults.Count == 0, $"the signature of {fault.Name} misses: {string.Join('\n', run.Faults)}");
         Assert.True(run.Known.ContainsKey(fault.Name), $"{fault.Name} is fixed: move its script to {nameof(Fixed)}");
-        output.WriteLine($"{fault.Name}: {run.Known[fault.Name]}");
-    });
+        output.WriteLine(run.Known[fault.Name]);
+    }
 
     [Fact]
     public void No_fixed_fault_returns() => Assert.All(Fixed, script =>

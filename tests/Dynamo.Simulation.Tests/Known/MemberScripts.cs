@@ -1,3 +1,6 @@
+using Dynamo.Core.Membership;
+using Dynamo.Simulation.Tests.Backups;
+using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -42,5 +45,46 @@ internal static class MemberScripts
         world.RunFor(TimeSpan.FromSeconds(15));
         var history = new History(cluster.Shape.Buckets, () => world.Now.TotalSeconds);
         return Simulation.Summary(world, history, new Convergence(cluster, history, reaps: false).ReportedLosses());
+    }
+
+    /// <summary>The only node with the data crashes, and the new nodes are asked for its keys.</summary>
+    public static SimulationRun ReadWhileOneNodeGrows() => WhileOneNodeGrows(run =>
+    {
+        run.Kill(run.Nodes[0]);
+        foreach (var key in run.Workload.History.Keys.ToArray())
+            run.Await(run.Workload.SendAsync(run.Workload.Endpoints[0], isStrict: true, new Operation(Verb.Get, key)));
+        run.Send(new Operation(Verb.List, new Key(Workload.Plain, "")) { SpansBuckets = true });
+        return run.Check();
+    });
+
+    /// <summary>The only node with the data asks whether it may stop, and crashes.</summary>
+    public static SimulationRun BackUpWhileOneNodeGrows() => WhileOneNodeGrows(run =>
+    {
+        var probe = new StopProbe(run.Cluster, run.Workload, new Random(1));
+        run.Cluster.Finish(probe.AskAsync(run.Nodes[0]));
+        run.Kill(run.Nodes[0]);
+        var backups = new BackupOperator(run.Cluster, run.Workload, new Random(1));
+        run.Await(backups.TryBackUpAsync(run.Nodes));
+        return probe.Violations.Concat(backups.CheckContents());
+    });
+
+    // With N = 3, two nodes join in one plan. The move stalls once the first partitions have moved.
+    private static SimulationRun WhileOneNodeGrows(Func<ScriptedRun, IEnumerable<Violation>> act)
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 1, Spares: 2));
+        var (world, workload) = (run.Cluster.World, run.Workload);
+        world.Arrived += new RingWatcher(run.Cluster, workload.History).Saw;
+        var quorum = workload.Quorums[Workload.Plain];
+        workload.Quorums[Workload.Plain] = quorum with { R = 1, W = 1 };
+        for (var i = 0; i < 48; i++)
+            Assert.True(run.Send(new Operation(Verb.Put, workload.FreshKey(Workload.Plain)) { Padding = 8000 })[0].IsOk);
+        workload.Quorums[Workload.Plain] = quorum;
+        run.Start(run.Nodes[1..]);
+        run.Commit(run.Nodes[0], ChangeKind.Join, run.Nodes[1..]);
+        Assert.True(world.RunUntil(() => run.Cluster.State.Ring.Serving.Nodes.Count > 1, TimeSpan.FromMinutes(1)));
+        world.StallsRepair = true;
+        run.Pass(2);
+        Assert.False(run.Cluster.State.Ring.IsSettled, "the script no longer reaches its case");
+        return run.Summary(act(run));
     }
 }

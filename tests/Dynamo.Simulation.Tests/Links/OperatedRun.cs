@@ -7,7 +7,7 @@ namespace Dynamo.Simulation.Tests.Links;
 
 /// <summary>
 /// One run in which operators use every command of linked sites, under faults of nodes and of the WAN. The oracle reads the
-/// stores. <see cref="LinkedRun"/> has the full workload.
+/// stores. <see cref="ClusterRun"/> has the full workload.
 /// </summary>
 internal sealed class OperatedRun
 {

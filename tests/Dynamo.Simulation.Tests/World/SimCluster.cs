@@ -33,6 +33,9 @@ public sealed record SimOptions(int Nodes = 5, int Spares = 0, int Partitions = 
     /// <summary>The data centre, which names the cluster and prefixes its processes; empty: the only cluster.</summary>
     public string Site { get; init; } = "";
 
+    /// <summary>Null: that of the data centre.</summary>
+    public string? ClusterName { get; init; }
+
     /// <summary>The memory engine: a store ends with its process.</summary>
     public bool IsVolatile { get; init; }
 
@@ -76,6 +79,12 @@ public sealed class SimCluster : IDisposable
     public bool IsVolatile => _options.IsVolatile;
 
     public IReadOnlyList<SimNode> Nodes => _nodes;
+
+    /// <summary>dynamo.cluster.name</summary>
+    public string Name => _options.ClusterName ?? (_options.Site == "" ? "sim" : _options.Site);
+
+    /// <summary>The ring changes that have added nodes, as a <see cref="RingWatcher"/> has seen them.</summary>
+    public List<RingGrowth> Growths { get; } = [];
 
     /// <summary>The merged cluster state of all running nodes.</summary>
     public ClusterState State
@@ -264,13 +273,14 @@ public sealed class SimCluster : IDisposable
         dynamo {
           node { name = {{node.Id}}, zone = "{{ZoneOf(node)}}", weight = {{1 + (_nodes.IndexOf(node) % Shape.MaxWeight)}} }
           cluster {
-            name = {{(_options.Site == "" ? "sim" : _options.Site)}}
+            name = {{Name}}
             secret = "no secret: sim"
             founders = [{{string.Join(", ", _nodes.Take(Shape.Nodes).Select(n => $"\"{n.Id}\""))}}]
             seeds = [{{string.Join(", ", _nodes.Select(n => $"\"{n.Id}:{n.Process.Port}\""))}}]
           }
           ring.partitions = {{Shape.Partitions}}
           bucket { n = {{Shape.Default.Quorum.N}}, r = {{Shape.Default.Quorum.R}}, w = {{Shape.Default.Quorum.W}} }
+          bucket.conflicts = {{(Shape.Default.Conflicts == ConflictMode.LastWriteWins ? "last-write-wins" : "siblings")}}
           request.coordinators = {{(_nodes.IndexOf(node) % 4 == 1 ? 4 : 1)}}
           gossip.watchers = {{_watchers}}
           links { interval = 400ms, timeout = 3s, compare-interval = 8s }

@@ -37,7 +37,7 @@ internal sealed class SimHandle : AssociationHandle, IDirectConnection
         Process = from.Process;
         _world = from.Process.World;
         // The simulation has no TLS: a process of this name stands for the holder of a client's certificate.
-        Gate = remote.Host != Tenant.Name ? null
+        Gate = !remote.Host.EndsWith(Tenant.Name, StringComparison.Ordinal) ? null
             : new(from.System, new(Tenant.Issuer, Tenant.Name, IsAdmin: false), refusal => Send(refusal, TimeSpan.Zero));
         ReadHandlerSource = new TaskCompletionSource<IHandleEventListener>();
     }
@@ -131,7 +131,7 @@ internal sealed class SimHandle : AssociationHandle, IDirectConnection
 
     private void Send(ByteString? frame, TimeSpan stall)
     {
-        var arrival = _world.Now + _world.Network.Delay() + stall
+        var arrival = _world.Now + _world.Network.Delay() + stall + _world.Network.LagOf(Process, _peer.Process)
             + _world.Network.Wan.Carry(Process, _peer.Process, frame?.Length ?? 0);
         _lastArrival = arrival > _lastArrival ? arrival : _lastArrival;
         var begin = _lastArrival;

@@ -25,6 +25,9 @@ public sealed class SimNetwork(SimWorld world)
 
     public IEnumerable<SimProcess> Processes => _processes.Values;
 
+    /// <summary>The extra delay of all frames from one process to another.</summary>
+    public Dictionary<(string From, string To), TimeSpan> Lags { get; } = [];
+
     public SimWan Wan { get; } = new(world);
 
     internal Random Random { get; } = world.Stream("network");
@@ -50,6 +53,8 @@ public sealed class SimNetwork(SimWorld world)
 
     internal bool IsCut(SimProcess a, SimProcess b) =>
         (_cuts.Count > 0 && _cuts.Contains((a.Name, b.Name))) || Wan.IsCut(a, b);
+
+    internal TimeSpan LagOf(SimProcess from, SimProcess to) => Lags.Count == 0 ? default : Lags.GetValueOrDefault((from.Name, to.Name));
 
     internal void Listen(SimTransport transport) => _listeners[transport.Address] = transport;
 

@@ -56,6 +56,9 @@ public sealed class SimWorld
 
     public Tally Tally { get; } = new();
 
+    /// <summary>The actions that have succeeded.</summary>
+    public HashSet<Swarm.OperatorAction> Actions { get; } = [];
+
     /// <inheritdoc cref="CrashWatcher"/>
     public List<string> Crashes { get; } = [];
 

@@ -1,0 +1,20 @@
+namespace Dynamo.Simulation.Tests.Swarm;
+
+/// <summary>What a run's world has: a feature of the product, or a kind of topology.</summary>
+public enum Feature
+{
+    Items,
+    DataTypes,
+    Ttl,
+    Feed,
+    FunctionIndex,
+    DeclaredIndex,
+    Grants,
+    Journal,
+    OneFounder,
+    Zones,
+    LinkedSites,
+
+    /// <summary>As the default conflict mode.</summary>
+    LastWriteWins,
+}
