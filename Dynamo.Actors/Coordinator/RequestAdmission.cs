@@ -2,6 +2,7 @@ using Akka.Actor;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Requests;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
@@ -189,6 +190,8 @@ internal sealed class RequestAdmission
         IsDraining ? "is being drained"
         : _context.View.Ring.IsNone ? "has no ring yet"
         : _context.View.IsInDoubt ? "may have been removed and is confirming its membership"
+        : request is PutRequest && Completeness.MayLackBucketOptions(_context.View.State)
+            ? "has not met a majority of the founders, and may not know the bucket's options"
         : Standstill.MayBeStale(_context.Now) && SetsExpiry(request) ? "was paused, and cannot tell the age of the update"
         // The client has seen the higher level at another node.
         : _context.View.Level < FeatureLevel.V070 && request.Key.IsItem

@@ -75,7 +75,7 @@ internal sealed class Link
     private Saved Current => new(
         _saved.Pair, Shipper.Cursor.Confirmed, Heartbeat.Received?.WallMs ?? _saved.ReceivedMs, Sent?.WallMs ?? SavedSentMs);
 
-    public LinkProgress Progress()
+    public LinkProgress Progress(bool withProofs = false)
     {
         // Before any report, so that no journal carries a lost point forward.
         if (Channel.Life.RolledBackAt is { } at && _rolledBackAt != at) Shipper.Cursor.Disown((_rolledBackAt = at).Value);
@@ -90,6 +90,8 @@ internal sealed class Link
             JournalFrom = Shipper.Cursor.From,
             ShippedTo = Shipper.Cursor.ShippedTo,
             Proof = _comparer.Proof,
+            ProvenAt = withProofs ? Recovery.Pending(notBefore: Channel.Life.RolledBackAt) : [],
+            Gathered = withProofs ? Recovery.Gathered : null,
             NeedsProofAfter = Recovery.NeedsProofAfter,
             Sent = Sent,
             Received = Heartbeat.Received,

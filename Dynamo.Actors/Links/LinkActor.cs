@@ -70,6 +70,7 @@ internal sealed class LinkActor : BackgroundJob
             case ViewChanged changed: OnView(changed); break;
             case LinkReportRequest asked: Sender.Tell(Report(asked.WantsState)); break;
             case SiteReportRequest: Sender.Tell(new SiteReport(Report(withState: true))); break;
+            case ProofsRequest: Sender.Tell(new ProofsReport(Report(withState: false, withProofs: true))); break;
             case ProofQuery query: Respond(() => Task.FromResult(ReportForProof(query))); break;
             case SavedLinksRequest:
                 Respond(() => Task.FromResult<IWireMessage>(Report(withState: false) with { State = SavedOrders.Read(_node) }));
@@ -177,9 +178,9 @@ internal sealed class LinkActor : BackgroundJob
         }
     }
 
-    private LinkReport Report(bool withState) => new(
+    private LinkReport Report(bool withState, bool withProofs = false) => new(
         _node.View.Self, Now, HasHints: _node.Engine.Figures.Hints > 0 || _node.Engine.Failure is not null,
-        withState ? _node.Links : LinkState.Empty, [.. _links.Values.Select(link => link.Progress())])
+        withState ? _node.Links : LinkState.Empty, [.. _links.Values.Select(link => link.Progress(withProofs))])
     { Site = _node.View.State.Site };
 
     private IWireMessage ReportForProof(ProofQuery query) =>

@@ -17,6 +17,7 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
         node.Settings.Links.Interval, node.Settings.Links.Timeout, node.Settings.Links.CompareInterval, node.Now);
 
     private Gathering? _gathering;
+    private OwnerSyncs? _syncs;
     private TimeSpan? _due;
     private int _passes;
 
@@ -56,7 +57,18 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
         var own = Partitions.Where(partition => node.Owners.Owners(partition)[0] == node.View.Self);
         if (!isSettled || _due is null || recovery.Point?.At >= _due || !_schedule.Unproven(own).Any())
             _due = isSettled && isAnyDown ? node.Now : recovery.NeedsProofAfter;
+        if (isAnyDown) UseGatheringOfPeer();
         _schedule.Tick(node.Now, _due, Partitions, canProve: isSettled || !isAnyDown);
+    }
+
+    // Only this node can prove its partitions. It may fail again before a gathering of its own ends, and a proof that has
+    // waited long for an owner would set an old point.
+    private void UseGatheringOfPeer()
+    {
+        if (recovery.Gathered is not var (start, layout) || layout != Layout || recovery.Point?.At >= start) return;
+        if (Proof?.Start + node.Settings.Links.Timeout >= start) return;
+        _gathering = new Gathering(start, layout, excused: null, members: []);
+        _due = start - node.Settings.Links.Interval;
     }
 
     /// <summary>Lets the journals catch up first, so that no write crosses twice.</summary>
@@ -87,7 +99,9 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
             ];
             var isSharing = mayShare && node.Now - began < node.Settings.Links.CompareInterval
                 && gathering.MayAdvance(Layout, reports.Select(report => report.Of.Node));
-            if (shipping.Length == 0 && !isSharing) return !gathering.Awaited.Any();
+            if (shipping.Length > 0 || isSharing) continue;
+            if (gathering.Finished is { } finished) recovery.Note(finished);
+            return !gathering.Awaited.Any();
         }
         return false;
     }
@@ -106,8 +120,8 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
                 try
                 {
                     var push = new PartitionPush(node, channel, partition, budget);
-                    await (isProof ? push.ProveAsync(mayHaveStrays: Layout == 0 || Layout != _gathering?.Layout) : push.RunAsync());
-                    if (isProof) _schedule.Proved(partition);
+                    if (!isProof) await push.RunAsync();
+                    else if (!await ProveAsync(push, partition)) failure = $"an owner of a partition in {node.Name} is down";
                 }
                 catch (Exception e) when (LinkNode.IsTransient(e))
                 {
@@ -117,5 +131,17 @@ internal sealed class LinkComparer(LinkNode node, LinkChannel channel, RecoveryT
         }));
         Failure = failure ?? (open.Count > 0 ? $"the link to {channel.Peer} is down" : null);
         return Failure is null ? PassResult.Done : budget.HasRefusals ? PassResult.Refused : PassResult.Failed;
+    }
+
+    /// <returns>False: the partition is proven only from an earlier start.</returns>
+    private async Task<bool> ProveAsync(PartitionPush push, int partition)
+    {
+        var start = Proof!.Value.Start;
+        if (Layout == 0 || Layout != _gathering?.Layout) _syncs = null;
+        else if (_syncs?.Layout != Layout || _syncs.Store != node.Engine.Store) _syncs = new(Layout, node.Engine.Store);
+        var reached = await push.ProveAsync(start, recovery.ProvenAt(partition), _syncs);
+        recovery.Note(partition, reached);
+        if (reached >= start) _schedule.Proved(partition);
+        return reached >= start;
     }
 }

@@ -195,7 +195,7 @@ internal sealed class LinkNode(
         {
             var sentAt = Now;
             var response = await AskAsync<IWireMessage>(LinksOf(member), request);
-            var report = (response as SiteReport)?.Report ?? Expect<LinkReport>(response);
+            var report = (response as SiteReport)?.Report ?? (response as ProofsReport)?.Report ?? Expect<LinkReport>(response);
             return report.Node == member ? Tuple.Create(report, ClockShift.Of(sentAt, report.Now, Now))
                 : throw new LinkException($"{report.Node} has the address of {member}");
         });

@@ -95,6 +95,14 @@ internal sealed class LinkOrders(LinkNode node, IReadOnlyDictionary<string, Link
     /// <summary>Makes recovery points wait for proofs that start after this call.</summary>
     public async Task DemandProofAsync(string peer)
     {
+        // Only the journals of ring members count towards a recovery point.
+        if (links.Count > 0 && !node.Members.Contains(node.View.Self))
+        {
+            if (node.Members.Where(node.View.IsHealthy).ToArray() is not [var member, ..])
+                throw new LinkException($"node {node.View.Self} has not joined, and reaches no member of {node.Name}");
+            await node.AskAsync<LinkReport>(node.LinksOf(member), new ProofOrder(peer));
+            return;
+        }
         foreach (var link in links.Values.Where(link => peer == "" || link.Peer == peer)) link.Shipper.Cursor.Disown(node.Now);
         if (peer == "") return;
         await (links.GetValueOrDefault(peer) ?? throw new LinkException($"the link to {peer} has changed"))

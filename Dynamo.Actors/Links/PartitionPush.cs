@@ -19,28 +19,39 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
     private int _refused;
 
     /// <summary>Also shows that a write quorum of the peer has all that any replica here had at the start.</summary>
-    /// <param name="mayHaveStrays">False: every member has reported that it holds no partition of others.</param>
-    public async Task ProveAsync(bool mayHaveStrays)
+    /// <param name="start">Of the proof.</param>
+    /// <param name="proven">The start of the partition's latest proof.</param>
+    /// <param name="syncs">Null: not every member has reported that it holds no partition of others.</param>
+    /// <returns>The start, or that of an earlier proof if an owner has been down since that one.</returns>
+    public async Task<TimeSpan> ProveAsync(TimeSpan start, TimeSpan? proven, OwnerSyncs? syncs)
     {
         var (state, owners, store) = (node.View.State, node.Owners.Owners(partition), node.Engine.Store);
         var (first, last) = node.View.Ring.Tokens(partition);
         var excused = CleanStops.Excused(node.Owners);
         var needed = owners.RemoveAll(owner => state.IsGone(owner) || owner == excused);
         node.DemandComplete(partition, store);
-        if (needed.RemoveAll(node.View.IsHealthy) is [var down, ..]) throw new LinkException($"node {down} of {node.Name} is down");
+        var down = needed.RemoveAll(node.View.IsHealthy);
+        if (!down.IsEmpty && (syncs is null || needed[0] != node.View.Self)) throw new LinkException(WhyDown(down[0]));
         var others = node.Members.Except(owners).Except(node.Owners.ReceiversOf(partition));
-        foreach (var former in others.Where(member => mayHaveStrays && member != excused).ToArray())
+        foreach (var former in others.Where(member => syncs is null && member != excused).ToArray())
         {
             var held = await node.AskAsync<ScanPage>(
                 node.ActorOf(former, NodePaths.Replica), new ScanRequest(first, last, null, 1 | ScanRequest.WithItems));
             if (!held.Keys.IsEmpty) throw new LinkException($"node {former} has not finished its handoff");
         }
-        await node.ReconcileAsync(partition, needed);
+        foreach (var owner in needed.Except(down).Where(owner => !(syncs?.CompleteBefore(partition, owner) >= start)))
+        {
+            await node.ReconcileAsync(partition, [owner]);
+            syncs?.Synced(partition, owner, start);
+        }
+        var reached = down.IsEmpty ? start : syncs?.CompleteBefore(partition, needed);
+        if (reached is null || (reached < start && reached <= proven)) throw new LinkException(WhyDown(down[0]));
         await RunAsync();
         await channel.AskAsync<LinkResults>(new LinkSettle(partition, _peerStore!.Value));
         node.DemandComplete(partition, store);
         if (!node.Owners.Owners(partition).SequenceEqual(owners) || needed.FirstOrDefault() != node.View.Self)
             throw new LinkException("the owners of a partition have changed");
+        return reached.Value;
     }
 
     public async Task RunAsync()
@@ -62,6 +73,8 @@ internal sealed class PartitionPush(LinkNode node, LinkChannel channel, int part
         foreach (var keys in KeysIn(ranges.Except(absent)).Chunk(PageKeys)) await PushAsync(await OfferAsync(keys));
         if (_refused > 0) throw Refusal();
     }
+
+    private string WhyDown(NodeId owner) => $"node {owner} of {node.Name} is down";
 
     private IEnumerable<StorageKey> KeysIn(IEnumerable<DifferingRange> ranges)
     {

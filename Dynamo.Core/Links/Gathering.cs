@@ -21,6 +21,9 @@ internal sealed class Gathering(TimeSpan start, uint layout, NodeId? excused, IE
 
     public IEnumerable<NodeId> Awaited => _open.Where(member => member != Excused);
 
+    /// <summary>Null: a member has not reported, or the layout is not settled.</summary>
+    public FinishedGathering? Finished => layout != 0 && _open.Count == 0 ? new(start, layout) : null;
+
     /// <summary>Whether the reports so far serve a proof that must begin at a time or later.</summary>
     public bool Serves(TimeSpan? due, uint current) => layout != 0 && layout == current && start >= due;
 

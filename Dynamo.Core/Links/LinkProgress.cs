@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Links;
@@ -23,6 +24,9 @@ internal readonly record struct ClockShift(TimeSpan Min, TimeSpan Max)
 /// <summary>Tree comparisons have shown that the peer has all writes of some partitions from before a time.</summary>
 internal readonly record struct Proof(TimeSpan Start, PartitionSet Partitions);
 
+/// <summary>A <see cref="Gathering"/> that every member has reported to. Any member may base a proof on it.</summary>
+internal readonly record struct FinishedGathering(TimeSpan Start, uint Layout);
+
 /// <summary>One node's state of one link. Times are on the node's monotonic clock.</summary>
 /// <param name="Generation">See <see cref="Membership.LinkState.GenerationOf"/>.</param>
 internal sealed record LinkProgress(string Peer, ulong Generation)
@@ -37,6 +41,12 @@ internal sealed record LinkProgress(string Peer, ulong Generation)
     public TimeSpan? ShippedTo { get; init; }
 
     public Proof? Proof { get; init; }
+
+    /// <summary>The <see cref="RecoveryTracker.Pending"/> proofs of all members. Only reports to members have them.</summary>
+    public ImmutableArray<TimeSpan?> ProvenAt { get; init; } = [];
+
+    /// <summary>The latest of any member. Only reports to members have it.</summary>
+    public FinishedGathering? Gathered { get; init; }
 
     /// <summary>The recovery point waits for a proof that starts after this time.</summary>
     public TimeSpan? NeedsProofAfter { get; init; }

@@ -38,6 +38,9 @@ internal sealed class Completeness(ClusterView view, BucketOptions defaults, Sto
     /// <summary>False for a founder that has made a ring on its own, perhaps unaware of the cluster that it was in.</summary>
     public static bool KnowsMajority(ClusterState state) => 2 * state.UnmetOwners.Count() < state.Ring.To.Nodes.Count();
 
+    /// <summary>Such a founder may have lost its disk, and with it the conflict modes, TTLs and N of its cluster's buckets.</summary>
+    public static bool MayLackBucketOptions(ClusterState state) => state.Ring.IsProvisional && !KnowsMajority(state);
+
     /// <summary>A lost write may have only one other copy, so a refill needs every source.</summary>
     /// <returns>The sources; null: the partition has no gap, or its refill must wait.</returns>
     public ImmutableArray<NodeId>? RefillSources(int partition) =>

@@ -72,6 +72,31 @@ internal static class LinkAdminCodec
         return new(report with { Links = [.. links] });
     }
 
+    public static void Write(ByteWriter to, ProofsReport m)
+    {
+        Write(to, m.Report);
+        foreach (var link in m.Report.Links)
+        {
+            to.List(link.ProvenAt, at => to.Optional(at, LinkCodec.WriteTime));
+            to.Optional(link.Gathered, WriteGathering);
+        }
+    }
+
+    public static ProofsReport ReadProofsReport(ref ByteReader from)
+    {
+        var report = ReadReport(ref from);
+        var links = report.Links.ToArray();
+        foreach (ref var link in links.AsSpan())
+        {
+            link = link with
+            {
+                ProvenAt = from.List((ref at) => at.Optional(LinkCodec.ReadTime)),
+                Gathered = from.Optional((ref item) => new FinishedGathering(LinkCodec.ReadTime(ref item), item.Fixed32())),
+            };
+        }
+        return new(report with { Links = [.. links] });
+    }
+
     public static void Write(ByteWriter to, ProofQuery m)
     {
         to.FlaggedCount((int)m.AgeMs, m.Layout != 0);
@@ -132,6 +157,12 @@ internal static class LinkAdminCodec
         BacklogBytes = from.Count(),
         WireBytes = from.Count(),
     };
+
+    private static void WriteGathering(ByteWriter to, FinishedGathering gathering)
+    {
+        LinkCodec.WriteTime(to, gathering.Start);
+        to.Fixed32(gathering.Layout);
+    }
 
     private static void WriteProof(ByteWriter to, Proof proof)
     {

@@ -40,6 +40,12 @@ internal sealed record SiteReportRequest : IWireMessage;
 /// <summary>A report with the state and with all members that 0.7.0 has added.</summary>
 internal sealed record SiteReport(LinkReport Report) : IWireMessage;
 
+/// <summary>A member's request for a report with the pending proofs. Needs feature level 0.10.0.</summary>
+internal sealed record ProofsRequest : IWireMessage;
+
+/// <summary>A report with <see cref="LinkProgress.ProvenAt"/> and <see cref="LinkProgress.Gathered"/>.</summary>
+internal sealed record ProofsReport(LinkReport Report) : IWireMessage;
+
 /// <param name="Names">The data centres of the bucket; empty: all.</param>
 internal sealed record ScopeOrder(string Bucket, ImmutableArray<string> Names) : IWireMessage;
 

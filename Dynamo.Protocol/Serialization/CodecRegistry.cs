@@ -164,6 +164,8 @@ internal static class CodecRegistry
         Form.Empty("M21.1", new SavedLinksRequest()),
         Form.Of<ConfirmOrders>("M22.1", LinkAdminCodec.Write, (ref from) => new(from.Text(), from.Bool())),
         Form.Of<OrdersConfirmed>("M23.1", LinkAdminCodec.Write, LinkAdminCodec.ReadConfirmed),
+        Form.Empty("M30.1", new ProofsRequest()),
+        Form.Of<ProofsReport>("M31.1", LinkAdminCodec.Write, LinkAdminCodec.ReadProofsReport),
         Form.Of<RemoteWait>("C3.1", LinkAdminCodec.Write, LinkAdminCodec.ReadWait),
         Form.Of<RemoteWaited>("C4.1", LinkAdminCodec.Write, LinkAdminCodec.ReadWaited),
 

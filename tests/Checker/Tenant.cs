@@ -3,6 +3,7 @@ using Dynamo.Client.Admin;
 using Dynamo.Client.DataTypes;
 using Dynamo.Core.Access;
 using Dynamo.Core.Errors;
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Tests.Checker;
@@ -121,8 +122,9 @@ public sealed class Tenant(
         foreach (var name in names.Value)
             Judge(_rights.GetValueOrDefault(name).Max == AccessRight.None, $"a listing names the bucket {name}");
         // The client keeps its directory for a while, so only a bucket that was never granted is certain to be hidden.
+        // Every client may know the options of its site's index entries.
         var directory = await confined.FirstSiteAsync(CancellationToken.None);
-        foreach (var name in directory.State.BucketTable.Records.Keys)
+        foreach (var name in directory.State.BucketTable.Records.Keys.Except([IndexBucket.Of(directory.ClusterName)]))
             Judge(name is not (Named or Prefixed), $"the directory names the bucket {name}");
     }
 

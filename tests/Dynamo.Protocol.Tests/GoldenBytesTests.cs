@@ -175,6 +175,8 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         proof order           | M16.1 | 0477657374
         merge order           | M17.1 |
         proof query           | M18.1 | 0501026e32
+        proofs request        | M30.1 |
+        proofs report         | M31.1 | 026e3110000000000104776573740900000000000000000000000000000000000200010a010c07000000
         site report request   | M19.1 |
         site report           | M20.1 | 026e311000000000010477657374090000000000000000000000000000000000020001610201010165000001016203000001030104000203010178
         link report request   | M13.1 | 01

@@ -336,6 +336,9 @@ internal static class Samples
         ["proof order"] = new ProofOrder("west"),
         ["merge order"] = new MergeOrder(),
         ["proof query"] = new ProofQuery(5, N2),
+        ["proofs request"] = new ProofsRequest(),
+        ["proofs report"] = new ProofsReport(new(
+            N1, new(8), false, LinkState.Empty, [new("west", 9) { ProvenAt = [null, new(5)], Gathered = new(new(6), 7) }])),
         ["site report request"] = new SiteReportRequest(),
         ["site report"] = new SiteReport(new(N1, new(8), false, LinkState.Empty, [new("west", 9)
         {

@@ -100,7 +100,7 @@ internal sealed class ClusterRun
         _links?.KeepBucketsLocal();
         if (_scenario.HasIndex) _apps.Add((Host, Indexes.IndexUsers.In(Host)));
         if (_scenario.HasTenant) _apps.Add((Host, Access.Tenants.In(Host)));
-        if (_scenario.HasJournals) _apps.Add((Host, Journals.JournalUsers.In(Host)));
+        if (_scenario.HasJournals) _apps.Add((Host, JournalApplication.In(Host)));
         if (!_scenario.HasFeed) return;
         var followed = _links?.AnySite() ?? Host;
         var bucket = followed != Host && _scenario.LocalBuckets.Count > 0 ? Workload.Plain : null;

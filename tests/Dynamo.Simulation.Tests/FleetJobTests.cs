@@ -117,10 +117,16 @@ public sealed class FleetJobTests
     }
 
     [Fact]
+    [Trait("Level", "Soak")]
+    public void The_recovery_point_stalls_if_members_do_not_share_their_proofs() =>
+        Assert.NotEmpty(OwnThread.Run(() => Known.LinkScripts.CrashCollectorsInTurn(WireMutation.ProofsNotShared)).Faults);
+
+    [Fact]
+    [Trait("Level", "Soak")]
     public void The_recovery_point_follows_while_outages_overlap()
     {
         var run = OwnThread.Run(() =>
-            Known.LinkScripts.WatchRecoveryPoint(nodes: 9, samples: 35, (east, history) => new(east, history, new Random(1))));
+            Known.LinkScripts.WatchRecoveryPoint(nodes: 9, samples: 60, (east, history) => new(east, history, new Random(1))));
 
         Assert.Empty(run.Faults.Concat(run.Known.Values));
     }

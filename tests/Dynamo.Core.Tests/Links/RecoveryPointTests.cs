@@ -21,6 +21,35 @@ public sealed class RecoveryPointTests
         Assert.Equal((At(point), At(needsProof)), (tracker.Point?.At, tracker.NeedsProofAfter));
     }
 
+    [Theory]
+    [InlineData(null, 5)]
+    [InlineData(6, null)] // The peer was rolled back after the first proof.
+    public void A_new_collector_goes_on_with_the_proofs_that_a_follower_has_kept(int? rolledBackAt, int? point)
+    {
+        var (first, follower, second) = (new RecoveryTracker(2), new RecoveryTracker(2), new RecoveryTracker(2));
+        first.Collect([(Report(0, 10, 20, 5), default)], members: 3, 0);
+        follower.Follow(new("west", 0) { ProvenAt = first.Pending(notBefore: null) }, default);
+
+        second.Collect([(Report(1, 10, 20, 7) with { ProvenAt = follower.Pending(At(rolledBackAt)) }, default)], members: 3, 0);
+
+        Assert.Equal(At(point), second.Point?.At);
+        Assert.Equal([null, At(7)], second.Pending(notBefore: null).ToArray());
+    }
+
+    [Fact]
+    public void Owners_that_sync_one_by_one_prove_a_partition_from_the_earliest_start()
+    {
+        NodeId[] owners = [new("n1"), new("n2")];
+        var syncs = new OwnerSyncs(Layout: 1, default);
+        syncs.Synced(partition: 0, owners[0], TimeSpan.FromSeconds(5));
+        Assert.Null(syncs.CompleteBefore(partition: 0, owners));
+
+        syncs.Synced(partition: 0, owners[1], TimeSpan.FromSeconds(9));
+
+        Assert.Equal(At(5), syncs.CompleteBefore(partition: 0, owners));
+        Assert.Null(syncs.CompleteBefore(partition: 1, owners));
+    }
+
     [Fact]
     public void A_silent_member_holds_the_point_back()
     {

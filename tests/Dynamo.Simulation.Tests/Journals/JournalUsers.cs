@@ -5,7 +5,6 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Persistence;
 using Dynamo.Protocol;
-using Dynamo.Simulation.Tests.Swarm;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -47,21 +46,6 @@ internal sealed class JournalUsers
     public bool IsCompacting { get; init; }
 
     public IEnumerable<Violation> Violations => _histories.SelectMany(history => history.Violations);
-
-    public static Application In(SimSite site)
-    {
-        site.KeepSiblingsIn(Bucket);
-        // A changed N needs a majority of up to three nodes.
-        var users = new JournalUsers(site.Cluster, site.Workload, site.Scenario is { ChangesN: true, MinNodes: >= 3 })
-        {
-            IsCompacting = site.Scenario.IsSwarm && site.Cluster.Stream("compaction").Next(3) > 0,
-        };
-        return new(Feature.Journal, users.RunAsync, users.CheckAsync, () => users.Violations)
-        {
-            CheckLinkedAsync = linked => users.CheckCopyAsync(linked.Cluster, isRestored: false),
-            CheckRestoredAsync = (restored, _) => users.CheckCopyAsync(restored, isRestored: true),
-        };
-    }
 
     public Task RunAsync() => Task.WhenAll(
     [

@@ -33,5 +33,8 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
     /// <summary>The scripts of the faults that have left the list.</summary>
     internal static IEnumerable<Func<SimulationRun>> Fixed =>
     [
+        MemberScripts.ReadStaleFromLonelyNode,
+        () => LinkScripts.CrashCollectorsInTurn(WireMutation.None),
+        LinkScripts.RestoreThroughJoiningNode,
     ];
 }

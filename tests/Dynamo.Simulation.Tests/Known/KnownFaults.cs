@@ -26,10 +26,6 @@ internal static class KnownFaults
 
     public static IReadOnlyList<KnownFault> All { get; } =
     [
-        new("stale-read-shows-siblings", MemberScripts.ReadStaleFromLonelyNode, (found, _) =>
-            found.Rule == Rule.LastWriteWins && found.Says(" stale shows ") && found.Says(": siblings")),
-        new("recovery-point-lags", LinkScripts.CrashCollectorsInTurn, (found, _) =>
-            found.Rule == Rule.Progress && found.Says("the recovery point lags")),
         new("restarted-founders-report-loss", MemberScripts.RestartFirstFounders, (found, world) =>
             found.Rule == Rule.TrueLosses && world.Clusters.SelectMany(cluster => cluster.Nodes).Any(IsMistakenForReplacement)),
         new("growing-ring-says-not-found", MemberScripts.ReadWhileOneNodeGrows, (found, world) =>

@@ -1,4 +1,10 @@
+using Dynamo.Backup;
+using Dynamo.Backup.Tests;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Buckets;
+using Dynamo.Core.Ring;
+using Dynamo.Simulation.Tests.Backups;
+using Dynamo.Simulation.Tests.Links;
 using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
@@ -10,14 +16,44 @@ internal static class LinkScripts
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>The first two nodes, which collect the members' proofs, crash in turn.</summary>
-    public static SimulationRun CrashCollectorsInTurn() => WatchRecoveryPoint(nodes: 5, samples: 24, (east, history) =>
-        new(east, history, new Random(1)) { Faults = [Fault.Crash], Victims = east.Nodes.Take(2) });
+    /// <summary>Every other outage is a crash of one of the first two nodes, which collect the members' proofs.</summary>
+    public static SimulationRun CrashCollectorsInTurn(WireMutation mutation) => WatchRecoveryPoint(
+        nodes: 5,
+        samples: 16,
+        (east, history) => new(east, history, new Random(1))
+        {
+            Faults = [Fault.Crash],
+            Victims = [east.Nodes[0], east.Nodes[3], east.Nodes[1], east.Nodes[4]],
+        },
+        mutation);
+
+    /// <summary>The contact of a restore waits to join, so its journal holds no recovery point back.</summary>
+    public static SimulationRun RestoreThroughJoiningNode()
+    {
+        SimulationRun? result = null;
+        TwoSites.Run(sites =>
+        {
+            var (east, world) = (sites.East.Cluster, sites.World);
+            sites.Link();
+            east.Start(east.Nodes[^1]);
+            sites.Wait(5);
+            using var target = new MemoryTarget();
+            var name = east.Run(RestoreOperator.WriteBackupAsync(target, BucketOptions.Default, [(StorageKey.Of("k"), [1])]), Timeout);
+            var restore = new ClusterRestore(sites.East.Admin, east.Nodes[^1].Address, target, Timeout, merges: true, null, default);
+            sites.Finish(restore.RunAsync(name));
+            var restoredAt = world.Now;
+            for (var left = 100; !(sites.East.Info.Links[0].Lag < world.Now - restoredAt); sites.Wait(0.1)) Assert.NotEqual(0, left--);
+            Violation[] found = sites.West.Get("k").IsFound ? [] : [new(Rule.RecoveryPoint, "the point has passed a restored key")];
+            result = Simulation.Summary(world, new History(east.Shape.Buckets, () => 0), found);
+        }, both: "dynamo.links.compare-interval = 10m");
+        return result!;
+    }
 
     /// <summary>Reads the recovery point every three seconds, while overlapping outages strike the sending site.</summary>
-    public static SimulationRun WatchRecoveryPoint(int nodes, int samples, Func<SimCluster, History, Outages> outagesOf)
+    public static SimulationRun WatchRecoveryPoint(
+        int nodes, int samples, Func<SimCluster, History, Outages> outagesOf, WireMutation mutation = default)
     {
-        var world = new SimWorld(1);
+        var world = new SimWorld(1) { Mutation = mutation };
         using var east = new SimCluster(world, new(nodes) { Site = "east" });
         var (west, admin) = (new SimCluster(world, new(Nodes: 3) { Site = "west" }), east.Admin("watcher"));
         world.RunFor(TimeSpan.FromSeconds(5));

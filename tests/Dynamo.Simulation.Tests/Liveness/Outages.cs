@@ -18,8 +18,8 @@ internal sealed class Outages(SimCluster cluster, History history, Random random
 
     public IReadOnlyList<Fault> Faults { get; init; } = [Fault.Crash, Fault.Stop, Fault.Pause, Fault.CutOff];
 
-    /// <summary>The nodes that single outages strike.</summary>
-    public IEnumerable<SimNode> Victims { get; init; } = cluster.Members;
+    /// <summary>The nodes that the outages strike in turn; null: any.</summary>
+    public IReadOnlyList<SimNode>? Victims { get; init; }
 
     public IEnumerable<SimNode> Up => cluster.Members.Except(_down);
 
@@ -28,7 +28,7 @@ internal sealed class Outages(SimCluster cluster, History history, Random random
         if (_isOver) return;
         var zone = random.Next(Math.Max(1, cluster.Shape.Zones));
         var struck = _count++ == _zoneLoss ? [.. Up.Where(node => cluster.ZoneOf(node) == $"z{zone}")]
-            : random.GetItems([.. Victims.Except(_down)], 1);
+            : Victims is null ? random.GetItems([.. Up], 1) : [Victims[(_count - 1) % Victims.Count]];
         var fault = struck.Length > 1 ? Fault.CutOff : Faults[random.Next(Faults.Count)];
         history.Begin($"{fault}").End = history.Now + Length.TotalSeconds;
         foreach (var node in struck) Strike(node, fault, struck);

@@ -15,6 +15,7 @@ public sealed class PairCoverage(IEnumerable<IEnumerable<string>> runs)
     {
         [Pair(Feature.OneFounder, OperatorAction.ForceRemove)] =
             "a ring of one node needs W = 1, and no promise then covers the loss of a node",
+        [Pair(Feature.LinkedSites, OperatorAction.Split)] = "linked sites need equal partition counts, so a split is refused",
     };
 
     /// <summary>The pairs that can run, and that no run has judged.</summary>

@@ -16,6 +16,8 @@ internal static class LinkMutations
         {
             Links = [.. report.Links.Select(link => link with { Sent = new(report.Now, report.Now.Ticks / 100) })],
         },
+        (WireMutation.ProofsNotShared, ProofsReport proofs) =>
+            proofs.Report with { Links = [.. proofs.Report.Links.Select(link => link with { ProvenAt = [], Gathered = null })] },
         (WireMutation.SitesCompareNothing, LinkHashes hashes) => hashes with { Hashes = [] },
         (WireMutation.SeedingSkipped, LinkHello { IsInvitation: true } hello) => hello with
         {

@@ -271,4 +271,7 @@ public enum WireMutation
 
     /// <summary>The start of a late founder counts as a possible loss, although no other store has lost anything.</summary>
     LateFoundersCountAsLost,
+
+    /// <summary>Only the collector of a link's proofs knows which partitions are proven, as below feature level 0.10.0.</summary>
+    ProofsNotShared,
 }
