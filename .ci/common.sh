@@ -11,10 +11,14 @@ export PATH=$PATH:$PWD/artifacts/rclone/bin
 # For the SDK's tools: they end before profiles of their methods would pay, and make much garbage.
 sdk() { DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=0x400 DOTNET_GCgen0size=0x10000000 "$@"; }
 
-as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo -n -E env "PATH=$PATH" "$@"; fi; }
+# A developer's machine is changed only on request.
+may_change_system() { [ "${CI:-}" = true ] || [ "${DYNAMO_INSTALL:-}" = 1 ]; }
+
+as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else may_change_system && sudo -n -E env "PATH=$PATH" "$@"; fi; }
 
 # Tests that miss a tool are skipped, and say why. Debian starts the services that it installs, unless a policy says no.
 install_packages() {
+  may_change_system || { echo "skipped: $* is not installed; DYNAMO_INSTALL=1 lets this script install it"; return; }
   as_root sh -c '
     policy=/usr/sbin/policy-rc.d
     [ -e $policy ] || { printf "#!/bin/sh\nexit 101\n" >$policy; chmod +x $policy; trap "rm $policy" EXIT; }

@@ -8,7 +8,8 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    # Twice what the gate should take.
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
         with:

@@ -79,6 +79,7 @@ public sealed class CutClientTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Level", "Soak")]
     public void A_client_that_was_idle_is_served_as_if_it_had_not_been(int seed) =>
         ServesAfter(seed, (world, _) => world.RunFor(TimeSpan.FromMinutes(2)));
 
@@ -87,6 +88,7 @@ public sealed class CutClientTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Level", "Soak")]
     public void A_client_that_was_suspended_is_served_as_if_it_had_not_been(int seed) =>
         ServesAfter(seed, (world, process) =>
         {

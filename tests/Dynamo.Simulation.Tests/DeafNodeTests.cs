@@ -10,6 +10,7 @@ namespace Dynamo.Simulation.Tests;
 /// A node dials another that is away. The other comes back in a new incarnation and dials first; the first dial then succeeds after all. It belongs to
 /// nobody at the dialler, but the other node reads from it from then on (<see cref="Remoting.TransportCommands.Reconnect"/>).
 /// </summary>
+[Trait("Level", "Soak")]
 public sealed class DeafNodeTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

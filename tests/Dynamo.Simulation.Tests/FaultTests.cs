@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>Real actors of whole clusters under virtual time and a seed, with all kinds of faults.</summary>
+[Trait("Level", "Soak")]
 public sealed class FaultTests(ITestOutputHelper output) : Judging(output)
 {
     [Fact]
@@ -15,7 +16,6 @@ public sealed class FaultTests(ITestOutputHelper output) : Judging(output)
         AssertReached("losses", run => run.SuccessiveLosses > 0);
 
     [Fact]
-    [Trait("Level", "Soak")]
     public void With_resent_puts_nothing_acknowledged_is_lost_and_fewer_fail()
     {
         Judged("resends-puts");

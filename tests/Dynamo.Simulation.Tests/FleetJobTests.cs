@@ -94,6 +94,7 @@ public sealed class FleetJobTests
     }
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_key_stays_writable_on_any_two_of_twelve_nodes()
     {
         using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 12));

@@ -7,6 +7,7 @@ using Dynamo.Simulation.Tests.World;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>Commands whose time must not grow with the partitions, or with the nodes that are down.</summary>
+[Trait("Level", "Soak")]
 public sealed class FleetTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);

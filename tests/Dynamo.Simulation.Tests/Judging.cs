@@ -15,9 +15,9 @@ public abstract class Judging(ITestOutputHelper output)
     protected ITestOutputHelper Output { get; } = output;
 
     /// <summary>The scenario's fixed seeds run in this process, so that a debugger sees them; many seeds run in workers.</summary>
-    protected IReadOnlyList<SimulationRun> Judged(string scenario)
+    protected IReadOnlyList<SimulationRun> Judged(string scenario, int fixedSeeds = 2)
     {
-        var seeds = Simulation.IsOne || Simulation.Asked is not null ? Simulation.Seeds(0) : FixedSeeds(scenario);
+        var seeds = Simulation.IsOne || Simulation.Asked is not null ? Simulation.Seeds(0) : FixedSeeds(scenario, fixedSeeds);
         if (Simulation.Asked is null) Parallel.ForEach(seeds, seed => RunOf(scenario, seed));
         else
         {
@@ -29,15 +29,16 @@ public abstract class Judging(ITestOutputHelper output)
     }
 
     /// <summary>Judges further seeds until a run reaches the case under test. A single seed need not reach it.</summary>
-    protected void AssertReached(string scenario, Func<SimulationRun, bool> reaches, string what = "the case under test") =>
+    protected void AssertReached(
+        string scenario, Func<SimulationRun, bool> reaches, string what = "the case under test", int fixedSeeds = 2) =>
         Assert.True(
-            Judged(scenario).Any(reaches) || Simulation.IsOne
+            Judged(scenario, fixedSeeds).Any(reaches) || Simulation.IsOne
             || Enumerable.Range(1, MaxSeed).Any(seed => reaches(Judge(scenario, seed))),
             $"no seed of {scenario} up to {MaxSeed} reached {what}");
 
     // Seeds differ by scenario, since runs of one seed share their draws, and their message path.
-    private static int[] FixedSeeds(string scenario) =>
-        [.. Enumerable.Range(1 + (scenario.Sum(letter => letter) % (MaxSeed - 1)), 2)];
+    private static int[] FixedSeeds(string scenario, int count) =>
+        [.. Enumerable.Range(1 + (scenario.Sum(letter => letter) % (MaxSeed - 1)), count)];
 
     private static SimulationRun RunOf(string scenario, int seed) =>
         Known.GetOrAdd((scenario, seed), new Lazy<SimulationRun>(() => Simulation.Run(seed, Scenario.Named(scenario)))).Value;
@@ -47,6 +48,7 @@ public abstract class Judging(ITestOutputHelper output)
         var run = RunOf(scenario, seed);
         Assert.True(run.Faults.Count == 0, $"{string.Join('\n', run.Faults)}\n{Program.ReplayLine(scenario, seed)}");
         Output.WriteLine($"{scenario} {run}");
+        foreach (var (name, violation) in run.Known) Output.WriteLine($"  known as {name}: {violation}");
         return run;
     }
 }

@@ -59,6 +59,7 @@ public sealed class OldStoreTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_hint_that_was_delivered_just_before_the_reaping_does_not_come_back() => Run(stage =>
     {
         var owner = stage.Cluster.PrimariesOf(Core.Ring.StorageKey.Of("deleted"))[2];
@@ -137,6 +138,7 @@ public sealed class OldStoreTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_site_that_was_rolled_back_whole_sends_nothing_until_it_is_merged() => TwoSites.Run(sites =>
     {
         var (east, west) = (sites.East, sites.West);

@@ -70,6 +70,7 @@ public sealed class QueryTests
     });
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_long_run_of_tombstones_is_crossed_in_bounded_steps_before_and_after_reaping() => Run(s =>
     {
         const int Dead = 100_000;

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>Tombstones are reaped during faults.</summary>
+[Trait("Level", "Soak")]
 public sealed class ReapingTests(ITestOutputHelper output) : Judging(output)
 {
     [Fact]

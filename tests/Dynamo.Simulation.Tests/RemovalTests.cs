@@ -62,11 +62,13 @@ public sealed class RemovalTests(ITestOutputHelper output)
 
     /// <summary>Each sees that the other serves, and neither knows that both were removed.</summary>
     [Fact]
+    [Trait("Level", "Soak")]
     public void Two_removed_nodes_that_start_together_lose_no_acknowledged_write() =>
         LoseNothing((cluster, node) => cluster.Kill(node, losesTail: false), (cluster, node) => cluster.Start(node));
 
     /// <summary>As the one above; they have a view of the cluster, and it is old.</summary>
     [Fact]
+    [Trait("Level", "Soak")]
     public void Two_nodes_that_stood_still_while_they_were_removed_lose_no_acknowledged_write() =>
         LoseNothing((_, node) => node.Process.Pause(), (_, node) => node.Process.Resume());
 
@@ -75,6 +77,7 @@ public sealed class RemovalTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Level", "Soak")]
     public void A_cluster_that_stood_still_as_a_whole_serves_again_soon(bool isOneDown)
     {
         OwnThread.ForEachSeed(Enumerable.Range(1, 10), seed =>
@@ -98,6 +101,7 @@ public sealed class RemovalTests(ITestOutputHelper output)
 
     /// <summary>They hear each other all the time.</summary>
     [Fact]
+    [Trait("Level", "Soak")]
     public void Two_nodes_that_were_cut_off_together_and_removed_end_soon_after_the_cut_has_healed()
     {
         OwnThread.ForEachSeed(Enumerable.Range(1, 10), seed =>
@@ -119,6 +123,7 @@ public sealed class RemovalTests(ITestOutputHelper output)
 
     // The node commits a plan and is cut off before anyone hears of it; the others remove it, all know of that, and carry it out. Then it comes back.
     [Fact]
+    [Trait("Level", "Soak")]
     public void A_removed_nodes_plan_does_not_undo_one_that_was_carried_out()
     {
         var hadGreater = 0;

@@ -4,6 +4,7 @@ using Dynamo.Simulation.Tests.World;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>A node has missed many writes, and anti-entropy brings them back.</summary>
+[Trait("Level", "Soak")]
 public sealed class RepairPaceTests
 {
     private const int Keys = 6000;

@@ -33,6 +33,7 @@ public sealed class ReplayTests
     }
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void Other_messages_leave_the_faults_as_they_are()
     {
         var scenario = new Scenario { Nodes = 3, KeepsLog = true, Faults = [Fault.Pause, Fault.SlowDisk, Fault.Cut] };
@@ -49,6 +50,7 @@ public sealed class ReplayTests
 
     /// <summary>The guarantee of <see cref="Workers"/> to a run of many seeds.</summary>
     [Fact]
+    [Trait("Level", "Soak")]
     public void The_same_seed_gives_the_same_events_in_a_worker_that_ends_with_its_input()
     {
         using var worker = Workers.Start();

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>Nodes join, leave and are replaced during faults.</summary>
+[Trait("Level", "Soak")]
 public sealed class RingChangeTests(ITestOutputHelper output) : Judging(output)
 {
     [Fact]

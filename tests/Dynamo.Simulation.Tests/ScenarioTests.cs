@@ -8,8 +8,17 @@ public sealed class ScenarioTests(ITestOutputHelper output) : Judging(output)
 {
     public static TheoryData<string> Scenarios => [.. Scenario.Names];
 
+    // One seed of a fleet takes as long as ten others.
+    public static TheoryData<string> SmallScenarios => [.. Scenario.Names.Where(name => !Scenario.Named(name).IsFleet)];
+
+    [Theory]
+    [MemberData(nameof(SmallScenarios))]
+    public void Every_promise_holds_in_the_first_seeds(string scenario) =>
+        AssertReached(scenario, run => run.Acked > 0, fixedSeeds: scenario == Scenario.SwarmName ? 8 : 1);
+
     [Theory]
     [MemberData(nameof(Scenarios))]
+    [Trait("Level", "Soak")]
     public void Every_promise_holds(string scenario) => AssertReached(scenario, run => run.Acked > 0);
 
     [Fact]
@@ -25,9 +34,10 @@ public sealed class ScenarioTests(ITestOutputHelper output) : Judging(output)
     }
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void Every_rule_judges_something()
     {
-        var tally = Tally.Sum(Scenario.Names.SelectMany(Judged).Select(run => run.Judged));
+        var tally = Tally.Sum(Scenario.Names.SelectMany(name => Judged(name)).Select(run => run.Judged));
 
         Output.WriteLine($"{tally}");
         // Two seeds can miss a rare case, such as the seeding of a site.

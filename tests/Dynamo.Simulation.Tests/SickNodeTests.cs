@@ -8,6 +8,7 @@ using Dynamo.Simulation.Tests.World;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>One node is slow or stutters, under an open loop of requests for keys whose first replica it is.</summary>
+[Trait("Level", "Soak")]
 public sealed class SickNodeTests : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);

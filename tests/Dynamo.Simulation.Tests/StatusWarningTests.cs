@@ -28,6 +28,7 @@ public sealed class StatusWarningTests
     }
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void Many_siblings_are_shown_for_ten_minutes()
     {
         using var cluster = new SimCluster(new SimWorld(1, keepLog: false), new SimOptions(Nodes: 2));

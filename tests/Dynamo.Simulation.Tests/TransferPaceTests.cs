@@ -5,6 +5,7 @@ using Dynamo.Simulation.Tests.World;
 namespace Dynamo.Simulation.Tests;
 
 /// <summary>A fourth node joins while there are requests, and then the others hand off what it has taken over.</summary>
+[Trait("Level", "Soak")]
 public sealed class TransferPaceTests
 {
     private const int Keys = 4000, ValueBytes = 1000;

@@ -17,6 +17,7 @@ public sealed class WrongClockTests
     [InlineData(1, false)]
     [InlineData(-1, true)]
     [InlineData(-1, false)]
+    [Trait("Level", "Soak")]
     public void Values_live_as_long_as_their_ttl(int hours, bool atBoot)
     {
         Assert.All(Simulation.FewSeeds(1), seed => Assert.Empty(Faults(seed, hours, atBoot, WireMutation.None)));

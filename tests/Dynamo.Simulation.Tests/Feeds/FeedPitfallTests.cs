@@ -129,6 +129,7 @@ public sealed class FeedPitfallTests
         nodes: 5);
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void Requests_scale_with_members_and_changes_and_not_with_the_time_away() => Run(s =>
     {
         const int Changes = 5000;

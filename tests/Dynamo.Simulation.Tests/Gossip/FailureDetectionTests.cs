@@ -15,6 +15,7 @@ public sealed class FailureDetectionTests(ITestOutputHelper output)
     [InlineData(3, 5, 8)]
     [InlineData(5, 10, 8)]
     [InlineData(30, 2, 5)]
+    [Trait("Level", "Soak")]
     public void A_crash_is_seen_by_all_within_two_seconds_mostly_and_five_nearly_always(int nodes, int seeds, int crashes)
     {
         var (first, all, mistaken) = (new ConcurrentBag<double>(), new ConcurrentBag<double>(), new ConcurrentBag<string>());

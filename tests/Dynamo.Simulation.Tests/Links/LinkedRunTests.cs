@@ -1,5 +1,6 @@
 namespace Dynamo.Simulation.Tests.Links;
 
+[Trait("Level", "Soak")]
 public sealed class LinkedRunTests(Xunit.Abstractions.ITestOutputHelper output) : Judging(output)
 {
     [Fact]

@@ -11,7 +11,7 @@ public sealed class SwarmTests(ITestOutputHelper output) : Judging(output)
     {
         foreach (var fault in Enum.GetNames<Fault>()) AssertReached("swarm", run => run.Meetings.ContainsKey(fault), fault);
         foreach (var work in Enum.GetNames<Work>())
-            AssertReached("swarm", run => run.Meetings.Keys.Any(met => met.EndsWith($"× {work}")), work);
+            AssertReached("swarm", run => run.Meetings.Keys.Any(met => met.EndsWith($"× {work}", StringComparison.Ordinal)), work);
         AssertReached("swarm", run => run.RingChanges > 0);
     }
 
