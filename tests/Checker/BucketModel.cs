@@ -38,7 +38,7 @@ internal sealed class BucketModel(History history, string bucket)
             return false;
         var isRemote = write.Site != read.Site;
         if (isRemote && read.Site!.PromiseOf(write, read.Start) is null) return read.IsFinal && !write.Site!.IsLost;
-        if (read.IsFinal || (read.Session is not null && read.Session == write.Session)) return true;
+        if (read.IsFinal || read.SharesSession(write)) return true;
         var (r, w, pr, pw) = (read.Quorum.R, read.Quorum.W, read.Quorum.PR, read.Quorum.PW);
         if (read.SpansBuckets) r = Quorums(read.Site, read.Start, read.End).Min(quorum => quorum.R);
         var ns = Ns(read.Site, read.Start, read.End);

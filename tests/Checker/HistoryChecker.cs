@@ -203,6 +203,8 @@ public sealed class HistoryChecker
         _found.Add(new(rule, $"{response}: {why}")
         {
             Bucket = _key.Bucket,
+            // Another site's write may have made the wrong read itself.
+            Site = write is null || write.Site == response.Site ? response.Site?.ToString() : null,
             Times = [.. new[] { response, response.Basis, write, write?.Basis }.OfType<Operation>().Select(o => (o.Start, o.End))],
         });
 }

@@ -73,7 +73,7 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
 
     // A session also sees the values that it has read before.
     private bool MustSee(Operation read, Operation write) => bucket.MustSee(read, write) || (read.Session is not null
-        && operations.Any(o => o.Session == read.Session && o.End < read.Start && o.Shown.Contains(write.Number)));
+        && operations.Any(o => read.SharesSession(o) && o.End < read.Start && o.Shown.Contains(write.Number)));
 
     private bool MayReplace(Operation write, Operation value) => (key.Kind, write.Verb) switch
     {

@@ -192,6 +192,9 @@ public sealed class Operation(Verb verb, Key key)
     /// <summary>Both writes are of one key and bulk call, and this one comes later in the stream.</summary>
     public bool Follows(Operation write) => IsInBulk && write.IsInBulk && Number > write.Number;
 
+    /// <summary>Each data centre numbers its own sessions.</summary>
+    public bool SharesSession(Operation other) => Session is not null && Session == other.Session && Site == other.Site;
+
     /// <returns>The query's read of one item, in which the endpoint records the values and the context.</returns>
     public Operation AddItem(string sort)
     {

@@ -5,7 +5,7 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests;
 
-/// <summary>A ring change that adds nodes.</summary>
+/// <summary>A ring change that brings in a new node.</summary>
 /// <param name="State">Of a node that knew of the plan.</param>
 public sealed record RingGrowth(Period Period, ClusterState State);
 
@@ -22,7 +22,7 @@ public sealed class RingWatcher(SimCluster cluster, History history)
         {
             _change ??= history.Begin(History.RingChange);
             var isNew = cluster.Growths is not [.., var last] || last.Period != _change || !ReferenceEquals(last.State, moving);
-            if (isNew && moving.Ring.To.Nodes.Count > moving.Ring.From.Nodes.Count) cluster.Growths.Add(new(_change, moving));
+            if (isNew && moving.Ring.To.Nodes.Except(moving.Ring.From.Nodes).Any()) cluster.Growths.Add(new(_change, moving));
             return;
         }
         _change?.End = history.Now;

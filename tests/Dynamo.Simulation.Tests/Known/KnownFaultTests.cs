@@ -23,6 +23,7 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Level", "Soak")]
     public void No_fixed_fault_returns() => Assert.All(Fixed, script =>
     {
         var run = OwnThread.Run(script);
@@ -36,5 +37,6 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         MemberScripts.ReadStaleFromLonelyNode,
         () => LinkScripts.CrashCollectorsInTurn(WireMutation.None),
         LinkScripts.RestoreThroughJoiningNode,
+        JournalScripts.BackUpCompactingActors,
     ];
 }

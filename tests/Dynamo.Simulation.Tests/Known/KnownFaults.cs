@@ -40,8 +40,6 @@ internal static class KnownFaults
             && world.Cluster!.Shape.Default.Conflicts == ConflictMode.LastWriteWins),
         new("restored-index-finds-too-few", IndexScripts.RebuildIndexedCluster, (found, _) =>
             found.Rule == Rule.RestoreHolds && found.Says("the restored declared index misses")),
-        new("backup-tears-snapshot-from-events", JournalScripts.BackUpCompactingActors, (found, _) =>
-            found.Rule == Rule.RestoreHolds && found.Says("which were deleted after its snapshot")),
     ];
 
     /// <returns>Null: the violation is new.</returns>
@@ -49,9 +47,10 @@ internal static class KnownFaults
 
     private static bool Says(this Violation found, string text) => found.Text.Contains(text, StringComparison.Ordinal);
 
-    // A ring with fewer nodes than the bucket's N was gaining nodes.
+    // A ring with fewer nodes than the bucket's N was gaining a node, by a join or a replacement.
     private static bool MeetsGrowthOfShortRing(Violation found, SimWorld world) => (
         from cluster in world.Clusters
+        where found.Site is null || found.Site == cluster.Name
         from growth in cluster.Growths
         let state = growth.State
         let n = found.Bucket is null ? state.ReplicaCounts(cluster.Shape.Default).Max()

@@ -46,6 +46,7 @@ internal sealed class StopProbe(SimCluster cluster, Workload workload, Random ra
             where reason is not null
             select new Violation(Rule.SafeStops, $"at {start:0.000} s, {node.Id} may stop, but {reason} of partition {partition}")
             {
+                Site = cluster.Name,
                 Times = [(start, workload.History.Now)],
             }).Take(1));
     }

@@ -83,7 +83,7 @@ public sealed class SimCluster : IDisposable
     /// <summary>dynamo.cluster.name</summary>
     public string Name => _options.ClusterName ?? (_options.Site == "" ? "sim" : _options.Site);
 
-    /// <summary>The ring changes that have added nodes, as a <see cref="RingWatcher"/> has seen them.</summary>
+    /// <summary>The ring changes that have brought in new nodes, as a <see cref="RingWatcher"/> has seen them.</summary>
     public List<RingGrowth> Growths { get; } = [];
 
     /// <summary>The merged cluster state of all running nodes.</summary>
