@@ -8,6 +8,7 @@ using Dynamo.Core.Access;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -107,6 +108,7 @@ public sealed class ClusterBackup(
             Grants = GrantEntries.All(cluster.State.Entries).ToArray() is [_, ..] grants ? grants : null,
             DeniesByDefault = GrantEntries.DeniesByDefault(cluster.State.Entries),
             FormerFoundings = lineage.Former is [] ? null : lineage.Former,
+            RecoveryEpoch = RingRecovery.Of(cluster.State).Epoch,
             FollowsPossibleLoss = PossibleLoss.IsSuspected(cluster.State, cluster.Defaults),
             Doubts = isInDoubt ? doubts : [],
             Indexes = [.. IndexGeneration.DeclaredIn(cluster.State)

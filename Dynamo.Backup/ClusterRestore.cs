@@ -124,6 +124,8 @@ public sealed class ClusterRestore(
         // Last of all: after an interrupted restore, the cluster's backups must not displace the one that it still needs.
         if (options is { IsDryRun: false, Bucket: null } && !backup.IsSalvage && !await TryAdoptAsync(cluster, backup.Lineage))
             warnings.Add("the keys are restored, but no node has recorded their source, so pruning will skip its backups");
+        if (options is { IsDryRun: false, Bucket: null } && !merges && !await TryRecoverRingAsync(cluster, backup))
+            warnings.Add("the keys are restored, but no node has recorded the recovery: start no disk of the lost cluster");
         return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
         {
             Outcomes = restorer.Outcomes,
@@ -222,12 +224,21 @@ public sealed class ClusterRestore(
         if (cluster.State.Level < FeatureLevel.V090 || restored.Cluster != cluster.ClusterName) return true;
         var missing = restored.Foundings.Except(Lineage.Of(cluster.ClusterName, cluster.State).Foundings);
         var request = new AdoptFoundings([.. missing.OrderDescending().Take(AdoptFoundings.MaxIds)]);
-        if (request.Ids.IsEmpty) return true;
+        return request.Ids.IsEmpty || await TryTellAsync<AdoptFoundings>(cluster, request, adopted => !adopted.Ids.IsEmpty);
+    }
+
+    /// <summary>Keeps the disks of a restored predecessor from giving the cluster their ring.</summary>
+    private async Task<bool> TryRecoverRingAsync(ClusterDirectory cluster, Manifest restored) =>
+        cluster.State.Level < FeatureLevel.V0100 || restored.IsSalvage || restored.Cluster != cluster.ClusterName
+        || await TryTellAsync<Acknowledged>(cluster, new RecoverRing(restored.RecoveryEpoch + 1), _ => true);
+
+    private async Task<bool> TryTellAsync<T>(ClusterDirectory cluster, IWireMessage request, Func<T, bool> isAccepted)
+        where T : class
+    {
         foreach (var node in cluster.State.Present.Select(member => member.Address).Prepend(contact).Distinct())
         {
-            var response = await DynamoResult.OfAsync(
-                admin.Nodes.AskGossiperAsync<AdoptFoundings>(node, request, timeout, cancellation));
-            if (response is { IsDone: true, Value.Ids.IsEmpty: false }) return true;
+            var response = await DynamoResult.OfAsync(admin.Nodes.AskGossiperAsync<T>(node, request, timeout, cancellation));
+            if (response.IsDone && isAccepted(response.Value)) return true;
         }
         return false;
     }

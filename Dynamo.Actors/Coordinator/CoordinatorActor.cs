@@ -102,7 +102,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
         }
         catch (BadQuorumException e)
         {
-            _context.Admission.Reject(call, e.Violation);
+            _context.Admission.Reject(call, e);
         }
         catch (BadContextException e)
         {

@@ -87,7 +87,7 @@ internal sealed class QuorumPut : QuorumRequest
         catch (BadQuorumException e)
         {
             // The bucket or the ring changed during the read.
-            context.Admission.Reject(call, e.Violation);
+            context.Admission.Reject(call, e);
         }
         return null;
     }

@@ -127,7 +127,9 @@ internal sealed class RequestAdmission
 
     public void Reject(ClientCall call, FailureKind kind, string reason) => Reject(call, new RequestFailed(call.Request.Id, kind, reason));
 
-    public void Reject(ClientCall call, Violation violation) => Reject(call, RequestFailed.Of(call.Request.Id, violation));
+    public void Reject(ClientCall call, BadQuorumException quorum) => Reject(call, quorum.IsTransient
+        ? new RequestFailed(call.Request.Id, FailureKind.WrongNode, quorum.Message)
+        : RequestFailed.Of(call.Request.Id, quorum.Violation));
 
     private void Reject(ClientCall call, RequestFailed failed)
     {

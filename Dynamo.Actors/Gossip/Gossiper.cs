@@ -47,6 +47,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private readonly NewStore _newStore;
     private readonly Reconciler[] _reconcilers;
     private readonly RollCaller _rollCalls;
+    private readonly RecoveryWatch _recovery;
     private readonly StoreFence _fence = StoreFence.Of(Context.System);
     private readonly Clocks _clocks;
     private readonly AccessControl _access = AccessControl.Of(Context.System);
@@ -78,7 +79,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _exchange = new GossipExchange(markBytes: gossip.MaxMessageBytes / 4, differenceBytes: gossip.MaxMessageBytes / 2, isNew: past is null);
         _founding = new Founding(settings.Cluster.Founders, settings.Partitions, settings.Bucket.Quorum.N, settings.Cluster.Seeds.Any(seed => seed != self.Address))
         {
-            Id = Context.System.Scheduler.Now.ToUnixTimeMilliseconds(),
+            Id = WallMs,
         };
         (_agreed, _seal) = (AgreedSettings.Of(settings, Context.System.Settings.Config), new ClusterSeal(settings.Cluster.Secret));
         _warnings = new WarningBoard(all => Context.Parent.Tell(new NodeWarnings(all)));
@@ -91,8 +92,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _admission = new PeerAdmission(
             this, new Admission(settings.Cluster.Name, _seal, _agreed), _levels, _names, _refusals, _mismatches);
         _reconcilers = Reconcilers.Of(settings, engine, saved, Context.System.Scheduler);
-        _newStore = new NewStore(engine, isRestart: past is not null);
+        _newStore = new NewStore(self.Id, engine, saved);
         _rollCalls = new RollCaller(this, settings, engine, Context, saved);
+        _recovery = new RecoveryWatch(this, _warnings, _rollCalls.IsFreshCopy, isNew: past is null);
         _view = _view with { State = _rollCalls.Start(_view.State) };
         _clocks = new Clocks(self.Id, settings.Clock, Context.System.Scheduler, Context.Parent, _log);
         _names.Start(past);
@@ -113,6 +115,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _seal.Of(_settings.Cluster.Name, _self.Id, _self.Incarnation));
 
     private ulong GossipHash => _hash ^ _view.State.Entries.Hash;
+
+    private static long WallMs => Context.System.Scheduler.Now.ToUnixTimeMilliseconds();
 
     // A node that may be a duplicate must not spread its entry.
     private bool IsSilent => _life.State.Phase is Phase.CheckingName or Phase.Ended;
@@ -165,7 +169,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case RefusalQuery query: Sender.Tell(new RefusalReport(_refusals.Between(query.Node, query.At))); break;
             case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
-            case ChangeState or BucketStatesRequest or LastBackup or AdoptFoundings when !_life.IsServing:
+            case ChangeState or BucketStatesRequest or LastBackup or AdoptFoundings or RecoverRing when !_life.IsServing:
             case DirectoryRequest when !_life.ShowsDirectory:
                 break;
             case IWireMessage order when OperatorChanges.Includes(order):
@@ -181,6 +185,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
                 break;
             case LastBackup backup: OnLastBackup(backup); break;
             case AdoptFoundings adopt: OnAdoptFoundings(adopt); break;
+            case RecoverRing recover: OnRecoverRing(recover); break;
             case EnforcementQuery query: OnEnforcementQuery(query); break;
             case DrainRequest drain: _isDraining = drain.IsOn; break;
             case BucketStatesRequest request: Sender.Tell(Directories.Answer(request, _settings, _view.State)); break;
@@ -204,7 +209,10 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         {
             case Pong pong: _reach.Answered(pong.From.Node, pong.Number); break;
             case GossipSyn syn: OnSyn(syn); break;
-            case GossipAck ack: OnAnswer(ack.From, ack.Suspicions, ack.Clock); break;
+            case GossipAck ack:
+                _recovery.Agrees(ack.From.Node);
+                OnAnswer(ack.From, ack.Suspicions, ack.Clock);
+                break;
             case GossipMarks marks: OnMarks(marks); break;
             case GossipDelta delta: OnDelta(delta); break;
         }
@@ -216,7 +224,14 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _refusals.RefusedBy(refused, _self.Id, _detection.NowMs);
         _mismatches.RefusedBy(refused, Sender);
         if (refused.Holder is { } holder) _names.OnRefused(holder);
-        else if (refused.Kind == Refusal.Gone) _life.Refused(refused.Reason);
+        else if (refused.Kind == Refusal.Gone) OnGone(refused.Reason);
+    }
+
+    // The peer may be of a lost history, in which this node has left.
+    private void OnGone(string reason)
+    {
+        if (RingRecovery.Proof(_view.State) is { } proof) Sender.Tell(new GossipDelta(Origin, proof, null));
+        _life.Refused(reason);
     }
 
     private void OnTick()
@@ -240,12 +255,13 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     {
         // An actor that restarted since the last change has lost its view.
         Publish();
-        _newStore.Settle(_view.State);
+        Change(_newStore.Settle(_view.State));
         _saver.RoundBegan(_view);
         _life.On(new LifeEvent.RoundBegan());
         _mismatches.RoundBegan();
         if (_life.IsServing) Change(_levels.Count(_view));
         if (_life.IsServing) _rollCalls.Step();
+        if (_life.IsServing) _recovery.Step(WallMs);
         if (_rollCalls.Warning is { } stalled) _warnings.Raise("reaping", stalled, long.MaxValue);
         else _warnings.Clear("reaping");
         _founding.RoundBegan();
@@ -256,6 +272,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         foreach (var seed in _rounds.TakeSilentSeeds(_view.State, _detection.NowMs)) _detection.Reconnect(seed);
         var syn = Syn();
         foreach (var peer in _rounds.Next(_detection.Peers, _detection.Opinions.IsUnreachable, _view.State, _self.Address, _detection.NowMs)) GossiperAt(peer).Tell(syn);
+        foreach (var member in _recovery.Awaited) GossiperAt(member.Address).Tell(syn);
     }
 
     private GossipSyn Syn() => new(Origin, GossipHash, ToTell(), _agreed, _clocks.NowMs);
@@ -273,6 +290,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             return;
         }
         var marks = _exchange.Answer(syn.Hash, _view.Gossiped, GossipHash);
+        if (marks is null) _recovery.Agrees(syn.From.Node);
         var clock = _clocks.Answer(syn);
         Sender.Tell(marks is null ? new GossipAck(Origin, ToTell(), clock) : new GossipMarks(Origin, marks, ToTell(), clock));
     }
@@ -286,7 +304,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void OnMarks(GossipMarks marks)
     {
-        Meet(marks.Marks);
+        Meet(marks.From.Node, marks.Marks);
         OnAnswer(marks.From, marks.Suspicions, marks.Clock);
         SendDelta(marks.Marks, _exchange.OwnMarks(_view.Gossiped, marks.Marks));
     }
@@ -295,12 +313,12 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     {
         if (delta.Marks is { } marks)
         {
-            Meet(marks);
+            Meet(delta.From.Node, marks);
             SendDelta(marks, null);
         }
         if (delta.Difference.Members.GetValueOrDefault(_self.Id)?.Incarnation > _self.Incarnation) _newStore.MetFormerLife();
-        Change(_rollCalls.Meet(
-            GossipExchange.Accept(_view.State, delta.From.Node, _names.WithoutNamesake(delta.Difference))));
+        if (_recovery.Merge(delta.From.Node, _names.WithoutNamesake(delta.Difference)) is not { } merged) return;
+        Change(_rollCalls.Meet(merged));
         if (_life.IsServing && !_isStoreOld && !delta.Difference.Entries.IsEmpty) _rollCalls.Step();
     }
 
@@ -314,8 +332,9 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private void SendDelta(StateMarks theirs, StateMarks? own) =>
         Sender.Tell(new GossipDelta(Origin, _exchange.Difference(_view.Gossiped, theirs, _self.Id), own));
 
-    private void Meet(StateMarks marks)
+    private void Meet(NodeId peer, StateMarks marks)
     {
+        _recovery.Differs(peer);
         Change(_levels.Met(marks, _view.State));
         if (!_exchange.MeetsFormerLife(marks, _self.Id)) return;
         _newStore.MetFormerLife();
@@ -330,7 +349,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         if (state.Level > _view.Level && !_view.Ring.IsNone) _log.Info("the feature level is now {0}", state.Level.Release());
         // With a ring the node acknowledges writes. A successor with an empty store must not take this entry for its own.
         if (_self.Incarnation == 1 && !state.Ring.To.IsNone) state = state.With(_self = OwnMember.Refute(_self, 1));
-        _newStore.Settle(state);
+        state = _newStore.Settle(state);
         foreach (var reconcile in _reconcilers) state = reconcile(_view, state);
         foreach (var (bucket, _) in _view.State.OpenMoves.Where(open => state.OpenMoveOf(open.Key) is null))
             _log.Info("bucket {0}: the change of N is complete", bucket);
@@ -402,7 +421,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void OnLastBackup(LastBackup backup)
     {
-        var nowMs = Context.System.Scheduler.Now.ToUnixTimeMilliseconds();
+        var nowMs = WallMs;
         if (backup.AgeMs is { } ageMs) Change(BackupAge.Note(_view.State, ageMs, nowMs));
         if (backup.AgeMs is not null) ChangeLog.Add(Context.System, _log, Sender, backup, backup);
         Sender.Tell(new LastBackup(BackupAge.Of(_view.State, nowMs)));
@@ -413,6 +432,12 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         var adopted = _view.Level < FeatureLevel.V090 ? [] : request.Ids.Take(AdoptFoundings.MaxIds).ToImmutableArray();
         Change(Lineage.Adopt(_view.State, adopted));
         Sender.Tell(new AdoptFoundings(adopted));
+    }
+
+    private void OnRecoverRing(RecoverRing request)
+    {
+        Change(RingRecovery.Enrol(_view.State, _view.State.RingMembers, Math.Max(WallMs, request.MinEpoch)));
+        Sender.Tell(new Acknowledged());
     }
 
     private void PublishOpinions()

@@ -1,5 +1,7 @@
+using Dynamo.Core.Losses;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 
 namespace Dynamo.Actors.Gossip;
@@ -8,11 +10,11 @@ namespace Dynamo.Actors.Gossip;
 /// Tells a node's first store, which has acknowledged nothing and so lacks nothing, from a store that replaces a lost
 /// one (docs/decisions/refills.md).
 /// </summary>
-/// <param name="isRestart">The store has a cluster state, so gossip can no longer tell the two apart.</param>
-internal sealed class NewStore(IStorageEngine engine, bool isRestart)
+/// <param name="saved">The state with which the store was opened.</param>
+internal sealed class NewStore(NodeId self, IStorageEngine engine, ClusterState saved)
 {
     private readonly bool _wasUndecided = engine.Gaps.IsUndecided;
-    private bool _isReplacement = isRestart;
+    private bool _isReplacement;
 
     /// <summary>
     /// The saved state of a store that is still undecided and has met no peer, without the node's own entry. Such a node
@@ -26,11 +28,17 @@ internal sealed class NewStore(IStorageEngine engine, bool isRestart)
     public void MetFormerLife() => _isReplacement = true;
 
     /// <summary>Records the decision in the store. The next call repeats a write that failed.</summary>
-    public void Settle(ClusterState state)
+    /// <returns>The state to adopt.</returns>
+    public ClusterState Settle(ClusterState state)
     {
         var (gaps, all) = (engine.Gaps, KeyRange.All);
-        if (!_wasUndecided || !gaps.IsNewStore) return;
+        if (!_wasUndecided || !gaps.IsNewStore) return state;
+        if (gaps.IsUndecided && saved.Members.ContainsKey(self))
+            _isReplacement |= UndecidedStores.MayHavePredecessor(saved, state, self, engine.Store);
         if (_isReplacement) _ = engine.OpenGapAsync(all.First, all.Last);
-        else if (!gaps.IsEmpty && Completeness.KnowsMajority(state)) _ = engine.CloseGapAsync(all.First, all.Last, gaps.Generation);
+        else if (!gaps.IsUndecided) return state;
+        else if (Completeness.KnowsMajority(state)) _ = engine.CloseGapAsync(all.First, all.Last, gaps.Generation);
+        else if (!engine.IsVolatile) return UndecidedStores.Announce(state, self, engine.Store);
+        return state;
     }
 }

@@ -4,6 +4,7 @@ using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 
 namespace Dynamo.Actors.Gossip;
@@ -27,6 +28,7 @@ internal static class Reconcilers
             (_, state) => Linking.Conform(state, site, defaults),
             (former, state) => BucketMove.Track(former.State, state, former.Self, defaults),
             (former, state) => FeedRules.RenewAfterRemovals(former, state, engine.Gaps, defaults),
+            (former, state) => engine.IsVolatile ? state : PossibleLoss.RecordRemovals(former.State, state, defaults),
             (former, state) => Lineage.Track(former.State, state),
         ];
 

@@ -77,8 +77,8 @@ internal sealed class RollCaller
 
     private long WallMs => _system.Scheduler.Now.ToUnixTimeMilliseconds();
 
-    // A marked copy that has answered no call since.
-    private bool IsFreshCopy => _history is not null && _log is { IsTrusted: true, Last: null };
+    /// <summary>The store is a marked copy that has answered no call since.</summary>
+    public bool IsFreshCopy => _history is not null && _log is { IsTrusted: true, Last: null };
 
     /// <summary>The state with which the node begins to gossip.</summary>
     public ClusterState Start(ClusterState saved) => IsFreshCopy ? RollCalls.Forget(saved) : saved;

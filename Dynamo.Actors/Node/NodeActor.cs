@@ -349,10 +349,12 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     // A node that has left stays up until a peer refuses its gossip for that reason: only then do others know that it left.
     private void OnExpelled(Expelled expelled)
     {
-        if (_last?.View.State.Members.GetValueOrDefault(_self.Id)?.Status == MemberStatus.Left)
-            End($"node {_self.Id} has left cluster {_settings.Cluster.Name}: handoff is complete", isExpelled: false);
-        else
-            CoordinatedShutdown.Get(Context.System).Run(new NodeGone(expelled.Reason, isExpelled: true));
+        var hasLeft = _last?.View.State.Members.GetValueOrDefault(_self.Id)?.Status == MemberStatus.Left;
+        var records = _engine.Figures.Keys + _engine.Figures.Hints;
+        var left = $"node {_self.Id} has left cluster {_settings.Cluster.Name}";
+        if (!hasLeft) CoordinatedShutdown.Get(Context.System).Run(new NodeGone(expelled.Reason, isExpelled: true));
+        else if (records == 0) End($"{left}: handoff is complete", isExpelled: false);
+        else End($"{left}, but its store has {records} records that it has not handed off: see 'dynamo admin salvage'", isExpelled: true);
     }
 
     // A few rounds later, so that gossip can reach the nodes that do not know yet.

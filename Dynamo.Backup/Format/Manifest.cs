@@ -111,6 +111,11 @@ public sealed record Manifest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal IReadOnlyList<long>? FormerFoundings { get; init; }
 
+    /// <summary>The first ring epoch after the cluster's last recovery. Absent if it has had none.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal long RecoveryEpoch { get; init; }
+
     /// <summary>The cluster reported a possible loss, so an older backup may hold writes that this one lacks.</summary>
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

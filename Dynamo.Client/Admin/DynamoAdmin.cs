@@ -206,7 +206,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         var here = (await spread.UntilAsync((a, b) => a.Ring.IsSamePlan(b.Ring), AgreementLimit).ConfigureAwait(false)).State;
         if (!spread.IsAgreed)
             throw new DynamoUnavailableException($"the plan is committed at {contact}, but did not reach all nodes within {AgreementLimit.TotalSeconds:0}s");
-        return here.Ring.Epoch == plan.Target.Epoch && here.Ring.PlanId == plan.Id;
+        return here.Ring.Epoch >= plan.Target.Epoch && here.Ring.PlanId == plan.Id;
     }
 
     /// <summary>Makes what is staged at the contact known to all nodes that answer: then it does not matter which of them is asked for the plan.</summary>

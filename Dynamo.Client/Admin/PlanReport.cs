@@ -1,5 +1,6 @@
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
@@ -59,6 +60,7 @@ public sealed class PlanReport
         var available = directory.State.Buckets.Select(b => (Name: (string?)b.Key, b.Value.Options.Quorum))
             .Prepend((Name: null, directory.Defaults.Quorum)).Where(b => QuorumShortfall.NodesNeeded(b.Quorum) <= live);
         Shortfall = QuorumShortfall.Describe(available, Shares.Count(share => share.After > 0));
+        MayLoseWrites = [.. PossibleLoss.BucketsAtRisk(directory.State, directory.Defaults, plan.Removed)];
 
         long BytesOf(int partition) => now.Owners[partition].Where(held.ContainsKey).Select(o => held[o]).DefaultIfEmpty(average).Max();
     }
@@ -107,6 +109,12 @@ public sealed class PlanReport
 
     /// <summary>Nodes that hand nothing over: those removed by force, and replaced ones that do not answer. Data that only they hold is lost.</summary>
     public IReadOnlyList<NodeId> Removed => Plan.Removed;
+
+    /// <summary>
+    /// The buckets that may lose acknowledged writes, because too many of a key's replicas are removed or still refilling.
+    /// "*" stands for all buckets without options of their own.
+    /// </summary>
+    public IReadOnlyList<string> MayLoseWrites { get; }
 
     /// <summary>Those of the removed nodes that answer: their removal may have been staged, and forgotten, while they were down.</summary>
     public IReadOnlyList<NodeId> RemovedAlive => [.. Removed.Except(Silent)];

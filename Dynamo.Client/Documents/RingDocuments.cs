@@ -44,16 +44,17 @@ internal sealed record HolderDocument(string Node, bool Answers, IReadOnlyDictio
 
 /// <remarks><c>Plan</c>: the plan's id, for a commit. <c>LeastBytes</c>: the least that any plan for these shares would
 /// transfer. <c>Lost</c>: partitions with no owner left. <c>Removed</c>: nodes that hand nothing over. <c>Unavailable</c>:
-/// the quorums that the remaining nodes could not meet, if any.</remarks>
+/// the quorums that the remaining nodes could not meet, if any. <c>MayLoseWrites</c>: the buckets that may lose
+/// acknowledged writes; "*" stands for those without options of their own.</remarks>
 internal sealed record PlanDocument(
     string Plan, long BaseEpoch, IReadOnlyList<ShareDocument> Nodes, int Moves, long Bytes, long LeastBytes, long ExpectedMs,
     IReadOnlyList<RiskDocument> Risks, IReadOnlyList<int> Lost, IReadOnlyList<string> Removed, IReadOnlyList<string> Silent,
-    string? Unavailable = null)
+    string? Unavailable = null, IReadOnlyList<string>? MayLoseWrites = null)
 {
     public static PlanDocument Of(PlanReport plan) => new(
         plan.Id, plan.BaseEpoch, [.. plan.Shares.Select(ShareDocument.Of)], plan.Moves, plan.Bytes, plan.MinBytes, (long)plan.ExpectedTime.TotalMilliseconds,
         [.. plan.Risks.Select(r => new RiskDocument(r.Partition, r.Nodes, r.Zones))], plan.Lost, [.. plan.Removed.Select(n => n.Name)], [.. plan.Silent.Select(n => n.Name)],
-        plan.Shortfall);
+        plan.Shortfall, plan.MayLoseWrites);
 }
 
 internal sealed record ShareDocument(string Node, string Change, int Before, int After, double Share, int Receives, long Bytes)

@@ -6,6 +6,9 @@ namespace Dynamo.Core.Buckets;
 public sealed class BadQuorumException(string message) : Exception(message)
 {
     internal Violation Violation { get; init; } = new(message);
+
+    /// <summary>A ring change that is under way will make the quorum possible.</summary>
+    internal bool IsTransient { get; init; }
 }
 
 /// <summary>

@@ -82,7 +82,7 @@ public sealed class FailureDetector
         _arrivals.Watch([.. watched.Select(w => w.Id)], NowMs);
         Opinions = Opinions.Refuted(state);
         // Nothing would end an opinion of a node that is gone.
-        foreach (var target in _probes.Keys.Where(state.IsGone).ToArray()) _probes.Remove(target);
+        foreach (var target in _probes.Keys.Except(Peers.Select(peer => peer.Id)).ToArray()) _probes.Remove(target);
     }
 
     public void HeartbeatDue(List<FailureEffect> effects) => effects.AddRange(_watchers.Select(w => new FailureEffect.SendHeartbeat(w)));

@@ -18,6 +18,9 @@ public sealed class RingVersion : IEquatable<RingVersion>
     // The next bits rank first rings: a provisional ring loses to any other, and a claimed ring wins.
     private const ulong RankBits = 0x00FF_FFFF_FF00_0000;
 
+    // A report of this impossible name marks a plan from or to a ring of fewer than N nodes. Older programs ignore it.
+    internal static readonly NodeId SmallRingMark = new("#small-ring");
+
     public static readonly RingVersion None = new(HashRing.None, HashRing.None, 0, ImmutableSortedDictionary<NodeId, MemberStatus>.Empty);
 
     // Of each partition, when first asked for; the same for all versions of a plan.
@@ -31,7 +34,7 @@ public sealed class RingVersion : IEquatable<RingVersion>
     public RingVersion(
         HashRing from, HashRing to, ulong planId, ImmutableSortedDictionary<NodeId, MemberStatus> standings, ImmutableSortedDictionary<NodeId, PartitionSet>? reports = null)
     {
-        From = from;
+        From = reports?.ContainsKey(SmallRingMark) == true ? from.WithListedPrimaries() : from;
         To = to;
         PlanId = planId;
         Standings = standings;
@@ -70,6 +73,8 @@ public sealed class RingVersion : IEquatable<RingVersion>
 
     public bool IsSettled => ReferenceEquals(Serving, To);
 
+    private bool IsOfSmallRing => Reports.ContainsKey(SmallRingMark);
+
     /// <summary>The first ring. If the founders' settings differ, in replicas or in founders, the greatest number of replicas wins.</summary>
     public static RingVersion Founding(HashRing ring) => new(
         HashRing.None, ring, ((ulong)ring.Replicas << ReplicasShift) | (HashOf(ring) >> (64 - ReplicasShift)),
@@ -81,6 +86,15 @@ public sealed class RingVersion : IEquatable<RingVersion>
     internal RingVersion AsProvisional() => new(From, To, PlanId & ~RankBits, Standings);
 
     internal RingVersion AsClaimed() => new(From, To, PlanId | RankBits, Standings);
+
+    /// <summary>
+    /// Marks a new plan from or to a ring of fewer than N nodes, from feature level 0.10.0 on. A node is then a primary of
+    /// a partition only once it has received it, although that leaves fewer than N.
+    /// </summary>
+    internal RingVersion AsOfSmallRing() => new(From, To, PlanId, Standings, Reports.SetItem(SmallRingMark, default));
+
+    /// <summary>The owners and members of a settled ring, under a later epoch.</summary>
+    internal RingVersion At(long epoch) => new(HashRing.None, new HashRing(epoch, To.Owners), PlanId, Standings);
 
     /// <summary>The id of a plan from one table to another, with its other effects.</summary>
     public static ulong IdOf(HashRing from, HashRing to, Action<ByteWriter> besides)
@@ -133,9 +147,9 @@ public sealed class RingVersion : IEquatable<RingVersion>
     {
         if (!IsSamePlan(other)) return other.IsAfter(this) ? other : this;
         // Two nodes may commit one plan on either side of a rise of the feature level.
-        if (other.From.Epoch < From.Epoch) return other.Merge(this);
+        if ((other.IsOfSmallRing, other.From.Epoch).CompareTo((IsOfSmallRing, From.Epoch)) < 0) return other.Merge(this);
         var (reports, isMoving) = (Reports, false);
-        foreach (var (node, received) in other.Reports)
+        foreach (var (node, received) in other.Reports.Remove(SmallRingMark))
         {
             var isKnown = reports.TryGetValue(node, out var known);
             var both = known.Union(received);
@@ -201,7 +215,9 @@ public sealed class RingVersion : IEquatable<RingVersion>
             isSettled &= isMoved;
         }
         var table = ImmutableCollectionsMarshal.AsImmutableArray(owners);
-        // A walk would fill a short list up to N with a leaving node that never held the partition.
-        return isSettled ? To : To.Nodes.Count < From.Replicas ? HashRing.Shrinking(To, table) : new HashRing(To.Epoch, table);
+        if (isSettled) return To;
+        // A walk over both tables would fill a short list up to N with nodes that do not hold the partition.
+        if (IsOfSmallRing) return HashRing.Between(From, To, table);
+        return To.Nodes.Count < From.Replicas ? HashRing.Between(from: null, To, table) : new HashRing(To.Epoch, table);
     }
 }

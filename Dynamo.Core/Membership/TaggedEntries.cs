@@ -61,6 +61,15 @@ internal enum EntryTag
     /// <summary>By node, a flag: see <see cref="Losses.OnlyCopies"/>.</summary>
     OnlyCopies = 23,
 
+    /// <summary>By node and store id: see <see cref="Losses.UndecidedStores"/>.</summary>
+    UndecidedStore = 24,
+
+    /// <summary>Without a name: the latest <see cref="Planning.RingRecovery"/>.</summary>
+    RingRecovery = 25,
+
+    /// <summary>By node, a flag: the node takes part in a <see cref="Planning.RingRecovery"/> that has not ended yet.</summary>
+    Recovering = 26,
+
     /// <summary>By credential and target, from feature level 0.9.0 on: see <see cref="Access.GrantEntries"/>.</summary>
     Grant = 30,
 

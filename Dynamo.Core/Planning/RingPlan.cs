@@ -23,6 +23,9 @@ public sealed record RingPlan(
     /// <summary>The table that serves each partition until it has moved; null: the current one.</summary>
     private HashRing? Source { get; init; }
 
+    /// <summary>See <see cref="RingVersion.AsOfSmallRing"/>.</summary>
+    private bool IsOfSmallRing { get; init; }
+
     /// <param name="fallback">Options of buckets that have none of their own. The ring has as many replicas as the largest N of any bucket.</param>
     /// <param name="isReachable">Whether the planning node believes a member reachable.</param>
     /// <exception cref="PlanException">There is no ring yet, no node would be left, or there is nothing to do.</exception>
@@ -44,8 +47,9 @@ public sealed record RingPlan(
         var serving = Splitting.Source(state);
         if (Splitting.IsStaged(state) && staged.Count == 0) return Split(ring.Serving, serving, claimants, replicas);
         // With an N above the lists' length, primaries come from the walk, which would shift as other partitions move.
-        var current = !mayPromote ? serving.Owners
-            : [.. serving.Owners.Select((_, p) => serving.Primaries(p, replicas).ToImmutableArray())];
+        ImmutableArray<ImmutableArray<NodeId>> primaries =
+            [.. serving.Owners.Select((_, p) => serving.Primaries(p, replicas).ToImmutableArray())];
+        var current = mayPromote ? primaries : serving.Owners;
         var owners = Claim.Assign(current, claimants, replicas, replacements);
         mayPromote &= current.All(list => list.Length <= owners[0].Length);
         if (mayPromote) owners = ClaimPrefixes.Order(owners, [.. claimants], sizes);
@@ -58,11 +62,12 @@ public sealed record RingPlan(
         ImmutableArray<ImmutableArray<NodeId>> complete = [.. current.Zip(owners, WithoutPromoted)];
         // With fewer than N nodes, no new owner replaces a departing one, whose writes may have one other copy or none.
         var consolidates = state.Level >= FeatureLevel.V090 && target.Nodes.Count < Math.Min(replicas, serving.Nodes.Count);
-        var source = new HashRing(consolidates ? target.Epoch : ring.Epoch, mayPromote ? current : complete);
+        var isSmall = state.Level >= FeatureLevel.V0100 && primaries.Concat(owners).Any(list => list.Length < replicas);
+        var source = new HashRing(consolidates ? target.Epoch : ring.Epoch, isSmall || mayPromote ? primaries : complete);
         return new RingPlan(
             ring.Epoch, IdOf(ring.Serving, target, staged, removed), target, claimants, removed, Claim.Moves(complete, owners),
             Claim.Risks(owners, claimants, replicas), [.. Enumerable.Range(0, target.PartitionCount).Where(p => current[p].All(IsLost))])
-        { Source = source };
+        { Source = source, IsOfSmallRing = isSmall };
 
         // An owner that moves forward may become a primary of buckets with a smaller N. It has none
         // of their keys, so it must receive the partition like a new owner.
@@ -92,7 +97,8 @@ public sealed record RingPlan(
             if (!isReachable(node))
                 throw new PlanException($"node {node} does not answer, and every remaining or leaving node must acknowledge a plan. "
                     + "Restart, replace or force-remove it, or commit with --when-possible");
-        return state.With(new RingVersion(Source ?? ring.Serving, Target, Id, standings).KnownBy(self));
+        var next = new RingVersion(Source ?? ring.Serving, Target, Id, standings).KnownBy(self);
+        return state.With(IsOfSmallRing ? next.AsOfSmallRing() : next);
     }
 
     /// <summary>The nodes that must acknowledge the staged changes.</summary>

@@ -14,9 +14,17 @@ public readonly record struct Needed(int Answers, int Primaries = 0, int Synced 
 
     /// <param name="nodes">All that could answer.</param>
     /// <exception cref="BadQuorumException">So few can never be enough.</exception>
-    public Needed CheckedWith(int nodes)
+    public Needed CheckedWith(int nodes) => CheckedWith(nodes, plannedNodes: 0);
+
+    /// <param name="plannedNodes">The nodes of the ring once its change has settled.</param>
+    internal Needed CheckedWith(int nodes, int plannedNodes)
     {
         var least = Math.Max(Answers, Math.Max(Primaries, Synced));
-        return least <= nodes ? this : throw new BadQuorumException($"{least} nodes must answer, and the cluster has only {nodes}");
+        if (least <= nodes) return this;
+        if (least > plannedNodes) throw new BadQuorumException($"{least} nodes must answer, and the cluster has only {nodes}");
+        throw new BadQuorumException($"{least} nodes must answer, and the partition has only {nodes} until it has moved")
+        {
+            IsTransient = true,
+        };
     }
 }

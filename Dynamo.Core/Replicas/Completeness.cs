@@ -92,9 +92,7 @@ internal sealed class Completeness(ClusterView view, BucketOptions defaults, Sto
                select n,
         ];
 
-        // A founder that never started has lost nothing.
-        StoreGaps GapsOf(NodeId node) => node == view.Self ? gaps : compared.GetValueOrDefault(node)
-            ?? (view.State.Members.GetValueOrDefault(node) is { IsGone: true } ? StoreGaps.OfNewStore : StoreGaps.None);
+        StoreGaps GapsOf(NodeId node) => GapsDuringFill(node, compared);
     }
 
     /// <summary>
@@ -107,11 +105,16 @@ internal sealed class Completeness(ClusterView view, BucketOptions defaults, Sto
         return PossibleLoss.AreTooMany(view.State, view.State.Quorums(defaults), partition, primaries =>
             primaries.Any(IsReplaced) ? StoreGaps.MaxOverlap(Array.ConvertAll(primaries, GapsOf), first, last) : 0);
 
-        StoreGaps GapsOf(NodeId node) => node == view.Self ? gaps : compared.GetValueOrDefault(node, StoreGaps.None);
+        StoreGaps GapsOf(NodeId node) => GapsDuringFill(node, compared);
 
-        bool IsReplaced(NodeId node) =>
-            !GapsOf(node).IsEmpty && (GapsOf(node).IsReplaced || PossibleLoss.IsReplaced(view.State, node));
+        bool IsReplaced(NodeId node) => PossibleLoss.IsRemoved(view.State, node)
+            || (!GapsOf(node).IsEmpty && (GapsOf(node).IsReplaced || PossibleLoss.IsReplaced(view.State, node)));
     }
+
+    // A node that is gone gives nothing. A founder that never started has lost nothing.
+    private StoreGaps GapsDuringFill(NodeId node, IReadOnlyDictionary<NodeId, StoreGaps> compared) =>
+        node == view.Self ? gaps : compared.GetValueOrDefault(node)
+            ?? (view.State.Members.GetValueOrDefault(node) is { IsGone: true } ? StoreGaps.OfNewStore : StoreGaps.None);
 
     private bool HasGap(int partition) =>
         view.Ring.Tokens(partition) is var (first, last) && !Counts(gaps, first, last) && _owners.IsInList(partition);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Membership;
@@ -78,18 +79,9 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
            select replicas.Primaries.ToArray().Where(node => !view.State.IsGone(node)).ToArray(),
     ];
 
-    /// <summary>
-    /// A departing primary that is down while W of a bucket's primaries are. A write may be on those alone, and the new
-    /// primaries would have fewer than W copies without it.
-    /// </summary>
-    internal NodeId? AwaitedSourceOf(int partition) => (
-        from quorum in view.State.Quorums(fallback)
-        let replicas = For(view.State, partition, quorum.N)
-        where replicas.Incoming.Contains(view.Self)
-        let down = replicas.Primaries.ToArray().Where(node => !view.IsHealthy(node) && !view.State.IsGone(node))
-        where down.Count() >= quorum.W
-        from node in down.Except(replicas.NextPrimaries)
-        select (NodeId?)node).FirstOrDefault();
+    /// <summary>An owner that is down, and without which the move could leave a write behind.</summary>
+    internal NodeId? AwaitedSourceOf(int partition) =>
+        DownBesideRemoved(partition).Concat(DownAndDeparting(partition)).Cast<NodeId?>().FirstOrDefault();
 
     /// <summary>
     /// The nodes that can send the partition. An unknown node counts: the ring may arrive before the members.
@@ -125,4 +117,20 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     /// <summary>The owners, and any further nodes of a list that was planned for a larger N.</summary>
     public ReadOnlySpan<NodeId> Listed(int partition) =>
         view.Ring.Primaries(partition, Math.Max(Sizes[^1], view.Ring.Owners[partition].Length));
+
+    // A write of a removed owner may have only one other copy, as after a lost disk.
+    private IEnumerable<NodeId> DownBesideRemoved(int partition) =>
+        view.Ring.Owners[partition].Any(node => PossibleLoss.IsRemoved(view.State, node))
+            ? SendersOf(partition).Where(node => !view.IsHealthy(node)) : [];
+
+    // While W of a bucket's primaries are down, a write may be on those alone, and the new primaries would have fewer than W
+    // copies without the departing ones.
+    private IEnumerable<NodeId> DownAndDeparting(int partition) =>
+        from quorum in view.State.Quorums(fallback)
+        let replicas = For(view.State, partition, quorum.N)
+        where replicas.Incoming.Contains(view.Self)
+        let down = replicas.Primaries.ToArray().Where(node => !view.IsHealthy(node) && !view.State.IsGone(node))
+        where down.Count() >= quorum.W
+        from node in down.Except(replicas.NextPrimaries)
+        select node;
 }

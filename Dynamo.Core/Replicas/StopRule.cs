@@ -36,10 +36,21 @@ internal sealed class StopRule(ClusterState state, BucketOptions defaults, IRead
             where stopping.Length > 0
             from obstacle in Obstacles(stopping, table.Nodes.RemoveRange(stopping), partition, quorum, isVolatile)
             select obstacle;
-        return obstacles.Concat(state.Buckets.Keys.SelectMany(bucket => MoveObstacles(bucket, hints.ContainsKey, isVolatile)))
+        return obstacles.Concat(GrowthObstacles(hints.ContainsKey))
+            .Concat(state.Buckets.Keys.SelectMany(bucket => MoveObstacles(bucket, hints.ContainsKey, isVolatile)))
             .Concat(hints.Where(n => isVolatile && n.Value > 0).Select(n => $"{n.Key} holds {n.Value} hints in memory"))
             .Distinct().Order(StringComparer.Ordinal);
     }
+
+    // In a ring that grows to N nodes, a quorum can spare a primary only once the partition has moved.
+    private IEnumerable<string> GrowthObstacles(Func<NodeId, bool> isStopping) =>
+        from quorum in state.Quorums(defaults)
+        from partition in Enumerable.Range(0, state.Ring.IsSettled ? 0 : state.Ring.Serving.PartitionCount)
+        let replicas = Placement.For(state, partition, quorum.N)
+        let primaries = replicas.Primaries.ToArray()
+        where primaries.Length < replicas.NextPrimaries.Length && primaries.Length <= Math.Max(quorum.R, quorum.W)
+        from node in primaries.Where(isStopping)
+        select $"{node} holds partitions that the joining nodes have not received yet";
 
     // Until a bucket has moved, its keys may be only on the primaries of a former N. Here waiting does help.
     private IEnumerable<string> MoveObstacles(string bucket, Func<NodeId, bool> isStopping, bool isVolatile)

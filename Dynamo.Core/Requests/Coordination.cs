@@ -23,7 +23,8 @@ public abstract class Coordination
         Replicas = Placement.For(view.State, key, n);
         var choice = view.ParticipantsOf(Replicas.Partition, n);
         First = choice.First;
-        _quorum = new RequestQuorum(choice.Participants, needed.CheckedWith(choice.Participants.Length));
+        var plannedNodes = view.State.Ring.IsSettled ? 0 : view.State.Ring.To.Nodes.Count;
+        _quorum = new RequestQuorum(choice.Participants, needed.CheckedWith(choice.Participants.Length, plannedNodes));
     }
 
     /// <summary>The coordinator first, if it is one of them; fallbacks for participants that fail are added at the end.</summary>

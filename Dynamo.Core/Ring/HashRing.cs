@@ -49,6 +49,14 @@ public sealed class HashRing : IEquatable<HashRing>
 
     public IReadOnlyCollection<NodeId> Nodes => Owned.Keys;
 
+    // Of a table in which some partitions have moved: the tables that they come from and go to.
+    private HashRing? Former { get; init; }
+
+    private HashRing? Next { get; init; }
+
+    // Nodes beyond a partition's list are only fallbacks, whatever N is.
+    private bool HasListedPrimaries { get; init; }
+
     // Counted on first use: while partitions move, each one that has arrived makes another ring.
     private Dictionary<NodeId, int> Owned => _owned ??= CountOwned();
 
@@ -95,7 +103,7 @@ public sealed class HashRing : IEquatable<HashRing>
     public ImmutableArray<NodeId> Walk(int partition)
     {
         // Built on first use: two threads may both build it, with equal results.
-        if (_walks[partition].IsDefault) _walks[partition] = WalkFrom(partition);
+        if (_walks[partition].IsDefault) _walks[partition] = TableOf(partition)?.Walk(partition) ?? WalkFrom(partition);
         return _walks[partition];
     }
 
@@ -104,7 +112,8 @@ public sealed class HashRing : IEquatable<HashRing>
     {
         // Without a walk, which a new ring has to find first.
         if (n <= Owners[partition].Length) return Owners[partition].AsSpan()[..n];
-        var walk = Walk(partition).AsSpan();
+        if (TableOf(partition) is { } table) return table.Primaries(partition, n);
+        var walk = HasListedPrimaries ? Owners[partition].AsSpan() : Walk(partition).AsSpan();
         return walk[..Math.Min(n, walk.Length)];
     }
 
@@ -131,14 +140,15 @@ public sealed class HashRing : IEquatable<HashRing>
     /// <summary>Each partition as two halves with its owners. Every token keeps its primaries and fallbacks.</summary>
     internal HashRing Doubled() => new(Epoch, [.. Owners.SelectMany(owners => new[] { owners, owners })]);
 
-    /// <summary>A table in which the partitions that have moved to a ring of fewer than N nodes have no other nodes.</summary>
-    internal static HashRing Shrinking(HashRing to, ImmutableArray<ImmutableArray<NodeId>> owners)
-    {
-        var ring = new HashRing(to.Epoch, owners);
-        for (var p = 0; p < owners.Length; p++)
-            if (owners[p] == to.Owners[p]) ring._walks[p] = to.Walk(p);
-        return ring;
-    }
+    /// <summary>The same table, in which no walk fills a short list up to N primaries.</summary>
+    internal HashRing WithListedPrimaries() => new(Epoch, Owners) { HasListedPrimaries = true };
+
+    /// <summary>A mix of two tables, in which each partition has the primaries and fallbacks of its own table.</summary>
+    /// <param name="from">Null: the partitions that have not moved walk the mix.</param>
+    internal static HashRing Between(HashRing? from, HashRing to, ImmutableArray<ImmutableArray<NodeId>> owners) =>
+        new(to.Epoch, owners) { Former = from, Next = to };
+
+    private HashRing? TableOf(int partition) => Next?.Owners[partition] == Owners[partition] ? Next : Former;
 
     private Dictionary<NodeId, int> CountOwned()
     {

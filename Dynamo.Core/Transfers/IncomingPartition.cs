@@ -46,6 +46,10 @@ public sealed class IncomingPartition(
     /// <summary>The gaps that each source had during its comparison.</summary>
     public IReadOnlyDictionary<NodeId, StoreGaps> SourceGaps => _compared;
 
+    /// <summary>A source whose gap may only mean that it is a founder which has just started.</summary>
+    internal NodeId? UndecidedSource =>
+        _compared.Where(source => source.Value.IsUndecided).Select(source => (NodeId?)source.Key).FirstOrDefault();
+
     public void Stored(StoredChunk chunk)
     {
         Keys += chunk.Keys;

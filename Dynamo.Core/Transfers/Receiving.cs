@@ -218,6 +218,8 @@ public sealed class Receiving(ClusterView view, Func<TransferCursor?> savedCurso
         var commit = CommitOf(incoming, copies);
         if (cause == FillCause.Move && copies.IncompleteSourceOfMove(partition, incoming.SourceGaps) is { } source)
             GiveUp(incoming, $"node {source} is refilling, and another owner is down", effects);
+        else if (commit.HasLoss && incoming.UndecidedSource is { } undecided)
+            GiveUp(incoming, $"node {undecided} has yet to learn whether its store replaces a lost one", effects);
         else if (cause == FillCause.Gap || commit.HasLoss) effects.Add(commit);
         else Finish(incoming, effects);
     }

@@ -71,3 +71,10 @@ internal sealed record AdoptFoundings(ImmutableArray<long> Ids) : IWireMessage
 {
     public const int MaxIds = 256;
 }
+
+/// <summary>
+/// To the gossiper, from feature level 0.10.0 on: a backup was restored into the empty cluster, so no disk of its predecessor
+/// may change the ring. The response is <see cref="Acknowledged"/>.
+/// </summary>
+/// <param name="MinEpoch">Above the epoch of the last recovery that the backup knows.</param>
+internal sealed record RecoverRing(long MinEpoch) : IWireMessage;

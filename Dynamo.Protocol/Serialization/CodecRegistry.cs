@@ -129,6 +129,7 @@ internal static class CodecRegistry
             (ref from) => new(from.Optional(static (ref age) => age.Count()))),
         Form.Of<AdoptFoundings>(
             "B11.1", (to, m) => to.List(m.Ids, to.Count), (ref from) => new(from.List(static (ref id) => id.Count()))),
+        Form.Of<RecoverRing>("B12.1", (to, m) => to.Count(m.MinEpoch), (ref from) => new(from.Count())),
 
         Form.Of<LinkRequest>("L1.1", LinkCodec.Write, LinkCodec.ReadRequest),
         Form.Of<LinkResponse>("L2.1", (to, m) => to.Bytes(m.Body.Span), (ref from) => new(from.Bytes())),

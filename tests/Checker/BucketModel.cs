@@ -107,10 +107,17 @@ internal sealed class BucketModel(History history, string bucket)
 
     // A transfer may skip owners that are down: fewer than a majority, and fewer than the bucket's W.
     private bool SurvivesMoves(Operation write, double until) =>
-        !Tally.Grants(Excuse.RemovedNode, history.RemovedStores.Exists(store =>
-            store.Site == write.Site && store.Removal.Overlaps(write.Start, until) && store.Keys.Contains(write.Key.Stored)))
+        !Tally.Grants(Excuse.RemovedNode, DependsOnRemovedNodes(write, until))
         && !Tally.Grants(Excuse.WeakQuorumInMove, MeetsRingChange(write.Start, until) && !IsMajority(write, Copies(write))
             && Copies(write) < Quorums(write.Site, write.Start, until).Max(quorum => quorum.W));
+
+    // Removed nodes may have held all its copies, or one of them was still serving when the write was made.
+    private bool DependsOnRemovedNodes(Operation write, double until)
+    {
+        var removed = history.RemovedStores.FindAll(store =>
+            store.Site == write.Site && store.Removal.Overlaps(write.Start, until) && store.Keys.Contains(write.Key.Stored));
+        return removed.Count >= Math.Max(1, Copies(write)) || removed.Exists(store => write.End >= store.Removal.Start);
+    }
 
     private bool IsMajority(Operation of, int primaries) => 2 * primaries > Ns(of.Site, of.Start, of.End).Max();
 

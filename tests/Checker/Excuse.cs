@@ -16,7 +16,6 @@ public enum Excuse
     WeakQuorumInMove,
     RemovedNode,
     UnreachedNode,
-    LateFounder,
     LostMajority,
     LateConsumer,
     FeedTurnedOff,

@@ -8,6 +8,8 @@ public sealed class Period(string name, double start)
 {
     public string Name => name;
 
+    public double Start => start;
+
     public double End { get; set; } = double.PositiveInfinity;
 
     public bool Overlaps(double from, double to) => start <= to && from <= End;

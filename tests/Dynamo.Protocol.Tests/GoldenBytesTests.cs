@@ -259,6 +259,7 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         split tree nodes | T9.1 | 800401ff01020200ff01
         last backup | B10.1 | 0164
         adopt foundings | B11.1 | 020064
+        recover ring | B12.1 | 64
         feed renewal | C10.1 | 026e31016203640107000000000000000900
         set feed | A23.1 | 0162e0d403
         """;

@@ -371,6 +371,7 @@ internal static class Samples
         ["split tree nodes"] = new SplitTreeRequest(512, new TreeNodes(255, 2, [0, 255])),
         ["last backup"] = new LastBackup(100),
         ["adopt foundings"] = new AdoptFoundings([0, 100]),
+        ["recover ring"] = new RecoverRing(100),
         ["feed renewal"] = new FeedRenewal(N1, "b", 3, 100, new FeedPosition(7, 9)),
         ["set feed"] = new SetFeed("b", 60_000),
         ["feeds request"] = FeedsRequest.Instance,

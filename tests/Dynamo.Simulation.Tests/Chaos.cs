@@ -120,7 +120,7 @@ public sealed class Chaos
     public bool TryLose(NodeId node) => _losses.TryLose(node);
 
     /// <summary>No N is below two, so one loss is never that of a majority.</summary>
-    public bool MayHaveLostMajority() => _losses.MaxAtOnce + (_cluster.LateFounder is null ? 0 : 1) >= 2;
+    public bool MayHaveLostMajority() => _losses.MaxAtOnce >= 2;
 
     public void Begin()
     {

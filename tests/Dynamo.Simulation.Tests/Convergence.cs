@@ -58,16 +58,11 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
         foreach (var obstacle in history.Keys.SelectMany(key => Obstacles(state, key.Stored))) yield return obstacle;
     }
 
-    /// <summary>
-    /// A run loses fewer than W nodes' data, so a report is true only of a partition whose one primary without a loss is
-    /// a late founder. That partition's primaries report a loss, and any node may report a possible one.
-    /// </summary>
+    /// <summary>A run loses fewer than W nodes' data, so no report is true.</summary>
     public IEnumerable<Violation> ReportedLosses() =>
         from node in cluster.Members
         let isLost = node.Engine!.GetMeta("losses") is { Length: > 0 }
         where history.Tally.Judges(Rule.TrueLosses) && (isLost || PossibleLoss.Stands(node.FullState))
-            && !history.Tally.Excuses(Rule.TrueLosses, Excuse.LateFounder, (
-                isLost ? [node] : cluster.Nodes).Any(MayHaveBeenOnlyReplica))
         select new Violation(Rule.TrueLosses, $"{node.Id} reports a loss that did not happen");
 
     /// <summary>Adds to the history a final read of each distinct copy of each key.</summary>
@@ -100,17 +95,6 @@ public sealed class Convergence(SimCluster cluster, History history, bool reaps)
             yield return $"{key}: {node.Id} still has a copy, and is no owner";
         if (reaps && first is { IsEmpty: false, IsDeleted: true }) yield return $"{key}: tombstones are left: {first}";
     }
-
-    private bool MayHaveBeenOnlyReplica(SimNode node) => cluster.LateFounder is { } late && (
-        from n in cluster.Shape.Buckets.Values.Select(bucket => bucket.Quorum.N)
-            // The late founder may have been removed since.
-        from ring in new[] { cluster.State.Ring.Serving, FirstRing }
-        from owners in ring.Owners
-        select cluster.Nodes.Where(other => owners.Take(n).Contains(other.Id)).ToArray())
-        .Any(primaries => primaries.Contains(node) && primaries.All(other => other == late || other.Disk.Losses.Count > 0));
-
-    private HashRing FirstRing => HashRing.Founding(
-        cluster.Nodes.Take(cluster.Shape.Nodes).Select(node => node.Id), cluster.Shape.Partitions, cluster.Shape.Nodes);
 
     private static VersionSet SetAt(SimNode node, StorageKey key) => node.Engine!.Read(new RecordKey(key)).Versions;
 }

@@ -5,6 +5,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.Backups;
 using Dynamo.Simulation.Tests.Disasters;
 using Dynamo.Simulation.Tests.Feeds;
+using Dynamo.Simulation.Tests.Known;
 using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
@@ -45,6 +46,10 @@ internal static class Courses
         ["BothPlansWin"] = new(Rule.Convergence, Five, CommitRivalPlans),
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
         ["RemovalsLowerQuorums"] = new(Rule.StrictQuorums, Three with { Shape = Five.Shape }, ReadBesideRemovalOfStranger),
+        ["SmallRingsUnmarked"] = new(
+            Rule.StrictQuorums, MemberScripts.OneNode, run => MemberScripts.ReadFromNewNodes(MemberScripts.BeginGrowth(run))),
+        ["RemovedNodesSeemLeft"] = new(Rule.StrictQuorums, RemovalCourses.Options, RemovalCourses.ReplaceBesideDownOwner),
+        ["RemovalsHideLosses"] = new(Rule.NothingHidden, RemovalCourses.Options, RemovalCourses.ReplaceBothHolders),
         ["LateFoundersCountAsLost"] = new(Rule.TrueLosses, new(Nodes: 3) { HasLateFounder = true }, StartLateFounder),
         ["OldStoresTrustedInOutages"] = new(Rule.DeletedStaysDeleted, DisasterSite.OptionsOf(nodes: 5, hasSingle: false), run =>
             new DisasterRun(new DisasterSite(run.Cluster)).RollBackBesideLostDisk()),

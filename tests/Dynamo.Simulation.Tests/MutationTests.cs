@@ -63,6 +63,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.TrueLosses, "refills+GapsOverstated" },
         { Rule.NothingHidden, "disasters+StoresSeemVolatile" },
         { Rule.RecoveryHolds, "disasters+StoresSeemVolatile" },
+        { Rule.RecoveryHolds, "disasters+RecoveriesNotSpread" },
         { Rule.NothingDestroyed, "disasters+DiscardsForced" },
         { Rule.SafeStops, "restarts+StopLeasesNotKept" },
         { Rule.SafeStops, "restarts+GapsNotReported" },

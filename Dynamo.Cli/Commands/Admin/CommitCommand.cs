@@ -35,6 +35,8 @@ internal static class CommitCommand
             if (await CommitAsync(call, contact, plan, call.Get(whenPossible)) is not { } awaited)
                 throw new FailedException("another operator's plan won: this one was not applied. See 'dynamo admin status', then stage and plan again");
             call.Steps.Done($"the commit of plan {plan.Id}");
+            if (!call.IsJson && PlanCommand.LossWarning(plan) is { } warning)
+                await Console.Error.WriteLineAsync($"dynamo: {warning}");
             if (awaited.Count > 0 && call.Get(wait) && !call.IsJson)
                 await Console.Error.WriteLineAsync($"dynamo: the plan waits for {NodeNames.Some(awaited)}");
             if (call.Get(wait)) await UntilMovedAsync(call, cluster, plan);

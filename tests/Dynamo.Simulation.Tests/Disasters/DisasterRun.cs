@@ -7,7 +7,7 @@ namespace Dynamo.Simulation.Tests.Disasters;
 /// Detaches, rolls back, copies and returns any number of stores in any order. After each incident, the
 /// <see cref="DisasterOperator"/> puts the cluster in order.
 /// </summary>
-internal sealed class DisasterRun(DisasterSite site)
+internal sealed partial class DisasterRun(DisasterSite site)
 {
     private const int Incidents = 4;
     private readonly SimCluster _cluster = site.Cluster;
@@ -37,7 +37,8 @@ internal sealed class DisasterRun(DisasterSite site)
         var site = DisasterSite.Open(cluster);
         var run = new DisasterRun(site);
         bool HasFailed() => site.Ledger.Violations.Any(found => found.Rule == (scenario.Sought ?? found.Rule));
-        for (var i = 1; i <= Incidents && !HasFailed(); i++) run.Incident(isLast: i == Incidents);
+        if (world.Stream("fork").Next(3) == 0) run.RecoverAcrossRingChanges(HasFailed);
+        else for (var i = 1; i <= Incidents && !HasFailed(); i++) run.Incident(isLast: i == Incidents);
         var faults = site.Ledger.Violations.DistinctBy(violation => violation.Rule);
         return Simulation.Summary(world, new History(cluster.Shape.Buckets, () => 0), faults) with
         {

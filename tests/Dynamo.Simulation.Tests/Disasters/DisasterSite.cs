@@ -25,7 +25,7 @@ internal sealed class DisasterSite(SimCluster cluster)
 
     public static SimOptions OptionsOf(int nodes, bool hasSingle, StorageMutation mutation = default)
     {
-        var shape = new Shape(nodes, Spares: 1, Partitions: 8, BucketOptions.Default);
+        var shape = new Shape(nodes, Spares: 2, Partitions: 8, BucketOptions.Default);
         var single = BucketOptions.Default with { Quorum = new QuorumRules(1, 1, 1) };
         return new(Mutation: mutation, Overrides: "dynamo { request.timeout = 2s, transfers.drop-delay = 4s }\n")
         {

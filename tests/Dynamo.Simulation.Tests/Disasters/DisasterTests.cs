@@ -96,6 +96,32 @@ public sealed class DisasterTests
         site.Ledger.JudgeSteps(before, site.Look(), "replace, restore");
     }, hasSingle: true);
 
+    [Fact]
+    public void Members_that_run_refuse_the_recovery_of_a_snapshot_from_before_they_joined() => OwnThread.Run(() =>
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 1, Spares: 2));
+        var (first, others) = (run.Nodes[0], run.Nodes[1..]);
+        var snapshot = first.Disk.Copy(isMarked: true);
+        run.Start(others);
+        run.Commit(first, ChangeKind.Join, others);
+        run.Pass(15);
+        var ring = run.Cluster.State.Ring;
+        foreach (var other in others) run.Cluster.World.Network.Cut(first.Id.Name, other.Id.Name);
+        run.Kill(first);
+        snapshot();
+        run.Start(first);
+        run.Pass(8);
+        Assert.True(first.State.Ring.Epoch > ring.Epoch);
+
+        run.Cluster.World.Network.Heal();
+        run.Pass(20);
+
+        Assert.All(others, other => Assert.Equal(ring, other.State.Ring));
+        var status = run.Await(run.Cluster.Admin("admin").StatusAsync(others[0].Address, Limit));
+        Assert.Contains(status.Warnings, warning => warning.Contains("refuse", StringComparison.Ordinal));
+        return 0;
+    });
+
     private static SimNode RollBackSoleReplica(DisasterSite site)
     {
         var snapshots = site.Cluster.Members.ToDictionary(node => node, node => node.Disk.Copy(isMarked: false));

@@ -38,5 +38,8 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         () => LinkScripts.CrashCollectorsInTurn(WireMutation.None),
         LinkScripts.RestoreThroughJoiningNode,
         JournalScripts.BackUpCompactingActors,
+        MemberScripts.RestartFirstFounders,
+        MemberScripts.ReadWhileOneNodeGrows,
+        MemberScripts.BackUpWhileOneNodeGrows,
     ];
 }

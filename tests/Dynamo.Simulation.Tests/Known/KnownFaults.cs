@@ -17,22 +17,8 @@ internal sealed record KnownFault(string Name, Func<SimulationRun> Script, Func<
 /// </summary>
 internal static class KnownFaults
 {
-    // The rules that a read breaks if its replicas are wrongly empty, also as a part of a write.
-    private static readonly Rule[] ReadRules =
-    [
-        Rule.ReadsSeeWrites, Rule.StrictQuorums, Rule.TrueConditions, Rule.CompleteListing, Rule.CompleteQueries,
-        Rule.Sessions, Rule.BulkOrder, Rule.UpdatesApplyOnce, Rule.LastWriteWins, Rule.DeletedStaysDeleted, Rule.DropHolds,
-    ];
-
     public static IReadOnlyList<KnownFault> All { get; } =
     [
-        new("restarted-founders-report-loss", MemberScripts.RestartFirstFounders, (found, world) =>
-            found.Rule == Rule.TrueLosses && world.Clusters.SelectMany(cluster => cluster.Nodes).Any(IsMistakenForReplacement)),
-        new("growing-ring-says-not-found", MemberScripts.ReadWhileOneNodeGrows, (found, world) =>
-            ReadRules.Contains(found.Rule) && MeetsGrowthOfShortRing(found, world)),
-        new("growing-ring-backs-up-nothing", MemberScripts.BackUpWhileOneNodeGrows, (found, world) =>
-            (found.Rule == Rule.BackupHolds || (found.Rule == Rule.SafeStops && found.Says("its only copy")))
-            && MeetsGrowthOfShortRing(found, world)),
         new("index-leaks-local-bucket", IndexScripts.IndexLocalBucket, (found, _) =>
             found.Rule == Rule.BucketStays && found.Says("holds index entries")),
         new("linked-site-builds-no-index", IndexScripts.DeclareUnderLastWriteWins, (found, world) =>
@@ -46,17 +32,4 @@ internal static class KnownFaults
     public static string? NameOf(Violation found, SimWorld world) => All.FirstOrDefault(fault => fault.Signature(found, world))?.Name;
 
     private static bool Says(this Violation found, string text) => found.Text.Contains(text, StringComparison.Ordinal);
-
-    // A ring with fewer nodes than the bucket's N was gaining a node, by a join or a replacement.
-    private static bool MeetsGrowthOfShortRing(Violation found, SimWorld world) => (
-        from cluster in world.Clusters
-        where found.Site is null || found.Site == cluster.Name
-        from growth in cluster.Growths
-        let state = growth.State
-        let n = found.Bucket is null ? state.ReplicaCounts(cluster.Shape.Default).Max()
-            : state.OptionsOf(found.Bucket, cluster.Shape.Default).Quorum.N
-        where state.Ring.From.Nodes.Count < n
-        select growth.Period).Any(period => found.Times.Any(time => period.Overlaps(time.Start, time.End)));
-
-    private static bool IsMistakenForReplacement(SimNode node) => node is { RestartedUndecided: true, Disk.Losses: [] };
 }

@@ -9,6 +9,8 @@ namespace Dynamo.Simulation.Tests.Known;
 /// <summary>Scripts for faults of founders, joins and lost stores.</summary>
 internal static class MemberScripts
 {
+    public static readonly SimOptions OneNode = new(Nodes: 1, Spares: 2);
+
     /// <summary>A node loses its disk and reaches no peer, so it cannot know the bucket's conflict mode.</summary>
     public static SimulationRun ReadStaleFromLonelyNode()
     {
@@ -47,15 +49,17 @@ internal static class MemberScripts
         return Simulation.Summary(world, history, new Convergence(cluster, history, reaps: false).ReportedLosses());
     }
 
+    public static SimulationRun ReadWhileOneNodeGrows() => WhileOneNodeGrows(ReadFromNewNodes);
+
     /// <summary>The only node with the data crashes, and the new nodes are asked for its keys.</summary>
-    public static SimulationRun ReadWhileOneNodeGrows() => WhileOneNodeGrows(run =>
+    public static IEnumerable<Violation> ReadFromNewNodes(ScriptedRun run)
     {
         run.Kill(run.Nodes[0]);
         foreach (var key in run.Workload.History.Keys.ToArray())
             run.Await(run.Workload.SendAsync(run.Workload.Endpoints[0], isStrict: true, new Operation(Verb.Get, key)));
         run.Send(new Operation(Verb.List, new Key(Workload.Plain, "")) { SpansBuckets = true });
         return run.Check();
-    });
+    }
 
     /// <summary>The only node with the data asks whether it may stop, and crashes.</summary>
     public static SimulationRun BackUpWhileOneNodeGrows() => WhileOneNodeGrows(run =>
@@ -68,10 +72,9 @@ internal static class MemberScripts
         return probe.Violations.Concat(backups.CheckContents());
     });
 
-    // With N = 3, two nodes join in one plan. The move stalls once the first partitions have moved.
-    private static SimulationRun WhileOneNodeGrows(Func<ScriptedRun, IEnumerable<Violation>> act)
+    /// <summary>With N = 3, two nodes join in one plan. The move stalls once the first partitions have moved.</summary>
+    public static ScriptedRun BeginGrowth(ScriptedRun run)
     {
-        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 1, Spares: 2));
         var (world, workload) = (run.Cluster.World, run.Workload);
         world.Arrived += new RingWatcher(run.Cluster, workload.History).Saw;
         var quorum = workload.Quorums[Workload.Plain];
@@ -85,6 +88,12 @@ internal static class MemberScripts
         world.StallsRepair = true;
         run.Pass(2);
         Assert.False(run.Cluster.State.Ring.IsSettled, "the script no longer reaches its case");
-        return run.Summary(act(run));
+        return run;
+    }
+
+    private static SimulationRun WhileOneNodeGrows(Func<ScriptedRun, IEnumerable<Violation>> act)
+    {
+        using var run = new ScriptedRun(Scenario.Usual, OneNode);
+        return run.Summary(act(BeginGrowth(run)));
     }
 }

@@ -83,9 +83,6 @@ public sealed class SimCluster : IDisposable
     /// <summary>dynamo.cluster.name</summary>
     public string Name => _options.ClusterName ?? (_options.Site == "" ? "sim" : _options.Site);
 
-    /// <summary>The ring changes that have brought in new nodes, as a <see cref="RingWatcher"/> has seen them.</summary>
-    public List<RingGrowth> Growths { get; } = [];
-
     /// <summary>The merged cluster state of all running nodes.</summary>
     public ClusterState State
     {
@@ -135,7 +132,6 @@ public sealed class SimCluster : IDisposable
         var settings = DynamoSettings.From(given);
         var system = node.Process.Start(given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback));
         node.Engine = new SimEngine(node.Process, node.Disk, _options.SyncsCommits);
-        node.RestartedUndecided |= node.Engine.Gaps.IsUndecided && node.State.Members.Count > 1;
         node.HadTrees |= node.Engine.LoadTrees() is not null;
         node.Root = DynamoNode.Start(system, settings, node.Engine, () => _options.Processors);
         MutantGate.Install(system, World.Mutation);
@@ -341,9 +337,6 @@ public sealed class SimNode(SimProcess process, SimDisk disk)
     }
 
     public IActorRef Root { get; set; } = ActorRefs.Nobody;
-
-    /// <summary>It has restarted on a new store that had met a peer, and not yet learnt whether it replaces a lost one.</summary>
-    public bool RestartedUndecided { get; set; }
 
     /// <summary>True once it has loaded hash trees that it had saved.</summary>
     public bool HadTrees { get; set; }

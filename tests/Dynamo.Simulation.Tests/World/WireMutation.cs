@@ -266,6 +266,18 @@ public enum WireMutation
     /// <summary>A command sends all options as it has read them, as below feature level 0.9.0.</summary>
     PatchesWriteBack,
 
+    /// <summary>A small ring's plan loses its mark, so that joining nodes count as primaries at once.</summary>
+    SmallRingsUnmarked,
+
+    /// <summary>A removed node passes for one that has handed its data off.</summary>
+    RemovedNodesSeemLeft,
+
+    /// <summary>As <see cref="RemovedNodesSeemLeft"/>, and the possible loss that the commit records is accepted.</summary>
+    RemovalsHideLosses,
+
+    /// <summary>No node hears that the others have started from copies, so no recovery raises the ring's epoch.</summary>
+    RecoveriesNotSpread,
+
     /// <summary>While a node is being removed, reads of all keys are content with one replica.</summary>
     RemovalsLowerQuorums,
 

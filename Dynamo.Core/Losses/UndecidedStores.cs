@@ -1,0 +1,32 @@
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Versioning;
+
+namespace Dynamo.Core.Losses;
+
+/// <summary>
+/// Decides for a new store that restarts before it knows whether it is its node's first. Peers then know the node in any
+/// case, so only the entries of other stores in its name prove a predecessor (docs/decisions/refills.md).
+/// </summary>
+internal static class UndecidedStores
+{
+    /// <summary>With a ring, an undecided store acknowledges writes, so a successor must learn of it.</summary>
+    public static ClusterState Announce(ClusterState state, NodeId node, StoreId store) =>
+        state.Ring.To.IsNone || state.Level < FeatureLevel.V0100 ? state
+            : state.With(TaggedEntries.Empty.WithFlag(EntryTag.UndecidedStore, NameOf(node, store), isOn: true));
+
+    /// <param name="saved">The state with which the store was opened. Its announcements are the store's own.</param>
+    public static bool MayHavePredecessor(ClusterState saved, ClusterState state, NodeId node, StoreId store)
+    {
+        // Older nodes announce nothing.
+        if (!state.Ring.To.IsNone && state.Level < FeatureLevel.V0100) return true;
+        var wasDecided = state.Entries[EntryTag.StoreReplaced, node.Name].Version > 0 || NamesIn(state, EntryTag.FirstStore).Any();
+        return wasDecided || NamesIn(state, EntryTag.UndecidedStore)
+            .Except(NamesIn(saved, EntryTag.UndecidedStore).Append(NameOf(node, store))).Any();
+
+        IEnumerable<string> NamesIn(ClusterState of, EntryTag tag) => of.Entries.All(tag).Select(entry => entry.Name)
+            .Where(name => name.StartsWith($"{node} ", StringComparison.Ordinal));
+    }
+
+    private static string NameOf(NodeId node, StoreId store) => $"{node} {store}";
+}

@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
+using Dynamo.Core.Wire;
+
+namespace Dynamo.Core.Planning;
+
+/// <summary>
+/// Orders the ring of a recovered cluster above the rings of the history that was lost (docs/decisions/disasters.md).
+/// The recovery raises the epoch to the time in milliseconds, and a ring with a lower epoch then gives no members either.
+/// </summary>
+/// <param name="Epoch">The first epoch of the recovered history; 0: there was no recovery.</param>
+/// <param name="Base">The ring that the recovery has continued.</param>
+internal readonly record struct RingRecovery(long Epoch, (long Epoch, ulong PlanId) Base)
+{
+    // Leaves room for the count of an EpochCount, whatever a clock says.
+    private const long MaxClockMs = 1L << 42;
+
+    public static RingRecovery Of(ClusterState state)
+    {
+        var (epoch, value) = state.Entries[EntryTag.RingRecovery, ""];
+        if (value.Length < 2 * sizeof(ulong)) return default;
+        var from = new ByteReader(value);
+        return new(epoch, ((long)from.Fixed64(), from.Fixed64()));
+    }
+
+    public static bool TakesPart(ClusterState state, NodeId node) => state.Entries[EntryTag.Recovering, node.Name].IsOn;
+
+    public static bool IsPending(ClusterState state) => state.RingMembers.Any(node => TakesPart(state, node));
+
+    /// <summary>Says that the nodes' stores do not continue the cluster's latest history.</summary>
+    /// <param name="floor">The time in milliseconds, or more: the recovery's epoch will not be lower.</param>
+    public static ClusterState Enrol(ClusterState state, IEnumerable<NodeId> nodes, long floor) =>
+        state.Level < FeatureLevel.V0100 ? state : state.With(nodes.Aggregate(state.Entries, (entries, node) =>
+        {
+            // By the clock, because another copy may have a later flag of this node that is off.
+            var version = Math.Max(entries[EntryTag.Recovering, node.Name].Version, 2 * Math.Min(floor, MaxClockMs));
+            return entries.With(EntryTag.Recovering, node.Name, new(version | 1));
+        }));
+
+    /// <summary>
+    /// Cancels a pending recovery on a member that takes no part, since that member's history goes on. Otherwise the first
+    /// member ends the recovery, once it has merged the state of every other one.
+    /// </summary>
+    /// <param name="hasMet">Whether this process has exchanged states with a peer.</param>
+    public static ClusterState Advance(ClusterState state, NodeId self, Func<NodeId, bool> hasMet)
+    {
+        NodeId[] members = [.. state.RingMembers];
+        if (!members.Contains(self) || !IsPending(state)) return state;
+        if (!TakesPart(state, self)) return Dismiss(state);
+        var isDue = members[0] == self && state.Ring.IsSettled
+            && members.All(node => TakesPart(state, node) && (node == self || hasMet(node)));
+        if (!isDue) return state;
+        var floor = members.Max(node => state.Entries[EntryTag.Recovering, node.Name].Version / 2);
+        var epoch = Math.Max(floor, Math.Max(state.Ring.Epoch, Of(state).Epoch) + 1);
+        var to = new ByteWriter();
+        to.Fixed64((ulong)state.Ring.Epoch);
+        to.Fixed64(state.Ring.PlanId);
+        var entry = TaggedEntries.Empty.With(EntryTag.RingRecovery, "", new(epoch, to.ToArray()));
+        return Dismiss(state).With(entry).With(state.Ring.At(epoch));
+    }
+
+    /// <summary>Whether adopting a peer's recovery would discard a plan that this node's history has carried out.</summary>
+    public static bool Undoes(ClusterState theirs, ClusterState state)
+    {
+        var (recovery, own, ring) = (Of(theirs), Of(state), state.Ring);
+        if (recovery.Epoch <= ring.Epoch || ring.To.IsNone || ring.IsProvisional) return false;
+        var plan = ring.Epoch == own.Epoch ? own.Base : (ring.Epoch, ring.PlanId);
+        if (plan == recovery.Base || plan.Epoch < recovery.Base.Epoch) return false;
+        var isRival = plan.Epoch == recovery.Base.Epoch + 1 && !ring.From.IsNone && !ring.IsKnownByAll;
+        return !isRival;
+    }
+
+    /// <summary>Prepares a state and a peer's difference for their merge: the side of a lost history loses its members.</summary>
+    public static (ClusterState State, ClusterState Difference) Align(ClusterState state, NodeId self, ClusterState difference)
+    {
+        var first = Math.Max(Of(state).Epoch, Of(difference).Epoch);
+        var (mine, theirs) = (state.Ring, difference.Ring);
+        // A difference has the ring whenever the rings differ.
+        if (theirs.To.IsNone) return (state, difference);
+        if (theirs.Epoch < first) return (state, difference with { Ring = RingVersion.None, Members = difference.Members.Clear() });
+        if (mine.To.IsNone || mine.Epoch >= first) return (state, difference);
+        // Only the recovered history can say who has left. Its ring gives every member its status.
+        var members = state.Members.Values
+            .Where(member => member.Id == self || theirs.Standings.ContainsKey(member.Id) || !mine.Standings.ContainsKey(member.Id))
+            .ToImmutableSortedDictionary(member => member.Id, member => member with { Status = MemberStatus.Joining });
+        return ((state with { Members = members }).With(theirs), difference);
+    }
+
+    /// <summary>The difference that makes a node of a lost history adopt this one; null: there was no recovery.</summary>
+    public static ClusterState? Proof(ClusterState state) => Of(state).Epoch == 0 ? null : ClusterState.Empty with
+    {
+        Header = state.Header,
+        Entries = TaggedEntries.Empty.With(EntryTag.RingRecovery, "", state.Entries[EntryTag.RingRecovery, ""]),
+        Ring = state.Ring,
+    };
+
+    private static ClusterState Dismiss(ClusterState state) => state.With(state.Entries.All(EntryTag.Recovering).Aggregate(
+        state.Entries, (entries, flag) => entries.WithFlag(EntryTag.Recovering, flag.Name, isOn: false)));
+}
