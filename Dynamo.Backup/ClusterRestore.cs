@@ -34,6 +34,9 @@ public sealed record RestoreReport(string Name, Manifest Backup, long Records, I
     public IReadOnlyDictionary<string, IReadOnlyList<string>> DatacentersSet { get; init; } =
         ImmutableDictionary<string, IReadOnlyList<string>>.Empty;
 
+    /// <summary>The backup's index entries. They are not restored, since indexes are built from the records.</summary>
+    public long SkippedIndexEntries { get; init; }
+
     internal IReadOnlyList<string> Warnings { get; init; } = [];
 }
 
@@ -82,7 +85,9 @@ public sealed class ClusterRestore(
         var backup = await new BackupCatalog(target).ReadAsync(name, cancellation);
         var cluster = await CheckClusterAsync(options);
         using var spool = options.Bucket is not null || backup.Parts.Any(part => part.Result is not null) ? new RecordSpool() : null;
-        var survey = await SurveyAsync(name, backup, options, cluster.Limits, spool);
+        var indexBuckets = IndexBucket.AllOf(
+            await admin.Nodes.LinksAsync(cluster, timeout, cancellation), backup.Cluster, cluster.ClusterName);
+        var survey = await SurveyAsync(name, backup, options, cluster.Limits, spool, indexBuckets);
 
         // The cluster is inspected after the survey, which may take long.
         string[] destinations = [.. survey.Buckets.Select(bucket => options.Into ?? bucket)];
@@ -107,7 +112,6 @@ public sealed class ClusterRestore(
             var owners = cluster.State.Present.Where(member => member.Status != MemberStatus.Joining);
             await setup.ApplyAsync([.. owners.Select(member => member.Id).Except(contents.Down)], steps);
         }
-        plan = await SetOptionalAsync(plan, SetAsync, protects: false);
 
         var reader = options.Bucket is null && contents.Buckets is { Count: 0 } ? null
             : new LiveRecords(admin.Nodes, contents.Down, timeout, cancellation);
@@ -117,7 +121,13 @@ public sealed class ClusterRestore(
         var restorer = new RecordRestorer(options, survey, reader, writer, Random.NextInt64(1, 1L << 56));
         var step = options.IsDryRun ? "comparing" : "restoring";
         var records = spool?.Complete((share, done) => progress?.Report(new BackupProgress(step, share, done)));
-        await RestoreAsync(name, records ?? RecordsAsync(backup, options, step), restorer, tracker);
+        records ??= RecordsAsync(backup, options, step).Where(item => !IndexBucket.IsEntry(item.Key, indexBuckets));
+        var fenced = options.IsDryRun ? [] : IndexFence.BucketsOf(cluster, destinations, plan);
+        await new IndexFence(patcher, admin.Nodes.Clock, cluster.ClusterName, fenced).RunAsync(async () =>
+        {
+            plan = await SetOptionalAsync(plan, SetAsync, protects: false);
+            await RestoreAsync(name, records, restorer, tracker);
+        });
         if (!options.IsDryRun) await HoldRecoveryPointsAsync(resume);
         // Any earlier, protection would keep an interrupted restore from resuming.
         plan = await SetOptionalAsync(plan, SetAsync, protects: true);
@@ -132,6 +142,7 @@ public sealed class ClusterRestore(
             DatacentersSet = scopes,
             OptionsSet = [.. plan.Changed.Order(StringComparer.Ordinal)],
             OptionsKept = plan.Kept,
+            SkippedIndexEntries = survey.IndexEntries,
             Warnings = warnings,
         };
 
@@ -244,13 +255,19 @@ public sealed class ClusterRestore(
     }
 
     private async Task<BackupSurvey> SurveyAsync(
-        string name, Manifest backup, RestoreOptions options, RequestLimits limits, RecordSpool? spool)
+        string name, Manifest backup, RestoreOptions options, RequestLimits limits, RecordSpool? spool,
+        HashSet<string> indexBuckets)
     {
         var survey = new BackupSurvey(limits, TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
         try
         {
             await foreach (var item in RecordsAsync(backup, options, "checking the backup"))
             {
+                if (IndexBucket.IsEntry(item.Key, indexBuckets))
+                {
+                    survey.IndexEntries++;
+                    continue;
+                }
                 survey.Add(item);
                 spool?.Add(item);
             }
@@ -284,8 +301,7 @@ public sealed class ClusterRestore(
     {
         double total = backup.Bytes;
         return new BackupRecords(target, backup, options)
-            .ReadAsync(done => progress?.Report(new BackupProgress(step, done / total, done)), cancellation)
-            .Where(item => !IndexBucket.IsRebuilt(item.Key));
+            .ReadAsync(done => progress?.Report(new BackupProgress(step, done / total, done)), cancellation);
     }
 
     private Task<ClusterDirectory> DirectoryAsync() => admin.DirectoryAsync(contact, timeout, cancellation);

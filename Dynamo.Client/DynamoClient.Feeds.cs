@@ -31,7 +31,7 @@ public sealed partial class DynamoClient
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         var timeout = TimeoutOf(settings ?? RequestSettings.Default);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
-        var members = MembersOfFirstSite(stop.Token);
+        var members = MembersOf(watch.InSite, stop.Token);
         var pages = new FeedConsumer(watch, members, timeout).RunAsync().GetAsyncEnumerator(CancellationToken.None);
         try
         {
@@ -62,22 +62,35 @@ public sealed partial class DynamoClient
     }
 
     /// <summary>The site whose feeds the client follows.</summary>
-    internal async ValueTask<ClusterDirectory> FirstSiteAsync(CancellationToken cancellation)
+    internal ValueTask<ClusterDirectory> FirstSiteAsync(CancellationToken cancellation) => DirectoryAsync(null, cancellation);
+
+    /// <param name="site">Null: the first site.</param>
+    /// <param name="cancellation">Cancels the wait for the first directory.</param>
+    internal async ValueTask<ClusterDirectory> DirectoryAsync(CompletionQueue? site, CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
-        if (_completions.Directory is null) await MembersOfFirstSite(cancellation).ConnectAsync(Timeout).ConfigureAwait(false);
-        return _completions.Directory!;
+        site ??= _completions;
+        if (site.Directory is null) await MembersOf(site, cancellation).ConnectAsync(Timeout).ConfigureAwait(false);
+        return site.Directory!;
     }
 
-    /// <summary>
-    /// Asks a node of the first site for its state. The client's own copy may be one refresh interval old.
-    /// </summary>
+    /// <summary>The site that gets this client's requests now.</summary>
+    /// <exception cref="DynamoUnavailableException">No site has responded.</exception>
+    internal async ValueTask<CompletionQueue> CurrentSiteAsync(CancellationToken cancellation) =>
+        Site ?? await AwaitSiteAsync(Now + Timeout, cancellation).ConfigureAwait(false)
+        ?? throw DynamoUnavailableException.NoAnswer(_options.AllContacts(), Timeout);
+
+    /// <summary>Asks a node of a site for its state. The client's own copy may be one refresh interval old.</summary>
+    /// <param name="site">Null: the first site.</param>
+    /// <param name="first">The node to ask first.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="DynamoUnavailableException">No node has responded.</exception>
-    internal async Task<ClusterState> LatestStateAsync(CancellationToken cancellation)
+    internal async Task<ClusterState> LatestStateAsync(CompletionQueue? site, NodeId? first, CancellationToken cancellation)
     {
-        var (known, deadline) = (await FirstSiteAsync(cancellation).ConfigureAwait(false), Now + Timeout);
+        var (known, deadline) = (await DirectoryAsync(site, cancellation).ConfigureAwait(false), Now + Timeout);
         var members = known.State.Present
-            .OrderBy(member => (known.Unreachable.Contains(member.Id), !_options.Contacts.Contains(member.Address)));
+            .OrderBy(member => member.Id != first)
+            .ThenBy(member => (known.Unreachable.Contains(member.Id), !_options.Contacts.Contains(member.Address)));
         foreach (var member in members.TakeWhile(_ => Now < deadline))
         {
             try
@@ -100,9 +113,10 @@ public sealed partial class DynamoClient
     /// event of the key shows that state or a newer one.
     /// </summary>
     /// <exception cref="DynamoException">No primary of some key could read it.</exception>
-    internal async Task<List<GetResult>> ReadSettledAsync(IReadOnlyList<DynamoKey> keys, CancellationToken cancellation)
+    internal async Task<List<GetResult>> ReadSettledAsync(
+        CompletionQueue? site, IReadOnlyList<DynamoKey> keys, CancellationToken cancellation)
     {
-        var (members, results) = (MembersOfFirstSite(cancellation), new List<GetResult>(keys.Count));
+        var (members, results) = (MembersOf(site, cancellation), new List<GetResult>(keys.Count));
         await members.ConnectAsync(Timeout).ConfigureAwait(false);
         while (results.Count < keys.Count)
         {
@@ -113,5 +127,6 @@ public sealed partial class DynamoClient
         return results;
     }
 
-    private FeedMembers MembersOfFirstSite(CancellationToken stop) => new(_system, _completions, _options, _feedGates, stop);
+    private FeedMembers MembersOf(CompletionQueue? site, CancellationToken stop) =>
+        new(_system, site ?? _completions, _options, _feedGates, stop);
 }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Dynamo.Client.Proxy;
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Listing;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -75,7 +76,7 @@ public sealed partial class DynamoClient
         return new ListPage(keys, place is { } next ? TokenOf(next) : null) { MayBeStale = mayBeStale };
     }
 
-    /// <summary>Lists the names of all buckets with a key, in no order.</summary>
+    /// <summary>Lists the names of all buckets with a key, in no order. The bucket of index entries is left out.</summary>
     /// <param name="settings">R, and the timeout of one page.</param>
     /// <param name="cancellation">Ends the listing.</param>
     /// <exception cref="DynamoException">See its derived types.</exception>
@@ -87,7 +88,7 @@ public sealed partial class DynamoClient
         {
             var reply = await requests.ReadAsync(at, KeysPerPage).ConfigureAwait(false);
             foreach (var key in reply.Keys)
-                if (met.Add(key.Bucket)) yield return key.Bucket;
+                if (met.Add(key.Bucket) && key.Bucket != EntriesBucket) yield return key.Bucket;
             place = reply.Next;
         }
     }
@@ -98,6 +99,8 @@ public sealed partial class DynamoClient
 
     internal HashRing Ring => Site?.Directory?.State.Ring.Serving ?? HashRing.None;
 
+    private string? EntriesBucket => Datacenter is { } site ? IndexBucket.Of(site) : null;
+
     internal bool CanListAll => Level >= FeatureLevel.V060;
 
     /// <summary>One page of the keys of all buckets. It may include deleted keys. Needs <see cref="CanListAll"/>.</summary>
@@ -105,8 +108,9 @@ public sealed partial class DynamoClient
     {
         var request = new ListRequest(0, PlaceOf(token), "", prefix, KeysPerPage, settings, 0) { SpansBuckets = true };
         var reply = await AskAsync(ResultForm.List, request, settings, default).ConfigureAwait(false);
+        var entries = EntriesBucket;
         return new ListPage(
-            [.. reply.Keys.Select(DynamoKey.Of)], reply.Next is { } next
+            [.. reply.Keys.Where(key => key.Bucket != entries).Select(DynamoKey.Of)], reply.Next is { } next
                 ? TokenOf(next) : null);
     }
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Dynamo.Client.Proxy;
 using Dynamo.Core.Listing;
+using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
 namespace Dynamo.Client;
@@ -52,12 +53,15 @@ public sealed partial class DynamoClient
         var least = query.LeastItem;
         range = QueryToken.Resume(token, least, range);
         var (items, bytes, mayBeStale, began) = (new List<DynamoItem>(), 0L, false, Now);
-        for (var dead = 0; ;)
+        var isTorn = false;
+        var servedBy = default((NodeId, ulong));
+        for (var dead = 0; ; isTorn = true)
         {
             var request = new QueryRequest(0, least, range, RequestSize(max - items.Count, dead), asked, 0)
             { Stale = asked.Stale };
             var reply = await AskAsync(ResultForm.Query, request, asked, cancellation).ConfigureAwait(false);
             mayBeStale |= reply.MayBeStale;
+            servedBy = reply.ServedBy;
             var gets = new Task<DynamoResult<GetResult>>?[reply.Items.Length];
             foreach (var (index, (sortKey, agreed)) in reply.Items.Index())
             {
@@ -67,6 +71,7 @@ public sealed partial class DynamoClient
                 mayBeStale |= got.MayBeStale;
                 if (got.IsFound) items.Add(new(KeyOf(sortKey), reply.MayBeStale ? got with { MayBeStale = true } : got));
                 else dead++;
+                isTorn |= !got.IsFound && agreed is null;
                 bytes += ResultSize.Of(got);
                 if (index < gets.Length - 1 && IsFull()) return PageTo(sortKey);
             }
@@ -80,7 +85,7 @@ public sealed partial class DynamoClient
 
         QueryPage PageTo(ReadOnlyMemory<byte> last) =>
             new(items, last.IsEmpty ? null : QueryToken.Of(least, query.Descending, last.Span))
-            { MayBeStale = mayBeStale };
+            { MayBeStale = mayBeStale, IsTorn = isTorn, ServedBy = servedBy };
 
         // Fallbacks must not outvote the replica that has listed an item.
         void StartGets(QueryReply reply, Task<DynamoResult<GetResult>>?[] gets, int first)

@@ -312,7 +312,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         if (asked.Validate() is { } bad) throw DynamoBadRequestException.Of(bad);
         var wait = request is PutRequest ? asked.WaitFor : DatacenterWait.None;
         if ((_choice is null || asked.StaysInFirstSite) && wait == DatacenterWait.None)
-            return SubmitAsync(_completions, form, request, timeout, cancellation);
+            return SubmitAsync(asked.InSite ?? _completions, form, request, timeout, cancellation);
         return Enum.IsDefined(wait) ? AskAcrossSitesAsync(form, request, wait, timeout, cancellation)
             : throw DynamoBadRequestException.Of(new($"WaitFor is {wait}: must be None, One or All", "wait-for"));
     }

@@ -175,6 +175,9 @@ public sealed record RequestSettings(
     /// <summary>The request does not fail over, because it depends on a feed or on majorities of the first site.</summary>
     internal bool StaysInFirstSite { get; init; }
 
+    /// <summary>Takes the place of the first site; null: none does.</summary>
+    internal Proxy.CompletionQueue? InSite { get; init; }
+
     /// <summary>Called if the client has resent the write, and the node that had it first may still carry it out.</summary>
     internal Action? OnResent { get; init; }
 

@@ -87,4 +87,10 @@ public sealed record QueryPage(IReadOnlyList<DynamoItem> Items, string? Next)
 {
     /// <summary>The page missed its quorum: see <see cref="RequestSettings.AllowStale"/>.</summary>
     public bool MayBeStale { get; init; }
+
+    /// <summary>The page took several requests, or a listed item was gone when it was read.</summary>
+    internal bool IsTorn { get; init; }
+
+    /// <summary>The coordinator of the page's last request, and the hash of its cluster state.</summary>
+    internal (NodeId Node, ulong StateHash) ServedBy { get; init; }
 }

@@ -22,6 +22,12 @@ public sealed record DynamoWatch(string Bucket)
     /// <summary>The number of recent events that the consumer remembers, to skip the other replicas' copies.</summary>
     internal int MaxRemembered { get; init; } = 200_000;
 
+    /// <summary>False: the cursor outlives the feed's retention; see <see cref="FeedPage.MayLackDeletes"/>.</summary>
+    internal bool NeedsDeletes { get; init; } = true;
+
+    /// <inheritdoc cref="RequestSettings.InSite"/>
+    internal Proxy.CompletionQueue? InSite { get; init; }
+
     internal const int BytesPerRemembered = Core.Feeds.RecentEvents.EntryBytes;
 }
 
@@ -45,4 +51,7 @@ public sealed record FeedPage(IReadOnlyList<DynamoChange> Changes, string Cursor
 {
     /// <summary>About the memory that the enumeration holds until the next page is requested, this page included.</summary>
     internal long HeldBytes { get; init; }
+
+    /// <summary>This enumeration has been behind by more than the feed's retention.</summary>
+    internal bool MayLackDeletes { get; init; }
 }

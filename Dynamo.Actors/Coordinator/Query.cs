@@ -46,8 +46,7 @@ internal sealed class Query
             ? new Outcome.Found(VersionSet.Empty, _rules.R) : new Outcome.NotMet(failed.Reason, failed.Needed, failed.Had);
         _context.Node.Meter.Answered(_request, outcome, _context.Now - _call.ArrivedAt);
         var reply = failed ?? (ClientReply)PageOf([.. _quorum.Pages.Select(page => page.Items)]);
-        _context.Top.AddRequest(
-            _request.Key.WithSortKey([]), Replies.SizeOf(reply), recordBytes: 0, siblings: 0, _context.Now);
+        _context.AddToTop(_request.Key.WithSortKey([]), Replies.SizeOf(reply), recordBytes: 0, siblings: 0);
         return reply;
     }
 

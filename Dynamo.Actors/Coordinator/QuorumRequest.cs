@@ -108,6 +108,6 @@ internal abstract class QuorumRequest(RequestContext context, ClientCall call) :
             GetRequest { IsContextOnly: true } => 0,
             _ => size,
         };
-        Context.Top.AddRequest(Key, bytes, size, siblings, Context.Now);
+        Context.AddToTop(Key, bytes, size, siblings);
     }
 }

@@ -7,6 +7,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Actors.Telemetry;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Measurement;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Requests;
@@ -39,12 +40,16 @@ public sealed record NodeServices(
 /// <summary>The state of one coordinator that its requests use. Only the coordinator's turns may touch it.</summary>
 internal sealed class RequestContext : IDisposable
 {
+    private readonly TopSketch _top;
+    private readonly byte[] _entriesStart;
+
     public RequestContext(NodeServices node, IActorContext actor)
     {
         (Node, Parent, System, Log) = (node, actor.Parent, actor.System, actor.GetLogger());
         View = new ClusterView(Settings.Node.Id, ClusterState.Empty, []);
         Clock = new ExpiryClock(System.Scheduler);
-        Top = AccessControl.Of(System).Top;
+        _top = AccessControl.Of(System).Top;
+        _entriesStart = StorageKey.EncodedStart(IndexBucket.Of(Settings.Cluster.Name), []);
         Tokens = new ContextToken(Settings.Cluster.Secret.AsSpan());
         Asks = new PendingAsks(actor.Self);
         Stores = new StoreTimes(node, System.Scheduler, Asks);
@@ -65,8 +70,6 @@ internal sealed class RequestContext : IDisposable
     public ILoggingAdapter Log { get; }
     public ClusterView View { get; set; }
     public ExpiryClock Clock { get; }
-    public TopSketch Top { get; }
-
     public ContextToken Tokens { get; }
     public RequestAdmission Admission { get; }
     public IndexedSet<QuorumRequest> Quorums { get; } = new();
@@ -90,6 +93,13 @@ internal sealed class RequestContext : IDisposable
 
     /// <summary>The request being processed, which is blamed if the actor fails.</summary>
     public QuorumRequest? Current { get; set; }
+
+    /// <summary>Counts a request for 'dynamo admin top', unless it concerns index entries.</summary>
+    /// <inheritdoc cref="TopSketch.AddRequest"/>
+    public void AddToTop(StorageKey key, long bytes, long recordBytes, int siblings)
+    {
+        if (!key.Encoded.AsSpan().StartsWith(_entriesStart)) _top.AddRequest(key, bytes, recordBytes, siblings, Now);
+    }
 
     public void BeginTurn() => (Now, Current) = (System.Scheduler.MonotonicClock, null);
 

@@ -4,6 +4,7 @@ using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Patches;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
 
@@ -25,7 +26,10 @@ internal static class Reconcilers
             (former, state) => state.Level > former.Level && !former.Ring.IsNone ? ItemSupport.DoubtPeers(state, site) : state,
             MarkCopyOnce,
             (former, state) => CleanStops.CloseEnded(state, former.Self),
+            (_, state) => EntryScopes.Reconcile(state, site),
             (_, state) => Linking.Conform(state, site, defaults),
+            (former, state) => IndexUpkeep.KeepSiblings(state, former.Self, site, defaults),
+            (_, state) => IndexUpkeep.MirrorSeeding(state, site),
             (former, state) => BucketMove.Track(former.State, state, former.Self, defaults),
             (former, state) => FeedRules.RenewAfterRemovals(former, state, engine.Gaps, defaults),
             (former, state) => engine.IsVolatile ? state : PossibleLoss.RecordRemovals(former.State, state, defaults),

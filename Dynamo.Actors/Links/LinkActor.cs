@@ -160,6 +160,7 @@ internal sealed class LinkActor : BackgroundJob
         _node.Run(RepeatAsync(upkeep.CollectAsync, 1));
         _node.Run(RepeatAsync(upkeep.TrimAsync, TrimEvery));
         _node.Run(RepeatAsync(_stranded.FindAsync, TrimEvery));
+        _node.Run(RepeatAsync(new ForeignEntries(_node).PurgeAsync, TrimEvery));
         Rest();
     }
 

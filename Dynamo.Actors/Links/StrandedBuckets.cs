@@ -27,5 +27,5 @@ internal sealed class StrandedBuckets(LinkNode node)
         $"{node.Name} took keys of bucket {bucket} before it learned that the bucket stays in "
         + $"{string.Join(", ", node.Links.Scopes[bucket].Items)}: no site serves them until the bucket's list includes {node.Name}");
 
-    private bool IsElsewhere(string bucket) => !node.Links.Holds(node.Name, bucket);
+    private bool IsElsewhere(string bucket) => node.Links.Strands(node.Name, bucket);
 }

@@ -17,6 +17,9 @@ internal sealed class BackupSurvey(RequestLimits limits, long nowMs)
 
     public bool HasItems { get; private set; }
 
+    /// <summary>The records that the restore skips as derived data.</summary>
+    public long IndexEntries { get; set; }
+
     /// <summary>One sentence for each exceeded limit, with the size that would suffice.</summary>
     public IEnumerable<string> Excesses =>
         new[] { Excess("key", _maxKey, limits.MaxKeyBytes), Excess("value", _maxValue, limits.MaxValueBytes) }

@@ -38,7 +38,8 @@ internal sealed class SalvageWriter(
         var state = Decode(header.State, StateCodec.ReadState, "cluster state") ?? ClusterState.Empty;
         var links = Decode(header.Links, LinkStateCodec.Read, "lists of data centres") ?? LinkState.Empty;
         var partitions = state.Ring.To.IsNone ? PartitionsWithoutRing : state.Ring.To.PartitionCount;
-        var parts = await SaveAsync(RecordsAsync(dump, header.Records, cancellation), partitions);
+        var records = RecordsAsync(dump, header.Records, IndexBucket.AllOf(links, header.Cluster), cancellation);
+        var parts = await SaveAsync(records, partitions);
         var summary = DumpSummary.Read(await StoreDump.ReadFrameAsync(dump, cancellation));
 
         var backup = new Manifest(
@@ -75,13 +76,13 @@ internal sealed class SalvageWriter(
     }
 
     private async IAsyncEnumerable<BackupItem> RecordsAsync(
-        Stream dump, long expected, [EnumeratorCancellation] CancellationToken stopping)
+        Stream dump, long expected, HashSet<string> indexBuckets, [EnumeratorCancellation] CancellationToken stopping)
     {
         var (records, bytes) = (0L, 0L);
         while (await StoreDump.ReadFrameAsync(dump, stopping) is [_, ..] page)
         {
             var items = new BackupPage(page, Records: 0, Next: null).Items();
-            foreach (var item in items.Where(item => !IndexBucket.IsRebuilt(item.Key))) yield return item;
+            foreach (var item in items.Where(item => !IndexBucket.IsEntry(item.Key, indexBuckets))) yield return item;
             records += items.Count;
             bytes += page.Length;
             progress?.Report(new BackupProgress("reading the store", (double)records / Math.Max(records, expected), bytes));

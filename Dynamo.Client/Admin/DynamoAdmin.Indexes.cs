@@ -1,5 +1,6 @@
 using Dynamo.Client.Indexes;
 using Dynamo.Core.Indexes;
+using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
 using Dynamo.Core.Ring;
@@ -82,7 +83,7 @@ public sealed partial class DynamoAdmin
                let best = followers.Select(follower => follower.Report)
                    .MinBy(report => (report.LagMs ?? long.MaxValue, -report.KeysRead))
                select new IndexInfo(
-                   index.Bucket, index.Name, index.Declaration!,
+                   index.Bucket, index.Name, index.Declaration! with { ReadsHourOffsets = false },
                    IndexStatus.Of(best?.State ?? IndexState.Behind, best?.KeysRead ?? 0, best?.LagMs),
                    followers.Select(follower => follower.Report.Unreadable).DefaultIfEmpty().Max(),
                    [.. followers.Select(follower => follower.Node).Order()],
@@ -97,10 +98,24 @@ public sealed partial class DynamoAdmin
     {
         if ((IndexGeneration.ValidateNames(bucket, name) ?? declaration?.Validate()) is { } bad)
             throw DynamoBadRequestException.Of(bad);
+        if (declaration?.SortType == IndexSortType.Time)
+            declaration = await WithParserAsync(contact, bucket, name, declaration, timeout, stop).ConfigureAwait(false);
         var patch = new BucketPatch(bucket).WithIndex(name, declaration?.Encode() ?? "");
         var changed = await PatchBucketAsync(contact, patch, timeout, cancellation: stop).ConfigureAwait(false);
         return IndexGeneration.Of(changed.State, bucket, name) is { Register.Version: 0 } unknown
             ? throw DynamoBadRequestException.Of(unknown.Missing()) : changed;
+    }
+
+    // A repeated declaration keeps its parser, and so its entries. A new one gets the newest that all sites can decode.
+    private async Task<IndexDeclaration> WithParserAsync(
+        NodeAddress contact, string bucket, string name, IndexDeclaration declaration, TimeSpan timeout, CancellationToken stop)
+    {
+        var here = await _nodes.DirectoryAsync(contact, timeout, stop).ConfigureAwait(false);
+        var current = IndexGeneration.Of(here.State, bucket, name).Declaration;
+        if (current is not null && current with { ReadsHourOffsets = false } == declaration) return current;
+        if (here.State.Level < FeatureLevel.V0100) return declaration;
+        var links = await _nodes.LinksAsync(here, timeout, stop).ConfigureAwait(false);
+        return declaration with { ReadsHourOffsets = EntryScopes.ArePeersUpgraded(links, here.ClusterName) };
     }
 
     /// <summary>

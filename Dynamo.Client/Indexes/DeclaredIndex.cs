@@ -64,19 +64,18 @@ public sealed class DeclaredIndex
         async Task<QueryPage> ReadAsync(IndexReader reader, IndexSelection selection)
         {
             var (records, next) = await reader.PageAsync(selection, token, stop).ConfigureAwait(false);
-            // Siblings with different sort fields have an entry each.
-            return new([.. records.Select(of => new DynamoItem(of.Change.Key, of.Change.Result))
-                .DistinctBy(item => item.Key)], next);
+            return new([.. records.Select(of => new DynamoItem(of.Change.Key, of.Change.Result))], next);
         }
     }
 
     // The index may have been declared since the client's last directory.
     private async Task<OpenGeneration> OpenAsync(bool isFresh, CancellationToken stop)
     {
-        var state = (await _client.FirstSiteAsync(stop).ConfigureAwait(false)).State;
-        if (OpenGeneration.Of(_client, state, _bucket, _name) is { } known && !isFresh) return known;
-        state = await _client.LatestStateAsync(stop).ConfigureAwait(false);
-        return OpenGeneration.Of(_client, state, _bucket, _name)
+        var site = await _client.CurrentSiteAsync(stop).ConfigureAwait(false);
+        var state = (await _client.DirectoryAsync(site, stop).ConfigureAwait(false)).State;
+        if (OpenGeneration.Of(_client, site, state, _bucket, _name) is { } known && !isFresh) return known;
+        state = await _client.LatestStateAsync(site, first: null, stop).ConfigureAwait(false);
+        return OpenGeneration.Of(_client, site, state, _bucket, _name)
             ?? throw DynamoBadRequestException.Of(IndexGeneration.Of(state, _bucket, _name).Missing());
     }
 }
@@ -115,8 +114,8 @@ public sealed class DeclaredIndex<T>
         if (!Utf8.IsValid(item.Key.Bytes.Span)) return null;
         var typed = new VersionedChange<T>(_bucket, new(item.Key, item.Result));
         if (query.IsUnreadable || typed is not { Siblings: > 1, Error: null }) return new(typed);
-        // The resolver may have discarded the sibling that has the term.
-        return item.Result.Values.All(value => index.Has(value, query.Term))
-            || index.Has(_bucket.Encoded(typed.Value!), query.Term) ? new(typed) : null;
+        // The resolver may have discarded the sibling that has the term, or that is within the bounds.
+        return item.Result.Values.All(value => index.Matches(value, query))
+            || index.Matches(_bucket.Encoded(typed.Value!), query) ? new(typed) : null;
     }
 }

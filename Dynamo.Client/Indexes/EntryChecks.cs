@@ -4,25 +4,26 @@ namespace Dynamo.Client.Indexes;
 
 /// <summary>
 /// Checks a lookup's entries against their records, and deletes the dead ones. Concurrent lookups share that work: once a
-/// write of an entry is disproved, skipping it is the same as reading after its delete. Thread-safe.
+/// write of an entry is disproved by a record without its term, skipping it is the same as reading after its delete. Thread-safe.
 /// </summary>
 internal sealed class EntryChecks(DynamoClient client, IndexDefinition definition)
 {
     private const int MaxQueuedDeletes = 50_000;
 
-    // Whether an entry is dead, from the start of its check until its delete has ended.
+    // Whether an entry's record has lost the term, from the start of its check until the entry's delete has ended.
     private readonly ConcurrentDictionary<(DynamoKey, DynamoContext), Task<bool>> _verdicts = [];
     private Task _deletes = Task.CompletedTask;
 
     /// <param name="store">Of the lookup.</param>
     /// <param name="entries">As the lookup has read them.</param>
     /// <param name="expectsDead">Skips the cheap read, which can only confirm an entry.</param>
-    /// <returns>The records that match, by entry.</returns>
+    /// <returns>The records that have their entries' term, perhaps with another sort key, by entry.</returns>
     public async Task<Dictionary<DynamoKey, IndexedRecord>> MatchAsync(
         IndexStore store, DynamoItem[] entries, bool expectsDead)
     {
         var matches = new Dictionary<DynamoKey, IndexedRecord>();
-        if (!expectsDead) Keep(await store.ReadRecordsAsync(entries).ConfigureAwait(false));
+        foreach (var (entry, record) in expectsDead ? [] : await store.ReadRecordsAsync(entries).ConfigureAwait(false))
+            if (record.Matches(entry)) matches[entry.Key] = record;
         if (matches.Count == entries.Length) return matches;
         var (own, others) = (new List<Claim>(), new List<(DynamoItem Entry, Task<bool> IsDead)>());
         foreach (var entry in entries.Where(entry => !matches.ContainsKey(entry.Key)))
@@ -42,7 +43,7 @@ internal sealed class EntryChecks(DynamoClient client, IndexDefinition definitio
         void Keep((DynamoItem Entry, IndexedRecord Record)[] read)
         {
             foreach (var (entry, record) in read)
-                if (record.Matches(entry)) matches[entry.Key] = record;
+                if (record.EntriesBeside(entry).Any()) matches[entry.Key] = record;
         }
     }
 
@@ -50,11 +51,12 @@ internal sealed class EntryChecks(DynamoClient client, IndexDefinition definitio
 
     private async Task<(DynamoItem Entry, IndexedRecord Record)[]> SettleAsync(IndexStore store, List<Claim> claims)
     {
-        HashSet<DynamoItem> dead = new(ReferenceEqualityComparer.Instance);
+        Dictionary<DynamoItem, IndexedRecord> dead = new(ReferenceEqualityComparer.Instance);
         try
         {
             var settled = await store.SettleRecordsAsync(claims.Select(claim => claim.Entry)).ConfigureAwait(false);
-            dead.UnionWith(from pair in settled where pair.Record.Disproves(pair.Entry) select pair.Entry);
+            foreach (var (entry, record) in settled)
+                if (record.Disproves(entry)) dead[entry] = record;
             return settled;
         }
         finally
@@ -62,26 +64,26 @@ internal sealed class EntryChecks(DynamoClient client, IndexDefinition definitio
             var deletes = dead.Count > 0 && _verdicts.Count <= MaxQueuedDeletes;
             foreach (var (entry, isDead) in claims)
             {
-                if (!deletes || !dead.Contains(entry)) _verdicts.TryRemove(IdOf(entry), out _);
-                isDead.SetResult(dead.Contains(entry));
+                if (!deletes || !dead.ContainsKey(entry)) _verdicts.TryRemove(IdOf(entry), out _);
+                isDead.SetResult(dead.TryGetValue(entry, out var record) && !record.EntriesBeside(entry).Any());
             }
             if (deletes) _ = DeleteInTurnAsync(dead);
         }
     }
 
     // The result does not depend on the deletes, and a later lookup or sweep repeats those that fail.
-    private async Task DeleteInTurnAsync(HashSet<DynamoItem> dead)
+    private async Task DeleteInTurnAsync(Dictionary<DynamoItem, IndexedRecord> dead)
     {
         var done = new TaskCompletionSource();
         await Interlocked.Exchange(ref _deletes, done.Task).ConfigureAwait(false);
         await DeleteAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        foreach (var entry in dead) _verdicts.TryRemove(IdOf(entry), out _);
+        foreach (var entry in dead.Keys) _verdicts.TryRemove(IdOf(entry), out _);
         done.SetResult();
 
         async Task DeleteAsync()
         {
             var store = await IndexStore.OpenAsync(client, definition, CancellationToken.None).ConfigureAwait(false);
-            await store.DeleteAsync(dead).ConfigureAwait(false);
+            await store.DeleteDisprovedAsync([.. dead.Select(pair => (pair.Key, pair.Value))]).ConfigureAwait(false);
         }
     }
 

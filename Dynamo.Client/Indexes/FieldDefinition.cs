@@ -15,6 +15,8 @@ internal sealed class FieldDefinition(IndexGeneration generation)
 
     public override string HowToBuild => "see 'dynamo admin status'";
 
+    public override bool MayHaveSortKeys => Declaration.SortPath is not null;
+
     public override bool IsRetiredIn(ClusterState state) =>
         IndexGeneration.Of(state, Bucket, generation.Name).Register.Follows(generation.Register);
 
@@ -29,8 +31,13 @@ internal sealed class FieldDefinition(IndexGeneration generation)
         return new(change, [.. entries.Distinct()], IsCertain: true, fault);
     }
 
-    public bool Has(ReadOnlyMemory<byte> value, string term) =>
-        FieldTerms.Of(Declaration, value).Has(FieldTerm.Of(Declaration, term));
+    /// <summary>The value has the query's term, and is within its bounds.</summary>
+    public bool Matches(ReadOnlyMemory<byte> value, IndexQuery query)
+    {
+        var found = FieldTerms.Of(Declaration, value);
+        var bounds = SelectionOf(query).Select!(new(default(DynamoKey))).ToRange();
+        return found.Has(FieldTerm.Of(Declaration, query.Term)) && bounds.Contains(DynamoSortKey.FromText(found.Sort).Bytes.Span);
+    }
 
     /// <exception cref="DynamoBadRequestException">
     /// The term is not Unicode, or a bound does not fit the sort field.
@@ -62,7 +69,7 @@ internal sealed class FieldDefinition(IndexGeneration generation)
             Limit = query.Limit,
         })
         {
-            Filter = record => !term.SharesKey || record.Change.Result.Values.Any(value => Has(value, query.Term)),
+            Filter = record => !term.SharesKey || record.Change.Result.Values.Any(value => Matches(value, query)),
         };
     }
 

@@ -1,3 +1,4 @@
+using Dynamo.Client.Proxy;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Client.Indexes;
@@ -6,6 +7,12 @@ namespace Dynamo.Client.Indexes;
 internal abstract class IndexDefinition(string bucket, string name, string version, TimeSpan sweepInterval)
 {
     public string Bucket => bucket;
+
+    /// <summary>The client's site that has this index; null: its first one.</summary>
+    public CompletionQueue? Site { get; init; }
+
+    /// <summary>False: a record has at most one entry for each term.</summary>
+    public virtual bool MayHaveSortKeys => true;
 
     public TimeSpan SweepInterval => sweepInterval;
 
@@ -29,6 +36,10 @@ internal abstract class IndexDefinition(string bucket, string name, string versi
 internal record IndexedRecord(DynamoChange Change, DynamoKey[] Entries, bool IsCertain, string? Failure = null)
 {
     public bool Matches(DynamoItem entry) => Array.IndexOf(Entries, entry.Key) >= 0;
+
+    /// <summary>The record's entries under the term of another entry.</summary>
+    public IEnumerable<DynamoKey> EntriesBeside(DynamoItem entry) =>
+        Entries.Where(own => own.Bytes.Span.SequenceEqual(entry.Key.Bytes.Span));
 
     public bool Disproves(DynamoItem entry) => IsCertain && !Matches(entry);
 }

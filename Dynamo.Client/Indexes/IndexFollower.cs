@@ -23,6 +23,9 @@ internal sealed class IndexFollower(DynamoClient client, IndexDefinition definit
     /// </summary>
     public long Untracked => Volatile.Read(ref _untracked);
 
+    /// <summary>The complete index was behind by more than the feed's retention, so a sweep is due. The sweeper resets this.</summary>
+    public bool MayLackDeletes { get; set; }
+
     /// <summary>
     /// Follows the feed from the checkpoint, or from the beginning if there is none or its cursor has expired.
     /// </summary>
@@ -54,7 +57,7 @@ internal sealed class IndexFollower(DynamoClient client, IndexDefinition definit
         {
             var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
             var (saved, _) = await store.ReadCheckpointAsync().ConfigureAwait(false);
-            var start = (saved ?? new(DynamoWatch.Beginning, null, KeysRead: 0)) with { Origin = store.Origin };
+            var start = (saved ?? new(DynamoWatch.Beginning, null, KeysRead: 0)) with { Origin = store.Origin, Fill = store.Fill };
             if (start.KeysRead != Position?.KeysRead) movedAt = client.Now;
             Position = start;
             if (definition.IsRetiredIn(store.State))
@@ -69,21 +72,34 @@ internal sealed class IndexFollower(DynamoClient client, IndexDefinition definit
     private async Task<bool> TryFollowAsync(
         IndexCheckpoint at, IndexCheckpoint? basis, Action<FeedPage>? applied, CancellationToken stop)
     {
-        var watch = new DynamoWatch(definition.Bucket) { From = at.Cursor, UntilCaughtUp = applied is null };
+        var watch = new DynamoWatch(definition.Bucket)
+        {
+            From = at.Cursor,
+            NeedsDeletes = false,
+            InSite = definition.Site,
+        };
         watch = watch with
         {
             MaxRemembered = (int)Math.Min(watch.MaxRemembered, host.MemoryBytes / DynamoWatch.BytesPerRemembered)
         };
         var (savedAt, lost) = (client.Now, new PruneQueue());
-        await foreach (var page in client.WatchAsync(watch, cancellation: stop).ConfigureAwait(false))
+        var wasComplete = at.IsComplete;
+        var pages = new FeedPages(client, watch, stop);
+        await using var _ = pages.ConfigureAwait(false);
+        while (true)
         {
+            var page = await pages.NextAsync().ConfigureAwait(false);
             var (store, began) = (await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false), client.Now);
-            if (store.Origin != at.Origin) return false;
+            if (store.Origin != at.Origin || store.Fill != at.Fill) return false;
+            if (applied is null && store.WhyFilling is { } reason)
+                throw DynamoUnavailableException.IndexNotReady($"the index {definition} is incomplete: {reason}");
+            if (page is null) continue;
+            if (page.MayLackDeletes && wasComplete) (MayLackDeletes, wasComplete) = (true, false);
             if (!at.IsComplete) store.Share = host.Share;
             await AddAsync(store, page, lost, at.IsComplete).ConfigureAwait(false);
-            var isLast = page.IsCaughtUp && watch.UntilCaughtUp;
+            var isLast = page.IsCaughtUp && applied is null;
             await lost.PumpAsync(store, drains: isLast).ConfigureAwait(false);
-            at = at.After(page.Cursor, page.Changes.Count, page.IsCaughtUp, client.WallMs);
+            at = at.After(page.Cursor, page.Changes.Count, page.IsCaughtUp && store.WhyFilling is null, client.WallMs);
             if (isLast || at.IsComplete != basis?.IsComplete || client.Now - savedAt >= SaveInterval)
             {
                 if (!await SaveAsync(store, at, basis).ConfigureAwait(false)) return false;
@@ -91,9 +107,9 @@ internal sealed class IndexFollower(DynamoClient client, IndexDefinition definit
             }
             Position = at;
             applied?.Invoke(page);
+            if (isLast) return true;
             if (!at.IsComplete) await host.YieldAsync(client, began, stop).ConfigureAwait(false);
         }
-        return true;
     }
 
     private async Task AddAsync(IndexStore store, FeedPage page, PruneQueue lost, bool isComplete)

@@ -21,8 +21,9 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     private static readonly TimeSpan FirstPoll = TimeSpan.FromMilliseconds(20), LastPoll = TimeSpan.FromMilliseconds(250);
 
     private readonly EntryChecks _checks = new(client, definition);
+    private readonly CoordinatorStates _states = new(client, definition.Site);
 
-    // The origin for which the last checkpoint that was read was complete.
+    // The origin and the fill for which the last checkpoint that was read was complete.
     private volatile string? _completeFor;
     private volatile int _recordBytes = 64 << 10;
 
@@ -60,6 +61,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     public async Task<IndexStatus> StatusAsync(CancellationToken stop)
     {
         var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
+        store = store.Knowing(await client.LatestStateAsync(definition.Site, first: null, stop).ConfigureAwait(false));
         var (saved, _) = await store.ReadCheckpointAsync().ConfigureAwait(false);
         return IndexStatus.Of(
             saved?.StateAt(client.WallMs) ?? IndexState.Building, saved?.KeysRead ?? 0, saved?.LagMs(client.WallMs));
@@ -69,10 +71,11 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     public async Task RequireCompleteAsync(IndexStore store)
     {
         var (saved, stored) = await store.ReadCheckpointAsync().ConfigureAwait(false);
-        _completeFor = saved is { IsComplete: true } ? store.Origin : null;
+        _completeFor = saved is { IsComplete: true } ? store.Epoch : null;
         if (saved is { IsComplete: true }) return;
-        var cause = store.WhyBlocked
+        var cause = store.WhyBlocked ?? store.WhyFilling
             ?? (!store.State.FeedOf(definition.Bucket).IsOn ? FeedStart.NoFeed(definition.Bucket).Message
+            : saved?.Fill < store.Fill ? $"its bucket was filled from elsewhere, and it has not caught up: {definition.HowToBuild}"
             : saved is not null ? $"its build has read {saved.KeysRead} keys so far"
             : stored.IsFound
                 ? $"its entries were dropped or are from another cluster, and no rebuild has begun: {definition.HowToBuild}"
@@ -87,58 +90,79 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     {
         var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
         var query = store.Layout.QueryOf(selection.Term, selection.Select);
-        var (page, began) = (new Page(query.PageSize(), selection.Filter), client.Now);
+        var page = new LookupPage(query, token, selection.Filter);
         // The index must be complete before the entries are read, and still be so afterwards: a drop deletes the
         // checkpoint first.
-        if (_completeFor != store.Origin) await RequireCompleteAsync(store).ConfigureAwait(false);
-        for (var after = token; ;)
+        if (_completeFor != store.Epoch) await RequireCompleteAsync(store).ConfigureAwait(false);
+        var seen = new HashSet<DynamoKey>();
+        var (after, isTorn) = await ScanAsync(token).ConfigureAwait(false);
+        // Between two requests, an entry may have moved from ahead of the scan to behind it.
+        if (isTorn && token == "" && after is null && definition.MayHaveSortKeys)
+            await ScanAsync(token).ConfigureAwait(false);
+        var (records, next, deferred) = page.End(after);
+        if (!await TryAddAsync(store, deferred.Where(placed => !seen.Contains(placed.Entry))).ConfigureAwait(false))
+            records.AddRange(deferred.Take(query.PageSize() - records.Count).Select(placed => placed.Record));
+        return (records, next);
+
+        async Task<(string? After, bool IsTorn)> ScanAsync(string from)
         {
-            var next = query with { Limit = DynamoClient.RequestSize(page.Room, page.Skipped) };
-            (var entries, after) = await client.QueryPageAsync(next, after, store.Majority, stop).ConfigureAwait(false);
-            var filling = FillAsync(store, page, entries);
-            await Task.WhenAll(RequireCompleteAsync(store), filling).ConfigureAwait(false);
-            if (await filling.ConfigureAwait(false) is var used && used < entries.Count)
-                after = QueryToken.Of(query.LeastItem, query.Descending, entries[used - 1].Sort.Bytes.Span);
-            if (after is null || page.Room == 0 || client.Now - began >= DynamoClient.PageTime)
-                return (page.Records, after);
+            var began = client.Now;
+            for (var isFirst = true; ; isFirst = false)
+            {
+                var request = query with { Limit = DynamoClient.RequestSize(Math.Max(1, page.Room), page.Skipped) };
+                var read = await client.QueryPageAsync(request, from, store.Majority, stop).ConfigureAwait(false);
+                DynamoItem[] entries = [.. read.Items.Where(entry => !seen.Contains(entry.Key))];
+                var filling = FillAsync(store, page, entries);
+                await Task.WhenAll(ConfirmAsync(store, read, stop), filling).ConfigureAwait(false);
+                var used = await filling.ConfigureAwait(false);
+                seen.UnionWith(entries.Take(used).Select(entry => entry.Key));
+                var rest = used > 0 && used < entries.Length
+                    ? QueryToken.Of(query.LeastItem, query.Descending, entries[used - 1].Sort.Bytes.Span) : read.Next;
+                if (rest is null || page.Room == 0 || client.Now - began >= DynamoClient.PageTime)
+                    return (rest, read.IsTorn || !isFirst);
+                from = rest;
+            }
+        }
+    }
+
+    // The coordinator may know of a fill or a drop that the client's directory lacks.
+    private async Task ConfirmAsync(IndexStore store, QueryPage entries, CancellationToken stop)
+    {
+        var (node, hash) = entries.ServedBy;
+        var known = hash == store.StateHash ? store : store.Knowing(await _states.GetAsync(node, hash, stop).ConfigureAwait(false));
+        await RequireCompleteAsync(known).ConfigureAwait(false);
+        if (known.Epoch != store.Epoch)
+            throw DynamoUnavailableException.IndexNotReady($"the index {definition} was rebuilt or filled during the lookup");
+    }
+
+    /// <summary>Writes the entries of records that have moved ahead of a page, so that a later page meets them.</summary>
+    /// <returns>False: the caller may not write.</returns>
+    private static async Task<bool> TryAddAsync(IndexStore store, IEnumerable<LookupPage.Placed> moved)
+    {
+        try
+        {
+            await store.AddAsync(moved.Select(placed => (placed.Entry, placed.Record.Change.Key))).ConfigureAwait(false);
+            return true;
+        }
+        catch (DynamoException e) when (e.Code == FailureCodes.Forbidden)
+        {
+            return false;
         }
     }
 
     /// <returns>The number of entries that the page has consumed.</returns>
-    private async Task<int> FillAsync(IndexStore store, Page page, IReadOnlyList<DynamoItem> entries)
+    private async Task<int> FillAsync(IndexStore store, LookupPage page, IReadOnlyList<DynamoItem> entries)
     {
         var used = 0;
         while (used < entries.Count && page.Room > 0)
         {
             DynamoItem[] batch = [.. entries.Skip(used).Take(Math.Clamp(MaxBatchBytes / _recordBytes, 1, MaxBatchRecords))];
-            var matches = await _checks.MatchAsync(store, batch, expectsDead: page.Skipped > page.Records.Count)
+            var matches = await _checks.MatchAsync(store, batch, expectsDead: page.Skipped > page.Found)
                 .ConfigureAwait(false);
             if (store.LargestRecord > 0) _recordBytes = store.LargestRecord;
             for (var i = 0; i < batch.Length && page.Room > 0; i++, used++)
-                page.Add(matches.GetValueOrDefault(batch[i].Key));
+                page.Add(batch[i], matches.GetValueOrDefault(batch[i].Key));
         }
         return used;
-    }
-
-    private sealed class Page(int size, Func<IndexedRecord, bool> filter)
-    {
-        private long _bytes;
-
-        public List<IndexedRecord> Records { get; } = [];
-
-        public int Skipped { get; private set; }
-
-        public int Room => _bytes >= DynamoClient.MaxPageBytes ? 0 : size - Records.Count;
-
-        public void Add(IndexedRecord? match)
-        {
-            if (match is null || !filter(match))
-            {
-                Skipped++;
-                return;
-            }
-            Records.Add(match);
-            _bytes += ResultSize.Of(match.Change.Result);
-        }
     }
 }

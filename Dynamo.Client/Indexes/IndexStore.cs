@@ -13,18 +13,23 @@ internal sealed class IndexStore
 
     // Entries are small, unlike records, and many at a time share their commits.
     private const int MaxEntriesInFlight = 512;
-    private static readonly RequestSettings Fresh = new() { AllowStale = false, IsBulk = true, StaysInFirstSite = true };
 
     private readonly DynamoClient _client;
     private readonly IndexDefinition _definition;
     private readonly CancellationToken _stop;
+    private readonly ClusterDirectory _site;
     private readonly Retry _retry;
+    private readonly RequestSettings _fresh;
+    private readonly BucketFill _fill;
 
     private IndexStore(DynamoClient client, IndexDefinition definition, ClusterDirectory site, CancellationToken stop)
     {
-        (_client, _definition, _stop, Layout, State) =
-            (client, definition, stop, definition.LayoutIn(site.ClusterName), site.State);
-        Majority = MajorityOf(site, Layout.Bucket);
+        (_client, _definition, _stop, _site) = (client, definition, stop, site);
+        Layout = definition.LayoutIn(site.ClusterName);
+        Majority = MajorityOf(site, Layout.Bucket) with { InSite = definition.Site };
+        _fresh = new() { AllowStale = false, IsBulk = true, StaysInFirstSite = true, InSite = definition.Site };
+        _fill = BucketFill.Of(State, site.ClusterName, definition.Bucket);
+        WhyFilling = _fill.WhyOpen(client.WallMs);
         _retry = new(client.Clock, stop) { MaxAttempts = MaxAttempts, RetriesConflicts = true };
     }
 
@@ -32,7 +37,9 @@ internal sealed class IndexStore
 
     public RequestSettings Majority { get; }
 
-    public ClusterState State { get; }
+    public ClusterState State => _site.State;
+
+    public ulong StateHash => _site.StateHash;
 
     /// <inheritdoc cref="IndexBucket.OriginOf"/>
     public string Origin => IndexBucket.OriginOf(State, Layout.Bucket);
@@ -40,6 +47,15 @@ internal sealed class IndexStore
     /// <summary>Set while no index can be built or served.</summary>
     public string? WhyBlocked => !IndexBucket.IsDropping(State, Layout.Bucket) ? null
         : $"its entries are being dropped: if 'dynamo admin drop-bucket {Layout.Bucket}' was interrupted, run it again";
+
+    /// <inheritdoc cref="BucketFill.Version"/>
+    public long Fill => _fill.Version;
+
+    /// <summary>Set while the index can be built, but not completed.</summary>
+    public string? WhyFilling { get; }
+
+    /// <summary>Changes with everything but the checkpoint that decides whether the index is complete.</summary>
+    public string Epoch => $"{Origin} {Fill} {WhyFilling}";
 
     /// <summary>The share of the usual concurrency that writes and gets may use.</summary>
     public double Share { get; set; } = 1;
@@ -52,7 +68,7 @@ internal sealed class IndexStore
     public static async ValueTask<IndexStore> OpenAsync(
         DynamoClient client, IndexDefinition definition, CancellationToken stop)
     {
-        var site = await client.FirstSiteAsync(stop).ConfigureAwait(false);
+        var site = await client.DirectoryAsync(definition.Site, stop).ConfigureAwait(false);
         var store = new IndexStore(client, definition, site, stop);
         return site.State.OptionsOf(store.Layout.Bucket, site.Defaults).Conflicts == ConflictMode.Siblings ? store
             : throw new DynamoBadRequestException(
@@ -70,6 +86,13 @@ internal sealed class IndexStore
         return settings with { IsMajority = false, R = majority, PR = majority, W = majority, PW = majority };
     }
 
+    /// <summary>This store, with the registers of a state that may be newer than the client's directory.</summary>
+    public IndexStore Knowing(ClusterState news)
+    {
+        var merged = State with { Header = State.Header.Merge(news.Header), BucketTable = State.BucketTable.Merge(news.BucketTable) };
+        return new(_client, _definition, _site with { State = merged }, _stop);
+    }
+
     /// <summary>Makes a few attempts. A failure repeats a whole page of the feed, so rare ones would stall the index.</summary>
     public Task<T> RetryAsync<T>(Func<Task<T>> attempt) => _retry.RunAsync(attempt);
 
@@ -78,7 +101,8 @@ internal sealed class IndexStore
     {
         var got = await _client.GetAsync(Layout.Cursor, Majority, _stop).ConfigureAwait(false);
         var saved = got.Values.Zip(
-            got.Metadata, (value, of) => IndexCheckpoint.Parse(Encoding.UTF8.GetString(value.Span), of.ContentType));
+            got.Metadata, (value, of) => IndexCheckpoint.Parse(Encoding.UTF8.GetString(value.Span), of.ContentType))
+            .Select(one => one.Under(Fill, WhyFilling is not null));
         return (WhyBlocked is null ? IndexCheckpoint.Best(saved, Origin) : null, got);
     }
 
@@ -100,14 +124,25 @@ internal sealed class IndexStore
     /// <summary>Deletes those of the entries that their records disprove.</summary>
     public async Task<IndexSweep> PruneAsync(IEnumerable<DynamoKey> keys)
     {
-        var (entries, dead) = (await GetAsync(keys).ConfigureAwait(false), new List<DynamoItem>());
+        var (entries, dead) = (await GetAsync(keys).ConfigureAwait(false), new List<(DynamoItem, IndexedRecord)>());
         foreach (var batch in entries.Chunk(BatchReads.MaxInFlight))
         {
             var settled = await SettleRecordsAsync(batch).ConfigureAwait(false);
-            dead.AddRange(from pair in settled where pair.Record.Disproves(pair.Entry) select pair.Entry);
+            dead.AddRange(settled.Where(pair => pair.Record.Disproves(pair.Entry)));
         }
-        await DeleteAsync(dead).ConfigureAwait(false);
+        await DeleteDisprovedAsync(dead).ConfigureAwait(false);
         return new(entries.Count - dead.Count, dead.Count);
+    }
+
+    /// <summary>
+    /// A record that keeps its term must stay findable, so its present entries under that term are written first. That they
+    /// exist would not do: another deleter may have disproved them by a state in between.
+    /// </summary>
+    public async Task DeleteDisprovedAsync(IReadOnlyCollection<(DynamoItem Entry, IndexedRecord Record)> dead)
+    {
+        var successors = dead.SelectMany(pair => pair.Record.EntriesBeside(pair.Entry), (pair, entry) => (entry, pair.Record.Change.Key));
+        await AddAsync(successors.Distinct()).ConfigureAwait(false);
+        await DeleteAsync(dead.Select(pair => pair.Entry)).ConfigureAwait(false);
     }
 
     /// <summary>Deletes the writes that were read, and no later ones.</summary>
@@ -117,12 +152,13 @@ internal sealed class IndexStore
     /// <summary>Reads the entries' records with their bucket's quorum. That can confirm an entry, but not disprove it.</summary>
     public Task<(DynamoItem Entry, IndexedRecord Record)[]> ReadRecordsAsync(IEnumerable<DynamoItem> entries) =>
         WithRecordsAsync(entries, async keys => await Concurrently.MapAsync(
-            keys, ShareOf(BatchReads.MaxInFlight), (key, _) => _client.GetAsync(key, Fresh, _stop), _stop)
+            keys, ShareOf(BatchReads.MaxInFlight), (key, _) => _client.GetAsync(key, _fresh, _stop), _stop)
             .ConfigureAwait(false));
 
     /// <summary>Reads the entries' records so that any later state causes an event, which rewrites its entries.</summary>
     public Task<(DynamoItem Entry, IndexedRecord Record)[]> SettleRecordsAsync(IEnumerable<DynamoItem> entries) =>
-        WithRecordsAsync(entries, async keys => await _client.ReadSettledAsync(keys, _stop).ConfigureAwait(false));
+        WithRecordsAsync(entries, async keys =>
+            await _client.ReadSettledAsync(_definition.Site, keys, _stop).ConfigureAwait(false));
 
     private async Task<(DynamoItem Entry, IndexedRecord Record)[]> WithRecordsAsync(
         IEnumerable<DynamoItem> entries, Func<DynamoKey[], Task<IReadOnlyList<GetResult>>> read)
@@ -130,9 +166,11 @@ internal sealed class IndexStore
         (DynamoItem Entry, DynamoKey Key)[] pairs =
             [.. from entry in entries let key = Layout.RecordOf(entry) where key is not null select (entry, key.Value)];
         if (pairs.Length == 0) return [];
-        var results = await read([.. pairs.Select(pair => pair.Key)]).ConfigureAwait(false);
+        DynamoKey[] keys = [.. pairs.Select(pair => pair.Key).Distinct()];
+        var results = await read(keys).ConfigureAwait(false);
         LargestRecord = Math.Max(LargestRecord, results.Max(ResultSize.Of));
-        return [.. pairs.Zip(results, (pair, got) => (pair.Entry, _definition.Apply(Layout, new(pair.Key, got))))];
+        var records = keys.Zip(results, (key, got) => (key, _definition.Apply(Layout, new(key, got)))).ToDictionary();
+        return [.. pairs.Select(pair => (pair.Entry, records[pair.Key]))];
     }
 
     private Task<TResult[]> ForEachAsync<TItem, TResult>(IEnumerable<TItem> items, Func<TItem, Task<TResult>> request) =>

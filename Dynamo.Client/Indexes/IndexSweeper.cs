@@ -73,14 +73,15 @@ internal sealed class IndexSweeper(DynamoClient client, IndexDefinition definiti
         var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
         var marker = await client.GetAsync(store.Layout.SweepMarker, store.Majority, stop).ConfigureAwait(false);
         if (marker.Context != _last.Marker) _last = (marker.Context, _last.Marker.IsNone ? 0 : follower.Untracked);
-        if (marker.IsFound && follower.Untracked - _last.Untracked < Math.Max(MinChangesForEarlySweep, _kept)) return false;
+        var isEarly = follower.MayLackDeletes || follower.Untracked - _last.Untracked >= Math.Max(MinChangesForEarlySweep, _kept);
+        if (marker.IsFound && !isEarly) return false;
         // The follower's position may be from a cluster that has been replaced by an empty one.
         if ((await store.ReadCheckpointAsync().ConfigureAwait(false)).Checkpoint is null) return false;
         var claim = await client.TryPutIfUnchangedAsync(
             store.Layout.SweepMarker, "begun"u8.ToArray(), marker.Context,
             store.Majority with { Ttl = definition.SweepInterval }, stop)
             .ConfigureAwait(false);
-        if (claim.IsDone) _last = (claim.Value.Context, follower.Untracked);
+        if (claim.IsDone) (_last, follower.MayLackDeletes) = ((claim.Value.Context, follower.Untracked), false);
         return claim.IsDone;
     }
 

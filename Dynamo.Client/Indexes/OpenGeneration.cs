@@ -1,14 +1,15 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Dynamo.Client.Proxy;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Client.Indexes;
 
-/// <summary>The newest generation of a declared index that a client knows, with the work that its lookups share.</summary>
+/// <summary>The newest generation of a declared index that a client knows in one site, with the work that its lookups share.</summary>
 internal sealed class OpenGeneration
 {
-    private static readonly ConditionalWeakTable<DynamoClient, ConcurrentDictionary<(string, string), OpenGeneration>>
+    private static readonly ConditionalWeakTable<CompletionQueue, ConcurrentDictionary<(string, string), OpenGeneration>>
         Open = [];
 
     private readonly DynamoClient _client;
@@ -16,9 +17,9 @@ internal sealed class OpenGeneration
     private Task _running = Task.CompletedTask;
     private Task? _next;
 
-    private OpenGeneration(DynamoClient client, IndexGeneration generation, long founding)
+    private OpenGeneration(DynamoClient client, CompletionQueue site, IndexGeneration generation, long founding)
     {
-        (_client, _founding, Definition) = (client, founding, new(generation));
+        (_client, _founding, Definition) = (client, founding, new(generation) { Site = site });
         Reader = new(client, Definition);
     }
 
@@ -27,14 +28,14 @@ internal sealed class OpenGeneration
     public IndexReader Reader { get; }
 
     /// <returns>Null: the index was never declared, or is dropped.</returns>
-    public static OpenGeneration? Of(DynamoClient client, ClusterState state, string bucket, string name)
+    public static OpenGeneration? Of(DynamoClient client, CompletionQueue site, ClusterState state, string bucket, string name)
     {
-        var (all, generation) = (Open.GetOrCreateValue(client), IndexGeneration.Of(state, bucket, name));
+        var (all, generation) = (Open.GetOrCreateValue(site), IndexGeneration.Of(state, bucket, name));
         if (!all.TryGetValue((bucket, name), out var open) || open._founding != state.Header.FoundingId
             || generation.Register.Follows(open.Definition.Generation.Register))
         {
             if (generation.Register == Register.Unset) return null;
-            all[(bucket, name)] = open = new(client, generation, state.Header.FoundingId);
+            all[(bucket, name)] = open = new(client, site, generation, state.Header.FoundingId);
         }
         return open.Definition.Generation.Register.Value == "" ? null : open;
     }

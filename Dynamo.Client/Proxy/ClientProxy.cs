@@ -213,9 +213,12 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         {
             _router.Lags.Answered(reply.Id, now);
             if (reply is GetReply { HasMore: true } part) _attempts.Open.GetValueOrDefault(part.Id)?.Add(part);
-            else if (_attempts.Close(reply.Id) is { } attempt) OnReply(attempt, Failures.Explained(attempt.Whole(reply), attempt), now);
+            else if (_attempts.Close(reply.Id) is { } attempt) OnReply(attempt, Completed(reply, attempt), now);
         }
         _cluster.Seen(replies.StateHash, now);
+
+        ClientReply Completed(ClientReply reply, Attempt attempt) => reply is QueryReply page
+            ? page with { ServedBy = (attempt.Node, replies.StateHash) } : Failures.Explained(attempt.Whole(reply), attempt);
     }
 
     private void OnReply(Attempt attempt, ClientReply reply, TimeSpan now)

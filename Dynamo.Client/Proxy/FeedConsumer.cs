@@ -31,7 +31,8 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
 
     public async IAsyncEnumerable<FeedPage> RunAsync()
     {
-        _progress = new FeedProgress(await new FeedStart(watch, members, timeout).CursorAsync().ConfigureAwait(false));
+        var start = await new FeedStart(watch, members, timeout).CursorAsync().ConfigureAwait(false);
+        _progress = new FeedProgress(start, watch.NeedsDeletes);
         _availableAt = _extendedAt = _yieldedAt = members.Now;
         while (true)
         {
@@ -205,6 +206,7 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         _yieldedAt = now;
         return new FeedPage(changes, _progress.Cursor.ToText(), isCaughtUp)
         {
+            MayLackDeletes = !watch.NeedsDeletes && _progress.MayLackDeletes,
             HeldBytes = _recent.Bytes + changes.Sum(change => ResultSize.Of(change.Result))
                 + (_sources.Values.Count(source => source is { IsIdle: false, Failure: null } or { Report: not null })
                     * PollBytes),

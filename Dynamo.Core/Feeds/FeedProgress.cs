@@ -14,7 +14,8 @@ internal sealed record FeedReport(
 /// A consumer's progress through the members' indexes. Decides when it is caught up, how long its cursor lives, and
 /// whether enough members respond (docs/decisions/feed.md).
 /// </summary>
-internal sealed class FeedProgress(FeedCursor cursor)
+/// <param name="needsDeletes">False: the consumer goes on after its deadline, and may then miss deletes.</param>
+internal sealed class FeedProgress(FeedCursor cursor, bool needsDeletes = true)
 {
     private readonly Dictionary<NodeId, FeedLayout> _layouts = [];
     private readonly Dictionary<NodeId, FeedShare> _responding = [];
@@ -25,6 +26,9 @@ internal sealed class FeedProgress(FeedCursor cursor)
 
     /// <summary>Rises each time that the consumer is caught up. Note it before a poll is sent.</summary>
     public int Round { get; private set; }
+
+    /// <summary>A page was read after the cursor's deadline.</summary>
+    public bool MayLackDeletes { get; private set; }
 
     public IEnumerable<FeedLayout> Layouts => _layouts.Values.DistinctBy(layout => layout.Id);
 
@@ -42,7 +46,7 @@ internal sealed class FeedProgress(FeedCursor cursor)
     /// <summary>Check each report before its rows are read.</summary>
     /// <returns>Null: the cursor is valid, as far as this member knows.</returns>
     public string? WhyExpired(FeedReport report) => FeedRules.WhyEnded(report.Feed, Cursor.FeedId)
-        ?? (report.NowMs > Cursor.DeadlineMs ? "the consumer fell behind by more than the feed's retention" : null);
+        ?? (needsDeletes && report.NowMs > Cursor.DeadlineMs ? "the consumer fell behind by more than the feed's retention" : null);
 
     /// <summary>Extends a deadline that has passed, by the members' responses to a renewal.</summary>
     /// <returns>False: too few members have responded to decide.</returns>
@@ -57,6 +61,7 @@ internal sealed class FeedProgress(FeedCursor cursor)
     /// <param name="round">The <see cref="Round"/> when the poll was sent.</param>
     public void Passed(NodeId member, FeedReport report, int round)
     {
+        MayLackDeletes |= report.NowMs > Cursor.DeadlineMs;
         Cursor = Cursor.At(member, report.Page.To);
         _responding[member] = report.Share;
         if (!report.IsBuilt) return;

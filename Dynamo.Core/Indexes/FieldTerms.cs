@@ -52,11 +52,12 @@ internal sealed record FieldTerms(FieldTerm[] Terms, string Sort = "", string? F
     }
 
     /// <summary>Encodes a sort field or a bound.</summary>
+    /// <param name="readsHourOffsets">See <see cref="IndexDeclaration.ReadsHourOffsets"/>. A bound always may.</param>
     /// <returns>Null: the text is not of the type.</returns>
-    public static string? EncodeSort(IndexSortType type, string text) => type switch
+    public static string? EncodeSort(IndexSortType type, string text, bool readsHourOffsets = true) => type switch
     {
         IndexSortType.Number => SortKeyFormat.EncodeNumber(text),
-        IndexSortType.Time => ParseTime(text) is { } time ? SortKeyFormat.EncodeTime(time) : null,
+        IndexSortType.Time => ParseTime(text, readsHourOffsets) is { } time ? SortKeyFormat.EncodeTime(time) : null,
         _ => text,
     };
 
@@ -85,7 +86,7 @@ internal sealed record FieldTerms(FieldTerm[] Terms, string Sort = "", string? F
             || Find(root, index.SortPath).Take(2).ToArray() is not [_, ..] sorts)
             return new(terms, Fault: fault);
         if (sorts is not [{ ValueKind: not JsonValueKind.Object } only]
-            || EncodeSort(index.SortType, TextOf(only)) is not { } sort)
+            || EncodeSort(index.SortType, TextOf(only), index.ReadsHourOffsets) is not { } sort)
             return new(terms, Fault: $"{index.SortPath} is not {Expected(index.SortType)}");
         return SortKeyFormat.Join([Encoding.UTF8.GetBytes(sort)]).Length > MaxSortBytes
             ? new(terms, Fault: $"{index.SortPath} is longer than {MaxSortBytes} bytes") : new(terms, sort, fault);
@@ -110,10 +111,11 @@ internal sealed record FieldTerms(FieldTerm[] Terms, string Sort = "", string? F
     };
 
     // Python and SQL put a space before the time, and Go and Java write nine digits of a second.
-    private static DateTimeOffset? ParseTime(string text)
+    private static DateTimeOffset? ParseTime(string text, bool readsHourOffsets)
     {
         const int dateLength = 10, secondsLength = 19, ticksLength = 27;
         if (text.Length > dateLength && text[dateLength] == ' ') text = $"{text[..dateLength]}T{text[(dateLength + 1)..]}";
+        if (readsHourOffsets && text.Length > dateLength && text[^3] is '+' or '-') text += ":00";
         if (text.Length > ticksLength && text[secondsLength] == '.'
             && text[(secondsLength + 1)..ticksLength].All(char.IsAsciiDigit))
             text = text[..ticksLength] + string.Concat(text[ticksLength..].SkipWhile(char.IsAsciiDigit));

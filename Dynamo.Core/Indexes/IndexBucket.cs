@@ -1,12 +1,13 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.RegularExpressions;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
 namespace Dynamo.Core.Indexes;
 
 /// <summary>The bucket with the entries of all indexes of one site (docs/internals/key-formats.md).</summary>
-internal static class IndexBucket
+internal static partial class IndexBucket
 {
     public const string Prefix = "indexes.";
     public const string CursorName = "cursor";
@@ -20,8 +21,19 @@ internal static class IndexBucket
         Prefix + (Prefix.Length + site.Length <= StorageKey.MaxBucketBytes ? site : HashOf(Encoding.UTF8.GetBytes(site)));
 
     /// <summary>The bucket holds the entries of this site, or of one that is or was linked.</summary>
-    public static bool Is(string bucket, ClusterState state, string site) =>
-        state.Links.Datacenters.Keys.Append(site).Any(name => Of(name) == bucket);
+    public static bool Is(string bucket, ClusterState state, string site) => AllOf(state.Links, site).Contains(bucket);
+
+    /// <summary>The entries' buckets of the named sites, and of those that are or were linked.</summary>
+    public static HashSet<string> AllOf(LinkState links, params IEnumerable<string> sites) =>
+        [.. links.Datacenters.Keys.Concat(sites).Select(Of)];
+
+    /// <summary>
+    /// The one rule for derived data: the key is in a known site's bucket, and has the format of an entry or a cursor. The
+    /// prefix of a bucket's name says nothing, since applications may use it.
+    /// </summary>
+    /// <param name="buckets">See <see cref="AllOf"/>.</param>
+    public static bool IsEntry(StorageKey key, IReadOnlySet<string> buckets) =>
+        buckets.Contains(key.Bucket) && KeyFormat().IsMatch(Encoding.UTF8.GetString(key.Key));
 
     /// <summary>
     /// Fits terms and keys of any length into a key. Users choose both, so collisions must be hard to find.
@@ -49,12 +61,10 @@ internal static class IndexBucket
     /// </summary>
     public static string LabelOf(StorageKey key) => PartsOf(key) is [_, _, var label, _] ? label : "";
 
-    /// <summary>
-    /// A restore skips these keys. A cursor would vouch for entries that the backup read at another moment, and a restored
-    /// declaration builds a new generation.
-    /// </summary>
-    public static bool IsRebuilt(StorageKey key) => IsCursor(key) || LabelOf(key).StartsWith(IndexGeneration.LabelStart);
+    private static string[] PartsOf(StorageKey key) => Encoding.UTF8.GetString(key.Key).Split(' ');
 
-    private static string[] PartsOf(StorageKey key) =>
-        key.Bucket.StartsWith(Prefix, StringComparison.Ordinal) ? Encoding.UTF8.GetString(key.Key).Split(' ') : [];
+    [GeneratedRegex(
+        @"^[^ ]+ [^ ]+ (?:-?[0-9]+|@[0-9]+-[0-9a-f]{16}) (?:[0-9a-f]{32}|cursor|sweep)\z", RegexOptions.None,
+        matchTimeoutMilliseconds: -1)]
+    private static partial Regex KeyFormat();
 }

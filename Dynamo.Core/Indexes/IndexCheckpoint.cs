@@ -27,15 +27,19 @@ internal sealed record IndexCheckpoint(string Cursor, string? Origin, long? Keys
     // An idle feed has a caught-up page every ten seconds.
     private const long BehindAfterMs = 30_000;
 
+    /// <summary>The <see cref="BucketFill.Version"/> that the follower knew; null: saved by 0.9.0, and valid for any.</summary>
+    public long? Fill { get; init; }
+
     public bool IsComplete => KeysRead is null;
 
     public string ContentType => $"text/plain; origin={Origin}"
-        + (KeysRead is null ? "" : $"; building={KeysRead}") + (CaughtUpMs is null ? "" : $"; caught-up={CaughtUpMs}");
+        + (KeysRead is null ? "" : $"; building={KeysRead}") + (CaughtUpMs is null ? "" : $"; caught-up={CaughtUpMs}")
+        + (Fill is null ? "" : $"; fill={Fill}");
 
     public static IndexCheckpoint Parse(string cursor, string? contentType)
     {
         var parameters = (contentType ?? "").Split("; ");
-        return new(cursor, Text("origin="), Number("building="), Number("caught-up="));
+        return new(cursor, Text("origin="), Number("building="), Number("caught-up=")) { Fill = Number("fill=") };
 
         string? Text(string start) =>
             Array.Find(parameters, p => p.StartsWith(start, StringComparison.Ordinal))?[start.Length..];
@@ -56,7 +60,12 @@ internal sealed record IndexCheckpoint(string Cursor, string? Origin, long? Keys
         basis is null ? stored is { IsComplete: true } : stored?.IsComplete != basis.IsComplete;
 
     public IndexCheckpoint After(string cursor, int keys, bool isCaughtUp, long nowMs) =>
-        isCaughtUp ? new(cursor, Origin, null, nowMs) : this with { Cursor = cursor, KeysRead = KeysRead + keys };
+        isCaughtUp ? this with { Cursor = cursor, KeysRead = null, CaughtUpMs = nowMs }
+        : this with { Cursor = cursor, KeysRead = KeysRead + keys };
+
+    /// <summary>A fill of the bucket makes the index incomplete again. Its cursor stays valid.</summary>
+    public IndexCheckpoint Under(long fill, bool isFilling) =>
+        isFilling || Fill < fill ? this with { KeysRead = KeysRead ?? 0, CaughtUpMs = null } : this;
 
     public long? LagMs(long nowMs) => CaughtUpMs is { } at ? Math.Max(0, nowMs - at) : null;
 

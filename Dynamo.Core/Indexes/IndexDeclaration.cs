@@ -22,6 +22,9 @@ public sealed record IndexDeclaration(string Path)
 {
     private const int MaxPathBytes = 256;
 
+    // 0.9.0 cannot decode this type, so it never judges entries that its parser would not have written.
+    private const string HourOffsetsWord = "time2";
+
     /// <summary>Terms that differ only in case are equal.</summary>
     public bool IgnoresCase { get; init; }
 
@@ -30,6 +33,9 @@ public sealed record IndexDeclaration(string Path)
 
     /// <summary>The type of the field at <see cref="SortPath"/>.</summary>
     public IndexSortType SortType { get; init; }
+
+    /// <summary>Times may end like "+00", as PostgreSQL writes them. A generation keeps its parser.</summary>
+    internal bool ReadsHourOffsets { get; init; }
 
     /// <summary>The words for <see cref="IndexSortType"/>, in its order.</summary>
     internal static string[] SortWords { get; } = ["text", "number", "time"];
@@ -50,11 +56,13 @@ public sealed record IndexDeclaration(string Path)
         {
             IgnoresCase = terms == "folded",
             SortPath = sort == "" ? null : sort,
-            SortType = SortTypeOf(type),
+            SortType = type == HourOffsetsWord ? IndexSortType.Time : SortTypeOf(type),
+            ReadsHourOffsets = type == HourOffsetsWord,
         } is var read && read.Validate() is null ? read : null;
 
     /// <summary>The permanent format of registers and backups.</summary>
-    internal string Encode() => string.Join('\t', Path, IgnoresCase ? "folded" : "exact", SortPath, SortWord);
+    internal string Encode() =>
+        string.Join('\t', Path, IgnoresCase ? "folded" : "exact", SortPath, ReadsHourOffsets ? HourOffsetsWord : SortWord);
 
     internal Violation? Validate() => Validate(Path, "path", "the path")
         ?? (!Enum.IsDefined(SortType) ? new("the sort type must be text, number or time", "sortType", "text, number or time")

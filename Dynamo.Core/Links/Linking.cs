@@ -47,9 +47,11 @@ internal static class Linking
             offered = offered.Datacenters.Keys.Aggregate(offered, (links, name) => links.With(name, LinkStatus.Unlinked));
             offered = offered.With(host.Name, Entry(host, LinkStatus.Active));
         }
+        offered = EntryScopes.Reconcile(host.State.With(offered), host.Name).Links;
         var isSeeded = newcomer.InUse.IsEmpty && !host.InUse.IsEmpty;
         var linked = offered.Merge(newcomer.State.Links)
             .With(newcomer.Name, Entry(newcomer, isSeeded ? LinkStatus.Seeding : LinkStatus.Active));
+        if (newcomer.State.Level >= FeatureLevel.V0100) linked = EntryScopes.Confine(linked, newcomer.Name);
         DemandHeld(host, linked);
         DemandHeld(newcomer, linked);
         foreach (var bucket in host.State.Buckets.Keys.Union(newcomer.State.Buckets.Keys))
@@ -113,6 +115,11 @@ internal static class Linking
     public static LinkState Scope(ClusterState state, string self, string bucket, ImmutableArray<string> names)
     {
         var known = state.Links.Scopes.GetValueOrDefault(bucket);
+        if (known is not null && EntryScopes.IsConfined(state.Links, bucket))
+        {
+            return names.Distinct().SequenceEqual(known.Items) ? state.Links
+                : throw new LinkException($"bucket {bucket} holds the index entries of {known.Items[0]}, which stay there");
+        }
         var reason = WhyTooOld(self, state) ?? StorageKey.WhyNotBucket(bucket)
             ?? (names.Length > MaxContacts || names.Any(name => name.Length is 0 or > NodeId.MaxLength)
                 ? $"name at most {MaxContacts} data centres, each by 1 to {NodeId.MaxLength} characters"
@@ -125,7 +132,7 @@ internal static class Linking
     /// <summary>Records of a bucket that a data centre may not hold could be neither read nor deleted there.</summary>
     public static void DemandHeld(ClusterProfile cluster, LinkState links)
     {
-        if (cluster.InUse.FirstOrDefault(bucket => !links.Holds(cluster.Name, bucket)) is not { } stranded) return;
+        if (cluster.InUse.FirstOrDefault(bucket => links.Strands(cluster.Name, bucket)) is not { } stranded) return;
         throw new LinkException($"bucket {stranded} is to stay in {string.Join(", ", links.Scopes[stranded].Items)}, "
             + $"but {cluster.Name} has keys or tombstones of it");
     }

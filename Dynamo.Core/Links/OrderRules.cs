@@ -30,5 +30,5 @@ internal static class OrderRules
     /// <summary>The sites that must refuse some bucket from the moment that a newcomer is linked.</summary>
     public static IEnumerable<string> NewlyExcluded(LinkState before, LinkState linked, string newcomer) =>
         linked.Datacenters.Keys.Where(site => linked.IsLinked(site) && linked.Scopes.Keys.Any(bucket =>
-            !linked.Holds(site, bucket) && (site == newcomer || before.Holds(site, bucket))));
+            linked.Strands(site, bucket) && (site == newcomer || before.Holds(site, bucket))));
 }

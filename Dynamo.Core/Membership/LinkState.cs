@@ -62,6 +62,9 @@ internal sealed class LinkState(
     ImmutableSortedDictionary<string, Datacenter> datacenters, ImmutableSortedDictionary<string, SharedOptions> buckets,
     ImmutableSortedDictionary<string, Revised<string>> scopes)
 {
+    /// <summary>A site's own scope for its index entries has at least this version, which no operator's list reaches.</summary>
+    public const long AutomaticVersion = 1L << 40;
+
     public static readonly LinkState Empty = new(None<Datacenter>(), None<SharedOptions>(), None<Revised<string>>());
 
     /// <summary>Unlinked data centres stay listed, so that they cannot return with their old data.</summary>
@@ -77,8 +80,13 @@ internal sealed class LinkState(
     /// <summary>Two nodes exchange records only while their hashes are equal.</summary>
     public ulong Hash => field != 0 ? field : field = LinkStateCodec.HashOf(this);
 
-    public Dictionary<string, IReadOnlyList<string>> SitesByBucket() => scopes.Where(scope => !scope.Value.Items.IsEmpty)
+    /// <summary>The lists that operators have set.</summary>
+    public Dictionary<string, IReadOnlyList<string>> SitesByBucket() => scopes
+        .Where(scope => !scope.Value.Items.IsEmpty && !IsAutomatic(scope.Key))
         .ToDictionary(scope => scope.Key, IReadOnlyList<string> (scope) => scope.Value.Items);
+
+    /// <summary>See <see cref="AutomaticVersion"/>.</summary>
+    public bool IsAutomatic(string bucket) => scopes.GetValueOrDefault(bucket)?.Version >= AutomaticVersion;
 
     public bool IsLinked(string name) => datacenters.GetValueOrDefault(name) is { Status: not LinkStatus.Unlinked };
 
@@ -95,6 +103,9 @@ internal sealed class LinkState(
 
     public bool Holds(string name, string bucket) =>
         scopes.GetValueOrDefault(bucket) is not { Items: { IsEmpty: false } names } || names.Contains(name);
+
+    /// <summary>Keys of the bucket in this site need an operator. Copies of another site's index entries do not.</summary>
+    public bool Strands(string name, string bucket) => !Holds(name, bucket) && !IsAutomatic(bucket);
 
     public bool Shares(string one, string other, string bucket) => Holds(one, bucket) && Holds(other, bucket);
 

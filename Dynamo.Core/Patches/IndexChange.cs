@@ -1,4 +1,3 @@
-using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
@@ -23,6 +22,7 @@ internal static class IndexChange
         var renewed = state.With(new NamedRegister(bucket, register, former.Next(value, at.NowMs)));
         if (register == IndexBucket.DropRegister && value is "" or "1" && IndexBucket.Is(bucket, state, at.Site))
             return (renewed, null);
+        if (register == BucketFill.RestoreRegister(at.Site) && value is "" or BucketFill.Open) return (renewed, null);
         if (!register.StartsWith(IndexGeneration.RegisterPrefix, StringComparison.Ordinal))
             return (state, $"node {at.Self.Id} knows no register '{register}' of bucket {bucket}");
         // An application may repeat its declaration at every start.
@@ -42,6 +42,8 @@ internal static class IndexChange
     private static string? WhyNot(ClusterState changed, IndexGeneration former, string value, string site) =>
         IndexGeneration.ValidateNames(former.Bucket, former.Name)?.Reason
         ?? (IndexDeclaration.Decode(value) is null ? $"the declaration of the index {former.Name} is invalid"
+        : IndexDeclaration.Decode(value) is { ReadsHourOffsets: true } && changed.Level < FeatureLevel.V0100
+            ? $"the declaration of the index {former.Name} needs feature level 0.10.0"
         : IndexBucket.Is(former.Bucket, changed, site) ? "it holds the entries of indexes, and cannot have one"
         : !changed.Links.Holds(site, former.Bucket)
             ? $"it is not kept in {site}: declare the index in one of its data centres"
@@ -54,10 +56,7 @@ internal static class IndexChange
     // An index needs a feed, and siblings in the bucket of its entries.
     private static (ClusterState State, string? Refused) Prepare(ClusterState state, string bucket, PatchContext at)
     {
-        var (entries, refused) = (IndexBucket.Of(at.Site), default(string));
-        if (state.OptionsOf(entries, at.Defaults) is { Conflicts: not ConflictMode.Siblings } options)
-            (state, refused) =
-                BucketChange.Set(state, at.Self, entries, options with { Conflicts = ConflictMode.Siblings }, at.Site);
+        (state, var refused) = IndexUpkeep.SetSiblings(state, at.Self, at.Site, at.Defaults);
         return refused is not null || state.FeedOf(bucket).IsOn ? (state, refused)
             : FeedRules.Set(state, bucket, FeedRetentionMs, at.MaxSkew, at.NowMs);
     }

@@ -14,6 +14,9 @@ public sealed record SortRange(byte[] Lower, byte[]? Upper, bool IsDescending = 
         ? static (a, b) => b.Encoded.AsSpan().SequenceCompareTo(a.Encoded)
         : static (a, b) => a.Encoded.AsSpan().SequenceCompareTo(b.Encoded);
 
+    internal bool Contains(ReadOnlySpan<byte> sortKey) =>
+        sortKey.SequenceCompareTo(Lower) >= 0 && (Upper is null || sortKey.SequenceCompareTo(Upper) < 0);
+
     public SortRange AtLeast(ReadOnlySpan<byte> bound) =>
         bound.SequenceCompareTo(Lower) > 0 ? this with { Lower = bound.ToArray() } : this;
 

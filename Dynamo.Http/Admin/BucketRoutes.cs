@@ -114,7 +114,8 @@ internal sealed class BucketRoutes(NodeAccess node)
             var change = await node.Admin.SetIndexAsync(
                 node.Self, bucket, name, declaration, TimeoutOf(http), http.RequestAborted);
             // The caller's next lookup must not wait for this node's client to refresh its directory.
-            _ = OpenGeneration.Of(node.Client, change.State, bucket, name);
+            var site = await node.Client.CurrentSiteAsync(http.RequestAborted);
+            _ = OpenGeneration.Of(node.Client, site, change.State, bucket, name);
             await ListAsync(http, name, change);
         }
         catch (DynamoBadRequestException e) when (e is { Code: FailureCodes.BadRequest, Field: null })

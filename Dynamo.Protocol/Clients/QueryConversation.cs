@@ -19,4 +19,8 @@ internal readonly record struct QueriedItem(ReadOnlyMemory<byte> SortKey, GetRep
 /// <param name="ScannedTo">The last sort key that was examined; empty: the query is at its end.</param>
 /// <param name="R">The number of primaries that a get of an item needs.</param>
 internal sealed record QueryReply(long Id, ImmutableArray<QueriedItem> Items, ReadOnlyMemory<byte> ScannedTo, int R)
-    : ClientReply(Id);
+    : ClientReply(Id)
+{
+    /// <summary>The coordinator and its <see cref="ClientReplies.StateHash"/>. The client sets this, and it is not sent.</summary>
+    public (NodeId Node, ulong StateHash) ServedBy { get; init; }
+}

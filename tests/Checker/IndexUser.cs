@@ -20,7 +20,8 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
     // A record whose last write has an unknown outcome is missing here.
     private readonly Dictionary<int, Tagged> _acknowledged = [];
 
-    // The writes that a caught-up lookup has followed. No later lookup may miss them, even while the index is rebuilt.
+    // The writes that a caught-up lookup has followed, and their successors with the same term and another sort field. No later
+    // lookup may miss them, even while the index is rebuilt.
     private readonly HashSet<Tagged> _indexed = [];
     private int _writes;
 
@@ -109,7 +110,8 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
         client.Bucket(name, DynamoCodec.WebJson<Tagged>(), ConflictResolver.LastWriter((Tagged value) => value.Write));
 
     private static DynamoIndex<Tagged> IndexOf(DynamoClient client) =>
-        BucketOf(client).Index(Name, value => [value.Term], new() { SweepInterval = TimeSpan.FromSeconds(2) });
+        BucketOf(client).Index(
+            Name, value => [new IndexTerm(value.Term, DynamoSortKey.FromNumber(value.Write))], new() { SweepInterval = TimeSpan.FromSeconds(2) });
 
     private static async Task<Exception?> FailureOf(Task call)
     {
@@ -129,7 +131,7 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
     {
         var (bucket, value) = (BucketOf(client), new Tagged(id, Terms[random.Next(Terms.Length)], ++_writes));
         var items = bucket.Collection("items");
-        _acknowledged.Remove(id);
+        var staysFindable = _acknowledged.Remove(id, out var former) && _indexed.Contains(former) && former.Term == value.Term;
         if (random.Next(8) == 0)
         {
             await (id % 2 == 0 ? bucket.RemoveAsync($"{id}", Majority) : items.RemoveAsync($"{id}", Majority));
@@ -137,6 +139,7 @@ public sealed class IndexUser(Workload workload, DynamoClient client, Random ran
         }
         await (id % 2 == 0 ? bucket.OverwriteAsync($"{id}", value, Majority) : items.OverwriteAsync($"{id}", value, Majority));
         _acknowledged[id] = value;
+        if (staysFindable) _indexed.Add(value);
     }
 
     private async Task LookUpAsync(DynamoClient via, DynamoIndex<Tagged> index, bool isCaughtUp, string bucket = Bucket)

@@ -43,6 +43,7 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.FeedCaughtUp, "refills+EarlyPagesSeemLast" },
         { Rule.FeedOrder, "refills+ReadsOfOthersEmpty" },
         { Rule.TrueLookups, "indexes+EntryChecksFindNothing" },
+        { Rule.TrueLookups, "indexes+SuccessorsNotWritten" },
         { Rule.TrueLookups, "declared-indexes+UnbuiltIndexesServe" },
         { Rule.Available, "lasting+FeedsNeedTwoCertainPrimaries" },
         { Rule.OptionsHold, "sheds-load+OptionsNotAwaited" },

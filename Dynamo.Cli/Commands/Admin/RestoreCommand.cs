@@ -103,6 +103,7 @@ internal static class RestoreCommand
             + $"cluster {report.Backup.Cluster} from the backup {report.Name}");
         foreach (var (outcome, _, text) in OtherOutcomes)
             if (report.Outcomes[outcome] is > 0 and var keys) Line($"{keys} keys {text}");
+        if (report.SkippedIndexEntries > 0) Line($"{report.SkippedIndexEntries} index entries are skipped, as indexes are built again");
         foreach (var bucket in report.OptionsSet) Line($"the bucket '{bucket}' takes its options from the backup");
         foreach (var bucket in report.OptionsKept) Line($"the bucket '{bucket}' keeps its options; the backup's differ");
         foreach (var (bucket, sites) in report.DatacentersSet) Line($"the bucket '{bucket}' stays in {string.Join(", ", sites)}");
@@ -122,6 +123,7 @@ internal static class RestoreCommand
         json.WriteBoolean("dryRun", isDryRun);
         json.WriteNumber("restored", report.Outcomes[RestoreOutcome.Restored]);
         foreach (var (outcome, field, _) in OtherOutcomes) json.WriteNumber(field, report.Outcomes[outcome]);
+        json.WriteNumber("skippedIndexEntries", report.SkippedIndexEntries);
         json.WriteStrings("optionsSet", report.OptionsSet);
         json.WriteStrings("optionsKept", report.OptionsKept);
         json.WriteStartObject("datacentersSet");

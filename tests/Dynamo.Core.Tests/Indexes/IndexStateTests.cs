@@ -1,3 +1,4 @@
+using System.Text;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;
@@ -60,6 +61,31 @@ public sealed class IndexStateTests
         Assert.Equal(old, IndexCheckpoint.Best([building, old], "1.0"));
         Assert.Null(IndexCheckpoint.Best([done], "2.0"));
         Assert.Equal(IndexState.Behind, done.After("reread", 9, isCaughtUp: false, nowMs: 40_000).StateAt(40_000));
+    }
+
+    [Fact]
+    public void A_fill_makes_a_checkpoint_incomplete_unless_an_older_release_has_saved_it_since()
+    {
+        var saved = new IndexCheckpoint("c", "1.0", KeysRead: null) { Fill = 5 };
+
+        Assert.Equal(saved, IndexCheckpoint.Parse(saved.Cursor, saved.ContentType));
+        Assert.Equal([true, true, false], new long[] { 4, 5, 6 }.Select(fill => saved.Under(fill, isFilling: false).IsComplete));
+        Assert.False(saved.Under(5, isFilling: true).IsComplete);
+        Assert.True((saved with { Fill = null }).Under(6, isFilling: false).IsComplete);
+    }
+
+    [Theory]
+    [InlineData("time", "2030-01-31 09:30:00+02", "")]
+    [InlineData("time2", "2030-01-31 09:30:00+02", "2030-01-31T07:30:00.0000000Z")]
+    [InlineData("time2", "2030-01-31 09:30:00.123456-03", "2030-01-31T12:30:00.1234560Z")]
+    [InlineData("time2", "2030-01-31 09:30:00+05:30", "2030-01-31T04:00:00.0000000Z")]
+    [InlineData("time2", "2030-01-31", "2030-01-31T00:00:00.0000000Z")]
+    public void A_generation_keeps_its_parser_of_times(string type, string time, string sort)
+    {
+        var declaration = IndexDeclaration.Decode($"a\texact\tat\t{type}")!;
+
+        Assert.Equal(sort, FieldTerms.Of(declaration, Encoding.UTF8.GetBytes($$"""{"a":1,"at":"{{time}}"}""")).Sort);
+        Assert.EndsWith(type, declaration.Encode(), StringComparison.Ordinal);
     }
 
     private static (ClusterState State, string? Refused) Declare(

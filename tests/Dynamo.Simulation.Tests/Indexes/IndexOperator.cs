@@ -48,7 +48,11 @@ internal sealed class IndexOperator(SimCluster cluster, Workload workload, Rando
         // An order that failed during the faults may have taken effect after the one that followed it.
         if (!IndexGeneration.DeclaredIn(cluster.State).Any()) await RepeatAsync(DeclareAsync);
         if (IndexBucket.IsDropping(cluster.State, IndexBucket.Of(_client.Datacenter!))) await RepeatAsync(DropEntriesAsync);
+        // A restore that failed may have left its lease.
+        while (BucketFill.Of(cluster.State, _client.Datacenter!, IndexUser.Bucket).WhyOpen(_client.WallMs) is not null) await PauseAsync();
         await user.CheckAsync();
+        // A restore refuses a bucket without keys.
+        await RepeatAsync(() => _client.OverwriteAsync(new("filler", IndexUser.Bucket), """{"term":"none"}"""u8.ToArray()));
         await RepeatAsync(() => RestoreAsync(Copy));
         await user.CheckAsync(Copy);
     }
@@ -57,7 +61,8 @@ internal sealed class IndexOperator(SimCluster cluster, Workload workload, Rando
 
     private Task DeclareAsync() => _admin.DeclareIndexAsync(
         Contact, IndexUser.Bucket, IndexUser.Name,
-        new("term") { IgnoresCase = random.Next(2) == 0, SortPath = random.Next(2) == 0 ? "id" : null }, Timeout);
+        new("term") { IgnoresCase = random.Next(2) == 0, SortPath = random.GetItems([null, "id", "write", "write"], 1)[0] },
+        Timeout);
 
     private async Task DropEntriesAsync() =>
         await _admin.DropBucketAsync(

@@ -41,5 +41,8 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         MemberScripts.RestartFirstFounders,
         MemberScripts.ReadWhileOneNodeGrows,
         MemberScripts.BackUpWhileOneNodeGrows,
+        IndexScripts.IndexLocalBucket,
+        IndexScripts.DeclareUnderLastWriteWins,
+        IndexScripts.RebuildIndexedCluster,
     ];
 }

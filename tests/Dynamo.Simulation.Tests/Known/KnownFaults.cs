@@ -1,4 +1,3 @@
-using Dynamo.Core.Buckets;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -17,19 +16,8 @@ internal sealed record KnownFault(string Name, Func<SimulationRun> Script, Func<
 /// </summary>
 internal static class KnownFaults
 {
-    public static IReadOnlyList<KnownFault> All { get; } =
-    [
-        new("index-leaks-local-bucket", IndexScripts.IndexLocalBucket, (found, _) =>
-            found.Rule == Rule.BucketStays && found.Says("holds index entries")),
-        new("linked-site-builds-no-index", IndexScripts.DeclareUnderLastWriteWins, (found, world) =>
-            found.Rule == Rule.Available && found.Says("the index of the linked site") && found.Says("indexes need siblings")
-            && world.Cluster!.Shape.Default.Conflicts == ConflictMode.LastWriteWins),
-        new("restored-index-finds-too-few", IndexScripts.RebuildIndexedCluster, (found, _) =>
-            found.Rule == Rule.RestoreHolds && found.Says("the restored declared index misses")),
-    ];
+    public static IReadOnlyList<KnownFault> All { get; } = [];
 
     /// <returns>Null: the violation is new.</returns>
     public static string? NameOf(Violation found, SimWorld world) => All.FirstOrDefault(fault => fault.Signature(found, world))?.Name;
-
-    private static bool Says(this Violation found, string text) => found.Text.Contains(text, StringComparison.Ordinal);
 }

@@ -29,6 +29,8 @@ internal sealed class FeedMutations(SimWorld world, string name, Func<SimNode?> 
                 Share = FeedShare.Of(new ClusterView(node.Id, node.State, []), _bucket, BucketOptions.Default, StoreGaps.None),
             },
         },
+        (WireMutation.SuccessorsNotWritten, ClientBatch batch) when name == Indexes.IndexUsers.Sweeper => new ClientBatch(
+            [.. batch.Requests.Select(request => request is PutRequest { IsDelete: false } put ? put with { Value = default } : request)]),
         (WireMutation.SourcesNotRead, FeedRead read) when own() is null =>
             read with { Member = world.Cluster!.Members.FirstOrDefault(node => node.Process.IsAlive)?.Id ?? read.Member },
         (WireMutation.PeersRetainNothing, KeyStates states) when lastAsked?.Keys.Length == states.States.Length

@@ -221,6 +221,9 @@ public enum WireMutation
     /// <summary>The read that precedes the deletion of an index entry misses the record.</summary>
     EntryChecksFindNothing,
 
+    /// <summary>A sweep deletes the former entry of a record whose sort field has changed, and writes no valid new one.</summary>
+    SuccessorsNotWritten,
+
     /// <summary>A lookup finds a complete checkpoint where its index has none.</summary>
     UnbuiltIndexesServe,
 

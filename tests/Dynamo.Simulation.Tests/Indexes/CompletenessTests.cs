@@ -1,0 +1,91 @@
+using Dynamo.Backup;
+using Dynamo.Backup.Restore;
+using Dynamo.Backup.Tests;
+using Dynamo.Client;
+using Dynamo.Client.Indexes;
+using Dynamo.Core.Indexes;
+using Dynamo.Protocol;
+using Dynamo.Simulation.Tests.Feeds;
+using static Dynamo.Simulation.Tests.Feeds.FeedStage;
+
+namespace Dynamo.Simulation.Tests.Indexes;
+
+public sealed class CompletenessTests
+{
+    [Fact]
+    public void A_follower_that_outlasts_the_retention_resumes_at_its_cursor() => Run(
+        s =>
+        {
+            var index = new IndexStage(s, isDeclared: false);
+            s.Put(Keys(50), IndexStage.Json(1));
+            index.CatchUp();
+            s.Put(["late"], IndexStage.Json(2));
+            s.Wait(45);
+            var reads = 0;
+            s.Cluster.World.Arrived += (_, message) => reads += (message as FeedRead)?.Keys.Length ?? 0;
+
+            index.CatchUp();
+
+            Assert.InRange(reads, 1, 3);
+            Assert.EndsWith("k00049 late", string.Join(' ', index.Find().Split(' ').Order()), StringComparison.Ordinal);
+        },
+        retention: 20);
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void An_index_is_building_until_it_has_every_restored_key(bool isDeclared, bool isKilled) => Run(s =>
+    {
+        using var target = new MemoryTarget();
+        var index = new IndexStage(s, isDeclared);
+        s.Put(Keys(30), IndexStage.Json(1));
+        s.Cluster.Finish(s.Admin.DeclareIndexAsync(s.Contact, "other", "city", new("city"), Limit));
+        index.CatchUp();
+        var backup = BackUp(s, target);
+
+        foreach (var key in Keys(30)) s.Remove(key);
+        Assert.Equal("", index.Find());
+        var restoring = Restore(s, target).RunAsync(backup, new RestoreOptions { Bucket = Bucket });
+        s.Await(() => s.Nodes.All(node => !node.Engine!.Read(new(Core.Ring.StorageKey.Of("k00000"))).Versions.IsDeleted));
+        s.Cluster.World.Network.Process("admin").Pause();
+        Assert.Equal(IndexState.Building, index.State);
+        IndexTests.AssertIncomplete("by a restore", () => index.Find());
+        Assert.Equal(IndexState.Current, s.Cluster.Run(s.Client.DeclaredIndex("other", "city").StatusAsync(), Limit).State);
+        if (isKilled) s.Wait(60);
+        else s.Cluster.World.Network.Process("admin").Resume();
+        if (!isKilled) s.Cluster.Finish(restoring);
+
+        if (!isDeclared)
+        {
+            IndexTests.AssertIncomplete("filled", () => index.Find());
+            index.CatchUp();
+        }
+        Assert.Equal(30, index.Find().Split(' ').Length);
+    });
+
+    [Fact]
+    public void A_restore_skips_the_entries_and_no_key_that_only_looks_like_one() => Run(s =>
+    {
+        using var target = new MemoryTarget();
+        DynamoKey[] keys = [new("search east 1 cursor", "indexes.search"), new("mentions of @ada 17", "indexes.search")];
+        foreach (var key in keys) s.Cluster.Finish(s.Client.OverwriteAsync(key, new byte[1]));
+        var index = new IndexStage(s, isDeclared: false);
+        index.Put("ada", 1);
+        index.CatchUp();
+        var backup = BackUp(s, target);
+        s.Wipe(s.Nodes);
+        s.Wait(15);
+
+        var report = s.Cluster.Run(Restore(s, target).RunAsync(backup), Limit);
+
+        Assert.All(keys, key => Assert.True(s.Cluster.Run(s.Client.GetAsync(key), Limit).IsFound));
+        Assert.Equal((3, 2), (report.Records, report.SkippedIndexEntries));
+    });
+
+    private static string BackUp(FeedStage s, MemoryTarget target) => s.Cluster.Run(
+        new ClusterBackup(s.Admin, s.Contact, target, FeedStage.Timeout, false, null, default).RunAsync(), Limit).Name;
+
+    private static ClusterRestore Restore(FeedStage s, MemoryTarget target) =>
+        new(s.Admin, s.Contact, target, FeedStage.Timeout, false, null, default);
+}
