@@ -4,6 +4,7 @@ using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.Indexes;
 using Dynamo.Core.Indexes;
+using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Indexes;
@@ -12,6 +13,7 @@ namespace Dynamo.Actors.Indexes;
 internal sealed class KeptIndex : IndexHost
 {
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StandbyPatience = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(4);
 
     // A follower that was paused or cut off may write entries of a retired generation at any later time.
@@ -24,18 +26,23 @@ internal sealed class KeptIndex : IndexHost
     private readonly ILoggingAdapter _log;
     private readonly FieldDefinition _definition;
     private readonly IndexFollower _follower;
+    private readonly SharedFeed _feed;
+    private volatile FollowerReport? _ofFirst;
+    private volatile bool _isActive;
+    private TimeSpan _firstProgressedAt;
     private volatile string _failure = "";
     private volatile bool _isCountDue = true;
-    private volatile int _rank, _unreadable;
+    private volatile int _unreadable;
     private long _memoryBytes;
     private TimeSpan _logsRetryAt, _logsValueAt, _retiresAt;
     private int _retireSweeps;
 
-    public KeptIndex(DynamoClient client, IndexGeneration generation, BackgroundPace pace, ILoggingAdapter log)
+    public KeptIndex(DynamoClient client, IndexGeneration generation, SharedFeed feed, BackgroundPace pace, ILoggingAdapter log)
     {
         (_client, _pace, _log, _definition, _retiresAt) =
             (client, pace, log, new(generation), client.Now + RetirePauses[0]);
         _follower = new(client, _definition, this);
+        _feed = feed;
     }
 
     public IndexGeneration Generation => _definition.Generation;
@@ -44,17 +51,33 @@ internal sealed class KeptIndex : IndexHost
 
     public override double Share => _pace.Now.MoveShare;
 
-    public override bool IsStandby => _rank > 0;
+    public override SharedFeed SharedFeed => _feed;
 
-    /// <param name="rank">This node's place among <see cref="IndexGeneration.Followers"/>.</param>
-    public void Assign(int rank, long memoryBytes)
+    /// <summary>The node that this one stands by for; null: this node is the first follower.</summary>
+    public NodeId? First { get; private set; }
+
+    public void Assign(NodeId? first, long memoryBytes)
     {
-        _rank = rank;
+        if (first != First) _firstProgressedAt = _client.Now;
+        First = first;
         Volatile.Write(ref _memoryBytes, memoryBytes);
+        Review();
     }
+
+    /// <summary>Takes the report of <see cref="First"/>.</summary>
+    public void Heard(FollowersReport first)
+    {
+        _ofFirst = first.Followers.FirstOrDefault(of =>
+            (of.Bucket, of.Name, of.Version) == (Generation.Bucket, Generation.Name, Generation.Register.Version));
+        if (_ofFirst is { Failure: "" }) _firstProgressedAt = _client.Now;
+    }
+
+    /// <summary>A standby follows only while the first follower is silent or failing.</summary>
+    public void Review() => _isActive = First is null || _client.Now - _firstProgressedAt >= StandbyPatience;
 
     public FollowerReport Report()
     {
+        if (!_isActive && _ofFirst is { } first) return first;
         var (at, nowMs, failure) = (_follower.Position, _client.WallMs, _failure);
         var state = at?.StateAt(nowMs) ?? (failure == "" ? IndexState.Building : IndexState.Behind);
         return new(
@@ -67,7 +90,7 @@ internal sealed class KeptIndex : IndexHost
         IndexSweeper current = new(_client, _definition, this, _stop.Token);
         IndexSweeper retired = new(_client, _definition, this, _stop.Token);
         Func<Task>[] steps = Generation.Declaration is null
-            ? [] : [FollowAsync, () => current.SweepIfDueAsync(_follower), CountAsync];
+            ? [] : [FollowAsync, () => current.SweepIfDueAsync(() => (_isActive ? _follower.Position : null, _follower.Writer.Untracked)), CountAsync];
         try
         {
             await IndexLoops.RunAsync(_client, this, _stop, [.. steps, () => RetireAsync(retired)]);
@@ -104,9 +127,14 @@ internal sealed class KeptIndex : IndexHost
 
     private async Task FollowAsync()
     {
+        using var following = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         try
         {
-            await _follower.FollowAsync(Applied, _stop.Token);
+            if (_isActive) await _follower.FollowAsync(Applied, following.Token);
+        }
+        catch (OperationCanceledException) when (!_stop.IsCancellationRequested)
+        {
+            // The first follower makes progress again.
         }
         catch (DynamoException e)
         {
@@ -118,13 +146,14 @@ internal sealed class KeptIndex : IndexHost
         void Applied(FeedPage page)
         {
             _failure = "";
+            if (!_isActive) following.CancelInline();
             if (page.Changes.Count > 0) _isCountDue = true;
         }
     }
 
     private async Task CountAsync()
     {
-        if (!_isCountDue || _follower.Position is not { IsComplete: true }) return;
+        if (!_isActive || !_isCountDue || _follower.Position is not { IsComplete: true }) return;
         _isCountDue = false;
         try
         {
@@ -142,7 +171,7 @@ internal sealed class KeptIndex : IndexHost
 
     private async Task RetireAsync(IndexSweeper sweeper)
     {
-        if (IsStandby || _client.Now < _retiresAt) return;
+        if (First is not null || _client.Now < _retiresAt) return;
         await sweeper.DropRetiredAsync(Generation);
         _retiresAt = _client.Now + RetirePauses[Math.Min(++_retireSweeps, RetirePauses.Length - 1)];
     }

@@ -87,7 +87,7 @@ public sealed class DynamoIndex<T>
         {
             await IndexLoops.RunAsync(
                 _client, _host, stop, () => _follower.FollowAsync(Applied, stop.Token),
-                () => sweeper.SweepIfDueAsync(_follower))
+                () => sweeper.SweepIfDueAsync(() => (_follower.Position, _follower.Writer.Untracked)))
                 .ConfigureAwait(false);
         }
         finally

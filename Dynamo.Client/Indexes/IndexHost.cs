@@ -9,8 +9,8 @@ internal abstract class IndexHost
     /// <summary>The speed of builds and sweeps, above 0 and up to 1.</summary>
     public virtual double Share => 1;
 
-    /// <summary>Another follower is expected to do the first build.</summary>
-    public virtual bool IsStandby => false;
+    /// <summary>Null: the index has a consumer of its own.</summary>
+    public virtual SharedFeed? SharedFeed => null;
 
     public abstract void Retries(string reason);
 

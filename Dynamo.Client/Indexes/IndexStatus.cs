@@ -5,7 +5,7 @@ namespace Dynamo.Client.Indexes;
 /// <summary>How far an index is.</summary>
 /// <param name="State">Building, current or behind.</param>
 /// <param name="KeysRead">The progress of a build; otherwise 0.</param>
-/// <param name="Lag">The time since a follower was caught up, which is up to ten seconds while idle; null: unknown.</param>
+/// <param name="Lag">The time since a follower was caught up, which is up to 20 seconds while idle; null: unknown.</param>
 public sealed record IndexStatus(IndexState State, long KeysRead, TimeSpan? Lag)
 {
     /// <summary>The status in words.</summary>

@@ -112,8 +112,17 @@ internal sealed class IndexStore
         Majority with { ContentType = checkpoint.ContentType }, _stop);
 
     /// <summary>Also rewrites the entries that exist: the new write survives the deletes of those who read the old one.</summary>
-    public Task AddAsync(IEnumerable<(DynamoKey Entry, DynamoKey Record)> entries) => ForEachAsync(
-        entries, pair => _client.OverwriteAsync(pair.Entry, IndexLayout.ReferenceTo(pair.Record).Bytes, Majority, _stop));
+    /// <param name="entries">They replace what their keys hold.</param>
+    /// <param name="blind">They are put without a read.</param>
+    public Task AddAsync(
+        IEnumerable<(DynamoKey Entry, DynamoKey Record)> entries, IEnumerable<(DynamoKey Entry, DynamoKey Record)>? blind = null) =>
+        ForEachAsync(entries.Select(pair => (pair, false)).Concat((blind ?? []).Select(pair => (pair, true))), write =>
+        {
+            var ((entry, record), isBlind) = write;
+            var value = IndexLayout.ReferenceTo(record).Bytes;
+            return isBlind ? _client.PutAsync(entry, value, DynamoContext.None, Majority, _stop)
+                : _client.OverwriteAsync(entry, value, Majority, _stop);
+        });
 
     /// <returns>The entries that exist.</returns>
     public async Task<List<DynamoItem>> GetAsync(IEnumerable<DynamoKey> keys) =>

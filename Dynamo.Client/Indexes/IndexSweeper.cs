@@ -21,11 +21,13 @@ internal sealed class IndexSweeper(DynamoClient client, IndexDefinition definiti
     /// Waits a little, and sweeps unless some instance has begun a sweep within the interval. It sweeps early once half of the
     /// entries may be dead, which adds a constant cost to each change.
     /// </summary>
-    public async Task SweepIfDueAsync(IndexFollower follower)
+    /// <param name="progress">The follower's position, if it has one, and its <see cref="EntryWriter.Untracked"/> changes.</param>
+    public async Task SweepIfDueAsync(Func<(IndexCheckpoint? Position, long Untracked)> progress)
     {
         await client.PauseAsync(definition.SweepInterval < MarkerPoll ? definition.SweepInterval : MarkerPoll, stop)
             .ConfigureAwait(false);
-        if (follower.Position is not { } position) return;
+        var (position, untracked) = progress();
+        if (position is null) return;
         if (!position.IsComplete)
         {
             _builtKeys = position.KeysRead ?? 0;
@@ -33,7 +35,7 @@ internal sealed class IndexSweeper(DynamoClient client, IndexDefinition definiti
         }
 
         // A large build counts as a sweep, which would read every record again to find next to no dead entry.
-        var isDue = _token is not null || await TryClaimAsync(follower).ConfigureAwait(false);
+        var isDue = _token is not null || await TryClaimAsync(untracked).ConfigureAwait(false);
         if (_builtKeys >= MinChangesForEarlySweep) (_kept, _builtKeys) = (_builtKeys, 0);
         else if (isDue) _kept = (await SweepAsync().ConfigureAwait(false)).Kept;
     }
@@ -68,20 +70,19 @@ internal sealed class IndexSweeper(DynamoClient client, IndexDefinition definiti
         return new(0, found.Count);
     }
 
-    private async Task<bool> TryClaimAsync(IndexFollower follower)
+    private async Task<bool> TryClaimAsync(long untracked)
     {
         var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
         var marker = await client.GetAsync(store.Layout.SweepMarker, store.Majority, stop).ConfigureAwait(false);
-        if (marker.Context != _last.Marker) _last = (marker.Context, _last.Marker.IsNone ? 0 : follower.Untracked);
-        var isEarly = follower.MayLackDeletes || follower.Untracked - _last.Untracked >= Math.Max(MinChangesForEarlySweep, _kept);
-        if (marker.IsFound && !isEarly) return false;
+        if (marker.Context != _last.Marker) _last = (marker.Context, _last.Marker.IsNone ? 0 : untracked);
+        if (marker.IsFound && untracked - _last.Untracked < Math.Max(MinChangesForEarlySweep, _kept)) return false;
         // The follower's position may be from a cluster that has been replaced by an empty one.
         if ((await store.ReadCheckpointAsync().ConfigureAwait(false)).Checkpoint is null) return false;
         var claim = await client.TryPutIfUnchangedAsync(
             store.Layout.SweepMarker, "begun"u8.ToArray(), marker.Context,
             store.Majority with { Ttl = definition.SweepInterval }, stop)
             .ConfigureAwait(false);
-        if (claim.IsDone) (_last, follower.MayLackDeletes) = ((claim.Value.Context, follower.Untracked), false);
+        if (claim.IsDone) _last = (claim.Value.Context, untracked);
         return claim.IsDone;
     }
 

@@ -8,7 +8,7 @@ internal sealed class PruneQueue
     private List<DynamoKey> _waiting = [];
     private Task _running = Task.CompletedTask;
 
-    public void Add(DynamoKey[] entries) => _waiting.AddRange(entries);
+    public void Add(IEnumerable<DynamoKey> entries) => _waiting.AddRange(entries);
 
     /// <summary>
     /// Starts on the waiting entries, unless earlier ones are in progress. A long queue holds the caller up.

@@ -14,10 +14,16 @@ internal sealed class RecentEntries(IndexHost host)
     private Dictionary<ulong, DynamoKey[]> _young = [], _old = [];
     private long _youngBytes;
 
+    public bool Has(IndexedRecord record)
+    {
+        var id = IdOf(record);
+        lock (_lock) return _young.ContainsKey(id) || _old.ContainsKey(id);
+    }
+
     /// <returns>The entries that the record has lost; null: its former state is not remembered.</returns>
     public DynamoKey[]? Replace(IndexedRecord record)
     {
-        var id = XxHash3.HashToUInt64(record.Change.Key.ToStorageKey().Encoded);
+        var id = IdOf(record);
         lock (_lock)
         {
             if (_young.Remove(id, out var former)) _youngBytes -= SizeOf(former);
@@ -28,6 +34,8 @@ internal sealed class RecentEntries(IndexHost host)
             return former?.Except(record.Entries).ToArray();
         }
     }
+
+    private static ulong IdOf(IndexedRecord record) => XxHash3.HashToUInt64(record.Change.Key.ToStorageKey().Encoded);
 
     private static int SizeOf(DynamoKey[] entries) =>
         RecordBytes + entries.Sum(entry => EntryBytes + entry.Bytes.Length + entry.Sort.GetValueOrDefault().Bytes.Length);

@@ -66,6 +66,24 @@ internal sealed record FeedCursor(
     public FeedCursor At(NodeId member, FeedPosition position) =>
         this with { Positions = Positions.SetItem(member, position) };
 
+    /// <summary>A cursor of the same scope that is ahead of neither. Of two feeds, the earlier one has expired.</summary>
+    public FeedCursor Min(FeedCursor other)
+    {
+        if (FeedId != other.FeedId) return FeedId < other.FeedId ? this : other;
+        var positions = Positions.Clear();
+        foreach (var (member, own) in Positions)
+        {
+            if (other.PositionAt(member) is not { } theirs || theirs.Index != own.Index) continue;
+            positions = positions.Add(member, (own.Commit, own.Token).CompareTo((theirs.Commit, theirs.Token)) <= 0 ? own : theirs);
+        }
+        return new(Scope, FeedId, Math.Min(DeadlineMs, other.DeadlineMs), Math.Min(StartMs, other.StartMs), positions);
+    }
+
+    /// <inheritdoc cref="Min(FeedCursor)"/>
+    /// <returns>Null: some text is no cursor.</returns>
+    public static string? Min(IEnumerable<string> cursors) => cursors.Select(Parse)
+        .Aggregate((min, next) => min is null || next is null ? null : min.Min(next))?.ToText();
+
     public string ToText()
     {
         var to = new ByteWriter();

@@ -24,8 +24,11 @@ public enum IndexState
 /// <param name="CaughtUpMs">The time of the last caught-up page, in milliseconds since 1970; null: unknown.</param>
 internal sealed record IndexCheckpoint(string Cursor, string? Origin, long? KeysRead, long? CaughtUpMs = null)
 {
-    // An idle feed has a caught-up page every ten seconds.
+    // An idle follower saves its checkpoint within 20 seconds.
     private const long BehindAfterMs = 30_000;
+
+    /// <summary>The time between two saves. Clients of 0.9.0 judge an idle index by its checkpoint too.</summary>
+    public static TimeSpan SaveInterval(bool hasChanges) => TimeSpan.FromSeconds(hasChanges ? 1 : 15);
 
     /// <summary>The <see cref="BucketFill.Version"/> that the follower knew; null: saved by 0.9.0, and valid for any.</summary>
     public long? Fill { get; init; }

@@ -55,11 +55,13 @@ internal sealed record IndexGeneration(string Bucket, string Name, Register Regi
     /// <summary>
     /// The nodes that follow the index, by rendezvous hashing over those that seem up. Views need not agree: the first
     /// running node is first in its own view once it has noticed the failures, and further followers only repeat writes.
+    /// Once all nodes know the rule, a bucket's indexes have the same followers, so that they share the reads of its feed.
     /// </summary>
     public NodeId[] Followers(ClusterView view) =>
     [
-        .. view.State.RingMembers.Where(view.IsHealthy).OrderBy(node => HashOf($"{node} {Name} {Bucket}"))
-        .Take(FollowerCount),
+        .. view.State.RingMembers.Where(view.IsHealthy)
+            .OrderBy(node => HashOf(view.Level < FeatureLevel.V0100 ? $"{node} {Name} {Bucket}" : $"{node} {Bucket}"))
+            .Take(FollowerCount),
     ];
 
     private static ulong HashOf(string text) => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(text));
