@@ -163,7 +163,8 @@ internal sealed class LinkedSites(SimSite[] sites, Scenario scenario)
         for (var wan = _world.Network.Wan; !IsOver; wan.BytesPerSecond = double.PositiveInfinity)
         {
             await PauseAsync(10);
-            var isSlow = _random.Next(4) == 0;
+            // Akka.Persistence gives each writer a random GUID. Compressed sizes then vary, and must not decide any time.
+            var isSlow = _random.Next(4) == 0 && !scenario.HasJournals;
             var one = AnySite();
             var period = _history.Begin(isSlow ? Chaos.SlowWan : Chaos.WanCut);
             _world.Note($"{period.Name} {one.Cluster.Name}");

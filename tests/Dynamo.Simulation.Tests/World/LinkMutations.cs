@@ -18,6 +18,7 @@ internal static class LinkMutations
         },
         (WireMutation.ProofsNotShared, ProofsReport proofs) =>
             proofs.Report with { Links = [.. proofs.Report.Links.Select(link => link with { ProvenAt = [], Gathered = null })] },
+        (_, ProofsReport proofs) => new ProofsReport((LinkReport)Apply(mutation, proofs.Report)),
         (WireMutation.SitesCompareNothing, LinkHashes hashes) => hashes with { Hashes = [] },
         (WireMutation.SeedingSkipped, LinkHello { IsInvitation: true } hello) => hello with
         {
