@@ -42,6 +42,18 @@ internal static class ReferencePage
         ("quorum", ["--n", "--r", "--w", "--pr", "--pw", "--dw"]),
     ];
 
+    // The subcommands of "dynamo admin", in the order of the page.
+    private static readonly (string Name, string Commands)[] AdminTopics =
+    [
+        ("Inspection", "status ping ready ring transfers hints verify top"),
+        ("Buckets", "bucket buckets drop-bucket index drop-index"),
+        ("Members", "join leave replace force-remove split plan commit clear"),
+        ("Maintenance", "can-stop drain compact rate"),
+        ("Recovery", "backup restore salvage old-records accept-losses"),
+        ("Links", "link sync unlink force-unlink"),
+        ("Access", "grant revoke grants"),
+    ];
+
     public static string Of(RootCommand root)
     {
         var commands = Descendants(root, "dynamo").ToArray();
@@ -59,8 +71,17 @@ internal static class ReferencePage
     }
 
     private static IEnumerable<(Command Command, string Path)> Descendants(Command parent, string path) =>
-        parent.Subcommands.Where(c => !c.Hidden)
+        parent.Subcommands.Where(c => !c.Hidden).OrderBy(c => parent.Name == "admin" ? AdminPosition(c) : 0)
             .SelectMany(c => Descendants(c, $"{path} {c.Name}").Prepend((c, $"{path} {c.Name}")));
+
+    private static int AdminPosition(Command command)
+    {
+        var position = AdminTopics.SelectMany(topic => topic.Commands.Split(' ')).ToList().IndexOf(command.Name);
+        return position >= 0 ? position : throw new InvalidOperationException($"add {command.Name} to {nameof(AdminTopics)}");
+    }
+
+    private static string AdminContents() => string.Join('\n', AdminTopics.Select(topic =>
+        $"- {topic.Name}: {string.Join(", ", topic.Commands.Split(' ').Select(name => $"[{name}](#dynamo-admin-{name})"))}"));
 
     private static IEnumerable<Option> Options(Command command) => command.Options.Where(o => !o.Hidden);
 
@@ -75,6 +96,7 @@ internal static class ReferencePage
     {
         yield return $"{new string('#', path.Split(' ').Length)} {path}";
         yield return Escape(command.Description);
+        if (path == "dynamo admin") yield return AdminContents();
         if (command.Arguments.Count > 0) yield return $"`{path} {string.Join(' ', command.Arguments.Select(Usage))}`";
 
         string[] rows = [.. Rows(command).Except(common)];
@@ -110,7 +132,9 @@ internal static class ReferencePage
     private static string Row(string syntax, Symbol symbol, object? defaultValue)
     {
         var shown = Convert.ToString(defaultValue, CultureInfo.InvariantCulture);
-        return $"| `{syntax}` | {Escape(symbol.Description)}{(shown is null or "" ? "" : $" Default: `{shown}`.")} |";
+        var description = Escape(symbol.Description);
+        var needsDefault = shown is not (null or "") && !description.Contains($"default {shown}.", StringComparison.Ordinal);
+        return $"| `{syntax}` | {description}{(needsDefault ? $" Default: `{shown}`." : "")} |";
     }
 
     private static string Escape(string? text) =>
