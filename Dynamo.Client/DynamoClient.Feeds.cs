@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Dynamo.Client.Proxy;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -125,6 +126,22 @@ public sealed partial class DynamoClient
             results.AddRange(states.States.Select(state => ResultForm.Get.Of(state.Got)));
         }
         return results;
+    }
+
+    /// <returns>The slices that have all earlier writes; none: the member has none, is behind, or has not responded.</returns>
+    internal async Task<SliceSet> CatchUpSlicesAsync(Member member, SlicesCatchUp request, CancellationToken cancellation)
+    {
+        try
+        {
+            var response = await _system.AskFromOutside<IWireMessage>(
+                NodePaths.Of(_system, member.Id, member.Address, NodePaths.Indexes), request,
+                SlicesCatchUp.MaxWait + _options.AttemptTimeout, cancellation).ConfigureAwait(false);
+            return (response as SlicesCaughtUp)?.Slices ?? default;
+        }
+        catch (AskTimeoutException)
+        {
+            return default;
+        }
     }
 
     private FeedMembers MembersOf(CompletionQueue? site, CancellationToken stop) =>

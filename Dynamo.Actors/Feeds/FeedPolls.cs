@@ -28,6 +28,8 @@ internal sealed class FeedPolls(
         var gaps = engine.Gaps;
         if (engine.Feeds.All.GetValueOrDefault(poll.Bucket) is not { } index || Read(index) is not { } page)
             return new FeedRefused($"node {view.Self} is creating its index of the feed");
+        if (poll is SlicePoll { Slices: var slices })
+            page = page with { Rows = page.Rows.RemoveAll(row => !slices.Contains(row.Key.Token)) };
         var (layout, share) = ShareOf(poll.Bucket, gaps);
         // A gap may have opened during the scan.
         if (engine.Gaps.Generation != gaps.Generation) share = FeedShare.None;

@@ -5,6 +5,7 @@ using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Client;
 using Dynamo.Client.Indexes;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
@@ -27,13 +28,17 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
 
     private readonly IndexGauges _gauges = new();
     private readonly List<KeptIndex> _kept = [];
-    private readonly Dictionary<string, SharedFeed> _feeds = [];
+    private readonly Dictionary<(string Bucket, SliceSet? Slices), SharedFeed> _feeds = [];
+    private readonly PeerReports _peers = new();
+    private readonly HashSet<NodeId> _asked = [];
     private DynamoClient? _client;
     private ClusterView? _view;
 
-    private enum Signal { Review, Silent }
+    private enum Signal { Review }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    private IEnumerable<KeptIndex> Declared => _kept.Where(index => index.IsDeclared);
 
     public static Props Props(DynamoSettings settings, NodeAddress address, BackgroundPace pace) =>
         Akka.Actor.Props.Create(() => new IndexKeeper(settings, address, pace));
@@ -51,11 +56,18 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
         {
             case ViewChanged changed: Assign(changed.View); break;
             case FollowersRequest: Sender.Tell(new FollowersReport([.. _gauges.Reports])); break;
-            case Signal.Review: Review(); break;
-            case Signal.Silent: break;
-            case (NodeId first, FollowersReport report):
-                foreach (var index in _kept.Where(index => index.First == first)) index.Heard(report);
+            case SlicesRequest asked:
+                Sender.Tell(new SlicesReport(
+                    [.. Declared.Where(index => asked.Buckets.Contains(index.Generation.Bucket)).Select(index => index.OwnReport())]));
                 break;
+            case SlicesCatchUp asked: CatchUpAsync(asked).PipeTo(Sender); break;
+            case Signal.Review: Review(); break;
+            case Heard heard:
+                _asked.Remove(heard.Peer);
+                if (heard.Response is not null) _peers.Add(heard.Peer, heard.Response, _client!.Now);
+                if (_asked.Count == 0) UseReports();
+                break;
+            case ChangeState: break;
             case Status.Failure failed:
                 throw new InvalidOperationException("the follower of an index has failed", failed.Cause);
             default: Unhandled(message); break;
@@ -65,42 +77,74 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
     private void Assign(ClusterView view)
     {
         _view = view;
-        var ranks = IndexGeneration.AllIn(view.State)
+        var owners = new Dictionary<string, SliceOwners>();
+        var duties = IndexGeneration.AllIn(view.State)
             .Where(index => !view.IsInDoubt && view.State.Links.Holds(settings.Cluster.Name, index.Bucket))
-            .Select(index => (index, Rank: Array.IndexOf(index.Followers(view), view.Self))).Where(own => own.Rank >= 0)
+            .Select(index => (index, Duties: IndexDuties.Of(view, index, OwnersOf))).Where(own => !own.Duties.IsNone)
             .ToDictionary();
-        foreach (var index in _kept.FindAll(index => !ranks.ContainsKey(index.Generation)))
+        foreach (var index in _kept.FindAll(index => !duties.ContainsKey(index.Generation)))
         {
             index.Stop();
             _kept.Remove(index);
         }
-        var memory = settings.Storage.MemoryBytes / MemoryDivisor
-            / Math.Max(1, ranks.Keys.Count(index => index.Declaration is not null));
-        foreach (var index in _kept) index.Assign(FirstOf(index.Generation), memory);
-        foreach (var generation in ranks.Keys.Except(_kept.Select(index => index.Generation)).ToArray())
-        {
-            _client ??= Connect();
-            _feeds.TryAdd(generation.Bucket, new(_client));
-            _kept.Add(new KeptIndex(_client, generation, _feeds[generation.Bucket], pace, Context.GetLogger()));
-            _kept[^1].Assign(FirstOf(generation), memory);
-            _kept[^1].RunAsync().PipeTo(Self);
-        }
-        _gauges.Followed = [.. _kept.Where(index => index.Generation.Declaration is not null)];
-        if (_gauges.Followed.Length == 0) Timers.CancelAll();
-        else if (!Timers.IsTimerActive(Signal.Review)) Timers.StartPeriodicTimer(Signal.Review, Signal.Review, ReviewInterval);
+        var added = duties.Keys.Except(_kept.Select(index => index.Generation)).Select(index => Keep(index, duties[index])).ToArray();
+        _kept.AddRange(added);
+        var memory = settings.Storage.MemoryBytes / MemoryDivisor / Math.Max(1, Declared.Count());
+        foreach (var index in _kept) index.Assign(duties[index.Generation], memory);
+        UseReports();
+        foreach (var index in added) index.RunAsync().PipeTo(Self);
+        _gauges.Followed = [.. Declared.Where(index => index.Duties.IsKeeper)];
+        if (added.Length > 0) Timers.StartSingleTimer(Signal.Review, Signal.Review, KeptIndex.BuildInterval / 2);
 
-        NodeId? FirstOf(IndexGeneration index) => ranks[index] == 0 ? null : index.Followers(view)[0];
+        SliceOwners OwnersOf(string bucket) => owners.GetValueOrDefault(bucket) ?? (owners[bucket] = SliceOwners.Of(view, bucket));
+    }
+
+    private KeptIndex Keep(IndexGeneration index, IndexDuties duties)
+    {
+        var client = _client ??= Connect();
+        var (self, parent, name) = (Self, Context.Parent, index.BuiltRegister(settings.Cluster.Name));
+        return new(client, index, duties, pace, Context.GetLogger(), FeedOf, SetBuilt);
+
+        SharedFeed FeedOf(SliceSet? slices) =>
+            _feeds.GetValueOrDefault((index.Bucket, slices)) ?? (_feeds[(index.Bucket, slices)] = new(client));
+
+        void SetBuilt(Register known, string value)
+        {
+            var next = new NamedRegister(index.Bucket, name, known.Next(value, client.WallMs));
+            parent.Tell(
+                new ChangeState(state => state.BucketTable[index.Bucket].Registers[name] == known ? state.With(next) : state), self);
+        }
+    }
+
+    private void UseReports()
+    {
+        foreach (var index in Declared) index.Use(_peers).PipeTo(Self);
+        var used = Declared.Select(index => (index.Generation.Bucket, index.Duties.IsSliced ? index.Slices.Slices : default(SliceSet?)));
+        foreach (var unused in _feeds.Keys.Except(used).ToArray()) _feeds.Remove(unused);
     }
 
     private void Review()
     {
-        foreach (var index in _kept) index.Review();
-        foreach (var first in _gauges.Followed.Select(index => index.First).OfType<NodeId>().Distinct())
+        if (!Declared.Any()) return;
+        UseReports();
+        foreach (var indexes in Declared.SelectMany(index => index.Duties.Peers, (index, peer) => (index, peer)).GroupBy(of => of.peer))
         {
-            NodePaths.Of(Context.System, first, _view!.AddressOf(first)!.Value, NodePaths.Indexes)
-                .Ask<FollowersReport>(FollowersRequest.Instance, settings.Request.Timeout)
-                .PipeTo(Self, success: report => (first, report), failure: _ => Signal.Silent);
+            var peer = indexes.Key;
+            if (!_asked.Add(peer)) continue;
+            IWireMessage request = _view!.Level < FeatureLevel.V0100 ? FollowersRequest.Instance
+                : new SlicesRequest([.. indexes.Select(of => of.index.Generation.Bucket).Distinct()]);
+            NodePaths.Of(Context.System, peer, _view.AddressOf(peer)!.Value, NodePaths.Indexes).Ask<IWireMessage>(request, 2 * ReviewInterval)
+                .PipeTo(Self, success: response => new Heard(peer, response), failure: _ => new Heard(peer, null));
         }
+        Timers.StartSingleTimer(
+            Signal.Review, Signal.Review, Declared.Any(index => index.AwaitsBuild) ? KeptIndex.BuildInterval : ReviewInterval);
+    }
+
+    private async Task<SlicesCaughtUp> CatchUpAsync(SlicesCatchUp asked)
+    {
+        var index = Declared.FirstOrDefault(
+            of => (of.Generation.Bucket, of.Generation.Name, of.Generation.Label) == (asked.Bucket, asked.Name, asked.Label));
+        return new(index is null ? default : await index.Slices.CatchUpAsync());
     }
 
     // With a fixed seed, the time keeps a restarted node from repeating its write ids.
@@ -109,4 +153,7 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
         new DynamoClientOptions { Contacts = [address], Timeout = settings.Request.Timeout, NeverBlocks = true },
         settings.RandomSeed == 0
             ? Random.Shared : new Random(settings.RandomSeed ^ (int)Context.System.Scheduler.Now.UtcTicks));
+
+    /// <param name="Response">Null: none has come in time.</param>
+    private sealed record Heard(NodeId Peer, IWireMessage? Response);
 }

@@ -3,17 +3,21 @@ using Dynamo.Actors.Background;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.Indexes;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Indexes;
 
-/// <summary>A node's work on one generation of a declared index. It runs outside the keeper's turns.</summary>
+/// <summary>A node's work on one generation of a declared index. Its loops run outside the keeper's turns.</summary>
 internal sealed class KeptIndex : IndexHost
 {
+    /// <summary>While lookups wait for the end of a build, its owners' reports are gathered this often.</summary>
+    public static readonly TimeSpan BuildInterval = TimeSpan.FromMilliseconds(200);
+
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan StandbyPatience = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(4);
 
     // A follower that was paused or cut off may write entries of a retired generation at any later time.
@@ -25,80 +29,109 @@ internal sealed class KeptIndex : IndexHost
     private readonly BackgroundPace _pace;
     private readonly ILoggingAdapter _log;
     private readonly FieldDefinition _definition;
-    private readonly IndexFollower _follower;
-    private readonly SharedFeed _feed;
-    private volatile FollowerReport? _ofFirst;
-    private volatile bool _isActive;
-    private TimeSpan _firstProgressedAt;
-    private volatile string _failure = "";
-    private volatile bool _isCountDue = true;
+    private readonly CursorKeeper _cursor;
+    private readonly Standby _forSlices = new(), _forCursor = new();
+    private readonly Dictionary<NodeId, long> _untrackedBy = [];
+    private volatile Review _review = new(KeepsCursor: false, [], Untracked: 0, OfFirst: null);
+    private volatile string _cursorFailure = "";
     private volatile int _unreadable;
     private long _memoryBytes;
+    private long? _countedChanges;
     private TimeSpan _logsRetryAt, _logsValueAt, _retiresAt;
     private int _retireSweeps;
 
-    public KeptIndex(DynamoClient client, IndexGeneration generation, SharedFeed feed, BackgroundPace pace, ILoggingAdapter log)
+    /// <param name="feedOf">See <see cref="OwnedSlices"/>.</param>
+    /// <param name="setBuilt">See <see cref="CursorKeeper"/>.</param>
+    public KeptIndex(
+        DynamoClient client, IndexGeneration generation, IndexDuties duties, BackgroundPace pace, ILoggingAdapter log,
+        Func<SliceSet?, SharedFeed> feedOf, Action<Register, string> setBuilt)
     {
-        (_client, _pace, _log, _definition, _retiresAt) =
-            (client, pace, log, new(generation), client.Now + RetirePauses[0]);
-        _follower = new(client, _definition, this);
-        _feed = feed;
+        (_client, _pace, _log, _definition, Duties) = (client, pace, log, new(generation), duties);
+        IsDeclared = generation.Declaration is not null;
+        _retiresAt = client.Now + RetirePauses[0];
+        _cursor = new(client, _definition, setBuilt);
+        Slices = new(client, _definition, this, feedOf, _stop.Token);
     }
 
     public IndexGeneration Generation => _definition.Generation;
+
+    /// <summary>False: the index is dropped, and only its entries are left to delete.</summary>
+    public bool IsDeclared { get; }
+
+    public IndexDuties Duties { get; private set; }
+
+    public OwnedSlices Slices { get; }
 
     public override long MemoryBytes => Math.Min(base.MemoryBytes, Volatile.Read(ref _memoryBytes));
 
     public override double Share => _pace.Now.MoveShare;
 
-    public override SharedFeed SharedFeed => _feed;
+    /// <summary>The node gathers the reports of a build.</summary>
+    public bool AwaitsBuild => Duties is { IsSliced: true, IsKeeper: true } && Position is not { IsComplete: true };
 
-    /// <summary>The node that this one stands by for; null: this node is the first follower.</summary>
-    public NodeId? First { get; private set; }
+    private IndexCheckpoint? Position => Duties.IsSliced ? _cursor.Position : Slices.Progress?.Position;
 
-    public void Assign(NodeId? first, long memoryBytes)
+    public void Assign(IndexDuties duties, long memoryBytes)
     {
-        if (first != First) _firstProgressedAt = _client.Now;
-        First = first;
+        Duties = duties;
         Volatile.Write(ref _memoryBytes, memoryBytes);
-        Review();
     }
 
-    /// <summary>Takes the report of <see cref="First"/>.</summary>
-    public void Heard(FollowersReport first)
+    /// <summary>Takes over from silent or failing peers, and gives back. Call in the keeper's turns.</summary>
+    /// <returns>Ends with the work that this call has begun, if any.</returns>
+    public Task Use(PeerReports peers)
     {
-        _ofFirst = first.Followers.FirstOrDefault(of =>
-            (of.Bucket, of.Name, of.Version) == (Generation.Bucket, Generation.Name, Generation.Register.Version));
-        if (_ofFirst is { Failure: "" }) _firstProgressedAt = _client.Now;
+        var (duties, now) = (Duties, _client.Now);
+        var failing = _forSlices.Review(
+            duties.Backed.Select(of => (of.Owner, ServedAt(of.Owner, report => report.Failure == "" && report.Slices.Includes(of.Slices)))),
+            now);
+        var slices = duties.Backed.Where(of => failing.Contains(of.Owner)).Aggregate(duties.Owned, (all, of) => all.Union(of.Slices));
+        var following = Slices.Assign(slices, duties.IsSliced);
+
+        NodeId[] ahead = duties is { IsKeeper: true, IsFirstKeeper: false } ? [duties.Keepers[0]] : [];
+        var replaced = _forCursor.Review(ahead.Select(first => (first, ServedAt(first, report => report.KeepsCursor))), now);
+        var keepsCursor = duties.IsFirstKeeper || replaced.Count > 0;
+        (NodeId Node, SliceReport Report)[] owners =
+        [
+            (duties.Self, OwnReport()),
+            .. from peer in duties.Peers let heard = peers.Of(peer, Generation, now) where heard is not null select (peer, heard.Value.Report),
+        ];
+        var ofFirst = keepsCursor || ahead is not [var first] ? null : peers.WholeOf(first, Generation);
+        _review = new(keepsCursor, [.. owners.Select(of => of.Report)], _review.Untracked + owners.Sum(NewlyUntracked), ofFirst);
+        return UntilStoppedAsync(following);
+
+        TimeSpan? ServedAt(NodeId peer, Func<SliceReport, bool> serves) =>
+            peers.Of(peer, Generation, now) is var (report, at) && serves(report) ? at : null;
     }
 
-    /// <summary>A standby follows only while the first follower is silent or failing.</summary>
-    public void Review() => _isActive = First is null || _client.Now - _firstProgressedAt >= StandbyPatience;
+    public SliceReport OwnReport()
+    {
+        var progress = Slices.Progress;
+        return new(
+            Generation.Bucket, Generation.Name, Generation.Label, progress?.Slices ?? Slices.Slices, progress?.Position,
+            Slices.Writer.Changes, Slices.Writer.Untracked, _review.KeepsCursor && _cursorFailure == "", Slices.Failure);
+    }
 
+    /// <summary>Of the whole index.</summary>
     public FollowerReport Report()
     {
-        if (!_isActive && _ofFirst is { } first) return first;
-        var (at, nowMs, failure) = (_follower.Position, _client.WallMs, _failure);
+        var (review, at, nowMs) = (_review, Position, _client.WallMs);
+        if (review.OfFirst is { } first) return first;
+        var failure = review.Owners.Select(owner => owner.Failure).Append(_cursorFailure).FirstOrDefault(text => text != "") ?? "";
         var state = at?.StateAt(nowMs) ?? (failure == "" ? IndexState.Building : IndexState.Behind);
+        if (failure == "" && state == IndexState.Behind && _cursor.LacksOwner) failure = "no node follows some of its slices";
         return new(
             Generation.Bucket, Generation.Name, Generation.Register.Version, state, at?.KeysRead ?? 0, at?.LagMs(nowMs),
             _unreadable, failure);
     }
 
-    public async Task RunAsync()
+    public Task RunAsync()
     {
         IndexSweeper current = new(_client, _definition, this, _stop.Token);
         IndexSweeper retired = new(_client, _definition, this, _stop.Token);
-        Func<Task>[] steps = Generation.Declaration is null
-            ? [] : [FollowAsync, () => current.SweepIfDueAsync(() => (_isActive ? _follower.Position : null, _follower.Writer.Untracked)), CountAsync];
-        try
-        {
-            await IndexLoops.RunAsync(_client, this, _stop, [.. steps, () => RetireAsync(retired)]);
-        }
-        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
-        {
-            // The index has moved to another node, or this node stops.
-        }
+        Func<Task>[] steps = !IsDeclared ? []
+            : [KeepCursorAsync, () => current.SweepIfDueAsync(() => (_review.KeepsCursor ? Position : null, _review.Untracked)), CountAsync];
+        return UntilStoppedAsync(IndexLoops.RunAsync(_client, this, _stop, [.. steps, () => RetireAsync(retired)]));
     }
 
     public void Stop() => _stop.Cancel();
@@ -118,6 +151,18 @@ internal sealed class KeptIndex : IndexHost
                 "index {0} cannot read a value: {1}; 'dynamo find --unreadable' lists the keys", _definition, reason);
     }
 
+    private static async Task UntilStoppedAsync(Task work)
+    {
+        try
+        {
+            await work;
+        }
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
+        {
+            // The work has moved to another node, or this node stops.
+        }
+    }
+
     private bool IsDue(ref TimeSpan at)
     {
         if (_client.Now < at || _stop.IsCancellationRequested) return false;
@@ -125,45 +170,56 @@ internal sealed class KeptIndex : IndexHost
         return true;
     }
 
-    private async Task FollowAsync()
+    // An owner's count starts again with its process.
+    private long NewlyUntracked((NodeId Node, SliceReport Report) owner)
     {
-        using var following = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        try
-        {
-            if (_isActive) await _follower.FollowAsync(Applied, following.Token);
-        }
-        catch (OperationCanceledException) when (!_stop.IsCancellationRequested)
-        {
-            // The first follower makes progress again.
-        }
-        catch (DynamoException e)
-        {
-            // The follower resumes at a checkpoint, and so may skip changes that the other one has indexed.
-            (_failure, _isCountDue) = (e.Message, true);
-            throw;
-        }
+        var known = _untrackedBy.GetValueOrDefault(owner.Node);
+        _untrackedBy[owner.Node] = owner.Report.Untracked;
+        return Math.Max(0, owner.Report.Untracked - known);
+    }
 
-        void Applied(FeedPage page)
+    private async Task KeepCursorAsync()
+    {
+        while (Duties is { IsSliced: true, IsKeeper: true })
         {
-            _failure = "";
-            if (!_isActive) following.CancelInline();
-            if (page.Changes.Count > 0) _isCountDue = true;
+            try
+            {
+                await _cursor.StepAsync(_review.Owners, _review.KeepsCursor, _stop.Token);
+                _cursorFailure = "";
+            }
+            catch (DynamoConditionException)
+            {
+                // The other keeper, or a client's catch-up, has saved a checkpoint at the same time.
+            }
+            catch (DynamoException e)
+            {
+                _cursorFailure = e.Message;
+                throw;
+            }
+            if (!AwaitsBuild) return;
+            await _client.PauseAsync(BuildInterval / 2, _stop.Token);
         }
     }
 
     private async Task CountAsync()
     {
-        if (!_isActive || !_isCountDue || _follower.Position is not { IsComplete: true }) return;
-        _isCountDue = false;
+        var changes = _review.Owners.Sum(owner => owner.Changes);
+        if (!_review.KeepsCursor)
+        {
+            (_countedChanges, _unreadable) = (null, 0);
+            return;
+        }
+        if (changes == _countedChanges || Position is not { IsComplete: true }) return;
         try
         {
             _unreadable = await _client.DeclaredIndex(Generation.Bucket, Generation.Name)
                 .FindAsync(IndexQuery.Unreadable with { Limit = IndexInfo.MaxUnreadable }, _stop.Token)
                 .CountAsync(_stop.Token);
+            _countedChanges = changes;
         }
         catch (DynamoException)
         {
-            _isCountDue = true;
+            // The next attempt follows the pause.
         }
         // Counting reads each value, so a high count is repeated less often.
         await _client.PauseAsync(CountInterval * (1 + (_unreadable / 100)), _stop.Token);
@@ -171,8 +227,13 @@ internal sealed class KeptIndex : IndexHost
 
     private async Task RetireAsync(IndexSweeper sweeper)
     {
-        if (First is not null || _client.Now < _retiresAt) return;
+        if (!Duties.IsFirstKeeper || _client.Now < _retiresAt) return;
         await sweeper.DropRetiredAsync(Generation);
         _retiresAt = _client.Now + RetirePauses[Math.Min(++_retireSweeps, RetirePauses.Length - 1)];
     }
+
+    /// <param name="Owners">The reports of this node and its peers.</param>
+    /// <param name="Untracked">Of all owners; it only rises.</param>
+    /// <param name="OfFirst">The report of the node that follows all slices, while this one stands by.</param>
+    private sealed record Review(bool KeepsCursor, SliceReport[] Owners, long Untracked, FollowerReport? OfFirst);
 }

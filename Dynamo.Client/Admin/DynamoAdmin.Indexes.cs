@@ -14,7 +14,7 @@ namespace Dynamo.Client.Admin;
 /// <param name="Declaration">What it indexes.</param>
 /// <param name="Status">Behind, if no follower responds.</param>
 /// <param name="Unreadable">The keys that <see cref="IndexQuery.Unreadable"/> finds, counted up to 1000.</param>
-/// <param name="Followers">The nodes that follow the index.</param>
+/// <param name="Followers">The nodes that keep the index's cursor. From feature level 0.10.0 on, others share the following.</param>
 /// <param name="Failure">Why it makes no progress; null: it does.</param>
 public sealed record IndexInfo(
     string Bucket, string Name, IndexDeclaration Declaration, IndexStatus Status, int Unreadable,
@@ -25,6 +25,8 @@ public sealed record IndexInfo(
 
 public sealed partial class DynamoAdmin
 {
+    private static readonly TimeSpan GossipAllowance = TimeSpan.FromSeconds(5);
+
     /// <summary>
     /// Declares an index that the cluster keeps, and waits until every reachable node knows it, but not for its build. It turns
     /// the bucket's feed on if that is off. A changed declaration rebuilds the index, and an equal one has no effect.
@@ -136,8 +138,10 @@ public sealed partial class DynamoAdmin
         async Task FenceAsync(string value)
         {
             var patch = new BucketPatch(bucket) { Index = (IndexBucket.DropRegister, value) };
-            if (here.State.Level >= FeatureLevel.V090)
-                await PatchBucketAsync(contact, patch, timeout, cancellation: stop).ConfigureAwait(false);
+            var unreached = here.State.Level < FeatureLevel.V090 ? []
+                : (await PatchBucketAsync(contact, patch, timeout, cancellation: stop).ConfigureAwait(false)).Unreached;
+            // Lookups of a declared index rely on their coordinator's state.
+            if (unreached.Count > 0 && value != "") await _nodes.Pause(GossipAllowance, stop).ConfigureAwait(false);
             var majority = IndexStore.MajorityOf(here, bucket);
             await foreach (var key in client.ListAsync(bucket, default, majority, stop).ConfigureAwait(false))
                 if (IndexBucket.IsCursor(key.ToStorageKey()))

@@ -18,7 +18,7 @@ public sealed class DynamoIndex<T>
     internal DynamoIndex(DynamoClient client, FunctionDefinition<T> definition, string name, int version)
     {
         (_client, _definition, _host) = (client, definition, new ApplicationHost(client, definition));
-        (_follower, _reader) = (new(client, definition, _host), new(client, definition));
+        (_follower, _reader) = (new(client, definition, _host, new(definition, _host)), new(client, definition));
         _startLag = () => new(client, definition.Bucket, name, version);
     }
 

@@ -9,7 +9,10 @@ internal sealed class EntryWriter(IndexDefinition definition, IndexHost host)
     private const long Countless = 1L << 40;
 
     private readonly RecentEntries _recent = new(host);
+    private long _changes;
     private long _untracked;
+
+    public long Changes => Volatile.Read(ref _changes);
 
     /// <summary>The changes that may have left dead entries, because the record's former state was not remembered.</summary>
     public long Untracked => Volatile.Read(ref _untracked);
@@ -31,6 +34,7 @@ internal sealed class EntryWriter(IndexDefinition definition, IndexHost host)
         IndexedRecord[] records = [.. changes.Select(change => definition.Apply(store.Layout, change))];
         var areNew = records.ToLookup(record => !mayRepeat && !_recent.Has(record) && (isBuild || IsFirstVersion(record)));
         await store.AddAsync(EntriesOf(areNew[false]), EntriesOf(areNew[true])).ConfigureAwait(false);
+        Interlocked.Add(ref _changes, records.Length);
         var lost = new List<DynamoKey>();
         foreach (var record in records)
         {

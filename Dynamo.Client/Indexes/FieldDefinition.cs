@@ -20,6 +20,9 @@ internal sealed class FieldDefinition(IndexGeneration generation)
     public override bool IsRetiredIn(ClusterState state) =>
         IndexGeneration.Of(state, Bucket, generation.Name).Register.Follows(generation.Register);
 
+    public override Register BuiltIn(ClusterState state, string site) =>
+        state.BucketTable[Bucket].Registers[generation.BuiltRegister(site)];
+
     public override IndexedRecord Apply(IndexLayout layout, DynamoChange change)
     {
         FieldTerms[] siblings = [.. change.Result.Values.Select(value => FieldTerms.Of(Declaration, value))];

@@ -1,3 +1,4 @@
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Indexes;
@@ -18,6 +19,7 @@ internal sealed class FollowerSession(IndexFollower follower, IndexCheckpoint st
     private TimeSpan _savedAt = follower.Client.Now;
     private IndexCheckpoint? _basis = basis;
     private bool _hasChanges;
+    private bool _wasFilling;
     private bool _notesMissedDeletes = start.IsComplete;
 
     public IndexCheckpoint At { get; private set; } = start;
@@ -34,11 +36,19 @@ internal sealed class FollowerSession(IndexFollower follower, IndexCheckpoint st
     /// <summary>The index is complete, and the session has had a caught-up page.</summary>
     public bool HasCaughtUp { get; private set; }
 
+    public AskedRounds Rounds => follower.Rounds;
+
     public DynamoWatch Watch
     {
         get
         {
-            var watch = new DynamoWatch(follower.Definition.Bucket) { From = At.Cursor, NeedsDeletes = false, InSite = follower.Definition.Site };
+            var watch = new DynamoWatch(follower.Definition.Bucket)
+            {
+                From = At.Cursor,
+                NeedsDeletes = false,
+                InSite = follower.Definition.Site,
+                Slices = follower.Slices,
+            };
             var affordable = follower.Host.MemoryBytes / DynamoWatch.BytesPerRemembered;
             return watch with { MaxRemembered = (int)Math.Min(watch.MaxRemembered, affordable) };
         }
@@ -51,6 +61,15 @@ internal sealed class FollowerSession(IndexFollower follower, IndexCheckpoint st
         stop.ThrowIfCancellationRequested();
         var store = await IndexStore.OpenAsync(_client, follower.Definition, stop).ConfigureAwait(false);
         if (store.Origin != At.Origin || store.Fill != At.Fill) return false;
+        // The end of a lease changes no register, and an idle feed's next round is seconds away.
+        if (_wasFilling && store.WhyFilling is null) return false;
+        _wasFilling = store.WhyFilling is not null;
+        if (follower.Slices is not null && store.Built.Version != At.Build)
+        {
+            // The register only confirms the build that this owner has finished.
+            if (!At.IsComplete || !store.IsBuilt) return false;
+            follower.Position = At = At with { Build = store.Built.Version };
+        }
         if (UntilCaughtUp && store.WhyFilling is { } reason)
             throw DynamoUnavailableException.IndexNotReady($"the index {follower.Definition} is incomplete: {reason}");
         if (page is null) return true;
@@ -58,11 +77,14 @@ internal sealed class FollowerSession(IndexFollower follower, IndexCheckpoint st
         var began = _client.Now;
         var isCaughtUp = page.IsCaughtUp && store.WhyFilling is null;
         await WriteAsync(store, page, drains: isCaughtUp && UntilCaughtUp).ConfigureAwait(false);
-        At = At.After(page.Cursor, page.Changes.Count, isCaughtUp, _client.WallMs);
+        // Each owner estimates the progress of the whole build.
+        var keys = page.Changes.Count * SliceSet.Total / (follower.Slices ?? SliceSet.All).Count;
+        At = At.After(page.Cursor, keys, isCaughtUp, _client.WallMs);
         HasCaughtUp |= isCaughtUp;
         _hasChanges |= page.Changes.Count > 0;
-        if (IsSaveDue() && !await TrySaveAsync(store).ConfigureAwait(false)) return false;
+        if (follower.Slices is null && IsSaveDue() && !await TrySaveAsync(store).ConfigureAwait(false)) return false;
         follower.Position = At;
+        if (isCaughtUp) Rounds.CaughtUp();
         Applied?.Invoke(page);
         if (!At.IsComplete) await follower.Host.YieldAsync(_client, began, stop).ConfigureAwait(false);
         return true;

@@ -19,9 +19,15 @@ internal abstract class IndexDefinition(string bucket, string name, string versi
     /// <summary>What to do about an index whose build has not begun.</summary>
     public abstract string HowToBuild { get; }
 
+    /// <summary>The version of a function, or the label of a generation.</summary>
+    public string Version => version;
+
     public IndexLayout LayoutIn(string site) => new(site, bucket, name, version);
 
     public virtual bool IsRetiredIn(ClusterState state) => false;
+
+    /// <summary>See <see cref="Core.Indexes.IndexGeneration.BuiltRegister"/>. An index by a function has none.</summary>
+    public virtual Register BuiltIn(ClusterState state, string site) => Register.Unset;
 
     public abstract IndexedRecord Apply(IndexLayout layout, DynamoChange change);
 

@@ -1,4 +1,5 @@
 using Dynamo.Core.Errors;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Indexes;
@@ -7,7 +8,7 @@ namespace Dynamo.Client.Indexes;
 /// Follows a bucket's feed for one index. It deletes an entry only as a sweep does, so followers need no coordination: a late
 /// one only adds entries that lookups ignore, and every checkpoint is a valid place to resume.
 /// </summary>
-internal sealed class IndexFollower(DynamoClient client, IndexDefinition definition, IndexHost host)
+internal sealed class IndexFollower(DynamoClient client, IndexDefinition definition, IndexHost host, EntryWriter writer)
 {
     public DynamoClient Client => client;
 
@@ -15,7 +16,15 @@ internal sealed class IndexFollower(DynamoClient client, IndexDefinition definit
 
     public IndexHost Host => host;
 
-    public EntryWriter Writer { get; } = new(definition, host);
+    public EntryWriter Writer => writer;
+
+    /// <summary>The owner of slices keeps its position in memory, and reports it. Null: it follows all, and saves it.</summary>
+    public SliceSet? Slices { get; init; }
+
+    /// <summary>Null: the index has a consumer of its own.</summary>
+    public SharedFeed? SharedFeed { get; init; }
+
+    public AskedRounds Rounds { get; } = new();
 
     /// <summary>The position that was last reached or read; null: unknown.</summary>
     public IndexCheckpoint? Position { get; set; }
@@ -41,7 +50,7 @@ internal sealed class IndexFollower(DynamoClient client, IndexDefinition definit
             {
                 if (!await TryFollowAloneAsync(session, stop).ConfigureAwait(false)) continue;
                 if (session.UntilCaughtUp) return;
-                await host.SharedFeed!.FollowAsync(session).ConfigureAwait(false);
+                await SharedFeed!.FollowAsync(session).ConfigureAwait(false);
             }
             catch (DynamoException e)
                 when (e.Code is FailureCodes.CursorExpired or FailureCodes.BadCursor && start.Cursor != DynamoWatch.Beginning)
@@ -55,8 +64,10 @@ internal sealed class IndexFollower(DynamoClient client, IndexDefinition definit
     private async Task<(IndexCheckpoint Start, IndexCheckpoint? Saved)> ResumeAsync(CancellationToken stop)
     {
         var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
-        var (saved, _) = await store.ReadCheckpointAsync().ConfigureAwait(false);
-        var start = (saved ?? new(DynamoWatch.Beginning, null, KeysRead: 0)) with { Origin = store.Origin, Fill = store.Fill };
+        var beginning = store.Beginning;
+        var saved = Slices is not null && Position?.IsOfBuild(beginning) == true ? Position
+            : (await store.ReadCheckpointAsync().ConfigureAwait(false)).Checkpoint;
+        var start = saved is null ? beginning : saved with { Origin = beginning.Origin, Fill = beginning.Fill, Build = beginning.Build };
         Position = start;
         if (definition.IsRetiredIn(store.State))
             throw DynamoUnavailableException.IndexNotReady($"the index {definition} has been changed or dropped");
@@ -67,10 +78,11 @@ internal sealed class IndexFollower(DynamoClient client, IndexDefinition definit
     /// <returns>True: the session has caught up, and ends or can share its feed. False: its position is no longer valid.</returns>
     private async Task<bool> TryFollowAloneAsync(FollowerSession session, CancellationToken stop)
     {
+        Rounds.Begin();
         var pages = new FeedPages(client, session.Watch, stop);
         await using var _ = pages.ConfigureAwait(false);
         while (await session.TryApplyAsync(await pages.NextAsync().ConfigureAwait(false)).ConfigureAwait(false))
-            if (session.HasCaughtUp && (session.UntilCaughtUp || host.SharedFeed is not null)) return true;
+            if (session.HasCaughtUp && (session.UntilCaughtUp || SharedFeed is not null)) return true;
         return false;
     }
 }

@@ -9,9 +9,6 @@ internal abstract class IndexHost
     /// <summary>The speed of builds and sweeps, above 0 and up to 1.</summary>
     public virtual double Share => 1;
 
-    /// <summary>Null: the index has a consumer of its own.</summary>
-    public virtual SharedFeed? SharedFeed => null;
-
     public abstract void Retries(string reason);
 
     public abstract void CannotResume(string reason);

@@ -70,6 +70,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     /// <exception cref="DynamoUnavailableException">The index is incomplete.</exception>
     public async Task RequireCompleteAsync(IndexStore store)
     {
+        if (store.IsBuilt) return;
         var (saved, stored) = await store.ReadCheckpointAsync().ConfigureAwait(false);
         _completeFor = saved is { IsComplete: true } ? store.Epoch : null;
         if (saved is { IsComplete: true }) return;
@@ -91,8 +92,8 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
         var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
         var query = store.Layout.QueryOf(selection.Term, selection.Select);
         var page = new LookupPage(query, token, selection.Filter);
-        // The index must be complete before the entries are read, and still be so afterwards: a drop deletes the
-        // checkpoint first.
+        // The index must be complete before the entries are read, and still be so afterwards: a drop changes a
+        // register and deletes the checkpoint first.
         if (_completeFor != store.Epoch) await RequireCompleteAsync(store).ConfigureAwait(false);
         var seen = new HashSet<DynamoKey>();
         var (after, isTorn) = await ScanAsync(token).ConfigureAwait(false);

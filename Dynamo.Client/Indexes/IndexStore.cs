@@ -57,6 +57,18 @@ internal sealed class IndexStore
     /// <summary>Changes with everything but the checkpoint that decides whether the index is complete.</summary>
     public string Epoch => $"{Origin} {Fill} {WhyFilling}";
 
+    /// <summary>The position of a build that has not begun.</summary>
+    public IndexCheckpoint Beginning => new(DynamoWatch.Beginning, Origin, KeysRead: 0) { Fill = Fill, Build = Built.Version };
+
+    /// <inheritdoc cref="IndexDefinition.BuiltIn"/>
+    public Register Built => _definition.BuiltIn(State, _site.ClusterName);
+
+    /// <summary>Starts the value of <see cref="Built"/> for these entries. The fill follows.</summary>
+    public string BuiltStart => $"{_definition.Version} {Origin} ";
+
+    /// <summary>The directory says that the index is complete, so nobody needs to read its checkpoint.</summary>
+    public bool IsBuilt => Built.Value == $"{BuiltStart}{Fill}" && (WhyBlocked ?? WhyFilling) is null && !_definition.IsRetiredIn(State);
+
     /// <summary>The share of the usual concurrency that writes and gets may use.</summary>
     public double Share { get; set; } = 1;
 

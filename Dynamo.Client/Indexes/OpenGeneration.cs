@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Dynamo.Client.Proxy;
+using Dynamo.Core.Errors;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 
@@ -11,6 +12,9 @@ internal sealed class OpenGeneration
 {
     private static readonly ConditionalWeakTable<CompletionQueue, ConcurrentDictionary<(string, string), OpenGeneration>>
         Open = [];
+
+    // An owner that has just died is replaced only after seconds.
+    private static readonly TimeSpan OwnersPatience = TimeSpan.FromSeconds(1);
 
     private readonly DynamoClient _client;
     private readonly long _founding;
@@ -40,9 +44,7 @@ internal sealed class OpenGeneration
         return open.Definition.Generation.Register.Value == "" ? null : open;
     }
 
-    /// <summary>
-    /// Indexes the changes since the last checkpoint, which a following node has saved about a second ago.
-    /// </summary>
+    /// <summary>Returns once the index has every write that a majority of its primaries held before the call.</summary>
     /// <exception cref="DynamoException">
     /// The index is incomplete, the deadline has passed, or the feed has failed.
     /// </exception>
@@ -53,8 +55,7 @@ internal sealed class OpenGeneration
         var (run, left) = (JoinNextRun(), deadline - _client.Now);
         if (left > TimeSpan.Zero) await Task.WhenAny(run, _client.PauseAsync(left, stop)).ConfigureAwait(false);
         stop.ThrowIfCancellationRequested();
-        if (!run.IsCompleted)
-            throw DynamoUnavailableException.IndexNotReady($"the index {Definition} has not caught up within the timeout");
+        if (!run.IsCompleted) throw NotCaughtUp();
         await run.ConfigureAwait(false);
     }
 
@@ -71,9 +72,44 @@ internal sealed class OpenGeneration
     {
         await Interlocked.Exchange(ref _running, done.Task).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Volatile.Write(ref _next, null);
-        var run = new IndexFollower(_client, Definition, new ApplicationHost(_client, Definition))
-            .FollowAsync(applied: null, CancellationToken.None);
+        var run = CatchUpOnceAsync();
         await run.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         done.SetFromTask(run);
     }
+
+    // The caller indexes the changes since the saved checkpoint itself if the owners are late, or the cluster has none.
+    private async Task CatchUpOnceAsync()
+    {
+        using var stop = new CancellationTokenSource();
+        try
+        {
+            var state = (await _client.DirectoryAsync(Definition.Site, stop.Token).ConfigureAwait(false)).State;
+            if (state.Level < FeatureLevel.V0100)
+            {
+                await FollowAsync(stop.Token).ConfigureAwait(false);
+                return;
+            }
+            var (bucket, name, _) = Definition.Generation;
+            var owners = new OwnersCatchUp(_client, new(bucket, name, Definition.Generation.Label), stop.Token).RunAsync(state.Present);
+            if (await Task.WhenAny(owners, _client.PauseAsync(OwnersPatience, stop.Token)).ConfigureAwait(false) == owners) return;
+            var first = await Task.WhenAny(owners, FollowAsync(stop.Token)).ConfigureAwait(false);
+            if (first.Exception?.InnerException is not DynamoException { Code: FailureCodes.Forbidden })
+                await first.ConfigureAwait(false);
+            else if (await Task.WhenAny(owners, _client.PauseAsync(_client.Timeout, stop.Token)).ConfigureAwait(false) != owners)
+                throw NotCaughtUp();
+        }
+        finally
+        {
+            stop.CancelInline();
+        }
+    }
+
+    private Task FollowAsync(CancellationToken stop)
+    {
+        var host = new ApplicationHost(_client, Definition);
+        return new IndexFollower(_client, Definition, host, new(Definition, host)).FollowAsync(applied: null, stop);
+    }
+
+    private DynamoUnavailableException NotCaughtUp() =>
+        DynamoUnavailableException.IndexNotReady($"the index {Definition} has not caught up within the timeout");
 }

@@ -4,7 +4,7 @@ using Dynamo.Core.Feeds;
 namespace Dynamo.Client.Indexes;
 
 /// <summary>
-/// One consumer of a bucket's feed for all the indexes that a node has caught up with. An index that builds or fails follows by
+/// One consumer of some slices of a feed for all the indexes that a node has caught up with. An index that builds or fails follows by
 /// itself, so it holds up no other. Thread-safe.
 /// </summary>
 internal sealed class SharedFeed(DynamoClient client)
@@ -29,7 +29,8 @@ internal sealed class SharedFeed(DynamoClient client)
         return member.Left.Task;
     }
 
-    private void Wake() => Interlocked.Exchange(ref _wake, new()).SetResult();
+    /// <summary>Call after a member's <see cref="AskedRounds.NextAsync"/>.</summary>
+    public void Wake() => Interlocked.Exchange(ref _wake, new()).SetResult();
 
     private async Task RunAsync()
     {
@@ -57,7 +58,7 @@ internal sealed class SharedFeed(DynamoClient client)
         }
     }
 
-    private bool MustRestart()
+    private bool HasJoiners()
     {
         lock (_lock) return _joining.Count > 0;
     }
@@ -65,13 +66,16 @@ internal sealed class SharedFeed(DynamoClient client)
     private async Task FollowUntilChangeAsync(List<Member> members)
     {
         var from = FeedCursor.Min(members.Select(member => member.Session.At.Cursor)) ?? DynamoWatch.Beginning;
+        foreach (var member in members) member.Session.Rounds.Begin();
+        var hasCaughtUp = false;
         var pages = new FeedPages(client, members[0].Session.Watch with { From = from }, CancellationToken.None);
         await using var _ = pages.ConfigureAwait(false);
         while (members.Count > 0)
         {
             var wake = Volatile.Read(ref _wake).Task;
-            if (MustRestart()) return;
+            if (HasJoiners() || (hasCaughtUp && members.Exists(member => member.Session.Rounds.IsAsked))) return;
             var page = await pages.NextAsync(wake).ConfigureAwait(false);
+            hasCaughtUp |= page is { IsCaughtUp: true };
             var steps = members.ConvertAll(member => (Member: member, Applying: member.Session.TryApplyAsync(page)));
             foreach (var (member, applying) in steps)
             {

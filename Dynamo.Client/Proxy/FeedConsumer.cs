@@ -65,6 +65,7 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
                     : isAvailable && source is { IsBuilt: true, Ahead: null } && _progress.Round > 0 ? FeedPoll.MaxWaitMs
                     : (int)FeedStart.RetryPause.TotalMilliseconds,
             };
+            if (watch.Slices is { } slices) poll = new SlicePoll(poll, slices);
             (source.Round, source.PolledAt) = (_progress.Round, members.Now);
             source.Poll = SendAsync(poll, isRetry: source.Failure is not null);
         }

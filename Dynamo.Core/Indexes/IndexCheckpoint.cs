@@ -33,6 +33,9 @@ internal sealed record IndexCheckpoint(string Cursor, string? Origin, long? Keys
     /// <summary>The <see cref="BucketFill.Version"/> that the follower knew; null: saved by 0.9.0, and valid for any.</summary>
     public long? Fill { get; init; }
 
+    /// <summary>For the owner of slices: the version of <see cref="IndexGeneration.BuiltRegister"/>. It is not saved.</summary>
+    public long Build { get; init; }
+
     public bool IsComplete => KeysRead is null;
 
     public string ContentType => $"text/plain; origin={Origin}"
@@ -69,6 +72,8 @@ internal sealed record IndexCheckpoint(string Cursor, string? Origin, long? Keys
     /// <summary>A fill of the bucket makes the index incomplete again. Its cursor stays valid.</summary>
     public IndexCheckpoint Under(long fill, bool isFilling) =>
         isFilling || Fill < fill ? this with { KeysRead = KeysRead ?? 0, CaughtUpMs = null } : this;
+
+    public bool IsOfBuild(IndexCheckpoint other) => (Origin, Fill, Build) == (other.Origin, other.Fill, other.Build);
 
     public long? LagMs(long nowMs) => CaughtUpMs is { } at ? Math.Max(0, nowMs - at) : null;
 

@@ -44,6 +44,12 @@ internal sealed record IndexGeneration(string Bucket, string Name, Register Regi
         : new($"the name of an index must be 1 to {MaxNameLength} of a-z, A-Z, 0-9, '-', '_' and '.', and not begin with '.'",
             "index");
 
+    /// <summary>
+    /// The register that tells lookups that the index is complete in a site. Its value is the <see cref="Label"/>, the origin and
+    /// the fill for which that holds. A version without a value makes the owners of slices resume at the saved checkpoint.
+    /// </summary>
+    public string BuiltRegister(string site) => $"built:{Name}:{Uri.EscapeDataString(site)}";
+
     public Violation Missing() => new($"bucket {Bucket} has no index called {Name}", "index", Code: FailureCodes.NoIndex);
 
     /// <summary>
@@ -53,9 +59,10 @@ internal sealed record IndexGeneration(string Bucket, string Name, Register Regi
         && long.TryParse(digits, CultureInfo.InvariantCulture, out var version) && version < Register.Version;
 
     /// <summary>
-    /// The nodes that follow the index, by rendezvous hashing over those that seem up. Views need not agree: the first
+    /// The nodes that keep the index's cursor, and below feature level 0.10.0 follow all of it, by
+    /// rendezvous hashing over those that seem up. Views need not agree: the first
     /// running node is first in its own view once it has noticed the failures, and further followers only repeat writes.
-    /// Once all nodes know the rule, a bucket's indexes have the same followers, so that they share the reads of its feed.
+    /// At that level a bucket's indexes have the same two, so one request gathers their progress.
     /// </summary>
     public NodeId[] Followers(ClusterView view) =>
     [

@@ -20,6 +20,7 @@ internal static class MessageRights
         ListRequest list => rights.WhyNot(AccessRight.Read, list.Bucket, list.Prefix.Span),
         // A feed's actor refuses keys of another bucket.
         FeedPoll or FeedRead or FeedRenewal => rights.WhyNot(AccessRight.Read, ((FeedRequest)request).Bucket),
+        SlicesCatchUp catchUp => rights.WhyNot(AccessRight.Read, catchUp.Bucket),
         _ => rights.Refuse(request.GetType().Name),
     };
 

@@ -28,6 +28,12 @@ internal static class FeedCodec
             WaitMs = from.Int(),
         };
 
+    public static void Write(ByteWriter to, SlicePoll m)
+    {
+        Write(to, (FeedPoll)m);
+        to.Fixed64(m.Slices.Bits);
+    }
+
     public static void Write(ByteWriter to, FeedRenewal m)
     {
         to.Node(m.Member);

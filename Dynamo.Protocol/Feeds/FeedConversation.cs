@@ -12,7 +12,7 @@ internal abstract record FeedRequest(NodeId Member, string Bucket) : IWireMessag
 
 /// <summary>Asks for the next rows of the member's index; answered by <see cref="FeedPolled"/>.</summary>
 /// <param name="From">Null: the consumer has no position at this member.</param>
-internal sealed record FeedPoll(NodeId Member, string Bucket, ReadOnlyMemory<byte> Prefix, FeedPosition? From)
+internal record FeedPoll(NodeId Member, string Bucket, ReadOnlyMemory<byte> Prefix, FeedPosition? From)
     : FeedRequest(Member, Bucket)
 {
     /// <summary>As <see cref="StartMs"/>: the response has no rows, and the position of the last commit.</summary>
@@ -28,6 +28,15 @@ internal sealed record FeedPoll(NodeId Member, string Bucket, ReadOnlyMemory<byt
 
     /// <summary>The member may wait this long for a row.</summary>
     public int WaitMs { get; init; }
+}
+
+/// <summary>A poll for the rows of some token ranges only. Needs feature level 0.10.0.</summary>
+internal sealed record SlicePoll : FeedPoll
+{
+    public SlicePoll(FeedPoll poll, SliceSet slices)
+        : base(poll) => Slices = slices;
+
+    public SliceSet Slices { get; }
 }
 
 /// <summary>

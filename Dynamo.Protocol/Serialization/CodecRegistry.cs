@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Dynamo.Core.Feeds;
 using Dynamo.Core.Links;
 using Dynamo.Core.Wire;
 
@@ -181,6 +182,11 @@ internal static class CodecRegistry
         Form.Of<FeedsReport>("A25.1", FeedCodec.Write, FeedCodec.ReadReport),
         Form.Empty("A60.1", FollowersRequest.Instance),
         Form.Of<FollowersReport>("A61.1", FollowersCodec.Write, FollowersCodec.Read),
+        Form.Of<SlicePoll>("C40.1", FeedCodec.Write, (ref from) => new(FeedCodec.ReadPoll(ref from), new(from.Fixed64()))),
+        Form.Of<SlicesCatchUp>("C41.1", SliceCodec.Write, (ref from) => new(from.Text(), from.Text(), from.Text())),
+        Form.Of<SlicesCaughtUp>("C42.1", (to, m) => to.Fixed64(m.Slices.Bits), (ref from) => new(new SliceSet(from.Fixed64()))),
+        Form.Of<SlicesRequest>("A80.1", (to, m) => to.List(m.Buckets, to.Text), (ref from) => new(from.Texts())),
+        Form.Of<SlicesReport>("A81.1", SliceCodec.Write, SliceCodec.ReadReport),
     ];
 
     /// <summary>The form in which a type is written: the last row of several.</summary>

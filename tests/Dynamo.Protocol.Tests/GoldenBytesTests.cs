@@ -93,6 +93,11 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         patch bucket | A26.1 | 0162010302020000000014010101e0d4030101046561737401
         patch of fields       | A42.1 | 0162010466656564070103010104656173740000
         patch of an index     | A42.1 | 016200000000010169016a
+        slice poll            | C40.1 | 026e3101620000000000000000000000090500000000000000
+        slices catch-up       | C41.1 | 0162016e0440312d32
+        slices caught up      | C42.1 | 0500000000000000
+        slices request        | A80.1 | 010162
+        slices report         | A81.1 | 010162016e0440312d32050000000000000001016303312e300103010405060708010166
         followers request     | A60.1 |
         followers report      | A61.1 | 010162016e0201000103040166
         bucket states request | A27.1 | 010162

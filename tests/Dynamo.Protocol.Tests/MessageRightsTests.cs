@@ -25,6 +25,8 @@ public sealed class MessageRightsTests
         (new ListRequest(1, ListPlace.Start, "", default, 1, new(), 0), AccessRight.None),
         (new RemoteWait(Key, default, NeedsAll: true, 1), AccessRight.Write),
         (new FeedPoll(N1, Bucket, default, null), AccessRight.Read),
+        (new SlicePoll(new(N1, Bucket, default, null), new(1)), AccessRight.Read),
+        (new SlicesCatchUp(Bucket, "n", "@1-2"), AccessRight.Read),
         (new FeedRead(N1, Bucket, [Key]), AccessRight.Read),
         (new FeedRenewal(N1, Bucket, 1, 1, null), AccessRight.Read),
         (new DirectoryRequest(0), AccessRight.None),
