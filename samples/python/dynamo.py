@@ -60,10 +60,18 @@ class Bucket:
 
     def query(self, key, **options):
         """Yields the sort key and the siblings of each item, through all pages."""
+        return ((item["sort"], _siblings(item)) for item in self._items(["collections", key], options))
+
+    def find(self, index, term, **options):
+        """Yields the key, the sort key and the siblings of each match of a declared index, through all pages."""
+        items = self._items(["indexes", index], {**options, "term": term})
+        return ((item["key"], item.get("sort"), _siblings(item)) for item in items)
+
+    def _items(self, path, options):
         while True:
-            with self._send("GET", ["collections", key], options) as response:
+            with self._send("GET", path, options) as response:
                 page = json.load(response)
-            yield from ((item["sort"], _siblings(item)) for item in page["items"])
+            yield from page["items"]
             if not page.get("next"):
                 return
             options["after"] = page["next"]
