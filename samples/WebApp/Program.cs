@@ -17,7 +17,6 @@ builder.Services.AddAuthentication().AddCookie();
 builder.Services.AddHostedService<PriceInvalidation>();
 builder.Services.AddSingleton(services => services.GetRequiredService<IDynamoClient>().Bucket(
     "customers", DynamoCodec.WebJson<Customer>(), ConflictResolver.LastWriter((Customer customer) => customer.Updated)));
-builder.Services.AddDynamoIndex<Customer>("email", customer => [customer.Email]);
 
 var app = builder.Build();
 app.UseSession();
@@ -43,7 +42,7 @@ app.MapGet("/me", (ClaimsPrincipal user) => user.Identity?.Name is { } name ? Re
 // PriceInvalidation tells the other instances.
 app.MapPut("/prices/{item}", (string item, int price, HybridCache cache) => cache.SetAsync($"price:{item}", price));
 
-// Each request writes one key, and the index follows.
+// Each request writes one key, and the cluster updates the index that samples/README.md declares.
 app.MapPut("/customers/{id:maxlength(64)}", async (string id, string email, DynamoBucket<Customer> customers) =>
 {
     if (!email.Contains('@')) return Results.BadRequest("email is not an e-mail address");
@@ -51,8 +50,17 @@ app.MapPut("/customers/{id:maxlength(64)}", async (string id, string email, Dyna
     return Results.NoContent();
 });
 app.MapDelete("/customers/{id:maxlength(64)}", (string id, DynamoBucket<Customer> customers) => customers.RemoveAsync(id));
-app.MapGet("/customers", (string email, [FromKeyedServices("email")] DynamoIndex<Customer> byEmail) =>
-    byEmail.FindAsync(email).Select(match => match.Key));
+app.MapGet("/customers", async (string email, DynamoBucket<Customer> customers) =>
+{
+    try
+    {
+        return Results.Ok(await customers.DeclaredIndex("email").FindAsync(email).Select(match => match.Key).ToListAsync());
+    }
+    catch (DynamoException e) when (e.Code is "no-index" or "index-not-ready")
+    {
+        return Results.Problem(e.Message, statusCode: StatusCodes.Status503ServiceUnavailable);
+    }
+});
 
 // A customer's orders are one collection, sorted by time. The id keeps orders of the same instant apart.
 var orders = app.Services.GetRequiredService<IDynamoClient>().Bucket("orders", DynamoCodec.WebJson<Order>());

@@ -62,21 +62,14 @@ export class Bucket {
 
   /** Yields the sort key and the siblings of each item, through all pages. */
   async *query(key, options) {
-    for await (const item of this.#items(['collections', key], options)) yield { sort: item.sort, siblings: siblingsOf(item) };
+    for await (const item of this.#items(['collections', key], options))
+      yield { sort: item.sort, siblings: siblingsOf(item) };
   }
 
-  /** Yields the key, the sort key and the siblings of each match of a declared index, through all pages. */
+  /** Yields { key, sort, siblings } for each match in a declared index, through all pages. */
   async *find(index, term, options) {
     for await (const item of this.#items(['indexes', index], { ...options, term }))
       yield { key: item.key, sort: item.sort, siblings: siblingsOf(item) };
-  }
-
-  async *#items(path, options) {
-    do {
-      const page = JSON.parse((await this.#send('GET', path, options)).text);
-      yield* page.items;
-      options = { ...options, after: page.next };
-    } while (options.after);
   }
 
   /** Yields each page of the feed as { changes, cursor }. A change is { key, sort, siblings }. */
@@ -116,6 +109,14 @@ export class Bucket {
     } finally {
       abort();
     }
+  }
+
+  async *#items(path, options) {
+    do {
+      const page = JSON.parse((await this.#send('GET', path, options)).text);
+      yield* page.items;
+      options = { ...options, after: page.next };
+    } while (options.after);
   }
 
   async #read(key, options) {

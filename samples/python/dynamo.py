@@ -60,21 +60,13 @@ class Bucket:
 
     def query(self, key, **options):
         """Yields the sort key and the siblings of each item, through all pages."""
-        return ((item["sort"], _siblings(item)) for item in self._items(["collections", key], options))
+        for item in self._items(["collections", key], options):
+            yield item["sort"], _siblings(item)
 
     def find(self, index, term, **options):
-        """Yields the key, the sort key and the siblings of each match of a declared index, through all pages."""
-        items = self._items(["indexes", index], {**options, "term": term})
-        return ((item["key"], item.get("sort"), _siblings(item)) for item in items)
-
-    def _items(self, path, options):
-        while True:
-            with self._send("GET", path, options) as response:
-                page = json.load(response)
-            yield from page["items"]
-            if not page.get("next"):
-                return
-            options["after"] = page["next"]
+        """Yields (key, sort key, siblings) for each match in a declared index, through all pages."""
+        for item in self._items(["indexes", index], {**options, "term": term}):
+            yield item["key"], item.get("sort"), _siblings(item)
 
     def watch(self, cursor="beginning", until_caught_up=False, **options):
         """Yields each page of the feed as (changes, cursor). A change is (key, sort key, siblings)."""
@@ -98,6 +90,15 @@ class Bucket:
                     raise
             time.sleep(1)
 
+    def _items(self, path, options):
+        while True:
+            with self._send("GET", path, options) as response:
+                page = json.load(response)
+            yield from page["items"]
+            if not page.get("next"):
+                return
+            options = {**options, "after": page["next"]}
+
     def _read(self, key, options):
         with self._send("GET", ["keys", key], options, allowed=(300, 404)) as response:
             return _siblings(json.load(response)), response.headers["ETag"]
@@ -105,7 +106,8 @@ class Bucket:
     def _send(self, method, path, options, body=None, headers=None, allowed=()):
         """Tries each node in turn, but never repeats a write that may have taken effect."""
         route = "/".join(urllib.parse.quote(part, safe="") for part in ["buckets", self.name, *path])
-        query = urllib.parse.urlencode({k: str(v).lower() if isinstance(v, bool) else v for k, v in options.items()})
+        query = urllib.parse.urlencode(
+            {k.replace("_", "-"): str(v).lower() if isinstance(v, bool) else v for k, v in options.items()})
         headers = {**self.headers, "Content-Type": "application/json", **(headers or {})}
         for node in self.nodes:
             request = urllib.request.Request(f"{node}/{route}?{query}", body and body.encode(), headers, method=method)

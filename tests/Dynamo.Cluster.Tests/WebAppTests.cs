@@ -1,8 +1,10 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Cluster.Tests;
@@ -55,6 +57,9 @@ public sealed class WebAppTests : IDisposable
         Assert.Equal(price, await http.GetStringAsync($"{second}/prices/apple"));
         (await http.PostAsync($"{first}/login?name=ada", null)).EnsureSuccessStatusCode();
         Assert.Equal("ada", await http.GetStringAsync($"{second}/me"));
+
+        using var undeclared = await http.GetAsync($"{second}/customers?email=ann@x");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, undeclared.StatusCode);
     }
 
     [Fact]
@@ -66,7 +71,9 @@ public sealed class WebAppTests : IDisposable
         var contacts = await _dynamo.AddressesAsync();
         await using var client = await Cli.ConnectAsync(contacts);
         await using var admin = DynamoAdmin.Open();
-        foreach (var bucket in (string[])["cache", "customers"]) await SetFeedAsync(bucket, TimeSpan.FromHours(1));
+        await SetFeedAsync("cache", TimeSpan.FromHours(1));
+        await admin.DeclareIndexAsync(
+            NodeAddress.Parse(contacts[0]), "customers", "email", new IndexDeclaration("email") { IgnoresCase = true }, Limit);
         using var http = new HttpClient();
         var (first, other) = (await StartAppAsync(contacts), await StartAppAsync(contacts));
 
