@@ -290,7 +290,7 @@ public sealed partial class DynamoClient : IDynamoClient, IAsyncDisposable, IDis
         return await (isOld ? AskAsync(form, bare, asked, cancellation) : first).ConfigureAwait(false);
     }
 
-    private ulong NextWriteId()
+    internal ulong NextWriteId()
     {
         if (_random == Random.Shared) return (ulong)_random.NextInt64(1, long.MaxValue);
         lock (_random) return (ulong)_random.NextInt64(1, long.MaxValue);

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Persistence;
 using Dynamo.Client;
+using Dynamo.Persistence.Sequencing;
 using Dynamo.Persistence.Store;
 
 namespace Dynamo.Persistence;
@@ -17,13 +18,14 @@ internal sealed class Backend
         Writers = new(Records, Admission);
         Deletions = new(Records, Snapshots, Admission, settings.PurgeDelay);
         Codec = new(system, settings);
+        Feed = new(client, Records);
     }
 
     public JournalSettings Settings { get; }
 
     public MajorityRecords Records { get; }
 
-    public Admission Admission { get; } = new();
+    public OperationAdmission Admission { get; } = new();
 
     /// <summary>What each recovering actor has asked the snapshot store for.</summary>
     public ConditionalWeakTable<IActorRef, SnapshotSelectionCriteria> SnapshotCriteria { get; } = [];
@@ -35,6 +37,11 @@ internal sealed class Backend
     public Snapshots Snapshots { get; }
 
     public EventCodec Codec { get; }
+
+    public EventFeed Feed { get; }
+
+    /// <summary>That of the running journal, if it has a sequencer.</summary>
+    public Standby? Standby { get; set; }
 
     public EventLog LogOf(string id) => new(Records, id);
 

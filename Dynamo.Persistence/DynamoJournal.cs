@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Dynamo.Persistence.Format;
+using Dynamo.Persistence.Sequencing;
 using Dynamo.Persistence.Store;
 
 namespace Dynamo.Persistence;
@@ -19,8 +20,13 @@ internal sealed class DynamoJournal(Config config) : AsyncWriteJournal, IDisposa
     // Ends the background jobs.
     private readonly CancellationTokenSource _stop = new();
 
-    public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
-        _backend.CheckHealthAsync(base.CheckHealthAsync(cancellationToken), cancellationToken);
+    public override async Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default)
+    {
+        var health = await _backend.CheckHealthAsync(base.CheckHealthAsync(cancellationToken), cancellationToken)
+            .ConfigureAwait(false);
+        return health.Status == PersistenceHealthStatus.Healthy && _backend.Standby is { } standby
+            ? SequencerLag.HealthOf(standby) : health;
+    }
 
     // Akka limits the number of recoveries, and times them, so they do not wait for admission.
     public override async Task<long> ReadHighestSequenceNrAsync(
@@ -40,7 +46,7 @@ internal sealed class DynamoJournal(Config config) : AsyncWriteJournal, IDisposa
         var pages = RecoveryOf(persistenceId).ReplayAsync(fromSequenceNr, toSequenceNr);
         await foreach (var (page, to) in pages.ConfigureAwait(false))
         {
-            foreach (var (message, _) in _backend.Codec.Decode(persistenceId, page, to))
+            foreach (var message in _backend.Codec.Decode(persistenceId, page, to))
             {
                 recoveryCallback(message);
                 if (--max == 0) return;
@@ -65,8 +71,13 @@ internal sealed class DynamoJournal(Config config) : AsyncWriteJournal, IDisposa
         }
     }
 
-    protected override void PreStart() =>
+    protected override void PreStart()
+    {
         _ = new Purger(_backend.Records, _backend.Snapshots, _backend.Settings.PurgeDelay).RunAsync(_stop.Token);
+        if (!_backend.Settings.HasSequencer) return;
+        _backend.Standby = new(_backend.Records, _backend.Feed, _backend.Settings.ValueBytes);
+        _ = SequencerLag.RunMeasuredAsync(_backend.Standby, _backend.Settings.Bucket, _stop.Token);
+    }
 
     protected override void PostStop() => _stop.Cancel();
 

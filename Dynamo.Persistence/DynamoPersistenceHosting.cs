@@ -28,7 +28,10 @@ public static class DynamoPersistenceHosting
             .WithActors((system, _) =>
             {
                 // A wrong setting fails the host's start, and not the first recovery.
-                Backends.Of(system).For(system.Settings.Config.GetConfig(DynamoPersistence.JournalId));
+                var backend = Backends.Of(system).For(system.Settings.Config.GetConfig(DynamoPersistence.JournalId));
+                // The sequencer runs with the journal, which Akka would start only for the first actor.
+                if (backend.Settings.HasSequencer)
+                    Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(DynamoPersistence.JournalId);
             });
 
         void Configure(AkkaPersistenceJournalBuilder plugin)
@@ -44,6 +47,14 @@ public static class DynamoPersistenceHosting
             builder.AddHocon(line, HoconAddMode.Prepend);
         }
     }
+
+    /// <summary>
+    /// Lets this process run the sequencer, which the queries by tag and of all events need. Of all such processes, one
+    /// runs it at a time. The journal's bucket must have a feed.
+    /// </summary>
+    /// <param name="builder">A builder that also gets <see cref="WithDynamoPersistence"/>.</param>
+    public static AkkaConfigurationBuilder WithDynamoSequencer(this AkkaConfigurationBuilder builder) =>
+        builder.AddHocon($"{DynamoPersistence.JournalId}.sequencer = on", HoconAddMode.Prepend);
 
     private sealed class JournalPlugin(bool isDefault) : JournalOptions(isDefault)
     {

@@ -7,18 +7,21 @@ using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using Dynamo.Client;
+using Dynamo.Core.Errors;
 using Dynamo.Persistence.Format;
+using Dynamo.Persistence.Sequencing;
 using Dynamo.Persistence.Store;
 using Dynamo.Protocol;
 
 namespace Dynamo.Persistence;
 
 /// <summary>
-/// Queries of the journal. They emit only events that every later recovery replays. There are no queries by tag or of
-/// all events, because events of different persistence ids have no order.
+/// Queries of the journal. They emit only events that every later recovery replays. Those by tag and of all events
+/// need a process that runs the sequencer: see <see cref="DynamoPersistenceHosting.WithDynamoSequencer"/>.
 /// </summary>
 public sealed class DynamoReadJournal
-    : IEventsByPersistenceIdQuery, ICurrentEventsByPersistenceIdQuery, IPersistenceIdsQuery, ICurrentPersistenceIdsQuery
+    : IEventsByPersistenceIdQuery, ICurrentEventsByPersistenceIdQuery, IPersistenceIdsQuery, ICurrentPersistenceIdsQuery,
+    IEventsByTagQuery, ICurrentEventsByTagQuery, IAllEventsQuery, ICurrentAllEventsQuery
 {
     /// <summary>The plugin id, for <c>ReadJournalFor</c>.</summary>
     public const string Identifier = "akka.persistence.query.journal.dynamo";
@@ -28,6 +31,7 @@ public sealed class DynamoReadJournal
     private readonly EventAdapters _adapters;
     private readonly TimeSpan _refresh;
     private readonly TimeSpan _idsRefresh;
+    private readonly TimeSpan _orderRefresh;
 
     internal DynamoReadJournal(ActorSystem system, Config config)
     {
@@ -37,6 +41,7 @@ public sealed class DynamoReadJournal
         _backend = Backends.Of(system).NamedIn(config);
         _refresh = JournalSettings.Interval(config, "refresh-interval", minMs: 1);
         _idsRefresh = JournalSettings.Interval(config, "ids-refresh-interval", minMs: 1);
+        _orderRefresh = JournalSettings.Interval(config, "order-refresh-interval", minMs: 1);
     }
 
     /// <summary>The persistence id that may have new events if the bucket's feed shows this key, or null.</summary>
@@ -58,6 +63,26 @@ public sealed class DynamoReadJournal
     /// <summary>As <see cref="CurrentPersistenceIds"/>, and then the new ids. It keeps all ids in memory.</summary>
     public Source<string, NotUsed> PersistenceIds() => SourceOf(() => IdsAsync(isLive: true));
 
+    /// <summary>The events that were acknowledged when the query began, in the one order that all readers see.</summary>
+    /// <param name="offset">
+    /// <see cref="Offset.NoOffset"/>, <see cref="Offset.FromEnd"/>, or the <see cref="Sequence"/> of the last event that
+    /// was handled. One that the journal lacks fails the stream with <see cref="DynamoCursorExpiredException"/>.
+    /// </param>
+    /// <exception cref="ArgumentException">The offset is of another kind.</exception>
+    public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset offset) => InOrder(null, offset, refresh: null);
+
+    /// <summary>As <see cref="CurrentAllEvents"/>, and then the new events.</summary>
+    /// <inheritdoc cref="CurrentAllEvents" path="/param"/>
+    public Source<EventEnvelope, NotUsed> AllEvents(Offset offset) => InOrder(null, offset, _orderRefresh);
+
+    /// <summary>The events of <see cref="CurrentAllEvents"/> that have a tag, with the same offsets.</summary>
+    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) =>
+        InOrder(tag ?? throw new ArgumentNullException(nameof(tag)), offset, refresh: null);
+
+    /// <summary>The events of <see cref="AllEvents"/> that have a tag, with the same offsets.</summary>
+    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset offset) =>
+        InOrder(tag ?? throw new ArgumentNullException(nameof(tag)), offset, _orderRefresh);
+
     // The buffer reads ahead, so that the stream completes after its last element without further demand.
     private static Source<T, NotUsed> SourceOf<T>(Func<IAsyncEnumerable<T>> elements) =>
         Source.From(elements).Buffer(1, OverflowStrategy.Backpressure);
@@ -66,25 +91,53 @@ public sealed class DynamoReadJournal
         string id, long from, long to, bool isLive, [EnumeratorCancellation] CancellationToken stop = default)
     {
         var log = _backend.LogOf(id);
-        var reading = new Reading(Math.Max(from, 1)) { IsPoll = true };
-        while (reading.From <= to)
+        var wanted = new ReplayStart(Math.Max(from, 1)) { IsPoll = true };
+        while (wanted.From <= to)
         {
-            var confirmed = await log.ConfirmAsync(reading).ConfigureAwait(false);
+            var confirmed = await log.ConfirmAsync(wanted).ConfigureAwait(false);
             var end = Math.Min(to, confirmed.Highest);
-            await foreach (var page in log.ReplayAsync(reading, end, confirmed).WithCancellation(stop).ConfigureAwait(false))
+            await foreach (var page in log.ReplayAsync(wanted, end, confirmed).WithCancellation(stop).ConfigureAwait(false))
                 foreach (var envelope in EnvelopesOf(id, page, end)) yield return envelope;
             if (!isLive || end == to) yield break;
-            reading = reading.After(end);
+            wanted = wanted.After(end);
             await _system.Pause(_refresh, stop).ConfigureAwait(false);
         }
     }
 
     private IEnumerable<EventEnvelope> EnvelopesOf(string id, ReplayPage page, long to) =>
-        from decoded in _backend.Codec.Decode(id, page, to)
-        let stored = decoded.Event
-        from adapted in _adapters.Get(stored.Payload.GetType()).FromJournal(stored.Payload, stored.Manifest).Events
-        select new EventEnvelope(
-            Offset.Sequence(stored.SequenceNr), id, stored.SequenceNr, adapted, stored.Timestamp, decoded.Tags);
+        from batch in page.Batches
+        from stored in EventList.Of(id, batch).Events
+        where stored.SequenceNr >= page.From && stored.SequenceNr <= to
+        from envelope in EnvelopesOf(id, stored, offset: stored.SequenceNr)
+        select envelope;
+
+    private IEnumerable<EventEnvelope> EnvelopesOf(string id, StoredEvent stored, long offset)
+    {
+        var payload = _backend.Codec.Deserialize(stored.Payload);
+        return _adapters.Get(payload.GetType()).FromJournal(payload, stored.AdapterManifest).Events.Select(adapted =>
+            new EventEnvelope(Offset.Sequence(offset), id, stored.SequenceNr, adapted, stored.Ticks, stored.Tags));
+    }
+
+    private Source<EventEnvelope, NotUsed> InOrder(string? tag, Offset? offset, TimeSpan? refresh)
+    {
+        offset ??= Offset.NoOffset();
+        if (offset is not (NoOffset or FromEnd or Sequence { Value: >= 0 }))
+        {
+            throw new ArgumentException(
+                $"the offset must be NoOffset, FromEnd or a Sequence from 0 (got {offset})", nameof(offset));
+        }
+        return SourceOf(() => new OrderQuery(_backend.Records, tag, WhyNoSequencer).RunAsync(offset, refresh)
+            .SelectMany(found => EnvelopesOf(found.Placed.Pointer.Id, found.Event, found.Placed.Offset)));
+    }
+
+    private Exception? WhyNoSequencer(SequencerHeartbeat? heartbeat) => _backend.Standby switch
+    {
+        null when heartbeat is null && !_backend.Settings.HasSequencer => new ConfigurationException(
+            "queries by tag and of all events need a sequencer: call WithDynamoSequencer, or set "
+            + $"{DynamoPersistence.JournalId}.sequencer = on"),
+        { Failure: DynamoException { Code: FailureCodes.NoFeed } noFeed } => noFeed,
+        _ => null,
+    };
 
     private async IAsyncEnumerable<string> IdsAsync(
         bool isLive, [EnumeratorCancellation] CancellationToken stop = default)

@@ -49,7 +49,8 @@ internal sealed class DynamoSnapshotStore(Config config) : SnapshotStore
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken)
     {
         var (number, time) = (metadata.SequenceNr, metadata.Timestamp);
-        var criteria = new SnapshotSelectionCriteria(number, time == DateTime.MinValue ? DateTime.MaxValue : time, number, time);
+        var latest = time == DateTime.MinValue ? DateTime.MaxValue : time;
+        var criteria = new SnapshotSelectionCriteria(number, latest, number, time);
         // Such a cleanup does not mean that the actor has given up the state before its deleted events.
         return _unsaved.TryRemove(KeyOf(metadata), out _)
             ? _backend.Admission.RunAsync(() => _backend.Snapshots.DeleteAsync(metadata.PersistenceId, criteria))

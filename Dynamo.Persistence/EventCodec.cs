@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Serialization;
-using Dynamo.Core.Wire;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Store;
 
@@ -32,28 +31,16 @@ internal sealed class EventCodec(ExtendedActorSystem system, JournalSettings set
     }
 
     /// <summary>The events of a page up to a sequence number.</summary>
-    public IEnumerable<(Persistent Event, string[] Tags)> Decode(string id, ReplayPage page, long to)
+    public IEnumerable<Persistent> Decode(string id, ReplayPage page, long to)
     {
         foreach (var batch in page.Batches)
         {
-            var (writer, events) = EventsOf(id, batch);
-            foreach (var (number, ticks, manifest, payload, tags) in events)
+            var (writer, events) = EventList.Of(id, batch);
+            foreach (var (number, ticks, manifest, payload, _) in events)
             {
                 if (number < page.From || number > to) continue;
-                yield return (new(Deserialize(payload), number, id, manifest, false, null, writer, ticks), tags);
+                yield return new(Deserialize(payload), number, id, manifest, false, null, writer, ticks);
             }
-        }
-    }
-
-    private static EventList EventsOf(string id, Batch batch)
-    {
-        try
-        {
-            return EventList.Decode(batch.Events);
-        }
-        catch (MalformedBytesException e)
-        {
-            throw new InvalidDataException($"cannot read event {batch.Last} of '{id}': {e.Message}", e);
         }
     }
 

@@ -5,7 +5,7 @@ namespace Dynamo.Persistence;
 
 /// <summary>A journal's section of persistence.conf.</summary>
 internal sealed record JournalSettings(
-    string ConnectionString, string Bucket, int ValueBytes, TimeSpan PurgeDelay, string? Serializer)
+    string ConnectionString, string Bucket, int ValueBytes, TimeSpan PurgeDelay, bool HasSequencer, string? Serializer)
 {
     /// <exception cref="ConfigurationException">A setting is invalid.</exception>
     public static JournalSettings From(Config section)
@@ -20,6 +20,7 @@ internal sealed record JournalSettings(
         return new(
             section.GetString("connection-string", "") ?? "", bucket, (int)valueBytes,
             Interval(section, "purge-delay", minMs: 100),
+            Read(section, "sequencer", "on or off", key => section.GetBoolean(key), _ => true),
             section.GetString("serializer", "") is { Length: > 0 } name ? name : null);
     }
 
@@ -34,7 +35,7 @@ internal sealed record JournalSettings(
         {
             return read(name) is var value && isValid(value) ? value : throw new ConfigurationException(message);
         }
-        catch (Exception e) when (e is FormatException or OverflowException or ArgumentException)
+        catch (Exception e) when (e is FormatException or OverflowException or ArgumentException or NotSupportedException)
         {
             throw new ConfigurationException(message, e);
         }

@@ -20,7 +20,8 @@ internal sealed class WriteBack(RequestContext context, StorageKey key, VersionS
     private int _pending;
 
     // Counted in the current view, because the ring or N may have changed since the get began.
-    private bool IsSettled => set.IsEmpty || (Majorities() is { } groups && QuorumGroup.Shortfall(groups, holders.Contains) is null);
+    private bool IsSettled =>
+        set.IsEmpty || (Majorities() is { } groups && QuorumGroup.Shortfall(groups, holders.Contains) is null);
 
     /// <param name="onEnd">Called once, at once if the replicas agree. False: no majority is known to hold the set.</param>
     public void Start(Action<bool> onEnd)

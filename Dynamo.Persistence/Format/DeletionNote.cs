@@ -26,7 +26,13 @@ internal sealed record DeletionNote(long DeletedTo, long Covered, long PurgingTo
     }
 
     /// <summary>The last hidden event that a recovery needs, either replayed or in its snapshot.</summary>
-    public long CoveredIn(Head head) => DeletedTo < head.DeletedTo ? 0 : Math.Min(Covered, head.DeletedTo);
+    public long CoveredIn(Head head)
+    {
+        if (DeletedTo >= head.DeletedTo) return Math.Min(Covered, head.DeletedTo);
+        // A release without notes purges at once. Otherwise a backup has copied a replica that had missed the later note.
+        var isNoteLost = head.PurgedTo < head.DeletedTo;
+        return isNoteLost && Covered > 0 && Covered == DeletedTo ? head.DeletedTo : 0;
+    }
 
     /// <summary>No purge has touched the events after this number, whether or not they are hidden.</summary>
     public long IntactAfter(Head head) =>

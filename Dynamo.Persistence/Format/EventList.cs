@@ -24,6 +24,19 @@ internal sealed record EventList(string WriterGuid, StoredEvent[] Events)
 {
     private const int MinEventBytes = 17;
 
+    /// <exception cref="InvalidDataException">The batch is malformed.</exception>
+    public static EventList Of(string id, Batch batch)
+    {
+        try
+        {
+            return Decode(batch.Events);
+        }
+        catch (MalformedBytesException e)
+        {
+            throw new InvalidDataException($"cannot read event {batch.Last} of '{id}': {e.Message}", e);
+        }
+    }
+
     public static EventList Decode(ReadOnlyMemory<byte> bytes)
     {
         var from = new ByteReader(bytes);
@@ -63,13 +76,18 @@ internal sealed record EventList(string WriterGuid, StoredEvent[] Events)
             to.Fixed64((ulong)stored.Ticks);
             to.Text(stored.AdapterManifest);
             stored.Payload.Write(to);
-            to.Count(stored.Tags.Length);
-            foreach (var tag in stored.Tags) to.Text(tag);
+            WriteTags(to, stored.Tags);
         }
         return to.ToArray();
     }
 
-    private static string[] ReadTags(ref ByteReader from)
+    public static void WriteTags(ByteWriter to, string[] tags)
+    {
+        to.Count(tags.Length);
+        foreach (var tag in tags) to.Text(tag);
+    }
+
+    public static string[] ReadTags(ref ByteReader from)
     {
         var tags = from.ListLength() is > 0 and var count ? new string[count] : [];
         foreach (ref var tag in tags.AsSpan()) tag = from.Text();

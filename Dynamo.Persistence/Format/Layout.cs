@@ -11,7 +11,14 @@ internal sealed record Layout(string Bucket)
     public const string EventsPrefix = "events ";
     public const string IdPrefix = "id ";
     public const string RetiredPrefix = "retired ";
+    public const string OrderPrefix = "order ";
     public const string HeadSort = "head";
+    public const string NoteSort = "note";
+
+    /// <summary>Begins the keys of heads and batches: <see cref="EventsPrefix"/> or <see cref="OrderPrefix"/>.</summary>
+    public string LogPrefix { get; init; } = EventsPrefix;
+
+    public DynamoKey Heartbeat => new("sequencer", Bucket);
 
     public DynamoKey Marker => new("format", Bucket);
 
@@ -36,17 +43,21 @@ internal sealed record Layout(string Bucket)
 
     public DynamoKey Id(string id) => new(IdPrefix + id, Bucket);
 
-    public DynamoKey Segment(string id, long segment) => new($"{EventsPrefix}{segment} {id}", Bucket);
+    public DynamoKey Segment(string id, long segment) => new($"{LogPrefix}{segment} {id}", Bucket);
 
     /// <summary>The head shares a partition with the first segment, so that a backup copies both together.</summary>
     public DynamoKey HeadOf(string id) => Segment(id, 0) with { Sort = HeadSort };
 
-    public DynamoKey NoteOf(string id) => Segment(id, 0) with { Sort = "note" };
+    public DynamoKey NoteOf(string id) => Segment(id, 0) with { Sort = NoteSort };
 
     public DynamoKey Purge(long dueTicks, string id) => Purges with { Sort = $"{dueTicks:D19} {id}" };
 
-    public DynamoKey KeyOf(string id, Batch batch) =>
-        Segment(id, SegmentOf(batch.First)) with { Sort = $"{batch.First:D19} {batch.Epoch}" };
+    public DynamoKey KeyOf(string id, Batch batch) => KeyOf(id, batch.First, batch.Epoch);
+
+    public DynamoKey KeyOf(string id, long first, long epoch) =>
+        Segment(id, SegmentOf(first)) with { Sort = $"{first:D19} {epoch}" };
+
+    public DynamoKey ProgressOf(string id) => new($"progress {id}", Bucket);
 
     public DynamoKey Snapshots(string id) => new($"snapshots {id}", Bucket);
 

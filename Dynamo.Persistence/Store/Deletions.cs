@@ -7,9 +7,9 @@ namespace Dynamo.Persistence.Store;
 /// Hides events and snapshots, keeps the <see cref="DeletionNote"/> true, and leaves the rest to the
 /// <see cref="Purger"/>. The deletions of one id take turns, since each reads what the other changes. Thread-safe.
 /// </summary>
-internal sealed class Deletions(IRecords records, Snapshots snapshots, Admission admission, TimeSpan purgeDelay)
+internal sealed class Deletions(IRecords records, Snapshots snapshots, OperationAdmission admission, TimeSpan purgeDelay)
 {
-    private readonly Turns _turns = new();
+    private readonly IdTurns _turns = new();
 
     /// <summary>Hides the events up to a sequence number, but no future ones.</summary>
     /// <param name="id">The persistence id.</param>

@@ -19,7 +19,10 @@ internal sealed record StoredHead(Head Head, DynamoContext Context, bool IsSettl
 }
 
 /// <summary>The head, the note and the batches of one persistence id.</summary>
-internal sealed class EventLog(IRecords records, string id)
+/// <param name="records">The store.</param>
+/// <param name="id">The persistence id.</param>
+/// <param name="layout">Null: that of actors' events.</param>
+internal sealed class EventLog(IRecords records, string id, Layout? layout = null)
 {
     // A recovery from a snapshot usually needs no more batches.
     private const int LastPageItems = 128;
@@ -28,12 +31,13 @@ internal sealed class EventLog(IRecords records, string id)
 
     public string Id => id;
 
-    private Layout Layout => records.Layout;
+    private Layout Layout => layout ?? records.Layout;
 
     public static Batch BatchOf(DynamoItem item) => StoredValue.Decode(item, Batch.Decode);
 
-    /// <summary>Lists the id. Call it before the first head is stored.</summary>
-    public Task RegisterAsync() => records.PutAsync(Layout.Id(id), default, default);
+    /// <summary>Lists the id, if it is an actor's. Call it before the first head is stored.</summary>
+    public Task RegisterAsync() =>
+        Layout.LogPrefix == Layout.EventsPrefix ? records.PutAsync(Layout.Id(id), default, default) : Task.CompletedTask;
 
     public async Task<StoredHead> GetHeadAsync()
     {
@@ -68,9 +72,9 @@ internal sealed class EventLog(IRecords records, string id)
         records.PutAsync(Layout.NoteOf(id), note.Encode(), context);
 
     /// <summary>Reads the last batches, down to those that a replay needs.</summary>
-    public async Task<LastPage> LastPageAsync(Head head, Reading reading)
+    public async Task<LastPage> LastPageAsync(Head head, ReplayStart wanted)
     {
-        var from = Math.Clamp(reading.StartIn(head), head.LastSegment * Layout.SegmentLength, head.LastStart);
+        var from = Math.Clamp(wanted.StartIn(head), head.LastSegment * Layout.SegmentLength, head.LastStart);
         var range = Layout.Range(Layout.Segment(id, head.LastSegment), from, head.LastStart);
         var page = await records.QueryAsync(range with { Descending = true, Limit = LastPageItems }, "").ConfigureAwait(false);
         return LastPage.Of(page.Items, page.Next is null ? from : null);
@@ -113,17 +117,17 @@ internal sealed class EventLog(IRecords records, string id)
     }
 
     /// <summary>Replays up to a sequence number that <see cref="Ownership.ConfirmAsync"/> has covered.</summary>
-    /// <param name="reading">Where to start.</param>
+    /// <param name="wanted">Where to start.</param>
     /// <param name="to">The last sequence number wanted.</param>
     /// <param name="confirmed">Saves requests. A deletion that has followed it may go unnoticed.</param>
     /// <exception cref="InvalidDataException">The store has lost a batch.</exception>
-    public async IAsyncEnumerable<ReplayPage> ReplayAsync(Reading reading, long to, Confirmed? confirmed = null)
+    public async IAsyncEnumerable<ReplayPage> ReplayAsync(ReplayStart wanted, long to, Confirmed? confirmed = null)
     {
-        if (reading.From > to) yield break;
+        if (wanted.From > to) yield break;
         var head = (confirmed?.Stored ?? await GetHeadAsync().ConfigureAwait(false)).Head;
-        var from = await FirstAvailableAsync(head, reading).ConfigureAwait(false);
+        var from = await FirstAvailableAsync(head, wanted).ConfigureAwait(false);
         if (from > to) yield break;
-        var start = Math.Max(reading.MinStart, head.EarliestStartOf(from));
+        var start = Math.Max(wanted.MinStart, head.EarliestStartOf(from));
         if (confirmed?.Page?.TryReplay(head.Claim, start, from, to) is { } kept)
         {
             WarnOf(kept.Superseded);
@@ -136,7 +140,7 @@ internal sealed class EventLog(IRecords records, string id)
             batches.AddRange(items.Select(BatchOf));
             // A concurrent purge may have removed a batch, and left one that it supersedes.
             head = (await GetHeadAsync().ConfigureAwait(false)).Head;
-            from = await FirstAvailableAsync(head, reading with { From = from }).ConfigureAwait(false);
+            from = await FirstAvailableAsync(head, wanted with { From = from }).ConfigureAwait(false);
             var complete = isLast ? to : batches is [.., var last] ? last.First - 1 : 0;
             var replay = Replay.Of(batches, from, complete);
             if (replay.Next <= complete) throw Missing(replay.Next);
@@ -144,6 +148,28 @@ internal sealed class EventLog(IRecords records, string id)
             yield return new(from, replay.Chosen);
             (from, batches) = (replay.Next, replay.Undecided);
         }
+    }
+
+    /// <summary>As <see cref="ReplayAsync"/> with hidden events, but skips the rest of them if the store has lost one.</summary>
+    public async IAsyncEnumerable<ReplayPage> ReplayWhatIsLeftAsync(ReplayStart wanted, long to, Confirmed confirmed)
+    {
+        var next = wanted.From;
+        var pages = ReplayAsync(wanted, to, confirmed).GetAsyncEnumerator();
+        await using var closing = pages.ConfigureAwait(false);
+        while (true)
+        {
+            try
+            {
+                if (!await pages.MoveNextAsync().ConfigureAwait(false)) yield break;
+            }
+            catch (InvalidDataException) when (next <= confirmed.Stored.Head.DeletedTo)
+            {
+                break;
+            }
+            yield return pages.Current;
+            next = pages.Current.Next;
+        }
+        await foreach (var page in ReplayAsync(new(next), to).ConfigureAwait(false)) yield return page;
     }
 
     public InvalidDataException Missing(long sequenceNr) =>
@@ -157,10 +183,10 @@ internal sealed class EventLog(IRecords records, string id)
             + "either their writes had failed, or two writers overlapped");
     }
 
-    private async ValueTask<long> FirstAvailableAsync(Head head, Reading reading)
+    private async ValueTask<long> FirstAvailableAsync(Head head, ReplayStart wanted)
     {
-        if (!reading.IncludesHidden || head.Floor < reading.From) return Math.Max(reading.From, head.Floor + 1);
+        if (!wanted.IncludesHidden || head.Floor < wanted.From) return Math.Max(wanted.From, head.Floor + 1);
         var (note, _) = await GetNoteAsync().ConfigureAwait(false);
-        return Math.Max(reading.From, note.IntactAfter(head) + 1);
+        return Math.Max(wanted.From, note.IntactAfter(head) + 1);
     }
 }

@@ -18,6 +18,9 @@ internal interface IRecords
     /// <summary>The wall clock.</summary>
     long UtcTicks { get; }
 
+    /// <summary>A random number above 0, which no other process draws.</summary>
+    ulong NewProposer();
+
     Task<GetResult> GetAsync(DynamoKey key);
 
     /// <summary>Asks the coordinator to settle the result, as every query does. It may be unable to.</summary>

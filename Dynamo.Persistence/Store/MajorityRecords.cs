@@ -30,6 +30,9 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
 
     public long UtcTicks => system.Scheduler.Now.UtcTicks;
 
+    // From the client's source, which a simulation seeds.
+    public ulong NewProposer() => (client as DynamoClient)?.NextWriteId() ?? (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+
     public Task<GetResult> GetAsync(DynamoKey key) => SendAsync(() => client.GetAsync(key, Majority));
 
     public Task<GetResult> GetSettledAsync(DynamoKey key) => SendAsync(() => client.GetAsync(key, Settled));

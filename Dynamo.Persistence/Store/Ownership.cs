@@ -15,8 +15,8 @@ internal static class Ownership
 
     /// <summary>Finds the highest sequence number, and makes all events up to it final. It replaces no writer.</summary>
     /// <param name="log">The log.</param>
-    /// <param name="reading">The replay that follows, whose batches are fetched with the tail if they are few.</param>
-    public static async Task<Confirmed> ConfirmAsync(this EventLog log, Reading? reading = null)
+    /// <param name="wanted">The replay that follows, whose batches are fetched with the tail if they are few.</param>
+    public static async Task<Confirmed> ConfirmAsync(this EventLog log, ReplayStart? wanted = null)
     {
         for (var attempt = 0; ; await log.BackOffAsync(attempt++).ConfigureAwait(false))
         {
@@ -24,7 +24,7 @@ internal static class Ownership
             if (stored.Head.Promised == 0) return new(stored, 0, null);
             if (!stored.Head.HasOpenRound)
             {
-                if (await log.TryConfirmAsync(stored, reading).ConfigureAwait(false) is { } confirmed) return confirmed;
+                if (await log.TryConfirmAsync(stored, wanted).ConfigureAwait(false) is { } confirmed) return confirmed;
             }
             else if (attempt >= Patience)
             {
@@ -48,13 +48,13 @@ internal static class Ownership
         }
     }
 
-    private static async Task<Confirmed?> TryConfirmAsync(this EventLog log, StoredHead stored, Reading? reading)
+    private static async Task<Confirmed?> TryConfirmAsync(this EventLog log, StoredHead stored, ReplayStart? wanted)
     {
         var head = stored.Head;
-        var page = reading is null ? null : await log.LastPageAsync(head, reading).ConfigureAwait(false);
-        var minStart = reading is { IsPoll: true } ? reading.StartIn(head) : 1;
+        var page = wanted is null ? null : await log.LastPageAsync(head, wanted).ConfigureAwait(false);
+        var minStart = wanted is { IsPoll: true } ? wanted.StartIn(head) : 1;
         var tail = await Tail.FindAsync(log, head, page, minStart).ConfigureAwait(false);
-        var isKnown = reading is { IsPoll: true } && tail.Highest < reading.From;
+        var isKnown = wanted is { IsPoll: true } && tail.Highest < wanted.From;
         if (isKnown && tail.IsWhole) return new(stored, tail.Highest, null);
         if (!isKnown)
         {
@@ -71,7 +71,7 @@ internal static class Ownership
     {
         if (before.Head.Promised == 0) await log.RegisterAsync().ConfigureAwait(false);
         var round = before.Head.Promised + 1;
-        var proposer = (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+        var proposer = log.Records.NewProposer();
         var promise = before.Head with { Promised = round, Proposer = proposer };
         await log.PutHeadAsync(promise, before.Context).ConfigureAwait(false);
         var (stored, page) = await log.HeadAndLastPageAsync(promise).ConfigureAwait(false);

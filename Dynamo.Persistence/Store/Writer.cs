@@ -19,6 +19,9 @@ internal sealed class Writer(EventLog log, long recovered, StoredHead? recovered
     // The last sequence number that a majority holds.
     private long _stored = recovered;
 
+    /// <summary>Takes an epoch before the first append would, and returns it.</summary>
+    public async Task<long> ClaimAsync() => (_head ??= await NewClaimAsync().ConfigureAwait(false)).Claim.Epoch;
+
     /// <summary>Stores one batch for each append. Once it has succeeded, no new writer can supersede them.</summary>
     public async Task AppendAsync(IReadOnlyList<Append> appends, CancellationToken cancellation)
     {
@@ -26,7 +29,7 @@ internal sealed class Writer(EventLog log, long recovered, StoredHead? recovered
         if (_hasFailed) throw new WriterConflictException(log.Id, "an earlier write has failed");
         _hasFailed = true;
         cancellation.ThrowIfCancellationRequested();
-        _head ??= await ClaimAsync().ConfigureAwait(false);
+        _head ??= await NewClaimAsync().ConfigureAwait(false);
         var batches = BatchesOf(appends, _head.Claim.Epoch);
         var head = batches.Aggregate(_head, (covering, batch) => covering.Covering(batch));
         if (head != _head) await log.MergeHeadAsync(head).ConfigureAwait(false);
@@ -55,7 +58,7 @@ internal sealed class Writer(EventLog log, long recovered, StoredHead? recovered
         return batches;
     }
 
-    private async Task<Head> ClaimAsync()
+    private async Task<Head> NewClaimAsync()
     {
         var head = await log.ClaimAsync(_stored, recoveredHead).ConfigureAwait(false)
             ?? throw Logged($"another writer, or a write that had failed, has added events after {_stored}");

@@ -3,17 +3,18 @@ using System.Runtime.CompilerServices;
 namespace Dynamo.Persistence.Store;
 
 /// <summary>The writers of one journal in this process. Those of one persistence id take turns. Thread-safe.</summary>
-internal sealed class Writers(IRecords records, Admission admission)
+internal sealed class Writers(IRecords records, OperationAdmission admission)
 {
     // A writer that was forgotten takes a new epoch.
     private readonly IdleCache<(string Id, string Guid), Writer> _writers = new(records);
     private readonly IdleCache<string, StrongBox<StoredHead?>> _recoveredHeads = new(records);
-    private readonly Turns _turns = new();
+    private readonly IdTurns _turns = new();
 
     public Task AppendAsync(string id, string writerGuid, IReadOnlyList<Append> appends, CancellationToken cancellation)
     {
         var writer = _writers.GetOrAdd(
-            (id, writerGuid), () => new(new(records, id), appends[0].First - 1, Interlocked.Exchange(ref HeadOf(id).Value, null)));
+            (id, writerGuid),
+            () => new(new(records, id), appends[0].First - 1, Interlocked.Exchange(ref HeadOf(id).Value, null)));
         return _turns.RunAsync(id, () => admission.RunAsync(() => writer.AppendAsync(appends, cancellation)));
     }
 

@@ -20,11 +20,13 @@ public sealed record AccountState(long Balance, string[] RecentReferences)
 
 public sealed class Account : ReceivePersistentActor
 {
+    public const string IdPrefix = "account-";
+
     private AccountState _state = new(0, []);
 
     public Account(string name)
     {
-        PersistenceId = $"account-{name}";
+        PersistenceId = IdPrefix + name;
         Recover<SnapshotOffer>(offer => _state = (AccountState)offer.Snapshot);
         Recover<Booked>(booked => _state = _state.After(booked));
 

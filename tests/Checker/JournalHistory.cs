@@ -26,6 +26,9 @@ public sealed class JournalHistory(string id, Tally tally)
     /// <summary>A node that held keys of this id was removed without handoff, so majorities need not overlap.</summary>
     public Func<bool> HasLostNode { get; init; } = () => false;
 
+    /// <summary>The events that were acknowledged or replayed.</summary>
+    public IReadOnlySet<int> Final => _final;
+
     public int SavedSnapshots { get; private set; }
 
     public IEnumerable<Violation> Violations => _found.Take(2);
@@ -53,6 +56,10 @@ public sealed class JournalHistory(string id, Tally tally)
     }
 
     public long NumberOf(int name) => _sent[name].SequenceNr;
+
+    public bool IsRejected(int name) => _rejected.Contains(name);
+
+    public bool MayBeDeleted(int name) => NumberOf(name) <= _deleting;
 
     public void Require(bool holds, Func<string> otherwise)
     {
@@ -95,7 +102,10 @@ public sealed class JournalHistory(string id, Tally tally)
     /// </summary>
     public Recovered BeginRestoredRecovery() => (snapshot, replayed, highest) =>
     {
-        long[] missing = [.. _final.Except(snapshot).Except(replayed).Select(NumberOf).Where(number => number <= highest).Order()];
+        // The backup may have caught a write that failed, and whose numbers another writer has used since.
+        var taken = replayed.Concat(_rejected).Select(NumberOf).ToHashSet();
+        var lacking = _final.Except(snapshot).Except(replayed).Select(NumberOf);
+        long[] missing = [.. lacking.Where(number => number <= highest && !taken.Contains(number)).Order()];
         if (!tally.Judges(Rule.RestoreHolds, highest > 0) || missing.Length == 0) return;
         var text = $"a restored recovery of {id} ends at {highest} without the events {missing[0]} to {missing[^1]}";
         var isTorn = missing[0] > snapshot.Select(NumberOf).LastOrDefault() && missing[^1] <= _deleting;

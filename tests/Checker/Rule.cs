@@ -33,6 +33,7 @@ public enum Rule
     Sessions,
     BulkOrder,
     TrueReplays,
+    OneOrder,
     Convergence,
     Available,
     Progress,

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Http.Json;
 using Xunit.Abstractions;
 
 namespace Dynamo.Cluster.Tests;
@@ -19,7 +20,7 @@ public sealed class AccountsTests(ITestOutputHelper output) : IDisposable
     private volatile bool _isOver;
 
     [Fact]
-    public async Task Balances_stay_right_while_each_process_is_killed_in_turn()
+    public async Task Balances_and_their_projection_stay_right_while_each_process_is_killed_in_turn()
     {
         int[] all = [1, 2, 3];
         await Task.WhenAll(all.Select(StartAsync));
@@ -33,11 +34,13 @@ public sealed class AccountsTests(ITestOutputHelper output) : IDisposable
         }
         _isOver = true;
         await Task.WhenAll(tellers);
+        await Task.WhenAll(all.Select(AwaitLedgerAsync));
 
         foreach (var process in all) Kill(process);
         await Task.WhenAll(all.Select(StartAsync));
         for (var account = 0; account < Accounts; account++)
             Assert.Equal(SumUpTo(_bookings[account]), await SendAsync(HttpMethod.Get, $"a{account}"));
+        await Task.WhenAll(all.Select(AwaitLedgerAsync));
         output.WriteLine($"{_bookings.Sum()} bookings");
     }
 
@@ -56,6 +59,14 @@ public sealed class AccountsTests(ITestOutputHelper output) : IDisposable
         for (var n = 1; !_isOver; _bookings[account] = n++)
             Assert.Equal(SumUpTo(n), await SendAsync(HttpMethod.Put, $"a{account}/bookings/{n}?amount={n}"));
     }
+
+    private Task AwaitLedgerAsync(int process) => Waiting.UntilAsync(
+        async () =>
+        {
+            var ledger = await _http.GetFromJsonAsync<Dictionary<string, long>>($"http://127.0.0.1:{_port + process}/ledger");
+            return _bookings.Index().All(account => $"{ledger!.GetValueOrDefault($"a{account.Index}")}" == SumUpTo(account.Item));
+        },
+        Limit, $"the ledger of process {process}");
 
     private async Task ProgressAsync(Task[] tellers)
     {

@@ -96,9 +96,20 @@ public sealed class DeletionTests
         var forget = _records.BackUp(key => IsIn(key, "snapshots"));
         await CompactAsync(2);
         await WriteAsync(4);
-        await _actor.Log.MergeHeadAsync(new() { DeletedTo = 3 });
+        await _actor.Log.MergeHeadAsync(new() { DeletedTo = 3, PurgedTo = 3 });
         forget();
         Assert.Equal("d", await RecoverAsync());
+    });
+
+    [Fact]
+    public void A_backup_with_a_deletion_but_neither_its_note_nor_its_snapshot_fails_the_recovery() => _records.Run(async () =>
+    {
+        await CompactAsync(2);
+        var restore = _records.BackUp(key => IsIn(key, "snapshots") || key.Sort == "note");
+        await CompactAsync(4);
+        restore();
+        var error = await Assert.ThrowsAsync<InvalidDataException>(RecoverAsync);
+        Assert.StartsWith("events 3 to 4 of 'a' are missing", error.Message, StringComparison.Ordinal);
     });
 
     private static bool IsIn(DynamoKey key, string prefix) =>

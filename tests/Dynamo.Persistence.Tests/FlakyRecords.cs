@@ -35,6 +35,9 @@ internal sealed class FlakyRecords(Random random) : IRecords
     /// <summary>Selects puts that are acknowledged and not stored, given a key and whether it has that value.</summary>
     public Func<DynamoKey, bool, bool> Drops { get; set; } = (_, _) => false;
 
+    /// <summary>The keys of the writes that a majority holds, in the order in which it got them.</summary>
+    public List<DynamoKey> Changes { get; } = [];
+
     public List<string> Warnings { get; } = [];
 
     public IEnumerable<DynamoKey> Keys => _records.Keys.Where(key => Read(key).IsFound);
@@ -61,7 +64,11 @@ internal sealed class FlakyRecords(Random random) : IRecords
         return timer.Task;
     }
 
-    public Task PauseAsync(TimeSpan time, CancellationToken cancellation) => PauseAsync(time.TotalMilliseconds);
+    public async Task PauseAsync(TimeSpan time, CancellationToken cancellation)
+    {
+        await PauseAsync(time.TotalMilliseconds);
+        cancellation.ThrowIfCancellationRequested();
+    }
 
     /// <summary>Copies some keys, as a node does for a backup.</summary>
     /// <returns>Puts the copies in place of those keys.</returns>
@@ -74,6 +81,10 @@ internal sealed class FlakyRecords(Random random) : IRecords
             foreach (var (key, writes) in copy) _records[key] = [.. writes];
         };
     }
+
+    public ulong NewProposer() => (ulong)random.NextInt64(1, long.MaxValue);
+
+    public GetResult Peek(DynamoKey key) => Read(key);
 
     public Task<GetResult> GetAsync(DynamoKey key) => GetAsync(key, settles: false);
 
@@ -133,6 +144,7 @@ internal sealed class FlakyRecords(Random random) : IRecords
         await TravelAsync();
         if (random.NextDouble() < FailureRate) throw new DynamoQuorumException("one replica has the write", 2, 1);
         write.IsOnMajority = true;
+        Changes.Add(key);
         writes.RemoveAll(seen.Contains);
         return new(default, 2, []);
     }
@@ -141,6 +153,7 @@ internal sealed class FlakyRecords(Random random) : IRecords
     {
         Write[] seen = [.. _records.GetValueOrDefault(key, []).Where(w => w.IsOnMajority || random.Next(2) == 0)];
         Write[] replaced = [.. seen.SelectMany(write => write.Replaces).Where(_records.GetValueOrDefault(key, []).Contains)];
+        if (settles && seen.Any(write => !write.IsOnMajority)) Changes.Add(key);
         foreach (var write in seen) write.IsOnMajority |= settles;
         _contexts.Add([.. seen.Union(replaced)]);
         return new(

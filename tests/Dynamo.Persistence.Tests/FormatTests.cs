@@ -11,6 +11,9 @@ public sealed class FormatTests
     private const string RootBytes = "01 0900000000000000 02 FF";
     private const string NoteBytes = "01 03 02 01";
     private const string PurgeBytes = "01 04 05 06";
+    private const string PointerBytes = "01 02 04 04 03 09 01 0161 02 03 05 04 0600000000000000 01 0174";
+    private const string ProgressBytes = "01 09 04 03";
+    private const string HeartbeatBytes = "01 09 08 07 06 05 04 0300000000000000 0163";
 
     [Fact]
     public void Values_keep_their_bytes()
@@ -23,6 +26,11 @@ public sealed class FormatTests
         Assert.Equal(Bytes(RootBytes), new SnapshotRoot(9, 2, new byte[] { 255 }).Encode());
         Assert.Equal(Bytes(NoteBytes), new DeletionNote(3, 2, 1).Encode());
         Assert.Equal(Bytes(PurgeBytes), new PurgeTask(4, new(5, 6)).Encode());
+        var pointers = new PointerList(9, [new("a", 2, 3, 5, 4, 6, ["t"])]);
+        Assert.Equal(Bytes(PointerBytes), new Batch(2, 4, 4, 3, pointers.Encode()).Encode());
+        Assert.Equal(Bytes(ProgressBytes), new Progress(4, 3).Encode(generation: 9));
+        var heartbeat = new SequencerHeartbeat { Generation = 9, Epoch = 8, Beat = 7, Covered = 6, LagMs = 5, Position = 4 };
+        Assert.Equal(Bytes(HeartbeatBytes), (heartbeat with { Origin = 3, Cursor = "c" }).Encode());
     }
 
     [Fact]
@@ -39,6 +47,9 @@ public sealed class FormatTests
         Assert.Equal(Item("snapshots a", $"retired {name}"), layout.Retired("a", new(5, 6)));
         Assert.Equal(Item("events 0 a", "note"), layout.NoteOf("a"));
         Assert.Equal(Item("purges", "0000000000000000005 a 1"), layout.Purge(5, "a 1"));
+        Assert.Equal(new("sequencer", "b"), layout.Heartbeat);
+        Assert.Equal(new("progress a", "b"), layout.ProgressOf("a"));
+        Assert.Equal(Item("order 0 a", "head"), (layout with { LogPrefix = Layout.OrderPrefix }).HeadOf("a"));
 
         static DynamoKey Item(string key, string sort) => new(key, "b") { Sort = sort };
     }
@@ -49,6 +60,9 @@ public sealed class FormatTests
     [InlineData(RootBytes)]
     [InlineData(NoteBytes)]
     [InlineData(PurgeBytes)]
+    [InlineData(PointerBytes)]
+    [InlineData(ProgressBytes)]
+    [InlineData(HeartbeatBytes)]
     public void A_value_round_trips_and_damage_or_a_later_format_names_the_key(string hex)
     {
         var (bytes, random) = (Bytes(hex), new Random(1));
@@ -66,6 +80,9 @@ public sealed class FormatTests
             HeadBytes => Head.Decode(value).Encode(),
             NoteBytes => DeletionNote.Decode(value).Encode(),
             PurgeBytes => PurgeTask.Decode(value).Encode(),
+            PointerBytes => (Batch.Decode(value) with { Events = PointerList.Decode(Batch.Decode(value).Events).Encode() }).Encode(),
+            ProgressBytes => Progress.Decode(value).Progress.Encode(Progress.Decode(value).Generation),
+            HeartbeatBytes => SequencerHeartbeat.Decode(value).Encode(),
             RootBytes => SnapshotRoot.Decode(value).Encode(),
             _ => (Batch.Decode(value) with { Events = EventList.Decode(Batch.Decode(value).Events).Encode() }).Encode(),
         });

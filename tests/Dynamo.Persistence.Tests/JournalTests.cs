@@ -1,5 +1,4 @@
 using Akka.Persistence;
-using Akka.Persistence.Query;
 using Akka.Streams;
 using Dynamo.Client;
 
@@ -104,8 +103,7 @@ public sealed class JournalTests(SharedCluster cluster) : PluginTest(cluster)
         Write(Write(Recover("0"), "a"), "b");
         var before = await ContextsAsync();
         Recover("a1 b2 2");
-        var queries = Sys.ReadJournalFor<DynamoReadJournal>(DynamoReadJournal.Identifier);
-        await queries.CurrentEventsByPersistenceId(Id, 0, 9).RunForeach(_ => { }, Sys.Materializer());
+        await Queries.CurrentEventsByPersistenceId(Id, 0, 9).RunForeach(_ => { }, Sys.Materializer());
         Assert.Equal(before, await ContextsAsync());
 
         ValueTask<List<string>> ContextsAsync() => Cluster.Client.QueryAsync(new(new($"events 0 {Id}", Bucket)))

@@ -1,7 +1,12 @@
+using Akka;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 
 namespace Dynamo.Persistence.Tests;
@@ -12,8 +17,8 @@ public abstract class PluginTest : TestKit
 {
     protected const string Id = "konto 1/ü\0";
 
-    protected PluginTest(SharedCluster cluster)
-        : base(NewConfig())
+    protected PluginTest(SharedCluster cluster, string settings = "")
+        : base(NewConfig(settings))
     {
         Cluster = cluster;
         DynamoPersistence.UseClient(Sys, cluster.Client);
@@ -22,6 +27,8 @@ public abstract class PluginTest : TestKit
     protected SharedCluster Cluster { get; }
 
     protected string Bucket => Sys.Settings.Config.GetString($"{DynamoPersistence.JournalId}.bucket");
+
+    protected DynamoReadJournal Queries => Sys.ReadJournalFor<DynamoReadJournal>(DynamoReadJournal.Identifier);
 
     protected static void Do(IActorRef puppet, Action<Puppet> action) => puppet.Tell(action);
 
@@ -51,7 +58,14 @@ public abstract class PluginTest : TestKit
         return ExpectMsg<T>();
     }
 
-    private static Config NewConfig() => ConfigurationFactory.ParseString($$"""
+    protected TestProbe Observe<T>(Source<T, NotUsed> source)
+    {
+        var probe = CreateTestProbe();
+        source.RunWith(Sink.ActorRef<T>(probe, "end", error => error), Sys.Materializer());
+        return probe;
+    }
+
+    private static Config NewConfig(string settings) => ConfigurationFactory.ParseString($$"""
         akka { loglevel = ERROR, test.single-expect-default = 60s }
         akka.persistence {
           journal.plugin = "akka.persistence.journal.dynamo"
@@ -59,6 +73,7 @@ public abstract class PluginTest : TestKit
           journal.dynamo {
             bucket = b{{Guid.NewGuid():n}}
             purge-delay = 200ms
+            {{settings}}
             # Accepted, and ignored.
             writer-check-interval = 1s
             event-adapters.split = "{{typeof(Splitter).AssemblyQualifiedName}}"

@@ -3,15 +3,15 @@ using Dynamo.Persistence.Store;
 
 namespace Dynamo.Persistence.Tests;
 
-/// <summary>The journal of one process without Akka, for the id "a". Its events and snapshots are characters.</summary>
+/// <summary>The journal of one process without Akka, for one id. Its events and snapshots are characters.</summary>
 internal sealed class Process
 {
     public static readonly TimeSpan PurgeDelay = TimeSpan.FromMinutes(10);
 
-    public Process(IRecords records)
+    public Process(IRecords records, string id = "a")
     {
-        var admission = new Admission();
-        Log = new(records, "a");
+        var admission = new OperationAdmission();
+        Log = new(records, id);
         Snapshots = new(records, valueBytes: 1024);
         Writers = new(records, admission);
         Deletions = new(records, Snapshots, admission, PurgeDelay);
@@ -28,13 +28,13 @@ internal sealed class Process
 
     public Purger Purger { get; }
 
-    public Task DeleteAsync(long to) => Deletions.DeleteEventsAsync("a", to, Task.CompletedTask);
+    public Task DeleteAsync(long to) => Deletions.DeleteEventsAsync(Log.Id, to, Task.CompletedTask);
 
     public async Task<(long Highest, List<ReplayPage> Pages)> ReplayAsync(long from, SnapshotSelectionCriteria? criteria = null)
     {
         var recovery = new ActorRecovery(Log, Snapshots, criteria);
         var (head, highest, _) = await recovery.ConfirmAsync(from - 1);
-        Writers.Recovered("a", head);
+        Writers.Recovered(Log.Id, head);
         return (highest, await recovery.ReplayAsync(from, highest).Select(replayed => replayed.Page).ToListAsync());
     }
 
@@ -44,7 +44,7 @@ internal sealed class Process
     public async Task<string> RecoverAsync(SnapshotSelectionCriteria? criteria = null, Func<Task>? meanwhile = null)
     {
         criteria ??= SnapshotSelectionCriteria.Latest;
-        var snapshot = await Snapshots.LoadAsync("a", criteria);
+        var snapshot = await Snapshots.LoadAsync(Log.Id, criteria);
         var (after, state) = (snapshot?.Name.SequenceNr ?? 0, snapshot?.Payload.Manifest ?? "");
         if (meanwhile is not null) await meanwhile();
         var (_, pages) = await ReplayAsync(after + 1, criteria);

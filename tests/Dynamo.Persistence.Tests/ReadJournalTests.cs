@@ -1,17 +1,13 @@
-using Akka;
 using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
-using Akka.TestKit;
 using Dynamo.Client;
 
 namespace Dynamo.Persistence.Tests;
 
 public sealed class ReadJournalTests(SharedCluster cluster) : PluginTest(cluster)
 {
-    private DynamoReadJournal Queries => Sys.ReadJournalFor<DynamoReadJournal>(DynamoReadJournal.Identifier);
-
     [Fact]
     public async Task Current_events_are_adapted_and_within_their_bounds()
     {
@@ -33,6 +29,13 @@ public sealed class ReadJournalTests(SharedCluster cluster) : PluginTest(cluster
         var (ended, _) = Queries.CurrentEventsByPersistenceId(Id, 0, long.MaxValue).WatchTermination(Keep.Right)
             .ToMaterialized(Sink.FromSubscriber(new Demand<EventEnvelope>(2)), Keep.Both).Run(Sys.Materializer());
         AwaitCondition(() => ended.IsCompletedSuccessfully);
+    }
+
+    [Fact]
+    public void A_query_by_tag_names_the_option_that_it_needs()
+    {
+        var error = Observe(Queries.EventsByTag("red", Offset.NoOffset())).ExpectMsg<Akka.Configuration.ConfigurationException>();
+        Assert.EndsWith("sequencer = on", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -69,13 +72,6 @@ public sealed class ReadJournalTests(SharedCluster cluster) : PluginTest(cluster
 
     private async Task<List<EventEnvelope>> CurrentAsync(long from, long to) =>
         await Queries.CurrentEventsByPersistenceId(Id, from, to).RunAsAsyncEnumerable(Sys.Materializer()).ToListAsync();
-
-    private TestProbe Observe<T>(Source<T, NotUsed> source)
-    {
-        var probe = CreateTestProbe();
-        source.RunWith(Sink.ActorRef<T>(probe, "end", error => error), Sys.Materializer());
-        return probe;
-    }
 
     private sealed class Demand<T>(int count) : Reactive.Streams.ISubscriber<T>
     {

@@ -1,7 +1,10 @@
+using System.Diagnostics.Metrics;
+using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Persistence;
+using Akka.Persistence.Query;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
@@ -78,6 +81,33 @@ public sealed class SetupTests(SharedCluster cluster) : PluginTest(cluster)
     }
 
     [Fact]
+    [Trait("Level", "Soak")]
+    public async Task The_sequencer_starts_with_the_host_and_reports_a_missing_feed_and_its_lag()
+    {
+        using var host = await StartAsync(Cluster.Client, akka => akka.WithDynamoPersistence(bucket: Bucket).WithDynamoSequencer());
+        await AwaitHealthAsync(HealthStatus.Degraded, "--feed 24h'$");
+        var queries = host.Services.GetRequiredService<ActorSystem>().ReadJournalFor<DynamoReadJournal>(DynamoReadJournal.Identifier);
+        Assert.Equal("no-feed", Observe(queries.AllEvents(Offset.NoOffset())).ExpectMsg<DynamoBadRequestException>().Code);
+        await Cluster.Nodes.SetFeedAsync(Bucket, TimeSpan.FromHours(1));
+        await AwaitHealthAsync(HealthStatus.Healthy, "^the sequencer lags by [0-9.,]+ s$");
+
+        List<double> lags = [];
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) => listener.EnableMeasurementEvents(instrument);
+        listener.SetMeasurementEventCallback<double>((instrument, value, tags, _) =>
+        {
+            if (instrument.Name == "dynamo.persistence.sequencer.lag" && Equals(tags[0].Value, Bucket)) lags.Add(value);
+        });
+        listener.Start();
+        listener.RecordObservableInstruments();
+        Assert.InRange(Assert.Single(lags), 0, 30);
+        await host.StopAsync();
+
+        Task AwaitHealthAsync(HealthStatus status, string pattern) => AwaitAssertAsync(async () => Assert.Contains(
+            await HealthAsync(host), entry => entry.Status == status && Regex.IsMatch(entry.Description ?? "", pattern)));
+    }
+
+    [Fact]
     public async Task A_last_write_wins_bucket_is_refused()
     {
         await using var admin = DynamoAdmin.Open();
@@ -95,6 +125,7 @@ public sealed class SetupTests(SharedCluster cluster) : PluginTest(cluster)
     [InlineData("bucket = ok", "has no client")]
     [InlineData("bucket = \"\"", "bucket is invalid")]
     [InlineData("value-bytes = lots", "value-bytes must be from 1KiB to 8MiB (got 'lots')")]
+    [InlineData("sequencer = maybe", "sequencer must be on or off (got 'maybe')")]
     [InlineData("purge-delay = -1s", "purge-delay must be from 100ms to 1d")]
     public async Task A_wrong_setting_fails_the_start(string setting, string message)
     {

@@ -51,7 +51,7 @@ public sealed class StoreTests
     [Fact]
     public void A_burst_is_admitted_in_order_and_a_failure_frees_its_place() => _records.Run(async () =>
     {
-        var (admission, started, running, peak) = (new Admission(), new List<int>(), 0, 0);
+        var (admission, started, running, peak) = (new OperationAdmission(), new List<int>(), 0, 0);
         Task[] burst = [.. Enumerable.Range(0, 2000).Select(i => admission.RunAsync(async () =>
         {
             started.Add(i);
@@ -62,14 +62,15 @@ public sealed class StoreTests
         }))];
         await Assert.ThrowsAsync<IOException>(() => Task.WhenAll(burst));
         Assert.Equal(Enumerable.Range(0, 2000), started);
-        Assert.Equal((Admission.Limit, 1000), (peak, burst.Count(task => task.IsCompletedSuccessfully)));
+        Assert.Equal((OperationAdmission.Limit, 1000), (peak, burst.Count(task => task.IsCompletedSuccessfully)));
     });
 
     [Fact]
     public void Packing_keeps_atomic_writes_whole_and_within_the_limits()
     {
         // A rejected write, a jump, a write that fills a value, and a long one.
-        Append[] writes = [Write(1, 2), Write(3, 3, count: 0), Write(4, 4), Write(6, 6), Write(7, 7, bytes: 4000), Write(8, 8), Write(9, 136)];
+        Append[] writes =
+            [Write(1, 2), Write(3, 3, count: 0), Write(4, 4), Write(6, 6), Write(7, 7, bytes: 4000), Write(8, 8), Write(9, 136)];
         var packed = Append.Pack(writes, valueBytes: 4096);
         Assert.Equal([(1, 4), (6, 6), (7, 7), (8, 8), (9, 136)], packed.Select(batch => ((int)batch.First, (int)batch.Last)));
         Assert.Equal([1L, 2, 4], EventList.Decode(packed[0].Events).Events.Select(stored => stored.SequenceNr));
@@ -77,7 +78,8 @@ public sealed class StoreTests
         static Append Write(int first, int last, int? count = null, int bytes = 0)
         {
             var numbers = Enumerable.Range(first, count ?? (last - first + 1));
-            return new(first, last, new EventList("w", [.. numbers.Select(n => new StoredEvent(n, 0, "", new(1, "", new byte[bytes]), []))]).Encode());
+            var events = numbers.Select(n => new StoredEvent(n, 0, "", new(1, "", new byte[bytes]), []));
+            return new(first, last, new EventList("w", [.. events]).Encode());
         }
     }
 

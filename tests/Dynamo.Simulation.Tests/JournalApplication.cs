@@ -10,9 +10,11 @@ internal static class JournalApplication
     {
         site.KeepSiblingsIn(JournalUsers.Bucket);
         // A changed N needs a majority of up to three nodes.
-        var users = new JournalUsers(site.Cluster, site.Workload, site.Scenario is { ChangesN: true, MinNodes: >= 3 })
+        var changesN = site.Scenario is { ChangesN: true, MinNodes: >= 3 };
+        var hasSequencer = !site.Scenario.IsSwarm || site.Cluster.Stream("sequencer").Next(2) == 0;
+        var users = new JournalUsers(site.Cluster, site.Workload, changesN, hasSequencer)
         {
-            IsCompacting = site.Scenario.IsSwarm && site.Cluster.Stream("compaction").Next(3) > 0,
+            IsCompacting = site.Cluster.Stream("compaction").Next(3) > (site.Scenario.IsSwarm ? 0 : 1),
         };
         return new(Feature.Journal, users.RunAsync, users.CheckAsync, () => users.Violations)
         {

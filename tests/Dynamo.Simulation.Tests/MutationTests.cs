@@ -57,6 +57,8 @@ public sealed class MutationTests(ITestOutputHelper output)
         { Rule.TrueReplays, "journals+JournalsUseOneReplica" },
         { Rule.TrueReplays, "journals+OldestEpochsWin" },
         { Rule.TrueReplays, "journals+ClaimsMissTails" },
+        { Rule.OneOrder, "journals+SequencersForgetProgress" },
+        { Rule.OneOrder, "journals+SequencersMissChanges" },
         { Rule.Available, "lasting+EveryCrashLosesTail" },
         { Rule.Available, "lasting+StaleNotAllowed" },
         { Rule.Progress, "full-disks+FullNodesBlockFills" },

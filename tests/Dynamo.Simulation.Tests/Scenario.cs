@@ -263,8 +263,10 @@ public sealed record Scenario
         // A changed N may be four.
         : RestartsNodes && random.Next(3, 6) is var nodes
             ? this with { Nodes = nodes, ChangesN = nodes > 3, IsVolatile = random.Next(4) > 0 }
-        : HasJournals ? this with
+        : HasJournals && (random.Next(2) == 0) is var backsUp ? this with
         {
+            BacksUp = backsUp,
+            Rebuilds = backsUp,
             Nodes = random.Next(4, 6),
             Reaps = random.Next(3) == 0,
             ChangesRing = random.Next(2) == 0,

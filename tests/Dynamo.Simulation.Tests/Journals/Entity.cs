@@ -1,3 +1,4 @@
+using System.Reflection;
 using Akka.Persistence;
 using Dynamo.Tests.Checker;
 
@@ -21,6 +22,10 @@ internal sealed class Entity(Incarnation life, Random random) : UntypedPersisten
     public override string PersistenceId => _history.Id;
 
     public override Recovery Recovery => life.LoadsSnapshot ? Recovery.Default : new(SnapshotSelectionCriteria.None);
+
+    // Akka draws the GUID unseeded. It is stored with each event, and backups order their work by hashes of the content.
+    protected override void PreStart() => typeof(Eventsourced)
+        .GetField("_writerGuid", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(this, random.GetHexString(32));
 
     protected override void OnRecover(object message)
     {
@@ -84,7 +89,9 @@ internal sealed class Entity(Incarnation life, Random random) : UntypedPersisten
                 SaveSnapshot(_events.SelectMany(name => Padded(name, SnapshotBytesPerEvent)).ToArray());
                 break;
             case 1:
-                PersistAll(Next(1, ValueBytes), Apply);
+                var tooLarge = Next(1, ValueBytes);
+                _history.Rejected(NameOf(tooLarge[0]));
+                PersistAll(tooLarge, Apply);
                 break;
             case < 5:
                 for (var i = random.Next(2, 5); i > 0; i--) PersistAllAsync(Next(random.Next(1, 3)), Apply);

@@ -12,7 +12,8 @@ namespace Dynamo.Simulation.Tests.Journals;
 
 /// <summary>
 /// Runs persistent actors on the real plugins, in three processes that crash, pause and lose links. The actors move
-/// while their writes are in flight, others recover only to read, and some ids have two writers at once.
+/// while their writes are in flight, others recover only to read, and some ids have two writers at once. The
+/// processes may also run the sequencer, and queries in its order.
 /// </summary>
 internal sealed class JournalUsers
 {
@@ -27,8 +28,9 @@ internal sealed class JournalUsers
     private readonly bool _changesN;
     private readonly SimProcess[] _apps;
     private readonly JournalHistory[] _histories;
+    private readonly Projections? _projections;
 
-    public JournalUsers(SimCluster cluster, Workload workload, bool changesN)
+    public JournalUsers(SimCluster cluster, Workload workload, bool changesN, bool hasSequencer = false)
     {
         _changesN = changesN;
         (_cluster, _workload, _random) = (cluster, workload, cluster.Stream("journals"));
@@ -39,13 +41,15 @@ internal sealed class JournalUsers
             HasLostNode = () => workload.History.RemovedStores.SelectMany(store => store.Keys)
                 .Any(key => key.Bucket == Bucket && key.Key.EndsWith(Encoding.UTF8.GetBytes(id))),
         })];
-        foreach (var app in _apps) Start(app, cluster);
+        if (hasSequencer) _projections = new(cluster, workload, _histories, _purges);
+        foreach (var app in _apps) Start(app, cluster, hasSequencer);
     }
 
     /// <inheritdoc cref="Incarnation.IsCompacting"/>
     public bool IsCompacting { get; init; }
 
-    public IEnumerable<Violation> Violations => _histories.SelectMany(history => history.Violations);
+    public IEnumerable<Violation> Violations =>
+        _histories.SelectMany(history => history.Violations).Concat(_projections?.Violations ?? []);
 
     public Task RunAsync() => Task.WhenAll(
     [
@@ -53,6 +57,7 @@ internal sealed class JournalUsers
         .. _histories.Take(SharedIds).Select(history => RepeatAsync(() => LiveAsync(history))),
         RepeatAsync(() => LiveAsync(_histories[_random.Next(Ids)], life => life.HasRecovered, writes: false)),
         RepeatAsync(StrikeAsync),
+        _projections is null ? Task.CompletedTask : ProjectAsync(_projections),
         _changesN ? RepeatAsync(ChangeNAsync) : Task.CompletedTask,
     ]);
 
@@ -65,13 +70,14 @@ internal sealed class JournalUsers
             history.Require(life.HasPersisted, () => $"or a write fails after all faults: {life.Failure?.Message}");
             await LiveAsync(history, life => life.HasRecovered, writes: false);
         }
+        if (_projections is not null) await _projections.CheckAsync(_apps[0]);
     }
 
     /// <summary>Recovers each actor in another cluster: a linked one that has converged, or a restored one.</summary>
     public async Task CheckCopyAsync(SimCluster copy, bool isRestored)
     {
         var app = copy.AddProcess("app");
-        Start(app, copy);
+        Start(app, copy, hasSequencer: isRestored && _projections is not null);
         foreach (var history in _histories)
         {
             var life = new Incarnation(history, LoadsSnapshot: true) { IsRestored = isRestored, HasQuickPurges = _purges };
@@ -79,6 +85,14 @@ internal sealed class JournalUsers
             while (life is { HasRecovered: false, HasStopped: false }) await PauseAsync(0.1);
             history.Require(life.HasRecovered || life.IsOvertaken, () => $"fails in {app.Site}: {life.Failure?.Message}");
         }
+        if (isRestored && _projections is not null) await _projections.CheckRestoredAsync(app, copy);
+        app.Kill();
+    }
+
+    private async Task ProjectAsync(Projections projections)
+    {
+        await projections.TurnFeedOnAsync(_cluster.World.Network.Process(_cluster.NameOf("admin")), _cluster);
+        await Task.WhenAll(_apps.Select(app => RepeatAsync(() => projections.QueryAsync(app))));
     }
 
     private async Task ChangeNAsync()
@@ -140,15 +154,16 @@ internal sealed class JournalUsers
         var node = _cluster.Nodes[_random.Next(_cluster.Nodes.Count)].Id.Name;
         if (_random.Next(2) == 0) app.Pause();
         else network.Cut(app.Name, node);
-        await PauseAsync(3);
+        // A standby takes over after four seconds.
+        await PauseAsync(_random.Next(2) == 0 ? 3 : 8);
         network.Heal(app.Name, node);
         app.Resume();
         if (_random.Next(2) == 0) return;
         app.Kill();
-        Start(app, _cluster);
+        Start(app, _cluster, _projections is not null);
     }
 
-    private void Start(SimProcess app, SimCluster cluster)
+    private void Start(SimProcess app, SimCluster cluster, bool hasSequencer)
     {
         var config = ConfigurationFactory.ParseString($$"""
             {{cluster.Links}}
@@ -157,6 +172,11 @@ internal sealed class JournalUsers
               journal.plugin = "{{DynamoPersistence.JournalId}}"
               snapshot-store.plugin = "{{DynamoPersistence.SnapshotStoreId}}"
               journal.dynamo { value-bytes = {{Entity.ValueBytes}}B, purge-delay = {{(_purges ? "1s" : "10m")}} }
+              journal.dynamo {
+                sequencer = {{(hasSequencer ? "on" : "off")}}
+                event-adapters.tagger = "{{typeof(Tagger).AssemblyQualifiedName}}"
+                event-adapter-bindings { "System.Byte[]" = tagger }
+              }
             }
             """);
         var system = app.Start(
@@ -169,6 +189,7 @@ internal sealed class JournalUsers
             ResendsPuts = _random.Next(2) == 0,
         };
         DynamoPersistence.UseClient(system, DynamoClient.In(system, options, _cluster.Stream(system.Name)));
+        Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(DynamoPersistence.JournalId);
     }
 
     private Task PauseAsync(double maxSeconds) =>

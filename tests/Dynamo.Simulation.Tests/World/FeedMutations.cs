@@ -86,7 +86,7 @@ internal sealed class FeedMutations(SimWorld world, string name, Func<SimNode?> 
         _ => polled,
     };
 
-    private static FeedPolled Without(FeedPolled polled, Func<StorageKey, bool> isHidden)
+    public static FeedPolled Without(FeedPolled polled, Func<StorageKey, bool> isHidden)
     {
         var rows = polled.Report.Page.Rows.RemoveAll(row => isHidden(row.Key));
         return polled with { Report = polled.Report with { Page = polled.Report.Page with { Rows = rows } } };

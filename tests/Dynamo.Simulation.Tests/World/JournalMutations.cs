@@ -19,6 +19,10 @@ internal static class JournalMutations
             Replies = [.. replies.Replies.Select(reply => reply is QueryReply { Items: [var head, ..] } page
                 && head.SortKey.Span.SequenceEqual("head"u8) ? page with { Items = [head], ScannedTo = default } : reply)],
         },
+        (WireMutation.SequencersForgetProgress, ClientBatch batch) => new ClientBatch([.. batch.Requests.Select(request =>
+            request is PutRequest put && put.Key.Key.StartsWith("progress "u8) ? put with { IsDelete = true, Terms = null } : request)]),
+        (WireMutation.SequencersMissChanges, FeedPolled polled) =>
+            FeedMutations.Without(polled, key => key.Key.EndsWith("entity 3"u8)),
         _ => message,
     };
 

@@ -242,6 +242,12 @@ public enum WireMutation
     /// <summary>A new writer of a journal does not see the last batch of the writer that it replaces.</summary>
     ClaimsMissTails,
 
+    /// <summary>A journal's sequencer does not find the progress that its predecessors have stored.</summary>
+    SequencersForgetProgress,
+
+    /// <summary>The feed never shows a journal's sequencer the changes of one persistence id.</summary>
+    SequencersMissChanges,
+
     /// <summary>A bulk call starts a write before the previous one of its key has ended.</summary>
     BulkWritesRace,
 

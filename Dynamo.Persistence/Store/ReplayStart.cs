@@ -4,7 +4,7 @@ namespace Dynamo.Persistence.Store;
 
 /// <summary>Where a replay starts.</summary>
 /// <param name="From">The first sequence number wanted.</param>
-internal sealed record Reading(long From)
+internal sealed record ReplayStart(long From)
 {
     /// <summary>The reader knows that the batch with that number starts here or later, which saves the look back.</summary>
     public long MinStart { get; init; } = 1;
@@ -20,7 +20,7 @@ internal sealed record Reading(long From)
         Math.Max(MinStart, head.EarliestStartOf(Math.Max(From, 1 + (IncludesHidden ? head.PurgedTo : head.Floor))));
 
     /// <summary>Continues after the end of a batch, unless that is behind.</summary>
-    public Reading After(long last) => last < From ? this : this with { From = last + 1, MinStart = last + 1 };
+    public ReplayStart After(long last) => last < From ? this : this with { From = last + 1, MinStart = last + 1 };
 }
 
 /// <summary>The end of a log, up to which all events are final.</summary>

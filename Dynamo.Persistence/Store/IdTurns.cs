@@ -1,7 +1,7 @@
 namespace Dynamo.Persistence.Store;
 
 /// <summary>Runs the operations of each persistence id one after the other. Thread-safe.</summary>
-internal sealed class Turns
+internal sealed class IdTurns
 {
     // Completes when the id's last operation has ended.
     private readonly Dictionary<string, Task> _last = [];

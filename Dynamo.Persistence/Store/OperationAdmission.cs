@@ -7,14 +7,14 @@ namespace Dynamo.Persistence.Store;
 /// Starts operations in their order of arrival, a bounded number at a time. The client would refuse the requests of a
 /// burst, and each refusal stops an actor. An operation must not wait for another one. Thread-safe.
 /// </summary>
-internal sealed class Admission
+internal sealed class OperationAdmission
 {
     public const int Limit = 256;
 
     private readonly Channel<Func<Task>> _waiting =
         Channel.CreateUnbounded<Func<Task>>(new() { SingleReader = true, AllowSynchronousContinuations = true });
 
-    public Admission() =>
+    public OperationAdmission() =>
         _ = Concurrently.ForEachAsync(_waiting.Reader.ReadAllAsync(), Limit, start => start(), CancellationToken.None);
 
     public Task RunAsync(Func<Task> operation)
