@@ -178,6 +178,9 @@ public sealed record RequestSettings(
     /// <summary>Takes the place of the first site; null: none does.</summary>
     internal Proxy.CompletionQueue? InSite { get; init; }
 
+    /// <summary>On whose behalf the request is made. Parties get fair shares of the client.</summary>
+    internal object? Party { get; init; }
+
     /// <summary>Called if the client has resent the write, and the node that had it first may still carry it out.</summary>
     internal Action? OnResent { get; init; }
 

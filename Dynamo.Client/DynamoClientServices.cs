@@ -58,6 +58,13 @@ public static class DynamoClientServices
     public static IHealthChecksBuilder AddDynamo(this IHealthChecksBuilder checks, string name = "dynamo", HealthStatus? failureStatus = null, TimeSpan? timeout = null) =>
         checks.Add(new HealthCheckRegistration(name, provider => new DynamoHealthCheck(provider.GetRequiredService<DynamoClient>()), failureStatus, null, timeout));
 
+    /// <summary>As <see cref="AddDynamo"/>, with a bucket's quorum and grant. The name is "dynamo-bucket-" and the bucket.</summary>
+    public static IHealthChecksBuilder AddDynamoBucket(
+        this IHealthChecksBuilder checks, string bucket, HealthStatus? failureStatus = null, TimeSpan? timeout = null) =>
+        checks.Add(new HealthCheckRegistration(
+            $"dynamo-bucket-{bucket}", provider => new DynamoHealthCheck(provider.GetRequiredService<DynamoClient>(), bucket),
+            failureStatus, null, timeout));
+
     /// <summary>As <see cref="AddDynamo"/>, for a keyed client. The default name is "dynamo-" and the key.</summary>
     public static IHealthChecksBuilder AddKeyedDynamo(
         this IHealthChecksBuilder checks, object key, string? name = null, HealthStatus? failureStatus = null,

@@ -1,6 +1,7 @@
 using Akka.Configuration;
 using Dynamo.Hosting;
 using Dynamo.Http;
+using Dynamo.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -17,7 +18,10 @@ internal static class NodeProcess
     public static async Task<int> CheckAsync(FileInfo file, bool printsSettings, bool reusesName)
     {
         if (await LoadAsync(file, reusesName) is not { } config) return ExitCodes.BadConfiguration;
-        foreach (var warning in config.Warnings) await Console.Error.WriteLineAsync($"dynamo-host: warning: {warning}");
+        // Only a warning, because a configuration may be checked on another machine.
+        var missed = StorageEngines.WhyStoreIsMissed(config.Settings.Storage);
+        foreach (var warning in config.Warnings.Append(missed).OfType<string>())
+            await Console.Error.WriteLineAsync($"dynamo-host: warning: {warning}");
         var summary = $"node {config.Settings.Node.Id} of cluster {config.Settings.Cluster.Name} at {config.Contact}";
         foreach (var line in printsSettings ? config.Describe() : [summary]) await Console.Out.WriteLineAsync(line);
         return ExitCodes.Stopped;

@@ -30,6 +30,11 @@ public static class StorageEngines
     /// <summary>Whether a data directory holds a store, of any format or engine.</summary>
     public static bool HasStore(string dataDir) => File.Exists(Path.Combine(dataDir, FormatMarker.FileName));
 
+    /// <returns>Null: dynamo.storage.require-store would let the node start.</returns>
+    internal static string? WhyStoreIsMissed(StorageSettings settings) =>
+        !settings.RequiresStore || settings.Engine == "memory" || HasStore(settings.Sqlite.DataDir) ? null
+        : new DataFolder(settings.Sqlite.DataDir, MemoryBudget.Auto).WhyNotStartEmpty();
+
     internal static ReplicaStore OpenDurable(
         StorageSettings settings, StoreOptions options, Func<GroupCommit, ICommitDriver>? driver = null)
     {

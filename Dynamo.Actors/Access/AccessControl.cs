@@ -25,6 +25,9 @@ internal sealed class AccessControl
 
     public bool ServesHttpWithoutTokens { get; set; }
 
+    /// <summary>Whether each token has the role admin, by credential; null: the node asks for no tokens.</summary>
+    public Func<ILookup<string, bool>>? Tokens { get; set; }
+
     /// <summary>Endpoints add the callers, and coordinators the keys.</summary>
     public TopSketch Top { get; } = new();
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Dynamo.Core.Access;
 using Dynamo.Core.Membership;
 using Dynamo.Remoting;
 
@@ -24,6 +25,11 @@ internal static class AccessWarnings
                 + "so grant and revoke there too";
         }
     }
+
+    /// <summary>Also the credentials that this node does not know. Status omits those, since nodes may have different tokens.</summary>
+    public static IEnumerable<string> ForCommands(ActorSystem system, ClusterState state, string site) =>
+        GrantSlips.AtNode(state.Entries, AccessControl.Of(system).Tokens?.Invoke(), MessageGates.Of(system).Trust?.Issuers)
+            .Concat(Of(system, state, site));
 
     /// <returns>Null: the transport knows the certificate and role of each client.</returns>
     public static string? WhyUnenforced(Config config) =>

@@ -111,20 +111,20 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
     private void Settle(Outcome.Found found)
     {
         var reply = ReplyOf(found, Context.Clock.NowMs);
-        Context.Admission.Delegated.Add(Call);
+        Context.Admission.BeginDelegation(Call);
         new WriteBack(Context, Key, Coordination.Merged, Coordination.HoldersOfMerged()).Start(isSettled =>
         {
-            Context.Admission.Delegated.Remove(Call);
+            Context.Admission.EndDelegation(Call);
             Reply(found, reply with { IsSettled = isSettled });
         });
     }
 
     private void ReadStale(Outcome.NotMet notMet)
     {
-        Context.Admission.Delegated.Add(Call);
+        Context.Admission.BeginDelegation(Call);
         Context.Asks.Await(Call, StaleGet.ReadAsync(Context, Key, Coordination.Replicas, Coordination.Merged), (found, _) =>
         {
-            Context.Admission.Delegated.Remove(Call);
+            Context.Admission.EndDelegation(Call);
             if (found is null) Reply(notMet);
             else Reply(found, ReplyOf(found, Context.Clock.NowMs) with { MayBeStale = true });
         });

@@ -1,3 +1,5 @@
+using System.IO.Hashing;
+using System.Text;
 using Akka.Actor;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
@@ -12,7 +14,13 @@ using Dynamo.Remoting;
 namespace Dynamo.Actors.Coordinator;
 
 /// <summary>A request and its sender. Times are on the monotonic clock.</summary>
-internal sealed record ClientCall(ClientRequest Request, IActorRef Client, TimeSpan ArrivedAt, TimeSpan Deadline);
+internal sealed record ClientCall(ClientRequest Request, IActorRef Client, TimeSpan ArrivedAt, TimeSpan Deadline)
+{
+    /// <summary>A hash of the bucket's name. Buckets share a coordinator's limit.</summary>
+    public ulong Party { get; } = XxHash3.HashToUInt64(
+        Request is ListRequest { Bucket: not StorageKey.DefaultBucket } list
+            ? Encoding.UTF8.GetBytes(list.Bucket) : Request.Key.BucketName);
+}
 
 /// <summary>Rejects invalid and excess requests, drops duplicate writes, and throttles large puts.</summary>
 internal sealed class RequestAdmission
@@ -28,6 +36,8 @@ internal sealed class RequestAdmission
     private static readonly TimeSpan MinTimeToRetry = TimeSpan.FromMilliseconds(300);
     private readonly RequestContext _context;
     private readonly LargePuts _largePuts;
+    private readonly FairShares<ulong> _shares = new();
+    private readonly HashSet<ClientCall> _delegated = new(ReferenceEqualityComparer.Instance);
     private readonly int _maxInFlight;
     private readonly Func<ClientRequest, RequestFailed?>[] _checks;
 
@@ -62,7 +72,7 @@ internal sealed class RequestAdmission
     public HeavyKeys HeavyKeys { get; } = new();
 
     /// <summary>Listings and relayed puts. Their latency does not adapt the concurrency limit.</summary>
-    public HashSet<ClientCall> Delegated { get; } = new(ReferenceEqualityComparer.Instance);
+    public IReadOnlyCollection<ClientCall> Delegated => _delegated;
 
     /// <summary>Reads that start again at the next sweep.</summary>
     public Queue<ClientCall> Deferred { get; } = [];
@@ -70,7 +80,7 @@ internal sealed class RequestAdmission
     /// <summary>When this coordinator first had a ring; null if its node started with a complete store.</summary>
     public TimeSpan? ServesSince { get; set; }
 
-    public int InFlight => Capacity.InFlight + Waiting.Count + Deferred.Count + Delegated.Count;
+    public int InFlight => Capacity.InFlight + Waiting.Count + Deferred.Count + _delegated.Count;
 
     /// <returns>The call, if it may start now.</returns>
     public ClientCall? Admit(ClientRequest request, IActorRef client)
@@ -82,10 +92,10 @@ internal sealed class RequestAdmission
         var call = new ClientCall(request, client, now, deadline);
         if (request is PutRequest put) _context.Memory.Count(call, put);
         if (RefusalOf(request) is { } refusal) Reject(call, refusal);
-        else if (InFlight >= Capacity.Limit) Reject(call, FailureKind.Overloaded, DescribeOverload());
+        else if (!_shares.Admits(call.Party, InFlight, Capacity.Limit)) Reject(call, FailureKind.Overloaded, DescribeOverload());
         else if (request is GetRequest or QueryRequest && _context.Memory.MustWait(call)) WaitForMemory(call);
         // A relayed put has already waited at the first node.
-        else if (request is PutRequest { IsLarge: true, IsForwarded: false }) Waiting.Enqueue(call);
+        else if (request is PutRequest { IsLarge: true, IsForwarded: false }) QueueLarge(call);
         else return call;
         return null;
     }
@@ -141,6 +151,7 @@ internal sealed class RequestAdmission
     {
         var now = _context.Now;
         Capacity.Began(now);
+        _shares.Began(call.Party);
         if (call.Request is PutRequest { IsLarge: true } put) _largePuts.Began(call.Client, put.Value.Length, now);
     }
 
@@ -148,9 +159,20 @@ internal sealed class RequestAdmission
     public void Release(ClientCall call, TimeSpan acquiredAt, Outcome? outcome)
     {
         Capacity.Ended(acquiredAt, isAnswered: outcome is { IsRefusal: false });
+        _shares.Ended(call.Party);
         if (call.Request is PutRequest { IsLarge: true }) _largePuts.Ended(_context.Now);
         else if (outcome is not Outcome.Found { Merged.ValueBytes: >= LargePuts.LeastBytes })
             _largePuts.AnsweredSmall(call.Client, _context.Now);
+    }
+
+    public void BeginDelegation(ClientCall call)
+    {
+        if (_delegated.Add(call)) _shares.Began(call.Party);
+    }
+
+    public void EndDelegation(ClientCall call)
+    {
+        if (_delegated.Remove(call)) _shares.Ended(call.Party);
     }
 
     private void WaitForMemory(ClientCall get)
@@ -158,9 +180,20 @@ internal sealed class RequestAdmission
         if (!_context.Memory.TryEnqueue(get)) Reject(get, FailureKind.Overloaded, NoMemory);
     }
 
-    private ClientCall? TakeLarge() => Waiting.TryPeek(out var call) && _largePuts.MayBegin(
-        ((PutRequest)call.Request).Value.Length, LargePuts.LimitOf(call.ArrivedAt, call.Deadline), _context.Now)
-        ? Waiting.Dequeue() : null;
+    private void QueueLarge(ClientCall put)
+    {
+        Waiting.Enqueue(put);
+        _shares.Began(put.Party);
+    }
+
+    private ClientCall? TakeLarge()
+    {
+        if (!Waiting.TryPeek(out var call)) return null;
+        var bytes = ((PutRequest)call.Request).Value.Length;
+        if (!_largePuts.MayBegin(bytes, LargePuts.LimitOf(call.ArrivedAt, call.Deadline), _context.Now)) return null;
+        _shares.Ended(call.Party);
+        return Waiting.Dequeue();
+    }
 
     private RequestFailed? RefusalOf(ClientRequest request)
     {

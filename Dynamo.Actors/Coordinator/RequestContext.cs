@@ -110,10 +110,10 @@ internal sealed class RequestContext : IDisposable
     /// <param name="mayDefer">A failure may be retried: see <see cref="RequestAdmission.TryDefer"/>.</param>
     public void Delegate<T>(ClientCall call, Task<T> work, Func<T?, ClientReply> replyOf, bool mayDefer)
     {
-        Admission.Delegated.Add(call);
+        Admission.BeginDelegation(call);
         Asks.Await(call, work, (result, failure) =>
         {
-            Admission.Delegated.Remove(call);
+            Admission.EndDelegation(call);
             if (mayDefer && result is RequestFailed && Admission.TryDefer(call)) return;
             if (failure is null) Replies.Add(call, replyOf(result));
             else Replies.AddFailure(call, failure);

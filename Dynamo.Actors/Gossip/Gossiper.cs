@@ -414,7 +414,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
     private void OnEnforcementQuery(EnforcementQuery query)
     {
         var response = new Enforcement(
-            _access.Policy.Hash, [.. AccessWarnings.Of(Context.System, _view.State, _settings.Cluster.Name)]);
+            _access.Policy.Hash, [.. AccessWarnings.ForCommands(Context.System, _view.State, _settings.Cluster.Name)]);
         if (!query.Saves) Sender.Tell(response);
         else _saver.SaveEntriesAsync(_view).PipeTo(Sender, Self, () => response, _ => response with { Hash = 0 });
     }

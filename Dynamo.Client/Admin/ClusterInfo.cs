@@ -160,6 +160,11 @@ public sealed class ClusterInfo
     /// <summary>True for a founder that has partitions in the ring but has never joined.</summary>
     public bool IsUnmet(NodeId node) => Directory.State.IsUnmetOwner(node);
 
+    /// <summary>Only a node of the ring takes a commit.</summary>
+    internal NodeAddress CommitContact(NodeAddress found) =>
+        Present.FirstOrDefault(m => m.Address == found) is not { Status: MemberState.Joining } ? found
+        : Present.FirstOrDefault(m => m.Status == MemberState.Up && !Unreachable.Contains(m.Id))?.Address ?? found;
+
     /// <summary>Whether the bucket allows stale reads: see <see cref="RequestSettings.AllowStale"/>.</summary>
     public bool AllowsStale(string bucket) => Directory.State.AllowsStale(bucket);
 

@@ -52,6 +52,26 @@ public sealed partial class DynamoAdmin
         NodeAddress contact, string bucket, Func<BucketOptions, BucketOptions> change, TimeSpan timeout,
         CancellationToken cancellation = default) => PatchBucketAsync(contact, new(bucket), timeout, change, cancellation);
 
+    /// <summary>Sets whether a bucket refuses a drop, a restore into it, and a shorter TTL.</summary>
+    /// <returns>The members that did not confirm the change. They learn it by gossip.</returns>
+    /// <exception cref="DynamoBadRequestException">The name is invalid, or the feature level is below 0.9.0.</exception>
+    /// <exception cref="DynamoUnavailableException">The contact did not answer in time.</exception>
+    public async Task<IReadOnlyList<NodeId>> SetProtectedAsync(
+        NodeAddress contact, string bucket, bool isProtected, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var patch = new BucketPatch(bucket).With(BucketOption.Protected, isProtected ? 1 : 0);
+        return (await PatchBucketAsync(contact, patch, timeout, cancellation: cancellation).ConfigureAwait(false)).Unreached;
+    }
+
+    /// <summary>Whether the contact knows the bucket as protected: see <see cref="SetProtectedAsync"/>.</summary>
+    /// <exception cref="DynamoUnavailableException">The contact did not answer in time.</exception>
+    public async Task<bool> IsProtectedAsync(
+        NodeAddress contact, string bucket, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var cluster = await _nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        return BucketOption.Protected.Get(cluster.State, bucket) > 0;
+    }
+
     /// <summary>Applies all parts of a patch or none, and waits until every reachable node uses them.</summary>
     internal Task<ChangedBucket> PatchBucketAsync(
         NodeAddress contact, BucketPatch patch, TimeSpan timeout, Func<BucketOptions, BucketOptions>? change = null,

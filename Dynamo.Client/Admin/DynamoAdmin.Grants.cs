@@ -22,7 +22,7 @@ public sealed class GrantReport
     /// <summary>The members that did not confirm these grants. They learn them by gossip.</summary>
     public IReadOnlyList<NodeId> Unreached { get; }
 
-    /// <summary>The ways around the grants, such as an endpoint without authentication.</summary>
+    /// <summary>The ways around the grants, such as an endpoint without authentication or a misspelt credential.</summary>
     public IReadOnlyList<string> Warnings { get; }
 }
 

@@ -61,6 +61,17 @@ public sealed partial class DynamoAdmin
         }
     }
 
+    /// <summary>The guard of a forced removal.</summary>
+    /// <returns>Null: neither the contact nor this program reaches the node.</returns>
+    internal async Task<string?> WhyNotForceRemoveAsync(
+        ClusterInfo cluster, MemberInfo node, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var isAlive = !cluster.Unreachable.Contains(node.Id)
+            || await this.StatusOfAsync(node, timeout, cancellation).ConfigureAwait(false) is not null;
+        return !isAlive ? null : node.Status == MemberState.Joining ? $"node {node.Id} is alive and waits to join"
+            : $"node {node.Id} is alive: 'dynamo admin leave {node.Id}' loses no data";
+    }
+
     private async Task<ClusterDirectory> DemandLevelAsync(
         NodeAddress node, string feature, TimeSpan timeout, CancellationToken cancellation)
     {

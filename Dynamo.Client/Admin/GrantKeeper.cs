@@ -16,7 +16,7 @@ internal sealed class GrantKeeper(NodeQuestions nodes, NodeAddress contact, Time
         ? null : "the grants cannot be read, because the cluster's state is too large for one message";
 
     public async Task<GrantReport> ReadAsync() =>
-        await ReportAsync(await SpreadAsync().ConfigureAwait(false), saves: false).ConfigureAwait(false);
+        await ReportAsync(await SpreadAsync().ConfigureAwait(false), change: null).ConfigureAwait(false);
 
     /// <param name="choose">Gets the newest grants that a reachable node has.</param>
     public Task<GrantReport> ChangeAsync(Func<IEnumerable<Grant>, GrantChange> choose) => CommandSteps.RunAsync(async steps =>
@@ -31,7 +31,7 @@ internal sealed class GrantKeeper(NodeQuestions nodes, NodeAddress contact, Time
         await SendAsync(change).ConfigureAwait(false);
         steps.Done($"{change} at {here.Node}");
         here = await SpreadAsync().ConfigureAwait(false);
-        return change.HoldsIn(EntriesOf(here)) ? await ReportAsync(here, saves: true).ConfigureAwait(false)
+        return change.HoldsIn(EntriesOf(here)) ? await ReportAsync(here, change).ConfigureAwait(false)
             : throw new DynamoUnavailableException(
                 "a concurrent command or a crash has undone the change: see 'dynamo admin grants'");
     });
@@ -64,9 +64,9 @@ internal sealed class GrantKeeper(NodeQuestions nodes, NodeAddress contact, Time
         }
     }
 
-    private async Task<GrantReport> ReportAsync(ClusterDirectory here, bool saves)
+    private async Task<GrantReport> ReportAsync(ClusterDirectory here, GrantChange? change)
     {
-        var entries = EntriesOf(here);
+        var (entries, saves) = (EntriesOf(here), change is not null);
         if (GrantEntries.HashOf(entries) is not (not 0 and var hash)) return new(entries, _spread.Unreached, []);
         var responses = await NodeQuestions.AskReachableAsync(
             here, member => !_spread.Unreached.Contains(member.Id),
@@ -78,6 +78,7 @@ internal sealed class GrantKeeper(NodeQuestions nodes, NodeAddress contact, Time
                        select $"{NodeNames.Some([.. same])}: {same.Key}";
         var unconfirmed = responses.Keys.Where(node => responses[node]?.Hash != hash)
             .Union(BucketPatcher.StillWriting(here.State));
-        return new(entries, [.. _spread.Unreached.Union(unconfirmed).Order()], [.. warnings]);
+        var slips = GrantSlips.OfChange(change is { IsRestore: false } ? change.Grants : [], entries);
+        return new(entries, [.. _spread.Unreached.Union(unconfirmed).Order()], [.. slips, .. warnings]);
     }
 }

@@ -22,6 +22,13 @@ public sealed record PlannedShare(NodeId Node, RingChange Change, int Before, in
 /// <param name="Afterwards">The owners after the plan.</param>
 public sealed record PlannedOwners(int Partition, IReadOnlyList<NodeId> Owners, IReadOnlyList<NodeId> Afterwards);
 
+internal enum CommitGuard
+{
+    PlanChanged,
+    RemovesLiveNode,
+    Shortfall,
+}
+
 /// <summary>A plan and its estimated cost. Estimates assume that keys are spread evenly over partitions.</summary>
 public sealed class PlanReport
 {
@@ -123,9 +130,29 @@ public sealed class PlanReport
     public IReadOnlyList<NodeId> Silent { get; }
 
     /// <summary>Describes the quorums that can be met now, but not after the plan; null: there are none.</summary>
-    internal string? Shortfall { get; }
+    public string? Shortfall { get; }
 
     internal RingPlan Plan { get; }
+
+    /// <summary>Applies the guards of `dynamo admin commit`, which <see cref="DynamoAdmin.CommitAsync"/> does not apply.</summary>
+    /// <param name="reviewedId">The <see cref="Id"/> that an operator has reviewed. The removal of a live node needs it.</param>
+    /// <param name="acceptsShortfall">The operator accepts the <see cref="Shortfall"/>.</param>
+    /// <returns>Null: the plan may be committed.</returns>
+    public string? WhyNotCommit(string? reviewedId = null, bool acceptsShortfall = false) =>
+        ObjectionTo(reviewedId, acceptsShortfall)?.Reason;
+
+    /// <inheritdoc cref="WhyNotCommit" path="/param"/>
+    internal (CommitGuard Guard, string Reason)? ObjectionTo(string? reviewedId, bool acceptsShortfall)
+    {
+        if (reviewedId is not null && !reviewedId.Equals(Id, StringComparison.OrdinalIgnoreCase))
+            return (CommitGuard.PlanChanged, $"the plan is now {Id}, not {reviewedId}");
+        if (reviewedId is null && RemovedAlive is { Count: > 0 } alive)
+        {
+            var verb = alive.Count == 1 ? "is" : "are";
+            return (CommitGuard.RemovesLiveNode, $"the plan removes {string.Join(", ", alive)}, which {verb} alive");
+        }
+        return Shortfall is { } harm && !acceptsShortfall ? (CommitGuard.Shortfall, harm) : null;
+    }
 
     internal PlanFate FateIn(ClusterState now) => PlanFates.Of(Plan, _planned, now);
 

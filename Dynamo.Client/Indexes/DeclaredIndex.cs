@@ -1,5 +1,6 @@
 using System.Text.Unicode;
 using Dynamo.Client.Typed;
+using Dynamo.Core.Errors;
 using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Indexes;
@@ -75,8 +76,11 @@ public sealed class DeclaredIndex
         var state = (await _client.DirectoryAsync(site, stop).ConfigureAwait(false)).State;
         if (OpenGeneration.Of(_client, site, state, _bucket, _name) is { } known && !isFresh) return known;
         state = await _client.LatestStateAsync(site, first: null, stop).ConfigureAwait(false);
-        return OpenGeneration.Of(_client, site, state, _bucket, _name)
-            ?? throw DynamoBadRequestException.Of(IndexGeneration.Of(state, _bucket, _name).Missing());
+        if (OpenGeneration.Of(_client, site, state, _bucket, _name) is { } latest) return latest;
+        // The directory hides the buckets that the credential may not read.
+        var probe = await _client.TryGetAsync(new(_name, _bucket), new(R: 1), stop).ConfigureAwait(false);
+        throw probe.Error is { Code: FailureCodes.Forbidden } refusal
+            ? refusal : DynamoBadRequestException.Of(IndexGeneration.Of(state, _bucket, _name).Missing());
     }
 }
 

@@ -39,6 +39,9 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
 
     public TimeSpan Deadline => Made + Timeout;
 
+    /// <summary>Set when the proxy takes the call.</summary>
+    public CallLane Lane { get; set; } = null!;
+
     /// <summary>When it was first sent to a node.</summary>
     public TimeSpan Began { get; set; }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.InteropServices;
 using Dynamo.Core.Requests;
 
 namespace Dynamo.Client.Proxy;
@@ -9,27 +10,39 @@ namespace Dynamo.Client.Proxy;
 /// </summary>
 /// <param name="maxInFlight">See <see cref="DynamoClientOptions.MaxInFlight"/>.</param>
 /// <param name="target">The time that half of the requests should not exceed.</param>
-internal sealed class CallQueue(int maxInFlight, TimeSpan target)
+/// <param name="random">For load shedding.</param>
+internal sealed class CallQueue(int maxInFlight, TimeSpan target, Random random)
 {
     // Of hundreds of clients each may have only a few, and all may begin at once. Where answers are fast, the limit rises within milliseconds.
     private const int Usual = 8;
+    private static readonly TimeSpan LaneLife = TimeSpan.FromSeconds(10);
     private readonly Capacity _capacity = new(least: 1, Math.Min(Usual, maxInFlight), maxInFlight, target);
-    private readonly Queue<Call> _waiting = [];
+    private readonly FairShares<CallLane> _shares = new();
+    private readonly CallLane _own = new(random);
+    private readonly Dictionary<object, CallLane> _lanes = [];
 
-    // These go first, or an overloaded client would serve only the reads of read-modify-writes. Each follows a get from
-    // the other queue, so they cannot starve it.
-    private readonly Queue<Call> _followUps = [];
+    // The lanes with waiting calls, which take turns.
+    private readonly Queue<CallLane> _turns = [];
 
-    // Refused calls rest until the next tick, by when the limit has fallen, and then go first too.
+    // Refused calls rest until the next tick, by when the limit has fallen, and then go first in their lanes.
     private readonly Queue<Call> _refused = [];
     private TimeSpan? _openedAt;
+    private int _waiting;
 
     public int InFlight => _capacity.InFlight;
 
     /// <summary>Requests in flight once all that may begin now have begun.</summary>
-    public int SoonInFlight => Math.Min(InFlight + _waiting.Count + _followUps.Count, _capacity.Limit);
+    public int SoonInFlight => Math.Min(InFlight + _waiting, _capacity.Limit);
 
-    public void Add(Call call) => (call.IsFollowUp ? _followUps : _waiting).Enqueue(call);
+    public CallLane LaneOf(Call call, TimeSpan now)
+    {
+        if (call.Request.Quorum is not RequestSettings { Party: { } party }) return _own;
+        var lane = CollectionsMarshal.GetValueRefOrAddDefault(_lanes, party, out _) ??= new(random);
+        lane.UsedAt = now;
+        return lane;
+    }
+
+    public void Add(Call call) => Add(call, call.IsFollowUp);
 
     /// <summary>The nodes are known, and calls may go to them.</summary>
     public void Open(TimeSpan now) => _openedAt ??= now;
@@ -37,22 +50,26 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target)
     /// <summary>Takes the next call whose turn it is, or one that has waited too long (<paramref name="isLate"/>) to be sent.</summary>
     public bool TryTake(TimeSpan now, [NotNullWhen(true)] out Call? call, out bool isLate)
     {
-        isLate = false;
-        var next = _followUps.Count > 0 ? _followUps : _waiting;
-        if (_openedAt is not { } openedAt || !next.TryPeek(out call))
+        for (var left = _turns.Count; left > 0 && _openedAt is { } openedAt; left--)
         {
-            call = null;
-            return false;
+            var lane = _turns.Dequeue();
+            var next = lane.Next.Peek();
+            isLate = (now - (next.Made > openedAt ? next.Made : openedAt)).Ticks > next.Timeout.Ticks / 2;
+            call = isLate || _shares.Admits(lane, InFlight, _capacity.Limit) ? lane.Next.Dequeue() : null;
+            if (lane.Next.Count > 0) _turns.Enqueue(lane);
+            if (call is null) continue;
+            _waiting--;
+            return true;
         }
-        isLate = (now - (call.Made > openedAt ? call.Made : openedAt)).Ticks > call.Timeout.Ticks / 2;
-        if (!isLate && _capacity.InFlight >= _capacity.Limit) return false;
-        return next.TryDequeue(out call);
+        (call, isLate) = (null, false);
+        return false;
     }
 
     public void Began(Call call, TimeSpan now)
     {
         (call.Began, call.IsInFlight) = (now, true);
         _capacity.Began(now);
+        _shares.Began(call.Lane);
     }
 
     /// <summary>A call has its outcome.</summary>
@@ -60,6 +77,7 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target)
     {
         if (!call.IsInFlight) return;
         call.IsInFlight = false;
+        _shares.Ended(call.Lane);
         if (isRefused) _capacity.Refused(call.Began);
         else _capacity.Ended(call.Began, isAnswered: true);
     }
@@ -67,7 +85,7 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target)
     /// <summary>Queues a refused call again, if this client can relieve the nodes by sending fewer at a time.</summary>
     public bool TryRequeue(Call call, string refusal)
     {
-        var isBusy = call.Refusal is not null || InFlight + _waiting.Count + _followUps.Count + _refused.Count >= Usual;
+        var isBusy = call.Refusal is not null || InFlight + _waiting + _refused.Count >= Usual;
         if (!isBusy || _capacity.Limit == 1) return false;
         call.Restart(refusal);
         _refused.Enqueue(call);
@@ -78,6 +96,16 @@ internal sealed class CallQueue(int maxInFlight, TimeSpan target)
     public void Tick(TimeSpan now)
     {
         _capacity.Tick(now);
-        while (_refused.TryDequeue(out var call)) _followUps.Enqueue(call);
+        while (_refused.TryDequeue(out var call)) Add(call, goesFirst: true);
+        foreach (var (party, lane) in _lanes)
+            if (now - lane.UsedAt > LaneLife) _lanes.Remove(party);
+    }
+
+    private void Add(Call call, bool goesFirst)
+    {
+        var lane = call.Lane;
+        if (lane.Next.Count == 0) _turns.Enqueue(lane);
+        (goesFirst ? lane.FollowUps : lane.Waiting).Enqueue(call);
+        _waiting++;
     }
 }

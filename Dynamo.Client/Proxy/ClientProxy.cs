@@ -38,7 +38,6 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     // Cached to avoid a delegate allocation per request.
     private readonly Func<NodeId, Backlog> _backlogOf;
-    private readonly LoadShedding _shedding;
     private readonly PoolStarvation _starvation;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private int _idleSweeps;
@@ -48,10 +47,9 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     public ClientProxy(DynamoClientOptions options, Random random, CompletionQueue completions)
     {
         _options = options;
-        _shedding = new LoadShedding(random);
         _completions = completions;
         _starvation = new PoolStarvation(completions.MayBlock);
-        _queue = new CallQueue(options.MaxInFlight, options.AttemptTimeout / 2);
+        _queue = new CallQueue(options.MaxInFlight, options.AttemptTimeout / 2, random);
         _hedges = new HedgedReads(options);
         _cluster = new ClusterAccess((ExtendedActorSystem)Context.System, options, random, Self);
         _attempts = new Attempts(_cluster, _outbox, ReplyAddresses.Of(Context.System).NextCounterStart());
@@ -132,9 +130,10 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         {
             if (call.IsOver || call.Cancellation.IsCancellationRequested) continue;
             _calls.Add(call);
+            call.Lane = _queue.LaneOf(call, now);
             _starvation.Ran(call.Made, now);
             if (now >= call.Deadline) End(call, Failures.Unsent(call, _queue.InFlight));
-            else if (!call.IsFollowUp && _shedding.Shed(now) is { } shed) End(call, shed);
+            else if (!call.IsFollowUp && call.Lane.Shedding.Shed(now) is { } shed) End(call, shed);
             else _queue.Add(call);
         }
     }
@@ -227,14 +226,14 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
         {
             // A node that does not serve yet has failed, and requests that it refused together are one failure.
             if (kind != RefusalKind.WrongNode) _router.Reach.Heard(attempt.Node);
-            var mayRetry = kind != RefusalKind.Overloaded || _shedding.MayRetry(attempt.Call, now);
+            var mayRetry = kind != RefusalKind.Overloaded || attempt.Call.Lane.Shedding.MayRetry(attempt.Call, now);
             Do(attempt.Call, attempt.Call.Route.Refused(attempt.Node, kind, ((RequestFailed)reply).Reason, _router, now, mayRetry));
             return;
         }
         if (Failures.IsWantOfAnswers(reply)) _cluster.Doubt(now);
         _router.Reach.Served(attempt.Node);
         _hedges.Answered(attempt.Call, now);
-        _shedding.Served(attempt.Call, now);
+        attempt.Call.Lane.Shedding.Served(attempt.Call, now);
         if (reply is RequestFailed { MayBeWritten: false } refusal && attempt.Call.Route.MayBeDoneElsewhere) attempt.Call.EndWith(Failures.Unclear(refusal));
         else attempt.Call.EndWith(reply, attempt.Node);
         End(attempt.Call);
@@ -301,7 +300,7 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
 
     private void EndOverloaded(Call call, string refusal)
     {
-        _shedding.Overloaded(refusal, Now);
+        call.Lane.Shedding.Overloaded(refusal, Now);
         End(call, new DynamoOverloadedException(refusal));
     }
 

@@ -31,20 +31,18 @@ internal sealed class Rights(string credential, Grant[] grants, string indexBuck
     /// <summary>Whether the credential may learn the bucket's name and options.</summary>
     public bool Sees(string bucket) => bucket == indexBucket || Covers(AccessRight.Read, bucket);
 
+    /// <summary>A prefix such as "in" must not open the index entries of all buckets, of this site or of a linked one.</summary>
+    public static bool PrefixCovers(string prefix, string bucket) => prefix.Length == 0
+        || (bucket.StartsWith(prefix, StringComparison.Ordinal) && !bucket.StartsWith(IndexBucket.Prefix, StringComparison.Ordinal));
+
     private string? SourceOf(string bucket, ReadOnlySpan<byte> key) =>
         bucket == indexBucket ? IndexBucket.SourceOf(key) : null;
 
     private bool Covers(AccessRight right, string bucket)
     {
         if (_buckets.TryGetValue(bucket, out var granted) && granted >= right) return true;
-        // A prefix such as "in" must not open the index entries of all buckets, of this site or of a linked one.
-        var isShared = bucket.StartsWith(IndexBucket.Prefix, StringComparison.Ordinal);
         foreach (var grant in _prefixes)
-        {
-            if (grant.Right >= right
-                && (isShared ? grant.Name.Length == 0 : bucket.StartsWith(grant.Name, StringComparison.Ordinal)))
-                return true;
-        }
+            if (grant.Right >= right && PrefixCovers(grant.Name, bucket)) return true;
         return false;
     }
 }

@@ -60,7 +60,7 @@ public readonly struct StorageKey : IEquatable<StorageKey>
     /// <summary>The first bytes of all plain keys, or of all items, in this key's bucket.</summary>
     public ReadOnlySpan<byte> BucketStart => Encoded.AsSpan(..ItemFormat.HeadBytes(Encoded));
 
-    private ReadOnlySpan<byte> BucketName => BucketStart[1..];
+    internal ReadOnlySpan<byte> BucketName => BucketStart[1..];
 
     /// <summary>The reason why a bucket cannot have the name; null: it can.</summary>
     public static string? WhyNotBucket(string name) => name != DefaultBucket && Encoding.UTF8.GetByteCount(name) is var bytes && bytes is 0 or > MaxBucketBytes

@@ -1,11 +1,14 @@
 using Dynamo.Core.Access;
+using Dynamo.Http.Requests;
 using Microsoft.AspNetCore.Http;
 
 namespace Dynamo.Http.Access;
 
 /// <summary>The holder of a request's token.</summary>
-internal sealed class Caller(Token token)
+internal sealed class Caller(Token token) : IParty
 {
+    public string Name => token.Credential;
+
     public Token Token => token;
 
     /// <summary>Null: the caller was not confined when the request began.</summary>
@@ -15,5 +18,5 @@ internal sealed class Caller(Token token)
     public Func<bool>? IsRevoked { get; set; }
 
     /// <returns>Null: the request needed no token.</returns>
-    public static Caller? Of(HttpContext http) => http.Features.Get<Caller>();
+    public static Caller? Of(HttpContext http) => http.Features.Get<IParty>() as Caller;
 }

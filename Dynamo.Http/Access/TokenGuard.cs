@@ -1,5 +1,6 @@
 using System.Text;
 using Dynamo.Http.Errors;
+using Dynamo.Http.Requests;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
@@ -78,7 +79,7 @@ internal sealed partial class TokenGuard(Func<TokenList>? tokens, TimeProvider t
             http.Response.Headers.WWWAuthenticate = "Basic realm=\"AkkaDynamo: the password is a token\", charset=\"UTF-8\"";
             throw Refusal(http, 401, given is null ? "missing token: send the header 'Authorization: Bearer TOKEN'" : token is null ? "the token is unknown" : $"the token {token.Name} has expired");
         }
-        http.Features.Set(new Caller(token));
+        http.Features.Set<IParty>(new Caller(token));
         return token.Role >= needed ? token.Name : throw Refusal(http, 403, $"the token {token.Name} has the client role, but admin is required");
     }
 

@@ -12,6 +12,9 @@ internal sealed class TokenList
 
     private TokenList(IReadOnlyList<Token> all) => _all = all;
 
+    /// <summary>Whether each token has the role admin, by credential.</summary>
+    public ILookup<string, bool> Admins => _all.ToLookup(token => token.Credential, token => token.Role == AccessRole.Admin);
+
     /// <exception cref="FormatException">A line is none; the message names its number and what is wanted.</exception>
     public static TokenList Parse(IEnumerable<string> lines)
     {

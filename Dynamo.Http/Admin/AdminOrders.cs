@@ -17,6 +17,7 @@ internal sealed class AdminOrders(NodeAccess node)
 {
     private const string Address = """{"address":"127.0.0.1:7105"}""";
     private const string Node = """{"node":"n3"}""";
+    private const string Replacement = """{"node":"n3","address":"127.0.0.1:7105"}""";
     private const string PlanId = """{"plan":"0123456789abcdef"}""";
     private const string On = """{"on":true}""";
     private const string Feed = """{"bucket":"shop","retention":"24h"}""";
@@ -27,6 +28,16 @@ internal sealed class AdminOrders(NodeAccess node)
     [
         Of("join", "Stages the join of a running node", typeof(StagedDocument), JoinAsync) with { Body = new(typeof(JoinOrder), Address, "The node's address.") },
         Of("leave", "Stages the graceful removal of a node", typeof(StagedDocument), LeaveAsync) with { Body = new(typeof(LeaveOrder), Node, "The node's name.") },
+        Of("replace", "Stages the replacement of a live or dead node", typeof(StagedDocument), ReplaceAsync) with
+        {
+            Body = new(typeof(ReplaceOrder), Replacement, "The old node's name, and the address of a running node that has not joined."),
+        },
+        Of("force-remove", "Stages the removal of a node without handoff", typeof(StagedDocument), ForceRemoveAsync) with
+        {
+            Name = "forceRemove",
+            Description = """Data held only by that node is lost. A live node needs {"yes":true}.""",
+            Body = new(typeof(ForceRemoveOrder), Node, "The node's name."),
+        },
         Of("plan", "Previews the staged changes", typeof(PlanDocument), PlanAsync),
         Of("commit", "Commits the staged changes", typeof(CommitDocument), CommitAsync) with
         {
@@ -62,16 +73,7 @@ internal sealed class AdminOrders(NodeAccess node)
     {
         var timeout = TimeoutOf(http);
         var asked = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.JoinOrder, Address);
-        NodeAddress newcomer;
-        try
-        {
-            newcomer = NodeAddress.Parse(asked.Address ?? "");
-        }
-        catch (FormatException)
-        {
-            throw ProblemException.Wrong("address", asked.Address ?? "", "host:port of a running node");
-        }
-        await DoAsync(node.Admin.JoinAsync(node.Self, newcomer, timeout, http.RequestAborted));
+        await DoAsync(node.Admin.JoinAsync(node.Self, AddressOf(asked.Address), timeout, http.RequestAborted));
         await StagedAsync(http, timeout);
     }
 
@@ -79,8 +81,32 @@ internal sealed class AdminOrders(NodeAccess node)
     {
         var timeout = TimeoutOf(http);
         var asked = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.LeaveOrder, Node);
-        var member = await MemberAsync(http, asked.Node ?? throw new ProblemException(400, $"node: is missing: expected {Node}", "node", Node), timeout);
+        var member = await MemberAsync(http, NameOf(asked.Node, Node), timeout);
         await DoAsync(node.Admin.LeaveAsync(node.Self, member.Id, timeout, http.RequestAborted));
+        await StagedAsync(http, timeout);
+    }
+
+    private async Task ReplaceAsync(HttpContext http)
+    {
+        var timeout = TimeoutOf(http);
+        var asked = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.ReplaceOrder, Replacement);
+        var (name, address) = (NameOf(asked.Node, Replacement), AddressOf(asked.Address));
+        var old = await MemberAsync(http, name, timeout);
+        var successor = await DoAsync(node.Admin.IntroduceAsync(node.Self, address, timeout, http.RequestAborted));
+        await DoAsync(node.Admin.ReplaceAsync(node.Self, old.Id, successor, timeout, http.RequestAborted));
+        await StagedAsync(http, timeout);
+    }
+
+    private async Task ForceRemoveAsync(HttpContext http)
+    {
+        var timeout = TimeoutOf(http);
+        var asked = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.ForceRemoveOrder, Node);
+        var lost = new NodeId(NameOf(asked.Node, Node));
+        var cluster = await node.Admin.ClusterAsync(node.Self, timeout, http.RequestAborted);
+        if (!cluster.IsUnmet(lost) && await MemberAsync(http, lost.Name, timeout) is var member && !asked.Yes
+            && await node.Admin.WhyNotForceRemoveAsync(cluster, member, timeout, http.RequestAborted) is { } reason)
+            throw new ProblemException(409, $$"""{{reason}}; {"yes":true} removes it anyway""", "yes");
+        await DoAsync(node.Admin.ForceRemoveAsync(node.Self, lost, timeout, http.RequestAborted));
         await StagedAsync(http, timeout);
     }
 
@@ -91,14 +117,19 @@ internal sealed class AdminOrders(NodeAccess node)
     {
         var timeout = TimeoutOf(http);
         var asked = await Body.JsonAsync(http, node.MaxValueBytes, HttpJson.Plain.CommitOrder, PlanId, new CommitOrder());
-        var plan = await DoAsync(node.Admin.PlanAsync(node.Self, timeout, http.RequestAborted));
-        if (asked.Plan is { } wanted && !wanted.Equals(plan.Id, StringComparison.OrdinalIgnoreCase))
-            throw new ProblemException(409, $"plan: the plan is now {plan.Id}, not {wanted}: review it with POST /admin/plan", "plan");
-        if (asked.Plan is null && plan.RemovedAlive is { Count: > 0 } alive)
-            throw new ProblemException(409, $"plan: is missing, and the plan {plan.Id} removes {string.Join(", ", alive)}, which {(alive.Count == 1 ? "is" : "are")} alive: pass its id, or cancel with POST /admin/clear", "plan");
-        if (!asked.Yes && plan.Shortfall is { } harm)
-            throw new ProblemException(409, $$"""{{harm}}. Lower the quorums first, or send {"yes":true}""", "yes");
-        if (!await DoAsync(node.Admin.CommitAsync(node.Self, plan, timeout, http.RequestAborted)))
+        var contact = (await node.Admin.ClusterAsync(node.Self, timeout, http.RequestAborted)).CommitContact(node.Self);
+        var plan = await DoAsync(node.Admin.PlanAsync(contact, timeout, http.RequestAborted));
+        switch (plan.ObjectionTo(asked.Plan, asked.Yes))
+        {
+            case (CommitGuard.PlanChanged, var reason):
+                throw new ProblemException(409, $"plan: {reason}: review it with POST /admin/plan", "plan");
+            case (CommitGuard.RemovesLiveNode, var reason):
+                throw new ProblemException(
+                    409, $"plan: is missing, and {reason}: pass its id {plan.Id}, or cancel with POST /admin/clear", "plan");
+            case var (_, harm):
+                throw new ProblemException(409, $$"""{{harm}}. Lower the quorums first, or send {"yes":true}""", "yes");
+        }
+        if (!await DoAsync(node.Admin.CommitAsync(contact, plan, timeout, http.RequestAborted)))
             throw new ProblemException(409, "another operator's plan won: this one was not applied; see GET /admin/status, then stage and plan again");
         await Answer.JsonAsync(http, new CommitDocument(plan.Id, plan.Epoch, plan.Moves), HttpJson.Plain.CommitDocument);
     }
@@ -153,6 +184,21 @@ internal sealed class AdminOrders(NodeAccess node)
         var members = (await node.Admin.ClusterAsync(node.Self, timeout, http.RequestAborted)).Present.ToArray();
         return Array.Find(members, m => m.Id.Name == name)
             ?? throw new ProblemException(404, $"node: there is no '{name}': members are {string.Join(", ", members.Select(m => m.Id.Name))}", "node");
+    }
+
+    private static string NameOf(string? name, string example) =>
+        name is [_, ..] ? name : throw new ProblemException(400, $"node: is missing: expected {example}", "node", example);
+
+    private static NodeAddress AddressOf(string? text)
+    {
+        try
+        {
+            return NodeAddress.Parse(text ?? "");
+        }
+        catch (FormatException)
+        {
+            throw ProblemException.Wrong("address", text ?? "", "host:port of a running node");
+        }
     }
 
     // The request is right, but the cluster's state does not allow it.

@@ -54,6 +54,8 @@ namespace Dynamo.Http.Answers;
 [JsonSerializable(typeof(DrainDocument))]
 [JsonSerializable(typeof(JoinOrder))]
 [JsonSerializable(typeof(LeaveOrder))]
+[JsonSerializable(typeof(ReplaceOrder))]
+[JsonSerializable(typeof(ForceRemoveOrder))]
 [JsonSerializable(typeof(CommitOrder))]
 [JsonSerializable(typeof(DrainOrder))]
 [JsonSerializable(typeof(FeedOrder))]

@@ -36,6 +36,12 @@ internal sealed record JoinOrder(string? Address = null);
 
 internal sealed record LeaveOrder(string? Node = null);
 
+/// <param name="Address">host:port of the successor.</param>
+internal sealed record ReplaceOrder(string? Node = null, string? Address = null);
+
+/// <param name="Yes">Remove the node even if it is alive.</param>
+internal sealed record ForceRemoveOrder(string? Node = null, bool Yes = false);
+
 /// <param name="Plan">The id that the plan showed; absent: whatever the plan is now.</param>
 /// <param name="Yes">Commit even if the remaining nodes cannot meet a quorum.</param>
 internal sealed record CommitOrder(string? Plan = null, bool Yes = false);

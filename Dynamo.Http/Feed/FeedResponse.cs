@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Dynamo.Client;
+using Dynamo.Http.Access;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Batches;
 using Dynamo.Http.Documents;
@@ -56,7 +57,8 @@ internal sealed class FeedResponse(
         using var grace = new CancellationTokenSource();
         await using var cut = grace.Token.Register(http.Abort);
         await using var stop = stopping.Register(() => grace.CancelAfter(StopGrace));
-        share.Enter();
+        var credential = Caller.Of(http) is { Rights: not null } confined ? confined.Token.Credential : null;
+        share.Enter(credential);
         try
         {
             for (var next = watch with { MaxRemembered = LargeFilter }; next is not null;)
@@ -71,7 +73,7 @@ internal sealed class FeedResponse(
         }
         finally
         {
-            share.Leave(_extraBytes);
+            share.Leave(credential, _extraBytes);
         }
     }
 

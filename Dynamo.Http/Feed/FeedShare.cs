@@ -17,26 +17,39 @@ internal sealed class FeedShare(InFlightBudget budget)
     public const int StreamBytes = 48 << 10;
 
     private readonly Lock _gate = new();
+    private readonly Dictionary<string, int> _byCredential = new(StringComparer.Ordinal);
     private int _streams;
     private long _extraBytes;
 
     private long MaxStreams => budget.Limit / 8 / StreamBytes;
 
     /// <summary>Admits a stream, which must <see cref="Leave"/> later.</summary>
-    /// <exception cref="ProblemException">The node has too many.</exception>
-    public void Enter()
+    /// <param name="credential">May have three quarters of the streams; null: no grants confine the caller.</param>
+    /// <exception cref="ProblemException">The node or the credential has too many.</exception>
+    public void Enter(string? credential)
     {
         lock (_gate)
         {
             if (_streams >= MaxStreams)
                 throw new ProblemException(429, $"the node's limit of {MaxStreams} feed streams is reached (dynamo.memory)");
+            if (credential is not null)
+            {
+                var own = _byCredential.GetValueOrDefault(credential);
+                if (own >= MaxStreams - (MaxStreams / 4))
+                    throw new ProblemException(429, $"{credential} has {own} of the node's {MaxStreams} feed streams (dynamo.memory)");
+                _byCredential[credential] = own + 1;
+            }
             _streams++;
         }
     }
 
-    public void Leave(long extraBytes)
+    public void Leave(string? credential, long extraBytes)
     {
-        lock (_gate) (_streams, _extraBytes) = (_streams - 1, _extraBytes - extraBytes);
+        lock (_gate)
+        {
+            (_streams, _extraBytes) = (_streams - 1, _extraBytes - extraBytes);
+            if (credential is not null && --_byCredential[credential] == 0) _byCredential.Remove(credential);
+        }
     }
 
     /// <summary>Changes what a stream keeps beyond <see cref="StreamBytes"/>. Shrinking always succeeds.</summary>

@@ -14,6 +14,7 @@ internal sealed class QueryText
     /// <exception cref="ProblemException">A parameter is unknown, given twice, or not percent-encoded.</exception>
     public QueryText(HttpRequest request, params IReadOnlyCollection<string> known)
     {
+        Party = request.HttpContext.Features.Get<IParty>()?.Name ?? (object?)request.HttpContext.Connection.RemoteIpAddress;
         foreach (var part in (request.QueryString.Value ?? "").TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             var sign = part.IndexOf('=', StringComparison.Ordinal);
@@ -28,6 +29,9 @@ internal sealed class QueryText
                 throw new ProblemException(400, $"{name}: given more than once", name, "once");
         }
     }
+
+    /// <summary>Whose share of the node the request uses: that of its credential, or else of its address.</summary>
+    public object? Party { get; }
 
     public byte[] Bytes(string name) => _values.GetValueOrDefault(name) ?? [];
 

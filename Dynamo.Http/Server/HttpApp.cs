@@ -1,5 +1,6 @@
 using System.Net;
 using Akka.Actor;
+using Dynamo.Actors.Access;
 using Dynamo.Actors.Settings;
 using Dynamo.Http.Access;
 using Dynamo.Http.Admin;
@@ -42,6 +43,7 @@ internal static class HttpApp
         var budget = InFlightBudget.Of(system);
         var address = IPAddress.Parse(settings.Http.Hostname);
         var door = new Door(settings.Http, loggers.CreateLogger<Door>());
+        if (door.Tokens is { } tokens) AccessControl.Of(system).Tokens = () => tokens().Admins;
         var memory = new MemoryGuard(budget, settings.Request.Timeout);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>

@@ -33,6 +33,9 @@ internal sealed class MessageGates
     /// <summary>Null until a node has started. Before that, the system has no actor with data.</summary>
     public Func<CertificateHolder, IMessageGate>? Open { get; set; }
 
+    /// <summary>Null: TLS is off.</summary>
+    public Trust? Trust { get; set; }
+
     public static MessageGates Of(ActorSystem system) => BySystem.GetOrCreateValue(system);
 
     /// <summary>Responses go to the address that a client names, so a confined one must not name another's.</summary>

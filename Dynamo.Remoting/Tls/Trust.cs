@@ -22,6 +22,11 @@ internal sealed class Trust(bool isSuppressed, Authorities? authorities, Reloade
     /// <summary>CAs that are trusted for one role. They matter only for certificates that are not fully trusted.</summary>
     public IReadOnlyList<Authorities> Limited { get; init; } = [];
 
+    /// <summary>The CNs of the trusted CAs, and of the intermediate ones that peers have shown; null: the system's CAs count.</summary>
+    public IReadOnlyCollection<string>? Issuers => authorities is null ? null : Limited.Prepend(authorities)
+        .SelectMany(some => some.File.Value).Concat(_chains.Values.SelectMany(known => known.Chain))
+        .Select(certificate => certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false)).ToHashSet();
+
     /// <param name="sent">The chain that came with the certificate.</param>
     /// <param name="errors">As .NET judged it.</param>
     /// <param name="limitedRole">The role that the certificate would have under a <see cref="Limited"/> CA.</param>

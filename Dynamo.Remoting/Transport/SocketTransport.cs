@@ -34,6 +34,7 @@ public sealed class SocketTransport : Transport
         System = system;
         Config = config;
         _settings = SocketTransportSettings.From(system, config);
+        MessageGates.Of(system).Trust = _settings.Tls?.Trust;
         SchemeIdentifier = _settings.Tls is null ? "tcp" : "ssl.tcp";
         _log = Logging.GetLogger(system, typeof(SocketTransport));
         // The fast path would bypass adapters, such as the throttle with which tests cut links.

@@ -26,6 +26,11 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
     /// <summary>The operator's consent to one start without a store.</summary>
     public string StartEmptyFlag => At("start-empty");
 
+    /// <summary>The refusal of dynamo.storage.require-store, for a folder without a store.</summary>
+    public string? WhyNotStartEmpty() => File.Exists(StartEmptyFlag) ? null
+        : $"the folder {Path} holds no store, and dynamo.storage.require-store is on: mount the node's volume, "
+            + $"or create the empty file {StartEmptyFlag} to start the node empty";
+
     /// <summary>Where the store that will replace this one is built.</summary>
     public DataFolder Staging => new(At("new-store.building"), memory);
 

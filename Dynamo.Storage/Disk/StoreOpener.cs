@@ -134,13 +134,7 @@ internal sealed class StoreOpener(DataFolder folder, StoreOptions options)
 
     private void Create()
     {
-        if (options.RequiresStore && !File.Exists(folder.StartEmptyFlag))
-        {
-            throw new StoreException(
-                $"the folder {folder.Path} holds no store, and dynamo.storage.require-store is on: mount the node's volume, "
-                + $"or create the empty file {folder.StartEmptyFlag} to start the node empty")
-            { IsOfDisk = true };
-        }
+        if (options.RequiresStore && folder.WhyNotStartEmpty() is { } reason) throw new StoreException(reason) { IsOfDisk = true };
         if (new LastCommitFile(folder).Read() is > 0 and var commits)
         {
             options.Log($"the store {folder.Path} was missing or empty, though it had {commits} transactions: "

@@ -45,6 +45,23 @@ public sealed class OverloadTests(Peers peers) : ClientTest(peers)
     }
 
     [Fact]
+    public async Task A_quiet_party_does_not_wait_behind_a_flood()
+    {
+        await using var dynamo = await ConnectAsync(o => o with { MaxInFlight = 2 });
+        var node = CreateTestProbe();
+        foreach (var replica in Walk) Play(replica, NodePaths.Coordinator, node);
+        for (var i = 0; i < 100; i++) _ = dynamo.TryGetAsync($"loud{i}", new() { Party = "loud" });
+
+        _ = dynamo.TryGetAsync("quiet", new() { Party = "quiet" });
+
+        // No get is answered, so the flood keeps its two places.
+        var sent = new HashSet<Core.Ring.StorageKey>();
+        while (!sent.Contains(DynamoClient.Stored("quiet")))
+            sent.UnionWith(node.ExpectMsg<ClientBatch>(Given.Long).Requests.Select(get => get.Key));
+        Assert.InRange(sent.Count, 1, 3);
+    }
+
+    [Fact]
     public async Task A_busy_client_sends_a_put_again_that_every_node_has_refused()
     {
         await using var dynamo = await ConnectAsync();

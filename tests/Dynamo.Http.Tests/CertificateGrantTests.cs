@@ -9,6 +9,8 @@ using Dynamo.Core.Membership;
 using Dynamo.Remoting;
 using Dynamo.Remoting.Tests.Support;
 using Dynamo.Tests.Support;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Dynamo.Http.Tests;
 
@@ -74,6 +76,41 @@ public sealed class CertificateGrantTests : IAsyncLifetime, IDisposable
         {
             while (await feed.MoveNextAsync()) Assert.NotEmpty(feed.Current.Cursor);
         }
+    }
+
+    [LinuxFact]
+    public async Task Health_checks_need_no_other_grant_and_a_refused_lookup_names_the_right()
+    {
+        await using var admin = DynamoAdmin.Open(OptionsOf("ops", "admin"));
+        await admin.GrantAsync(Contact, Writer, Limit);
+        var misspelt = await admin.GrantAsync(Contact, new("cert:autority/reader", AccessRight.Read, "shop"), Limit);
+        Assert.Single(misspelt.Warnings, warning => warning.Contains("no trusted CA", StringComparison.Ordinal));
+        await admin.GrantAsync(Contact, new("cert:authority/stranger", AccessRight.Read, "other"), Limit);
+        await admin.DeclareIndexAsync(Contact, "shop", "colour", new("colour"), Limit);
+        await using var writer = await DynamoClient.ConnectAsync(OptionsOf("writer"));
+        await using var stranger = await DynamoClient.ConnectAsync(OptionsOf("stranger"));
+        var services = new ServiceCollection().AddLogging().AddSingleton(writer);
+        services.AddHealthChecks().AddDynamo().AddDynamoBucket("shop").AddDynamoBucket("other");
+        await using var provider = services.BuildServiceProvider();
+
+        var report = await provider.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+
+        Assert.Equal(
+            ["dynamo-bucket-other"], report.Entries.Where(check => check.Value.Status != HealthStatus.Healthy).Select(check => check.Key));
+        await AssertRefusedAsync(stranger.DeclaredIndex("shop", "colour").StatusAsync(), "stranger has no read");
+    }
+
+    [LinuxFact]
+    public async Task The_library_protects_a_bucket()
+    {
+        await using var admin = DynamoAdmin.Open(OptionsOf("ops", "admin"));
+        Assert.False(await admin.IsProtectedAsync(Contact, "shop", Limit));
+
+        Assert.Empty(await admin.SetProtectedAsync(Contact, "shop", isProtected: true, Limit));
+
+        Assert.True(await admin.IsProtectedAsync(Contact, "shop", Limit));
+        await Assert.ThrowsAsync<DynamoBadRequestException>(
+            () => admin.ChangeBucketAsync(Contact, "shop", options => options with { TtlMs = 60_000 }, Limit));
     }
 
     [LinuxFact]

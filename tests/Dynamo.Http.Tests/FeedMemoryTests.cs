@@ -38,6 +38,18 @@ public sealed class FeedMemoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_confined_credential_leaves_a_quarter_of_the_streams_to_others()
+    {
+        var share = new Feed.FeedShare(Budget);
+        for (var i = 0; i < 128; i++) share.Enter("token:a");
+
+        Assert.Throws<Errors.ProblemException>(() => share.Enter("token:a"));
+        share.Enter("token:b");
+        share.Leave("token:a", extraBytes: 0);
+        share.Enter("token:a");
+    }
+
+    [Fact]
     public async Task Idle_streams_are_limited_and_leave_room_for_large_writes()
     {
         _open.AddRange(await Task.WhenAll(Enumerable.Range(0, 170).Select(_ => FeedReader.OpenAsync(Node, "b"))));

@@ -86,6 +86,27 @@ public sealed partial class GrantTests : IAsyncLifetime
             Assert.Contains("because TLS is off", (await SendAsync("ops", "GET", path)).Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("""{"credential":"token:Free","right":"read","bucket":"b"}""", "token:Free has grants, but is not in")]
+    [InlineData("""{"credential":"token:ops","right":"read","bucket":"b"}""", "token:ops has the role admin")]
+    [InlineData("""{"credential":"token:free","right":"read","bucket":"b*"}""", "is no wildcard")]
+    public async Task A_grant_that_misses_its_aim_succeeds_with_a_warning(string grant, string warning)
+    {
+        Assert.DoesNotContain(warning, (await SendAsync("ops", "GET", "/admin/grants")).Text, StringComparison.Ordinal);
+
+        Assert.Contains(warning, await OrderAsync("grant", grant), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_revocation_warns_of_a_prefix_that_still_covers_the_bucket()
+    {
+        await OrderAsync("grant", """{"credential":"token:read","right":"read","bucket":"b"}""");
+
+        var report = await OrderAsync("revoke", """{"credential":"token:read","bucket":"b"}""");
+
+        Assert.Contains("keeps read access to bucket b, by its grant on prefix b", report, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_revocation_ends_an_open_feed()
     {
@@ -129,10 +150,11 @@ public sealed partial class GrantTests : IAsyncLifetime
             .Select(row => string.Join(' ', row.EnumerateObject().Select(field => field.Value))));
     }
 
-    private async Task OrderAsync(string order, string body)
+    private async Task<string> OrderAsync(string order, string body)
     {
         var response = await SendAsync("ops", "POST", $"/admin/{order}", body);
         Assert.True(response.Status == 200, response.Text);
+        return response.Text;
     }
 
     private Task<Answered> SendAsync(string token, string method, string path, string? body = null) => _node.SendAsync(

@@ -127,6 +127,10 @@ public sealed class OtherRoutesTests(HttpNode node) : IClassFixture<HttpNode>
         HttpNode.AssertProblem(await node.PostAsync("/admin/commit"), 409, "staged");
         HttpNode.AssertProblem(await node.PostAsync("/admin/leave", """{"node":"n9"}"""), 404, "members are n1");
         HttpNode.AssertProblem(await node.PostAsync("/admin/join", """{"address":"x"}"""), 400, "host:port");
+        HttpNode.AssertProblem(await node.PostAsync("/admin/replace", """{"node":"n1"}"""), 400, "host:port");
+        HttpNode.AssertProblem(await node.PostAsync("/admin/replace", """{"node":"n9","address":"127.0.0.1:1"}"""), 404, "members are n1");
+        HttpNode.AssertProblem(await node.PostAsync("/admin/force-remove", "{}"), 400, "node: is missing");
+        HttpNode.AssertProblem(await node.PostAsync("/admin/force-remove", """{"node":"n1"}"""), 409, "node n1 is alive");
         Assert.Equal(0, (await node.PostAsync("/admin/clear")).Json.GetProperty("staged").GetArrayLength());
     }
 
@@ -149,7 +153,7 @@ public sealed class OtherRoutesTests(HttpNode node) : IClassFixture<HttpNode>
     {
         var paths = (await node.GetAsync("/openapi/v1.json")).Json.GetProperty("paths");
         var operations = paths.EnumerateObject().SelectMany(p => p.Value.EnumerateObject()).ToArray();
-        Assert.Equal(49, operations.Length);
+        Assert.Equal(51, operations.Length);
         Assert.All(operations, o => Assert.NotEqual("", o.Value.GetProperty("summary").GetString()));
         Assert.Contains(
             "dynamo.limits.value-bytes (65536", paths.GetProperty("/buckets/{bucket}/keys/{key}").GetProperty("put").GetProperty("requestBody").GetProperty("description").GetString(),

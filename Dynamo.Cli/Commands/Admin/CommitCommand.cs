@@ -25,13 +25,16 @@ internal static class CommitCommand
         return AdminCall.Make(new Command("commit", Description) { id, wait, whenPossible, confirm.Yes }, async call =>
         {
             var (found, cluster) = await call.FindAsync();
-            var contact = InRing(cluster, found);
+            var contact = cluster.CommitContact(found);
             var plan = await call.Admin.PlanAsync(contact, call.Timeout, call.Cancellation);
-            if (call.Get(id) is { } wanted && !string.Equals(wanted, plan.Id, StringComparison.OrdinalIgnoreCase))
-                throw new UsageException($"the plan is now {plan.Id}, not {wanted}: review it with 'dynamo admin plan'");
-            if (call.Get(id) is null && plan.RemovedAlive is { Count: > 0 } alive)
-                throw new UsageException($"the plan removes {string.Join(", ", alive)}, which {(alive.Count == 1 ? "is" : "are")} alive: 'dynamo admin commit {plan.Id}' confirms and loses data held nowhere else, 'dynamo admin clear' cancels");
-            confirm.Require(call, plan.Shortfall, "Lower the quorums first, cancel with 'dynamo admin clear'");
+            switch (plan.ObjectionTo(call.Get(id), acceptsShortfall: false))
+            {
+                case (CommitGuard.PlanChanged, var reason): throw new UsageException($"{reason}: review it with 'dynamo admin plan'");
+                case (CommitGuard.RemovesLiveNode, var reason):
+                    throw new UsageException($"{reason}: 'dynamo admin commit {plan.Id}' confirms and loses data held nowhere else, "
+                        + "'dynamo admin clear' cancels");
+                case var (_, harm): confirm.Require(call, harm, "Lower the quorums first, cancel with 'dynamo admin clear'"); break;
+            }
             if (await CommitAsync(call, contact, plan, call.Get(whenPossible)) is not { } awaited)
                 throw new FailedException("another operator's plan won: this one was not applied. See 'dynamo admin status', then stage and plan again");
             call.Steps.Done($"the commit of plan {plan.Id}");
@@ -43,13 +46,6 @@ internal static class CommitCommand
             Say(call, plan, hasMoved: call.Get(wait), call.Get(wait) ? [] : awaited);
             return ExitCodes.Done;
         });
-    }
-
-    // Only a node of the ring takes a commit.
-    private static NodeAddress InRing(ClusterInfo cluster, NodeAddress found)
-    {
-        if (cluster.Present.FirstOrDefault(m => m.Address == found) is not { Status: MemberState.Joining }) return found;
-        return cluster.Present.FirstOrDefault(m => m.Status == MemberState.Up && !cluster.Unreachable.Contains(m.Id))?.Address ?? found;
     }
 
     /// <returns>The members that the plan waits for; null: another plan has won.</returns>

@@ -1,0 +1,30 @@
+using System.Runtime.InteropServices;
+
+namespace Dynamo.Core.Requests;
+
+/// <summary>Divides a concurrency limit among the parties that have requests in flight (docs/decisions/flow-control.md).</summary>
+internal sealed class FairShares<TParty>
+    where TParty : notnull
+{
+    private readonly Dictionary<TParty, int> _inFlight = [];
+
+    /// <summary>
+    /// A lone party may use the whole limit. Beyond the limit there is a reserve of a tenth, for parties that have less than
+    /// an equal share.
+    /// </summary>
+    /// <param name="total">The requests in flight of all parties.</param>
+    public bool Admits(TParty party, int total, int limit)
+    {
+        if (total < limit) return true;
+        var own = _inFlight.GetValueOrDefault(party);
+        var others = _inFlight.Count - (own > 0 ? 1 : 0);
+        return others > 0 && own < Math.Max(1, limit / (others + 1)) && total < limit + Math.Max(1, limit / 10);
+    }
+
+    public void Began(TParty party) => CollectionsMarshal.GetValueRefOrAddDefault(_inFlight, party, out _)++;
+
+    public void Ended(TParty party)
+    {
+        if (--CollectionsMarshal.GetValueRefOrAddDefault(_inFlight, party, out _) <= 0) _inFlight.Remove(party);
+    }
+}
