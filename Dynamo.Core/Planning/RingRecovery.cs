@@ -76,8 +76,8 @@ internal readonly record struct RingRecovery(long Epoch, (long Epoch, ulong Plan
     {
         var first = Math.Max(Of(state).Epoch, Of(difference).Epoch);
         var (mine, theirs) = (state.Ring, difference.Ring);
-        // A difference has the ring whenever the rings differ.
-        if (theirs.To.IsNone) return (state, difference);
+        // An exchange has the ring whenever the rings differ, but the failure detector sends members alone.
+        if (theirs.To.IsNone) return (state, first == 0 ? difference : WithoutUnplannedExits(difference, mine));
         if (theirs.Epoch < first) return (state, difference with { Ring = RingVersion.None, Members = difference.Members.Clear() });
         if (mine.To.IsNone || mine.Epoch >= first) return (state, difference);
         // Only the recovered history can say who has left. Its ring gives every member its status.
@@ -93,6 +93,15 @@ internal readonly record struct RingRecovery(long Epoch, (long Epoch, ulong Plan
         Header = state.Header,
         Entries = TaggedEntries.Empty.With(EntryTag.RingRecovery, "", state.Entries[EntryTag.RingRecovery, ""]),
         Ring = state.Ring,
+    };
+
+    // A node that has left in this history will be reported again, together with the plan.
+    private static ClusterState WithoutUnplannedExits(ClusterState difference, RingVersion ring) => difference with
+    {
+        Members = difference.Members.RemoveRange(
+            from member in difference.Members.Values
+            where member.IsGone && ring.Standings.GetValueOrDefault(member.Id) == MemberStatus.Up
+            select member.Id),
     };
 
     private static ClusterState Dismiss(ClusterState state) => state.With(state.Entries.All(EntryTag.Recovering).Aggregate(

@@ -40,6 +40,15 @@ public sealed class RingRecoveryModelTests
     }
 
     [Fact]
+    public void A_node_that_has_left_in_the_lost_history_cannot_say_so_outside_an_exchange()
+    {
+        var refutation = ClusterState.Empty.With(Snapshot.Members[B] with { Status = MemberStatus.Left });
+
+        Assert.Empty(RingRecovery.Align(Recovered(Snapshot), A, refutation).Difference.Members);
+        Assert.Single(RingRecovery.Align(Snapshot, A, refutation).Difference.Members);
+    }
+
+    [Fact]
     public void A_disk_of_the_lost_history_gives_neither_its_ring_nor_its_members()
     {
         var (recovered, original) = (Recovered(Snapshot), Replaced(Snapshot, B, D));
