@@ -125,7 +125,11 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         }
     }
 
-    protected override void PostStop() => _gauges.Dispose();
+    protected override void PostStop()
+    {
+        _gauges.Dispose();
+        MoveDeadLetters(from: Self, to: _receptionist);
+    }
 
     // A restart would restart all children too, and the message in hand would be lost.
     protected override void PreRestart(Exception reason, object message)
@@ -152,7 +156,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             case StoreRenewed:
                 Context.Stop(Context.Unwatch(Sender));
                 StartActors();
-                Context.System.EventStream.Subscribe(Self, typeof(DeadLetter));
+                MoveDeadLetters(from: _receptionist, to: Self);
                 foreach (var child in _isDraining ? Context.GetChildren() : []) Brief(child);
                 break;
             case DeadLetter letter: Redeliver(letter); break;
@@ -260,8 +264,16 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     {
         if (letter is { Message: IWireMessage, Recipient: var former } && former.HasMailbox()
             && Self.Path.Equals(former.Path.Parent)
-            && Context.Child(former.Path.Name) is var successor && !successor.Equals(former))
+            && Context.Child(former.Path.Name) is not Nobody and var successor && !successor.Equals(former))
             successor.Tell(letter.Message, letter.Sender);
+        else if (letter.Message is ClientBatch) _receptionist.Tell(letter);
+    }
+
+    // Only one actor may get the dead letters, or a put would be both refused and carried out.
+    private static void MoveDeadLetters(IActorRef from, IActorRef to)
+    {
+        Context.System.EventStream.Unsubscribe(from, typeof(DeadLetter));
+        Context.System.EventStream.Subscribe(to, typeof(DeadLetter));
     }
 
     // A single coordinator runs on the thread that receives its messages. Several run in parallel on the thread pool.

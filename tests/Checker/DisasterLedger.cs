@@ -22,7 +22,11 @@ public sealed class LedgerKey(Key key)
 
 /// <summary>What the operator and the oracle see of one key in a converged cluster.</summary>
 /// <param name="Holders">The nodes whose attached disks have the value, also as a hint or set aside.</param>
-public sealed record Sighting(LedgerKey Entry, bool IsReadable, string[] Holders);
+public sealed record Sighting(LedgerKey Entry, bool IsReadable, string[] Holders)
+{
+    /// <summary>Some node has set the key's tombstone aside.</summary>
+    public bool IsDeleteSetAside { get; init; }
+}
 
 /// <summary>
 /// The rules that hold when any number of disks fail. <see cref="HistoryChecker"/> assumes that at most W − 1 do.
@@ -41,10 +45,12 @@ public sealed class DisasterLedger(Tally tally)
     /// <param name="status">The warnings of all nodes.</param>
     public void JudgeStatus(IEnumerable<Sighting> sightings, string status)
     {
-        foreach (var (entry, isReadable, holders) in sightings)
+        foreach (var sighting in sightings)
         {
+            var (entry, isReadable, holders) = sighting;
+            var revival = $"{entry.Key} is back{(sighting.IsDeleteSetAside ? ", and its delete is set aside" : "")}";
             if (entry.IsDeleteAcknowledged == true)
-                Demand(Rule.DeletedStaysDeleted, !isReadable, $"{entry.Key} is back", Excuse.OldCopy, entry.MayRevive);
+                Demand(Rule.DeletedStaysDeleted, !isReadable, revival, Excuse.OldCopy, entry.MayRevive);
             if (entry.IsDeleteAcknowledged is not null) continue;
             var isExplained = holders is [] ? entry.IsLossReported || ReportsLoss(status)
                 : ReportsLoss(status)

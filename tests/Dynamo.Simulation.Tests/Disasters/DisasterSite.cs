@@ -104,7 +104,11 @@ internal sealed class DisasterSite(SimCluster cluster)
     {
         var read = await _client.GetAsync(new DynamoKey(entry.Key.Name, entry.Key.Bucket));
         var holders = cluster.Members.Where(node => Serves(node, entry.Key) || HasSetAside(node, entry.Key));
-        return new(entry, read.IsFound, [.. holders.Select(node => node.Id.Name)]);
+        var setAside = new RecordKey(entry.Key.Stored, RecordKey.SetAside);
+        return new(entry, read.IsFound, [.. holders.Select(node => node.Id.Name)])
+        {
+            IsDeleteSetAside = cluster.Members.Any(node => node.Engine!.Read(setAside).Versions is { IsEmpty: false, IsDeleted: true }),
+        };
     }
 
     private IEnumerable<string> Obstacles()

@@ -39,6 +39,7 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         LinkScripts.RestoreThroughJoiningNode,
         JournalScripts.BackUpCompactingActors,
         MemberScripts.RestartFirstFounders,
+        DisasterScripts.WriteThroughRenewedNode,
         MemberScripts.ReadWhileOneNodeGrows,
         MemberScripts.BackUpWhileOneNodeGrows,
         IndexScripts.IndexLocalBucket,

@@ -1,0 +1,48 @@
+using Dynamo.Simulation.Tests.Disasters;
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Simulation.Tests.Known;
+
+/// <summary>Scripts for faults of stores that are found to be old.</summary>
+internal static class DisasterScripts
+{
+    /// <summary>Akka.Remote's own delivery has cached the coordinator that a node stops when it sets its records aside.</summary>
+    public static SimulationRun WriteThroughRenewedNode() => RollBack(nodes: 1, hasFastPath: false, site =>
+    {
+        site.Work(2);
+        site.Cluster.World.Network.Heal();
+        site.Settle();
+        site.Work(8);
+    });
+
+    /// <summary>Two of three nodes run on old disks, and acknowledge deletes before they meet the third.</summary>
+    public static SimulationRun DeleteOnOldStores() => RollBack(nodes: 2, hasFastPath: true, site =>
+    {
+        site.Wait(8);
+        site.DeleteAll();
+        site.Cluster.World.Network.Heal();
+    });
+
+    // The nodes start on old disks, cut off from the others.
+    private static SimulationRun RollBack(int nodes, bool hasFastPath, Action<DisasterSite> act)
+    {
+        var world = new SimWorld(1) { HasFastPath = hasFastPath };
+        using var cluster = new SimCluster(world, DisasterSite.OptionsOf(nodes: 3, hasSingle: false));
+        var site = DisasterSite.Open(cluster);
+        site.Work(2);
+        var snapshots = cluster.Members.Take(nodes).ToDictionary(node => node, node => node.Disk.Copy(isMarked: false));
+        site.Work(14);
+        foreach (var (node, attach) in snapshots)
+        {
+            cluster.Kill(node, losesTail: false);
+            attach();
+            foreach (var other in cluster.Members.Except(snapshots.Keys)) world.Network.Cut(node.Id.Name, other.Id.Name);
+        }
+        foreach (var node in snapshots.Keys) cluster.Start(node);
+        act(site);
+        site.Settle();
+        site.Ledger.JudgeStatus(site.Look(), new DisasterOperator(site).Status);
+        return Simulation.Summary(world, new History(cluster.Shape.Buckets, () => 0), site.Ledger.Violations);
+    }
+}
