@@ -125,7 +125,7 @@ public sealed class HistoryChecker
         if (Tally.Judges(once) && times > 1 && !Tally.Excuses(once, Excuse.ResentPut, value.MayRepeat))
             Report(once, get, $"repeats {value}");
         if (_model.MustExpire(value, get)) Report(RuleOfExpired(value), get, $"expired: {value}");
-        if (_model.ReplacerOf(value, get) is { } by) Report(RuleOfReplaced(get, by), get, $"{value} was replaced by {by}", by);
+        if (_model.ReplacerOf(value, get) is { } by) Report(RuleOfReplaced(get, by), get, $"{value} was replaced by {by}");
         foreach (var seen in get.Shown.Where(_model.AncestorsOf(value).Contains))
         {
             if (!Tally.Excuses(Rule.NoFalseSibling, Excuse.ResentPut, _model.ValueOf(seen)!.MayRepeat))
@@ -176,9 +176,7 @@ public sealed class HistoryChecker
     private void RequireOnly(Rule rule, Operation read, IReadOnlyList<int> shown)
     {
         if (Tally.IsCounting && _model.LastOwed(read) is { } owed) Tally.Judges(RuleFor(owed));
-        // A last-write-wins put that has missed an earlier stamp shows that only in later reads.
-        foreach (var value in _model.Missing(read, shown).Take(1))
-            Report(RuleFor(value), read, $"misses {value}", _key.Kind == KeyKind.LastWrite ? value : null);
+        foreach (var value in _model.Missing(read, shown).Take(1)) Report(RuleFor(value), read, $"misses {value}");
 
         Rule RuleFor(Operation value) => (value.Site != read.Site ? read.Site!.PromiseOf(value, read.Start) : null)
             ?? (read.IsFinal && _bucket.UsesChangedTtl(value) ? Rule.OptionsHold : rule);
@@ -199,12 +197,5 @@ public sealed class HistoryChecker
         : _model.Writes is [{ IsInBulk: true }, ..] ? Rule.BulkOrder
         : get.Session is not null ? Rule.Sessions : _key.Kind == KeyKind.LastWrite ? Rule.LastWriteWins : general;
 
-    private void Report(Rule rule, Operation response, string why, Operation? write = null) =>
-        _found.Add(new(rule, $"{response}: {why}")
-        {
-            Bucket = _key.Bucket,
-            // Another site's write may have made the wrong read itself.
-            Site = write is null || write.Site == response.Site ? response.Site?.ToString() : null,
-            Times = [.. new[] { response, response.Basis, write, write?.Basis }.OfType<Operation>().Select(o => (o.Start, o.End))],
-        });
+    private void Report(Rule rule, Operation response, string why) => _found.Add(new(rule, $"{response}: {why}"));
 }

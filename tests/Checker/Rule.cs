@@ -54,14 +54,5 @@ public enum Rule
 
 public sealed record Violation(Rule Rule, string Text)
 {
-    /// <summary>Null: the violation concerns no single bucket.</summary>
-    public string? Bucket { get; init; }
-
-    /// <summary>The data centre that gave the response; null: the only one, or any.</summary>
-    public string? Site { get; init; }
-
-    /// <summary>When the response and the requests that it contradicts ran, in seconds.</summary>
-    public IReadOnlyList<(double Start, double End)> Times { get; init; } = [];
-
     public override string ToString() => $"{Rule}: {Text}";
 }

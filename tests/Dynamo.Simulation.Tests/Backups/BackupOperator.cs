@@ -110,12 +110,7 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
                 if (model.Missing(read, read.Shown).FirstOrDefault(write =>
                     write.Site == read.Site || read.Site!.PromiseOf(write, read.Start) is not null) is not { } missed) continue;
                 var text = $"backup {i + 1} without [{string.Join(' ', made.Manifest.Missing)}], as {read}: misses {missed}";
-                yield return new(Rule.BackupHolds, text)
-                {
-                    Bucket = key.Bucket,
-                    Site = cluster.Name,
-                    Times = [(made.Start, made.End)],
-                };
+                yield return new(Rule.BackupHolds, text);
             }
         }
     }

@@ -44,11 +44,8 @@ internal sealed class StopProbe(SimCluster cluster, Workload workload, Random ra
             where before.Ring.IsMoved(partition) == after.Ring.IsMoved(partition)
             let reason = WhyNot(node.Id, partition, before, after, stayedDead)
             where reason is not null
-            select new Violation(Rule.SafeStops, $"at {start:0.000} s, {node.Id} may stop, but {reason} of partition {partition}")
-            {
-                Site = cluster.Name,
-                Times = [(start, workload.History.Now)],
-            }).Take(1));
+            select new Violation(Rule.SafeStops, $"at {start:0.000} s, {node.Id} may stop, but {reason} of partition {partition}"))
+            .Take(1));
     }
 
     private string? WhyNot(NodeId node, int partition, ClusterState before, ClusterState after, NodeId[] dead)
