@@ -5,7 +5,7 @@ namespace Dynamo.Cluster.Tests;
 public sealed class AuditTests : IDisposable
 {
     private static readonly string[] ReadOnly =
-        ["ping", "status", "ring", "transfers", "hints", "verify", "plan", "buckets", "ready", "top"];
+        ["ping", "status", "ring", "transfers", "hints", "verify", "plan", "buckets", "ready", "top", "salvage"];
 
     /// <summary>In the order in which they run, with the start of the line that each must leave.</summary>
     private static readonly (string Command, string Line)[] Changes =
