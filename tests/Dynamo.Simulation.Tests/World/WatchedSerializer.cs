@@ -62,7 +62,7 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
         (WireMutation.GapsNotReported, GapsReport report) => report with { Gaps = StoreGaps.None },
         (WireMutation.StopLeasesNotKept, StopLeaseRequest { Lease: { DurationMs: > 0 } lease }) =>
             new StopLeaseRequest(lease with { DurationMs = 1 }),
-        (WireMutation.GapsOverstated, GapsReport report) => report with { Gaps = StoreGaps.OfNewStore },
+        (WireMutation.GapsOverstated, GapsReport report) => report with { Gaps = StoreGaps.OfNewStore.OpenAll() },
         (WireMutation.StaleNotMarked, ClientReplies replies) =>
             replies with { Replies = [.. replies.Replies.Select(reply => reply with { MayBeStale = false })] },
         (WireMutation.StaleNotAllowed, ClientBatch batch) =>
