@@ -75,6 +75,7 @@ public sealed class DisasterTests : IDisposable
         await RestartAsync("n1", "cp -a $data copy-$node");
         await ShellAsync("dynamo put late pear --w 3");
         await RestartAsync("n1 n2 n3", "mv $data original-$node; [ $node != n1 ] || mv copy-$node $data");
+        await FinishAsync();
         await ReapAsync();
         await RestartAsync("n2 n3", "rm -r $data; mv original-$node $data");
         await AwaitAsync("dynamo admin status", "old-records n2", "old-records n3");
