@@ -282,7 +282,7 @@ public sealed record Scenario
     public TimeSpan Grace => Reaps ? TimeSpan.FromSeconds(4) : TimeSpan.FromSeconds(8);
 
     /// <summary>The virtual time with faults and requests.</summary>
-    public TimeSpan Length => TimeSpan.FromSeconds(IsSwarm ? 12 : IsIndexDeclared ? 20 :
+    public TimeSpan Length => TimeSpan.FromSeconds(IsSwarm ? (Reaps ? 35 : 12) : IsIndexDeclared ? 20 :
         KeepsNodesUp || HasLastingFaults ? 8 : IsFleet ? 15 : Reaps || ChangesRing ? 35 : RestartsNodes ? 50 : 25);
 
     public TimeSpan MaxPause => TimeSpan.FromMilliseconds(IsSwarm ? 300 : Reaps || ChangesRing ? 1200 : 600);
