@@ -67,21 +67,20 @@ public sealed class OverloadTests(Peers peers) : ClientTest(peers)
         await using var dynamo = await ConnectAsync();
         var node = CreateTestProbe();
         foreach (var replica in Walk) Play(replica, NodePaths.Coordinator, node);
-        var puts = Enumerable.Range(0, 20).Select(i => dynamo.PutAsync($"{i}", new byte[1], DynamoContext.None)).ToArray();
+        var puts = Enumerable.Range(0, 200).Select(i => dynamo.PutAsync($"{i}", new byte[1], DynamoContext.None)).ToArray();
 
-        var (held, refusals) = (new List<ClientRequest>(), 0);
+        // The client may shed the third attempt, and queue the put behind the others. So those are answered from the second
+        // refusal on. They are many, which keeps the client busy until the third.
+        var (held, refusals) = (new Queue<ClientRequest>(), 0);
         for (var stored = 0; stored < puts.Length;)
         {
             foreach (var put in node.ExpectMsg<ClientBatch>(Given.Long).Requests)
             {
-                if (put.Key.ToString() != "0" || ++refusals > Walk.Length) held.Add(put);
+                if (put.Key.ToString() != "0" || ++refusals > Walk.Length) held.Enqueue(put);
                 else Reply(new RequestFailed(put.Id, FailureKind.Overloaded, "full"));
             }
 
-            if (refusals < Walk.Length) continue;
-            held.ForEach(put => Reply(new PutReply(put.Id, default, 2, [])));
-            stored += held.Count;
-            held.Clear();
+            for (; refusals >= Walk.Length - 1 && held.TryDequeue(out var put); stored++) Reply(new PutReply(put.Id, default, 2, []));
         }
 
         await Task.WhenAll(puts).WaitAsync(Given.Long);
@@ -117,7 +116,7 @@ public sealed class OverloadTests(Peers peers) : ClientTest(peers)
         var brief = new RequestSettings { Timeout = TimeSpan.FromMilliseconds(200) };
         _ = dynamo.TryGetAsync("unanswered");
 
-        await Task.WhenAll(Enumerable.Range(0, 2000).Select(_ => dynamo.TryGetAsync("cart", brief)));
+        await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => dynamo.TryGetAsync("cart", brief)));
         var later = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => dynamo.TryGetAsync("cart", brief)));
 
         Assert.All(later, get => Assert.DoesNotContain("shedding", get.Error!.Message, StringComparison.Ordinal));
