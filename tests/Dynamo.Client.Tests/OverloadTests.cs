@@ -116,7 +116,7 @@ public sealed class OverloadTests(Peers peers) : ClientTest(peers)
         var brief = new RequestSettings { Timeout = TimeSpan.FromMilliseconds(200) };
         _ = dynamo.TryGetAsync("unanswered");
 
-        await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => dynamo.TryGetAsync("cart", brief)));
+        await Task.WhenAll(Enumerable.Range(0, 2000).Select(_ => dynamo.TryGetAsync("cart", brief)));
         var later = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => dynamo.TryGetAsync("cart", brief)));
 
         Assert.All(later, get => Assert.DoesNotContain("shedding", get.Error!.Message, StringComparison.Ordinal));
