@@ -13,11 +13,9 @@ public readonly record struct Needed(int Answers, int Primaries = 0, int Synced 
     public static Needed ForPut(QuorumRules rules) => new(rules.W, rules.PW, rules.DW);
 
     /// <param name="nodes">All that could answer.</param>
-    /// <exception cref="BadQuorumException">So few can never be enough.</exception>
-    public Needed CheckedWith(int nodes) => CheckedWith(nodes, plannedNodes: 0);
-
-    /// <param name="plannedNodes">The nodes of the ring once its change has settled.</param>
-    internal Needed CheckedWith(int nodes, int plannedNodes)
+    /// <param name="plannedNodes">The nodes of the ring once its change has settled; 0: it is not changing.</param>
+    /// <exception cref="BadQuorumException">So few are not enough.</exception>
+    public Needed CheckedWith(int nodes, int plannedNodes)
     {
         var least = Math.Max(Answers, Math.Max(Primaries, Synced));
         if (least <= nodes) return this;
