@@ -13,6 +13,9 @@ internal sealed class CommitJob(ImmutableArray<Mutation> mutations) : TaskComple
     /// <summary>Work other than mutations. It gets a transaction of its own, and so sees only committed rows.</summary>
     public Action<Transaction>? Exclusive { get; init; }
 
+    /// <summary>A named value to store. It depends on no row, so it shares the commit of its neighbours.</summary>
+    public (string Name, byte[] Value)? NamedValue { get; init; }
+
     /// <summary>Work that only reads, between two commits. It also runs while the store refuses writes.</summary>
     public Action? Read { get; init; }
 

@@ -145,6 +145,7 @@ internal sealed class GroupCommit
         try
         {
             job.Exclusive?.Invoke(_transaction);
+            if (job.NamedValue is var (name, value)) _transaction.SetNamedValue(name, value);
             job.Results = ImmutableArray.CreateRange(job.Mutations, static (m, open) => open.Apply(m), _transaction);
             return true;
         }

@@ -199,7 +199,7 @@ public class ReplicaStore : IStorageEngine
         return job.Task;
     }
 
-    public Task SetMetaAsync(string name, byte[] value) => Exclusively(open => open.SetNamedValue(name, value));
+    public Task SetMetaAsync(string name, byte[] value) => Submit(new CommitJob([]) { NamedValue = (name, value) });
 
     public async Task<bool> DropRangeAsync(Token first, Token last, ulong digests)
     {
