@@ -78,7 +78,8 @@ internal sealed record Lifecycle(Phase Phase, ImmutableArray<Member> Asked, long
     // Peers need some seconds to reconnect after a pause, and a removed node to collect its refusals.
     private const int LongWait = 20;
 
-    // If half of the asked members are in doubt too, this node's connections work, and the rest are probably dead.
+    // If half as many members as were asked are in doubt too, this node's connections work, and the rest are probably dead.
+    // A member that looked down before the pause was not asked, but counts.
     private const int SharedWait = 3;
     private const int RefusedRoundsToEnd = 5;
     private const int RoundsToBeAlone = 10;
@@ -142,7 +143,7 @@ internal sealed record Lifecycle(Phase Phase, ImmutableArray<Member> Asked, long
             : this with { DeadlineMs = DeadlineAt(nowMs), Turns = Turns + 1 };
 
     private long DeadlineAt(long nowMs) => DeadlineMs is not { } deadline ? nowMs + TimeoutMs
-        : Phase == Phase.InDoubt && Asked.Count(member => Askers.Contains(member.Id)) >= Math.Max(1, Asked.Length / 2)
+        : Phase == Phase.InDoubt && Askers.Count >= Math.Max(1, Asked.Length / 2)
             ? Math.Min(deadline, nowMs + (SharedWait * TimeoutMs)) : deadline;
 
     private Lifecycle Refuse(long nowMs)
