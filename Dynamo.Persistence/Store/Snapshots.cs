@@ -68,17 +68,23 @@ internal sealed class Snapshots(IRecords records, int valueBytes)
     /// <summary>The root of the newest snapshot that the criteria and the filter select, or null.</summary>
     public async Task<DynamoItem?> NewestAsync(string id, SnapshotSelectionCriteria criteria, Func<SnapshotName, bool> filter)
     {
-        await foreach (var items in MatchesAsync(Layout.Snapshots(id), criteria, firstPage: 1).ConfigureAwait(false))
-            if (items.FirstOrDefault(item => filter(SnapshotName.Of(item))) is { } newest) return newest;
-        return null;
+        var (newest, isTorn) = await SearchAsync(id, criteria, filter).ConfigureAwait(false);
+        // A newer snapshot may have been saved behind the search, and its predecessor deleted ahead of it.
+        while (isTorn)
+        {
+            var earlier = newest?.Key;
+            (newest, isTorn) = await SearchAsync(id, criteria, filter).ConfigureAwait(false);
+            isTorn &= newest?.Key != earlier;
+        }
+        return newest;
     }
 
     /// <summary>Removes snapshots at once, with retired ones and the parts that failed saves have left.</summary>
     public async Task DeleteAsync(string id, SnapshotSelectionCriteria criteria)
     {
-        await DeleteAllAsync(MatchesAsync(Layout.Snapshots(id), criteria, firstPage: null)).ConfigureAwait(false);
+        await DeleteAllAsync(MatchesAsync(Layout.Snapshots(id), criteria)).ConfigureAwait(false);
         await DeleteAllAsync(RetiredAsync(id, criteria)).ConfigureAwait(false);
-        await DeleteAllAsync(MatchesAsync(Layout.Parts(id), criteria, firstPage: null)).ConfigureAwait(false);
+        await DeleteAllAsync(MatchesAsync(Layout.Parts(id), criteria)).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -92,7 +98,7 @@ internal sealed class Snapshots(IRecords records, int valueBytes)
     public async Task RetireAsync(
         string id, SnapshotSelectionCriteria criteria, DynamoItem successor, Func<SnapshotName, Task> schedule)
     {
-        await foreach (var items in MatchesAsync(Layout.Snapshots(id), criteria, firstPage: null).ConfigureAwait(false))
+        await foreach (var items in MatchesAsync(Layout.Snapshots(id), criteria).ConfigureAwait(false))
             await Concurrently.ForEachAsync(items, Records.Window, HideAsync, CancellationToken.None).ConfigureAwait(false);
 
         async Task HideAsync(DynamoItem item)
@@ -116,14 +122,28 @@ internal sealed class Snapshots(IRecords records, int valueBytes)
         if (latest is var (name, _) && Selects(criteria, name)) criteria = new(name.SequenceNr - 1, criteria.MaxTimeStamp);
         await DeleteAllAsync(RetiredAsync(id, criteria)).ConfigureAwait(false);
         HashSet<SnapshotName> live = [];
-        await foreach (var items in MatchesAsync(Layout.Snapshots(id), criteria, firstPage: null).ConfigureAwait(false))
+        await foreach (var items in MatchesAsync(Layout.Snapshots(id), criteria).ConfigureAwait(false))
             live.UnionWith(items.Select(SnapshotName.Of));
-        var parts = MatchesAsync(Layout.Parts(id), criteria, firstPage: null);
+        var parts = MatchesAsync(Layout.Parts(id), criteria);
         await DeleteAllAsync(parts.Select(items => items.Where(part => !live.Contains(SnapshotName.Of(part)))))
             .ConfigureAwait(false);
     }
 
     private static SnapshotRoot RootOf(DynamoItem item) => StoredValue.Decode(item, SnapshotRoot.Decode);
+
+    /// <returns>Also whether the search has read the roots at more than one moment.</returns>
+    private async Task<(DynamoItem? Newest, bool IsTorn)> SearchAsync(
+        string id, SnapshotSelectionCriteria criteria, Func<SnapshotName, bool> filter)
+    {
+        var isTorn = false;
+        await foreach (var page in PagesAsync(Layout.Snapshots(id), criteria, firstPage: 1).ConfigureAwait(false))
+        {
+            isTorn |= page.IsTorn;
+            if (Matches(page, criteria).FirstOrDefault(item => filter(SnapshotName.Of(item))) is { } newest) return (newest, isTorn);
+            isTorn |= page.Next is not null;
+        }
+        return (null, isTorn);
+    }
 
     private async Task DeleteAllAsync(IAsyncEnumerable<IEnumerable<DynamoItem>> pages)
     {
@@ -146,14 +166,21 @@ internal sealed class Snapshots(IRecords records, int valueBytes)
     }
 
     private IAsyncEnumerable<IEnumerable<DynamoItem>> RetiredAsync(string id, SnapshotSelectionCriteria criteria) =>
-        MatchesAsync(Layout.Snapshots(id), criteria, firstPage: null, Layout.RetiredPrefix);
+        MatchesAsync(Layout.Snapshots(id), criteria, Layout.RetiredPrefix);
 
-    private async IAsyncEnumerable<IEnumerable<DynamoItem>> MatchesAsync(
+    private static IEnumerable<DynamoItem> Matches(QueryPage page, SnapshotSelectionCriteria criteria) =>
+        page.Items.Where(item => Selects(criteria, SnapshotName.Of(item)));
+
+    private IAsyncEnumerable<IEnumerable<DynamoItem>> MatchesAsync(
+        DynamoKey collection, SnapshotSelectionCriteria criteria, string prefix = "") =>
+        PagesAsync(collection, criteria, firstPage: null, prefix).Select(page => Matches(page, criteria));
+
+    private IAsyncEnumerable<QueryPage> PagesAsync(
         DynamoKey collection, SnapshotSelectionCriteria criteria, int? firstPage, string prefix = "")
     {
         var first = new SnapshotName(Math.Max(0, criteria.MinSequenceNr), 0);
         var last = new SnapshotName(criteria.MaxSequenceNr, criteria.MaxTimeStamp.Ticks);
-        if (last.SequenceNr < first.SequenceNr) yield break;
+        if (last.SequenceNr < first.SequenceNr) return AsyncEnumerable.Empty<QueryPage>();
         var query = new DynamoQuery(collection)
         {
             From = $"{prefix}{first}",
@@ -161,8 +188,7 @@ internal sealed class Snapshots(IRecords records, int valueBytes)
             Descending = true,
             Limit = firstPage,
         };
-        await foreach (var page in records.PagesAsync(query).ConfigureAwait(false))
-            yield return page.Items.Where(item => Selects(criteria, SnapshotName.Of(item)));
+        return records.PagesAsync(query);
     }
 
     private async Task<Payload?> ReadAsync(string id, SnapshotName name, DynamoItem item)

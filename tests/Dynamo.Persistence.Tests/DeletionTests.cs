@@ -56,6 +56,25 @@ public sealed class DeletionTests
         Assert.Equal("abcd", await new Process(_records).RecoverAsync(meanwhile: () => CompactAsync(4)));
     });
 
+    [Fact]
+    public void A_search_that_races_with_the_replacement_of_a_snapshot_finds_one() => _records.Run(async () =>
+    {
+        await ReplaceAsync(1);
+        for (var next = 2; next < 300; next++)
+        {
+            var loads = Enumerable.Range(0, 8).Select(_ => _actor.Snapshots.LoadAsync("a", SnapshotSelectionCriteria.Latest));
+            var found = Task.WhenAll(loads);
+            await ReplaceAsync(next);
+            Assert.All(await found, snapshot => Assert.InRange(snapshot?.Name.SequenceNr ?? 0, next - 1, next));
+        }
+
+        async Task ReplaceAsync(int sequenceNr)
+        {
+            await _actor.Snapshots.SaveAsync("a", new(sequenceNr, _records.UtcTicks), new(1, "state", new byte[1]), default);
+            await _actor.Snapshots.DeleteAsync("a", new(sequenceNr - 1, DateTime.MaxValue, sequenceNr - 1));
+        }
+    });
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

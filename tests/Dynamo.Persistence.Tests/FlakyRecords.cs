@@ -107,13 +107,17 @@ internal sealed class FlakyRecords(Random random) : IRecords
         keys.Sort((a, b) => sign * order.Compare(a.Sort, b.Sort));
         var size = Math.Min(query.Limit!.Value, HasShortPages ? random.Next(1, 20) : int.MaxValue);
         var (items, settles) = (new List<DynamoItem>(), random.NextDouble() < SettledShare);
+        var listedAt = Changes.Count;
         foreach (var (key, _) in keys.Take(size))
         {
             if (random.Next(8) == 0) await TravelAsync();
             items.Add(new(key, Read(key, settles)));
         }
         await TravelAsync();
-        return new([.. items.Where(item => item.Result.IsFound)], size < keys.Count ? keys[size - 1].Sort : null);
+        return new([.. items.Where(item => item.Result.IsFound)], size < keys.Count ? keys[size - 1].Sort : null)
+        {
+            IsTorn = items.Exists(item => !item.Result.IsFound && Changes.IndexOf(item.Key, listedAt) >= 0),
+        };
     }
 
     public Task BackOffAsync(int attempt) => PauseAsync(random.Next(10 << Math.Min(attempt, 5)));
