@@ -4,6 +4,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Tombstones;
 
 namespace Dynamo.Core.Feeds;
 
@@ -40,7 +41,8 @@ internal static class FeedRules
             return (state, $"bucket {bucket}: {bad}");
         if (KeepsCursors(feed, retentionMs)) return (state.With(bucket, feed with { RetentionMs = retentionMs }), null);
         var generation = Math.Max(SharedOf(state, bucket).Generation + 1, nowMs);
-        return (Replace(state, bucket, FeedSetting.Of(generation, retentionMs)), null);
+        var next = FeedSetting.Of(generation, retentionMs);
+        return (feed.Id == 0 ? Begin(state, bucket, next) : Replace(state, bucket, next), null);
     }
 
     /// <returns>Why the cursors with a feed id are no longer valid; null: no change of the feed has ended them.</returns>
@@ -123,6 +125,15 @@ internal static class FeedRules
 
     private static bool IsNews(ClusterState state, string bucket, FeedSetting theirs) =>
         SharedOf(state, bucket) is var own && own.Merge(theirs.Shared()) != own;
+
+    // A bucket's first feed is named after the cluster's bootstrap, so that concurrent commands agree and expire no cursor.
+    // Linked sites still compare the commands' times.
+    private static ClusterState Begin(ClusterState state, string bucket, FeedSetting shared)
+    {
+        var bootstrap = state.Level < FeatureLevel.V090 ? 0 : new RollCalls(state).Stamp.Founding;
+        if (bootstrap == 0) return Replace(state, bucket, shared);
+        return Note(Replace(state, bucket, FeedSetting.Of(bootstrap, shared.RetentionMs)), EntryTag.FeedAdopted, bucket, shared);
+    }
 
     private static ClusterState Replace(ClusterState state, string bucket, FeedSetting next) =>
         !next.IsOn || state.Level < FeatureLevel.V080 ? state.With(bucket, next)

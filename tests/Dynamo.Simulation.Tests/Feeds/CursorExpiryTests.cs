@@ -44,6 +44,23 @@ public sealed class CursorExpiryTests
         spares: 1, retention: 20);
 
     [Fact]
+    public void A_feed_that_both_sides_of_a_partition_turn_on_keeps_its_cursors() => Run(
+        s =>
+        {
+            var cutOff = s.Nodes[2];
+            foreach (var other in s.Nodes[..2]) s.Cluster.World.Network.Cut(cutOff.Id.Name, other.Id.Name);
+            s.Cluster.World.Network.Cut("consumer", cutOff.Id.Name);
+            s.Wait(10);
+            s.SetFeed(600);
+            s.CatchUp();
+            s.Cluster.Finish(s.Admin.SetFeedAsync(cutOff.Address, Bucket, TimeSpan.FromSeconds(600), FeedStage.Timeout));
+            s.Cluster.World.Network.Heal();
+            s.Wait(20);
+            Assert.Empty(s.CatchUp());
+        },
+        retention: 0);
+
+    [Fact]
     public void The_error_names_one_cause() => Run(s =>
     {
         s.CatchUp();
