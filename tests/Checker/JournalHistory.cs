@@ -102,8 +102,9 @@ public sealed class JournalHistory(string id, Tally tally)
     /// </summary>
     public Recovered BeginRestoredRecovery() => (snapshot, replayed, highest) =>
     {
-        // The backup may have caught a write that failed, and whose numbers another writer has used since.
-        var taken = replayed.Concat(_rejected).Select(NumberOf).ToHashSet();
+        // The backup may end in failed writes, whose numbers another writer has used since. No final event may follow them.
+        var lastFinal = snapshot.Concat(replayed).Where(_final.Contains).Select(NumberOf).DefaultIfEmpty().Max();
+        var taken = replayed.Concat(_rejected).Select(NumberOf).Where(number => number > lastFinal).ToHashSet();
         var lacking = _final.Except(snapshot).Except(replayed).Select(NumberOf);
         long[] missing = [.. lacking.Where(number => number <= highest && !taken.Contains(number)).Order()];
         if (!tally.Judges(Rule.RestoreHolds, highest > 0) || missing.Length == 0) return;
