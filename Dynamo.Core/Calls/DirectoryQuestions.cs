@@ -33,9 +33,11 @@ public sealed class DirectoryQuestions(Random random, ImmutableArray<NodeAddress
     public (bool ByContacts, ImmutableArray<NodeAddress> Nodes) Ask(Router router, TimeSpan now)
     {
         var known = router.Known;
-        var byContacts = known.IsEmpty || _isOpen;
+        var wasUnanswered = _isOpen;
+        var byContacts = known.IsEmpty || wasUnanswered;
         (_isOpen, _next) = (true, now + Between);
-        if (router.State is null) return (byContacts, []);
+        // ClusterClient takes a quarter of a minute to notice that its contact has restarted.
+        if (router.State is null) return (byContacts, Others(router, wasUnanswered ? AfterFailure : 0, []));
         NodeAddress[] one = [];
         if (!known.IsEmpty)
         {
