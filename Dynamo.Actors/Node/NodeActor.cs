@@ -23,6 +23,7 @@ using Dynamo.Core.Background;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Tombstones;
 using Dynamo.Protocol;
 using Dynamo.Remoting;
 
@@ -256,7 +257,10 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         IActorRef[] children = [.. Context.GetChildren()];
         foreach (var child in children) Context.Stop(Context.Unwatch(child));
         (_last, _coordinators, _warnings) = (null, [], []);
-        Start("old-store", NearStore(OldStoreActor.Props(_settings, _engine, state, children)));
+        var clock = Context.System.Scheduler;
+        var deletes = RecentDeletes.Of(
+            state, clock.Now.ToUnixTimeMilliseconds(), clock.MonotonicClock - _startedAt, _settings.Tombstones.Grace);
+        Start("old-store", NearStore(OldStoreActor.Props(_settings, _engine, state, deletes, children)));
     }
 
     // Akka.Remote caches the actor of a path, and keeps delivering to a stopped child although it has a successor.

@@ -7,6 +7,7 @@ using Dynamo.Actors.Storage;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Tombstones;
 
 namespace Dynamo.Actors.Node;
 
@@ -14,10 +15,11 @@ namespace Dynamo.Actors.Node;
 internal sealed record StoreRenewed;
 
 /// <summary>
-/// Sets all records and hints of an old store aside, once the node's other actors have stopped. The cluster's state is
-/// saved last, so a store that crashes meanwhile is found to be old again.
+/// Sets all records and hints of an old store aside, once the node's other actors have stopped, and then restores the recent
+/// deletes. The cluster's state is saved last, so a store that crashes meanwhile is found to be old again.
 /// </summary>
-internal sealed class OldStoreActor(DynamoSettings settings, IStorageEngine engine, ClusterState state, IActorRef[] stopping)
+internal sealed class OldStoreActor(
+    DynamoSettings settings, IStorageEngine engine, ClusterState state, RecentDeletes deletes, IActorRef[] stopping)
     : BackgroundJob("setting the old store's records aside")
 {
     private readonly SetAsideRecords _records = new(engine, new DamagedRecords(Context.Parent));
@@ -28,8 +30,9 @@ internal sealed class OldStoreActor(DynamoSettings settings, IStorageEngine engi
 
     private long Left => engine.Figures.Keys + engine.Figures.Hints;
 
-    public static Props Props(DynamoSettings settings, IStorageEngine engine, ClusterState state, IActorRef[] stopping) =>
-        Akka.Actor.Props.Create(() => new OldStoreActor(settings, engine, state, stopping));
+    public static Props Props(
+        DynamoSettings settings, IStorageEngine engine, ClusterState state, RecentDeletes deletes, IActorRef[] stopping) =>
+        Akka.Actor.Props.Create(() => new OldStoreActor(settings, engine, state, deletes, stopping));
 
     protected override void PreStart()
     {
@@ -48,7 +51,7 @@ internal sealed class OldStoreActor(DynamoSettings settings, IStorageEngine engi
         if (!_isMarked) Await(engine.MarkAsOldCopyAsync(), OnMarked);
         else if (engine.Figures.Keys > 0) Move(hintFor: null, after: null);
         else if (engine.HintCounts() is [var hints, ..]) Move(hints.Owner, after: null);
-        else Await(Task.WhenAll(SavedState.SaveAsync(engine, state), engine.SyncAsync()), () => Context.Parent.Tell(new StoreRenewed()));
+        else RestoreDeletes(after: null);
     }
 
     private void Begin()
@@ -79,4 +82,11 @@ internal sealed class OldStoreActor(DynamoSettings settings, IStorageEngine engi
         if (last is not null) Move(hintFor, last);
         else Continue(after is null ? Interval : TimeSpan.Zero);
     });
+
+    private void RestoreDeletes(StorageKey? after) =>
+        Await(_records.RestoreAsync(deletes, after, key => state.ModeOf(key, settings.Bucket)), last =>
+        {
+            if (last is not null) RestoreDeletes(last);
+            else Await(Task.WhenAll(SavedState.SaveAsync(engine, state), engine.SyncAsync()), () => Context.Parent.Tell(new StoreRenewed()));
+        });
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Tombstones;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Storage;
@@ -24,8 +25,16 @@ internal sealed class SetAsideRecords(IStorageEngine engine, DamagedRecords dama
     public async Task<SetAsidePage> RunAsync(SetAsideOrder order, Func<StorageKey, ConflictMode> modeOf)
     {
         var (chosen, last) = Read(order.Bucket, order.After);
-        await engine.WriteAsync([.. order.Restores ? Merges(chosen, null, modeOf) : [], .. Drops(chosen, RecordKey.SetAside)]);
+        await (order.Restores ? RestoreAsync(chosen, modeOf) : engine.WriteAsync([.. Drops(chosen, RecordKey.SetAside)]));
         return new SetAsidePage(chosen.Length, last);
+    }
+
+    /// <inheritdoc cref="SetAsideAsync" path="/returns"/>
+    public async Task<StorageKey?> RestoreAsync(RecentDeletes deletes, StorageKey? after, Func<StorageKey, ConflictMode> modeOf)
+    {
+        var page = Page(RecordKey.SetAside, after);
+        await RestoreAsync([.. page.Where(held => deletes.Includes(held.Record.Versions))], modeOf);
+        return LastOf(page);
     }
 
     /// <param name="bucket">Empty: all buckets.</param>
@@ -45,6 +54,9 @@ internal sealed class SetAsideRecords(IStorageEngine engine, DamagedRecords dama
 
     private static IEnumerable<Mutation> Drops(IEnumerable<StoredRecord> page, NodeId? from) =>
         page.Select(held => new DropIf(new RecordKey(held.Key, from), held.Record.Versions));
+
+    private Task RestoreAsync(ImmutableArray<StoredRecord> records, Func<StorageKey, ConflictMode> modeOf) =>
+        engine.WriteAsync([.. Merges(records, null, modeOf), .. Drops(records, RecordKey.SetAside)]);
 
     private IReadOnlyList<StoredRecord> Page(NodeId? hintFor, StorageKey? after) => hintFor is { } owner
         ? damaged.ScanHints(engine, owner, after, PageRecords)
