@@ -170,7 +170,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case DialEnded ended: _reach.Dialled(ended); break;
             // Whoever asks does so again, or asks another node.
             case ChangeState or BucketStatesRequest or LastBackup or AdoptFoundings or RecoverRing when !_life.IsServing:
-            case DirectoryRequest when !_life.ShowsDirectory:
+            case DirectoryRequest or SavedDirectoryRequest when !_life.ShowsDirectory:
                 break;
             case IWireMessage order when OperatorChanges.Includes(order):
                 if (_life.IsServing) OnChange(order);
@@ -190,6 +190,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             case DrainRequest drain: _isDraining = drain.IsOn; break;
             case BucketStatesRequest request: Sender.Tell(Directories.Answer(request, _settings, _view.State)); break;
             case DirectoryRequest request: Sender.Tell(Directories.Answer(request, _settings, _view, _hash, _isDraining)); break;
+            case SavedDirectoryRequest: OnSavedDirectoryRequest(); break;
             default: Unhandled(message); break;
         }
         _detection.Settle(Sender);
@@ -417,6 +418,13 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
             _access.Policy.Hash, [.. AccessWarnings.ForCommands(Context.System, _view.State, _settings.Cluster.Name)]);
         if (!query.Saves) Sender.Tell(response);
         else _saver.SaveEntriesAsync(_view).PipeTo(Sender, Self, () => response, _ => response with { Hash = 0 });
+    }
+
+    private void OnSavedDirectoryRequest()
+    {
+        var directory = Directories.Answer(DirectoryRequest.Whole, _settings, _view, _hash, _isDraining);
+        var refusal = new AdminRefused($"node {_self.Id} cannot save the cluster's state");
+        _saver.SaveAsync(_view).PipeTo(Sender, Self, () => directory, _ => refusal);
     }
 
     private void OnLastBackup(LastBackup backup)

@@ -18,8 +18,9 @@ internal sealed class StateSaver(IStorageEngine engine, IActorRef gossiper, ILog
     private bool _isDue;
 
     // While all is well, no message says so.
-    public void Save(ClusterView view) =>
-        Report(SavedState.SaveAsync(engine, view.State), _isTroubled ? () => new StateSaved(null) : null);
+    public void Save(ClusterView view) => Report(SaveAsync(view), _isTroubled ? () => new StateSaved(null) : null);
+
+    public Task SaveAsync(ClusterView view) => SavedState.SaveAsync(engine, view.State);
 
     public void SaveEntries(ClusterView view) => Report(SaveEntriesAsync(view), success: null);
 

@@ -8,7 +8,7 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Client.Admin;
 
-/// <summary>Sends one bucket's patch to a node, and waits until every reachable member has the result.</summary>
+/// <summary>Sends one bucket's patch to a node, and waits until every reachable member has saved the result.</summary>
 internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, TimeSpan timeout, CancellationToken cancellation)
 {
     private const int MaxAttempts = 5;
@@ -29,7 +29,9 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
                 {
                     var excluded = holders.Where(peer => patch.Sites is not null && !here.State.Links.Holds(peer, patch.Bucket));
                     var unaware = await UnawareAsync(here, excluded).ConfigureAwait(false);
-                    return new ChangedBucket(here, patch.Bucket, [.. spread.Unreached, .. StillWriting(here.State), .. unaware]);
+                    var unsaved = await spread.SaveAsync(here, Agree).ConfigureAwait(false);
+                    return new ChangedBucket(
+                        here, patch.Bucket, [.. spread.Unreached, .. unsaved, .. StillWriting(here.State), .. unaware]);
                 }
                 if (attempt == MaxAttempts)
                     throw new DynamoUnavailableException($"other commands keep changing the options of bucket {patch.Bucket}: try again");

@@ -203,10 +203,14 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         NodeAddress contact, RingPlan plan, TimeSpan timeout, CancellationToken cancellation)
     {
         var spread = new StateSpread(_nodes, contact, timeout, cancellation);
-        var here = (await spread.UntilAsync((a, b) => a.Ring.IsSamePlan(b.Ring), AgreementLimit).ConfigureAwait(false)).State;
+        var here = await spread.UntilAsync(Agree, AgreementLimit).ConfigureAwait(false);
         if (!spread.IsAgreed)
             throw new DynamoUnavailableException($"the plan is committed at {contact}, but did not reach all nodes within {AgreementLimit.TotalSeconds:0}s");
-        return here.Ring.Epoch >= plan.Target.Epoch && here.Ring.PlanId == plan.Id;
+        // One saved copy suffices, because gossip brings the plan to a node that has lost it.
+        await spread.SaveAsync(here, Agree).ConfigureAwait(false);
+        return here.State.Ring.Epoch >= plan.Target.Epoch && here.State.Ring.PlanId == plan.Id;
+
+        static bool Agree(ClusterState one, ClusterState other) => one.Ring.IsSamePlan(other.Ring);
     }
 
     /// <summary>Makes what is staged at the contact known to all nodes that answer: then it does not matter which of them is asked for the plan.</summary>

@@ -39,7 +39,8 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
             here = here with { State = await CompleteAsync(here, timeout).ConfigureAwait(false) };
             _silent.UnionWith(here.Unreachable.Concat(here.State.UnmetOwners));
             var states = await NodeQuestions.AskReachableAsync(
-                here, member => member.Id != here.Node && !_silent.Contains(member.Id), StateOfAsync).ConfigureAwait(false);
+                here, member => member.Id != here.Node && !_silent.Contains(member.Id),
+                member => StateOfAsync(member, DirectoryRequest.Whole)).ConfigureAwait(false);
             _silent.UnionWith(states.Skipped);
             var differing = states.Keys.Where(node => states[node] is { } state && !agree(state, here.State)).ToArray();
             Unreached = [.. _silent.Where(node => !here.State.IsGone(node)).Union(differing).Order()];
@@ -47,10 +48,37 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
         }
     }
 
-    private async Task<ClusterState> StateOfAsync(Member member) =>
-        await nodes.DirectoryAsync(member.Address, _memberTimeout, cancellation).ConfigureAwait(false) is var its && its.Node == member.Id
-            ? await CompleteAsync(its, _memberTimeout).ConfigureAwait(false)
-            : throw new DynamoUnavailableException($"{its.Node} has the address of {member.Id}");
+    /// <summary>Waits until the members that agree have saved their state, so that no crash undoes the change.</summary>
+    /// <param name="here">The result of <see cref="UntilAsync"/>.</param>
+    /// <param name="agree">As for <see cref="UntilAsync"/>.</param>
+    /// <returns>The members that have not confirmed that.</returns>
+    public async Task<NodeId[]> SaveAsync(ClusterDirectory here, Func<ClusterState, ClusterState, bool> agree)
+    {
+        if (here.State.Level < FeatureLevel.V0100) return [];
+        var saved = await NodeQuestions.AskReachableAsync(here, member => !Unreached.Contains(member.Id), SavedStateOfAsync)
+            .ConfigureAwait(false);
+        return [.. saved.Keys.Where(node => saved[node] is not { } state || !agree(state, here.State)).Order()];
+    }
+
+    private async Task<ClusterState> SavedStateOfAsync(Member member)
+    {
+        try
+        {
+            return await StateOfAsync(member, new SavedDirectoryRequest()).ConfigureAwait(false);
+        }
+        catch (DynamoBadRequestException refusal)
+        {
+            throw new DynamoUnavailableException(refusal.Message);
+        }
+    }
+
+    private async Task<ClusterState> StateOfAsync(Member member, IWireMessage request)
+    {
+        var its = await nodes.AskGossiperAsync<ClusterDirectory>(member.Address, request, _memberTimeout, cancellation)
+            .ConfigureAwait(false);
+        if (its.Node != member.Id) throw new DynamoUnavailableException($"{its.Node} has the address of {member.Id}");
+        return await CompleteAsync(its, _memberTimeout).ConfigureAwait(false);
+    }
 
     private async Task<ClusterState> CompleteAsync(ClusterDirectory directory, TimeSpan limit) => !ReadsLinks ? directory.State
         : directory.State with { Links = await nodes.LinksAsync(directory, limit, cancellation).ConfigureAwait(false) };

@@ -14,6 +14,12 @@ public sealed record DirectoryRequest(ulong KnownHash) : IWireMessage
     internal static readonly DirectoryRequest Whole = new(ulong.MaxValue);
 }
 
+/// <summary>
+/// Level 0.10.0. As <see cref="DirectoryRequest.Whole"/>, but the response waits until the node has saved the state that it
+/// shows. A node that cannot save it sends <see cref="AdminRefused"/>.
+/// </summary>
+internal sealed record SavedDirectoryRequest : IWireMessage;
+
 /// <param name="Limits">The node's limits, so that a client can refuse a request before sending it.</param>
 public sealed record ClusterDirectory(
     string ClusterName, NodeId Node, ClusterState State, ulong StateHash, ImmutableArray<NodeId> Unreachable, BucketOptions Defaults, RequestLimits Limits)

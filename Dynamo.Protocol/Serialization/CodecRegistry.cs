@@ -185,6 +185,7 @@ internal static class CodecRegistry
         Form.Of<SlicePoll>("C40.1", FeedCodec.Write, (ref from) => new(FeedCodec.ReadPoll(ref from), new(from.Fixed64()))),
         Form.Of<SlicesCatchUp>("C41.1", SliceCodec.Write, (ref from) => new(from.Text(), from.Text(), from.Text())),
         Form.Of<SlicesCaughtUp>("C42.1", (to, m) => to.Fixed64(m.Slices.Bits), (ref from) => new(new SliceSet(from.Fixed64()))),
+        Form.Empty("A82.1", new SavedDirectoryRequest()),
         Form.Of<SlicesRequest>("A80.1", (to, m) => to.List(m.Buckets, to.Text), (ref from) => new(from.Texts())),
         Form.Of<SlicesReport>("A81.1", SliceCodec.Write, SliceCodec.ReadReport),
     ];

@@ -98,6 +98,7 @@ public sealed class GoldenBytesTests(SerializerFixture fixture) : SerializerTest
         slices caught up      | C42.1 | 0500000000000000
         slices request        | A80.1 | 010162
         slices report         | A81.1 | 010162016e0440312d32050000000000000001016303312e300103010405060708010166
+        saved directory       | A82.1 |
         followers request     | A60.1 |
         followers report      | A61.1 | 010162016e0201000103040166
         bucket states request | A27.1 | 010162

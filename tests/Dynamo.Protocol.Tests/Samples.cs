@@ -275,6 +275,7 @@ internal static class Samples
         ["enforcement"] = new Enforcement(0x0707070707070707, ["w"]),
         ["audit note"] = new AuditNote("c", "o", ["b"]),
         ["acknowledged"] = new Acknowledged(),
+        ["saved directory"] = new SavedDirectoryRequest(),
         ["top request"] = new TopRequest(),
         ["top report"] = new TopReport(new([new(Cart, 3)], [], [new(Cart, 4)], [], [new("b", 5)], [new("c", 6)], [])),
         ["set stale reads"] = new SetStaleReads("logs", IsAllowed: true),

@@ -22,14 +22,17 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         output.WriteLine(run.Known[fault.Name]);
     }
 
-    [Fact]
+    public static TheoryData<int> FixedIndexes => [.. Enumerable.Range(0, Fixed.Count())];
+
+    [Theory]
+    [MemberData(nameof(FixedIndexes))]
     [Trait("Level", "Soak")]
-    public void No_fixed_fault_returns() => Assert.All(Fixed, script =>
+    public void No_fixed_fault_returns(int index)
     {
-        var run = OwnThread.Run(script);
+        var run = OwnThread.Run(Fixed.ElementAt(index));
 
         Assert.Empty(run.Faults.Concat(run.Known.Values));
-    });
+    }
 
     /// <summary>The scripts of the faults that have left the list.</summary>
     internal static IEnumerable<Func<SimulationRun>> Fixed =>
@@ -39,6 +42,9 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         LinkScripts.RestoreThroughJoiningNode,
         JournalScripts.BackUpCompactingActors,
         MemberScripts.RestartFirstFounders,
+        MemberScripts.CrashAfterBucketChange,
+        MemberScripts.RestartFirstContact,
+        DisasterScripts.DeleteOnOldStores,
         DisasterScripts.WriteThroughRenewedNode,
         MemberScripts.ReadWhileOneNodeGrows,
         MemberScripts.BackUpWhileOneNodeGrows,

@@ -16,11 +16,7 @@ internal sealed record KnownFault(string Name, Func<SimulationRun> Script, Func<
 /// </summary>
 internal static class KnownFaults
 {
-    public static IReadOnlyList<KnownFault> All { get; } =
-    [
-        new("old-stores-set-deletes-aside", DisasterScripts.DeleteOnOldStores, (found, _) =>
-            found.Rule == Rule.DeletedStaysDeleted && found.Text.EndsWith("its delete is set aside", StringComparison.Ordinal)),
-    ];
+    public static IReadOnlyList<KnownFault> All { get; } = [];
 
     /// <returns>Null: the violation is new.</returns>
     public static string? NameOf(Violation found, SimWorld world) => All.FirstOrDefault(fault => fault.Signature(found, world))?.Name;

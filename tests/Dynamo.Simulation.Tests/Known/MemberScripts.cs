@@ -1,3 +1,4 @@
+using Dynamo.Client;
 using Dynamo.Core.Membership;
 using Dynamo.Simulation.Tests.Backups;
 using Dynamo.Simulation.Tests.Liveness;
@@ -31,6 +32,39 @@ internal static class MemberScripts
             run.Send(new Operation(Verb.Get, key) { AllowsStale = true });
         }
         return run.Summary(run.Check());
+    }
+
+    /// <summary>All nodes have slow disks, and crash as soon as a command has changed a bucket.</summary>
+    public static SimulationRun CrashAfterBucketChange()
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        var (admin, contact, timeout) = (run.Cluster.Admin("changer"), run.Nodes[0].Address, TimeSpan.FromSeconds(5));
+        foreach (var node in run.Nodes) node.Disk.Stall = TimeSpan.FromMilliseconds(400);
+        Assert.Empty(run.Await(admin.SetStaleReadsAsync(contact, "changed", true, timeout)));
+        run.Kill(run.Nodes);
+        run.Start(run.Nodes);
+        var unaware = run.Nodes.Where(node => node.FullState.BucketTable["changed"].Stale == default);
+        return run.Summary(unaware.Select(node => new Violation(Rule.OptionsHold, $"{node.Id} has lost a confirmed change")));
+    }
+
+    /// <summary>A client's only contact so far restarts before it has sent the directory.</summary>
+    public static SimulationRun RestartFirstContact()
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3));
+        var (world, contact) = (run.Cluster.World, run.Nodes[0]);
+        var client = run.Cluster.Client("late", resendsPuts: false);
+        foreach (var other in run.Nodes[1..]) world.Network.Cut("late", other.Id.Name);
+        // A node that has just restarted lets ClusterClient connect, but sends no directory.
+        run.Cluster.Kill(contact, losesTail: false);
+        foreach (var other in run.Nodes[1..]) world.Network.Cut(contact.Id.Name, other.Id.Name);
+        run.Cluster.Start(contact);
+        run.Pass(1);
+        run.Cluster.Kill(contact, losesTail: false);
+        world.Network.Heal();
+        run.Cluster.Start(contact);
+        run.Pass(5);
+        var read = run.Await(DynamoResult.OfAsync(client.GetAsync("key")));
+        return run.Summary(read.IsDone ? [] : [new(Rule.Available, "a get fails although all nodes are up")]);
     }
 
     /// <summary>The first two of four founders restart before the others are installed. No disk is replaced.</summary>
