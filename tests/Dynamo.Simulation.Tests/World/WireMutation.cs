@@ -254,6 +254,12 @@ public enum WireMutation
     /// <summary>A bulk call does not report a write whose unanswered attempt may still take effect.</summary>
     BulkHidesDoubts,
 
+    /// <summary>A client takes all its callers for one party.</summary>
+    CallersShareOneQueue,
+
+    /// <summary>A coordinator takes all requests for those of one bucket.</summary>
+    BucketsShareOneLimit,
+
     /// <summary>On the fast path, a put keeps its value in the receive buffer, which is then overwritten.</summary>
     FastPathKeepsBuffer,
 
