@@ -140,6 +140,9 @@ internal sealed class LinkedSites(SimSite[] sites, Scenario scenario)
 
     private static Site SiteOf(SimSite site) => site.Workload.Site!;
 
+    // An export of all buckets succeeds in a site that does not hold one of them.
+    private bool IsShared(Operation write) => !scenario.LocalBuckets.Contains(write.Key.Bucket);
+
     private string? LeakIn(StorageKey key, string bucket) =>
         key.Bucket == bucket ? "keys"
         : key.Bucket == IndexBucket.Of(Host.Cluster.Name) && IndexBucket.SourceOf(key.Key) == bucket ? "index entries"
@@ -154,7 +157,7 @@ internal sealed class LinkedSites(SimSite[] sites, Scenario scenario)
         if (working is not null) return working;
         // Without its source a seeding ends early. OperatedRun checks that the site then says so.
         SiteOf(site).Arrived(Rule.SeededReads, _history.Now, write =>
-            write.Site == SiteOf(Host) && write.End < start && !_mayLackSource.Contains(site));
+            write.Site == SiteOf(Host) && write.End < start && IsShared(write) && !_mayLackSource.Contains(site));
         return site.WorkAsync();
     }
 
@@ -195,7 +198,7 @@ internal sealed class LinkedSites(SimSite[] sites, Scenario scenario)
         return info;
 
         void Promise(Site from, Site to, double? point) =>
-            to.Arrived(Rule.RecoveryPoint, _history.Now, write => write.Site == from && write.End < point);
+            to.Arrived(Rule.RecoveryPoint, _history.Now, write => write.Site == from && write.End < point && IsShared(write));
     }
 
     // The operator repeats the command until it succeeds once.

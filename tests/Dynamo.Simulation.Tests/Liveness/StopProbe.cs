@@ -37,6 +37,8 @@ internal sealed class StopProbe(SimCluster cluster, Workload workload, Random ra
         cluster.World.Actions.Add(OperatorAction.CanStop);
         var after = cluster.State;
         if (before.Ring.To.IsNone || !after.Ring.IsSamePlan(before.Ring) || obstacles.Count > 0) return;
+        // A removed node stays in the plan's first table, but no quorum counts it.
+        if (before.Members[node.Id].Status == MemberStatus.Removed) return;
         NodeId[] stayedDead = [.. dead.Where(d => !d.Key.Process.IsAlive && d.Key.Process.Life == d.Value).Select(d => d.Key.Id)];
         workload.History.Tally.Judges(Rule.SafeStops);
         _found.AddRange((
