@@ -14,7 +14,7 @@ namespace Dynamo.Actors.Indexes;
 internal sealed class CursorKeeper(DynamoClient client, FieldDefinition definition, Action<Register, string> setBuilt)
 {
     private IndexCheckpoint? _stored;
-    private (TimeSpan At, long Changes)? _synced;
+    private (long WallMs, long Changes)? _synced;
     private long _voidBuild = -1;
 
     /// <summary>Of the whole range; null: unknown.</summary>
@@ -43,7 +43,7 @@ internal sealed class CursorKeeper(DynamoClient client, FieldDefinition definiti
         if (saves && IsDue(whole, changes))
         {
             if (!await TrySaveAsync(store, whole)) return;
-            _synced = (client.Now, changes);
+            _synced = (client.WallMs, changes);
         }
         Position = whole ?? Position ?? _stored;
         if (saves && _stored is { IsComplete: true } && _stored.Fill == store.Fill && store.WhyFilling is null && !store.IsBuilt)
@@ -52,10 +52,12 @@ internal sealed class CursorKeeper(DynamoClient client, FieldDefinition definiti
 
     private bool IsDue(IndexCheckpoint? whole, long changes)
     {
-        if (_synced is not var (at, known)) return true;
+        if (_synced is not var (syncedMs, known)) return true;
         if (whole is not null && (whole.Fill, whole.StateAt(client.WallMs)) != (_stored?.Fill, _stored?.StateAt(client.WallMs)))
             return true;
-        return client.Now - at >= IndexCheckpoint.SaveInterval(changes != known);
+        // At multiples of the interval, so that the cursors of all indexes share commits.
+        var intervalMs = (long)IndexCheckpoint.SaveInterval(changes != known).TotalMilliseconds;
+        return client.WallMs / intervalMs != syncedMs / intervalMs;
     }
 
     /// <returns>False: the checkpoint has vanished, and perhaps entries with it, so the owners must start again.</returns>

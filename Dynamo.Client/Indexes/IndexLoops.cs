@@ -3,7 +3,7 @@ namespace Dynamo.Client.Indexes;
 /// <summary>Runs the background work of an index.</summary>
 internal static class IndexLoops
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private const long IntervalMs = 1000;
 
     /// <summary>
     /// Repeats each step until the source is cancelled. Any exception but a failure of the cluster ends all loops.
@@ -29,7 +29,9 @@ internal static class IndexLoops
                     // An operator can end a refusal, such as that of a bucket without a feed.
                     Log(refusal);
                 }
-                await client.PauseAsync(Interval, stop.Token).ConfigureAwait(false);
+                // All loops wake together, so that their writes share commits.
+                var pause = TimeSpan.FromMilliseconds(IntervalMs - (client.WallMs % IntervalMs));
+                await client.PauseAsync(pause, stop.Token).ConfigureAwait(false);
             }
         }
         finally
