@@ -1,6 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.Links;
 using Dynamo.Simulation.Tests.World;
 
@@ -43,6 +44,24 @@ public sealed class OldStoreTests
         stage.Wait(20);
         Assert.Equal(revives, stage.Has("deleted"));
     }, mutation);
+
+    [Fact]
+    public void An_old_tombstone_does_not_delete_a_key_that_was_restored_since() => Run(stage =>
+    {
+        var key = new RecordKey(Core.Ring.StorageKey.Of("deleted"));
+        var backedUp = stage.Last.Engine!.Read(key).Versions;
+        stage.Cluster.Finish(stage.Client.RemoveAsync("deleted"));
+        stage.Wait(1);
+        var snapshot = stage.Last.Disk.Copy(isMarked: false);
+        stage.AwaitReaping();
+        foreach (var node in stage.Cluster.Nodes)
+            stage.Cluster.Finish(node.Engine!.WriteAsync([new MergeIn(key, backedUp, ConflictMode.Siblings)]));
+        stage.Restart(stage.Last, snapshot);
+        stage.Wait(20);
+
+        Assert.Equal(2, stage.Last.Engine!.SetAside);
+        Assert.True(stage.Has("deleted"));
+    });
 
     [Fact]
     public void The_new_actors_of_a_renewed_store_get_the_messages_for_their_paths() => Run(stage =>

@@ -10,6 +10,21 @@ public sealed class StalledDiskTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
+    [Fact]
+    public void The_sections_of_the_cluster_state_share_a_commit()
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 1));
+        var engine = run.Nodes[0].Engine!;
+        run.Nodes[0].Disk.Stall = TimeSpan.FromMilliseconds(10);
+        run.Pass(5);
+        var before = engine.LastCommit;
+
+        run.Cluster.Finish(Task.WhenAll(Enumerable.Range(0, 8).Select(i => engine.SetMetaAsync($"section {i}", [1]))));
+
+        // The first starts a commit at once, and the others wait for the next.
+        Assert.Equal(before + 2, engine.LastCommit);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
