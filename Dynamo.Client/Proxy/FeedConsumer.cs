@@ -122,7 +122,8 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
         var response = await poll.ConfigureAwait(false);
         source.Poll = null;
         source.HasOlderFeed = response is FeedPolled older && older.Report.Feed.Id < _progress.Cursor.FeedId;
-        if (response is FeedPolled any && _progress.WhyExpired(any.Report) is not null)
+        // A member with an older feed can renew nothing, and may never get the cursor's feed.
+        if (!source.HasOlderFeed && response is FeedPolled any && _progress.WhyExpired(any.Report) is not null)
         {
             var renewal = new CursorRenewal(watch.Bucket, members, _progress, timeout);
             if (await renewal.WhyExpiredAsync(source.Id, any.Report, _sources.Keys).ConfigureAwait(false) is { } reason)

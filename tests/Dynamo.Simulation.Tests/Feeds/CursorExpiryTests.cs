@@ -61,6 +61,20 @@ public sealed class CursorExpiryTests
         retention: 0);
 
     [Fact]
+    public void A_lapsed_cursor_of_a_feed_that_a_recovery_has_discarded_expires() => Run(s =>
+    {
+        s.Wait(5);
+        var copies = Array.ConvertAll(s.Nodes, node => node.Disk.Copy());
+        s.SetFeed(10);
+        s.CatchUp();
+        foreach (var node in s.Nodes) s.Cluster.Kill(node, losesTail: false);
+        foreach (var attach in copies) attach();
+        foreach (var node in s.Nodes) s.Cluster.Start(node);
+        s.Wait(20);
+        Assert.Throws<DynamoCursorExpiredException>(() => s.CatchUp());
+    });
+
+    [Fact]
     public void The_error_names_one_cause() => Run(s =>
     {
         s.CatchUp();
