@@ -71,7 +71,9 @@ internal sealed class Completeness(ClusterView view, BucketOptions defaults, Sto
                 : cause == FillCause.Move && replicas.WillHold(view.Self);
             // A founder that never started has held nothing.
             NodeId[] held = [.. replicas.Primaries.ToArray().Where(view.State.Members.ContainsKey)];
-            return isFilled && held.Length > 0 && StoreGaps.HaveCommonToken(held.Select(GapsOf), first, last);
+            // If a write needed more nodes than those, a fallback has it as a hint for that founder.
+            var minHeld = Math.Min(replicas.Primaries.Length, view.State.Quorums(defaults).Min(quorum => quorum.W));
+            return isFilled && held.Length > 0 && held.Length >= minHeld && StoreGaps.HaveCommonToken(held.Select(GapsOf), first, last);
         });
 
         // A source that was skipped may be complete. Any other node gives nothing.

@@ -44,6 +44,7 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         MemberScripts.RestartFirstFounders,
         MemberScripts.CrashAfterBucketChange,
         MemberScripts.RestartFirstContact,
+        MemberScripts.LoseDiskBesideLateFounder,
         DisasterScripts.DeleteOnOldStores,
         DisasterScripts.WriteThroughRenewedNode,
         MemberScripts.ReadWhileOneNodeGrows,

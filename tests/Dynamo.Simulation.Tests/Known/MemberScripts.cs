@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
 using Dynamo.Simulation.Tests.Backups;
 using Dynamo.Simulation.Tests.Liveness;
@@ -80,6 +81,24 @@ internal static class MemberScripts
         foreach (var node in cluster.Nodes) cluster.Start(node);
         world.RunFor(TimeSpan.FromSeconds(15));
         var history = new History(cluster.Shape.Buckets, () => world.Now.TotalSeconds);
+        return Simulation.Summary(world, history, new Convergence(cluster, history, reaps: false).ReportedLosses());
+    }
+
+    /// <summary>With N = W = 2, the only started primary of some partitions loses its disk. Fallbacks have the writes.</summary>
+    public static SimulationRun LoseDiskBesideLateFounder()
+    {
+        var world = new SimWorld(1);
+        var shape = new Shape(Nodes: 4, Spares: 0, Partitions: 16, BucketOptions.Default with { Quorum = new(2, 1, 2) });
+        using var cluster = new SimCluster(world, new() { HasLateFounder = true, Shape = shape });
+        cluster.AwaitFounding();
+        foreach (var node in cluster.Members.ToArray())
+        {
+            cluster.Kill(node, losesTail: false);
+            node.Disk.Wipe();
+            cluster.Start(node);
+            world.RunFor(TimeSpan.FromSeconds(15));
+        }
+        var history = new History(shape.Buckets, () => world.Now.TotalSeconds);
         return Simulation.Summary(world, history, new Convergence(cluster, history, reaps: false).ReportedLosses());
     }
 
