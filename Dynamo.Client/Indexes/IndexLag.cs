@@ -1,5 +1,5 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 using Dynamo.Client.Telemetry;
 
 namespace Dynamo.Client.Indexes;
@@ -7,7 +7,7 @@ namespace Dynamo.Client.Indexes;
 /// <summary>The time since a running follower was caught up. It is a metric until it is disposed.</summary>
 internal sealed class IndexLag : IDisposable
 {
-    private static readonly ConcurrentDictionary<IndexLag, KeyValuePair<string, object?>[]> Running = [];
+    private static readonly ConditionalWeakTable<IndexLag, KeyValuePair<string, object?>[]> Running = [];
 
     private readonly DynamoClient _client;
     private long _caughtUpTicks;
@@ -20,12 +20,12 @@ internal sealed class IndexLag : IDisposable
     {
         _client = client;
         Reset();
-        Running[this] = [new("bucket", bucket), new("index", index), new("version", version)];
+        Running.Add(this, [new("bucket", bucket), new("index", index), new("version", version)]);
     }
 
     public TimeSpan Value => _client.Now - new TimeSpan(Volatile.Read(ref _caughtUpTicks));
 
     public void Reset() => Volatile.Write(ref _caughtUpTicks, _client.Now.Ticks);
 
-    public void Dispose() => Running.TryRemove(this, out _);
+    public void Dispose() => Running.Remove(this);
 }

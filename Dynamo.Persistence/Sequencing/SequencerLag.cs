@@ -1,5 +1,5 @@
-using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 using Akka.Persistence;
 using Dynamo.Client;
 using Dynamo.Client.Telemetry;
@@ -12,7 +12,7 @@ internal static class SequencerLag
     private static readonly TimeSpan MaxHealthy = TimeSpan.FromSeconds(30);
 
     // Each with its bucket.
-    private static readonly ConcurrentDictionary<Standby, string> Running = [];
+    private static readonly ConditionalWeakTable<Standby, string> Running = [];
 
     static SequencerLag() => MeasuredRequest.Meter.CreateObservableGauge(
         "dynamo.persistence.sequencer.lag",
@@ -22,9 +22,9 @@ internal static class SequencerLag
     /// <summary>Runs a standby, which has a metric meanwhile.</summary>
     public static async Task RunMeasuredAsync(Standby standby, string bucket, CancellationToken stop)
     {
-        Running[standby] = bucket;
+        Running.Add(standby, bucket);
         await standby.RunAsync(stop).ConfigureAwait(false);
-        Running.TryRemove(standby, out _);
+        Running.Remove(standby);
     }
 
     /// <summary>At worst degraded, since actors persist without a sequencer.</summary>
