@@ -89,9 +89,16 @@ public sealed class Mirror(
         await foreach (var key in client.ListAsync(copy.Bucket, Encoding.UTF8.GetBytes(copy.Prefix))) keys.Add(key);
         var held = new Dictionary<DynamoKey, GetResult>();
         foreach (var some in keys.Chunk(16))
-            foreach (var (key, got) in some.Zip(await Task.WhenAll([.. some.Select(key => client.GetAsync(key))])))
+            foreach (var (key, got) in some.Zip(await Task.WhenAll([.. some.Select(GetAsync)])))
                 if (got.IsFound) held[key] = got;
         return [.. copy.Differences(held)];
+    }
+
+    // The comparison reads more keys at once than a simulated coordinator admits.
+    private async Task<GetResult> GetAsync(DynamoKey key)
+    {
+        var read = await client.TryGetAsync(key);
+        return read.IsDone ? read.Value : read.Error is DynamoOverloadedException ? await client.GetAsync(key) : throw read.Error;
     }
 
     private async Task<DynamoException?> FollowAsync(bool untilCaughtUp, CancellationToken crash)
