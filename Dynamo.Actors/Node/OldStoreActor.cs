@@ -87,6 +87,9 @@ internal sealed class OldStoreActor(
         Await(_records.RestoreAsync(deletes, after, key => state.ModeOf(key, settings.Bucket)), last =>
         {
             if (last is not null) RestoreDeletes(last);
-            else Await(Task.WhenAll(SavedState.SaveAsync(engine, state), engine.SyncAsync()), () => Context.Parent.Tell(new StoreRenewed()));
+            else SaveState();
         });
+
+    private void SaveState() =>
+        Await(Task.WhenAll(SavedState.SaveAsync(engine, state), engine.SyncAsync()), () => Context.Parent.Tell(new StoreRenewed()));
 }

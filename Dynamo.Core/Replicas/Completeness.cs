@@ -73,7 +73,8 @@ internal sealed class Completeness(ClusterView view, BucketOptions defaults, Sto
             NodeId[] held = [.. replicas.Primaries.ToArray().Where(view.State.Members.ContainsKey)];
             // If a write needed more nodes than those, a fallback has it as a hint for that founder.
             var minHeld = Math.Min(replicas.Primaries.Length, view.State.Quorums(defaults).Min(quorum => quorum.W));
-            return isFilled && held.Length > 0 && held.Length >= minHeld && StoreGaps.HaveCommonToken(held.Select(GapsOf), first, last);
+            return isFilled && held.Length > 0 && held.Length >= minHeld
+                && StoreGaps.HaveCommonToken(held.Select(GapsOf), first, last);
         });
 
         // A source that was skipped may be complete. Any other node gives nothing.

@@ -139,7 +139,8 @@ internal sealed class Snapshots(IRecords records, int valueBytes)
         await foreach (var page in PagesAsync(Layout.Snapshots(id), criteria, firstPage: 1).ConfigureAwait(false))
         {
             isTorn |= page.IsTorn;
-            if (Matches(page, criteria).FirstOrDefault(item => filter(SnapshotName.Of(item))) is { } newest) return (newest, isTorn);
+            var newest = Matches(page, criteria).FirstOrDefault(item => filter(SnapshotName.Of(item)));
+            if (newest is not null) return (newest, isTorn);
             isTorn |= page.Next is not null;
         }
         return (null, isTorn);
