@@ -75,6 +75,9 @@ public sealed partial class DynamoClient
         return site.Directory!;
     }
 
+    /// <summary>A node passes its own state to a client in its process, which would otherwise learn it at the next refresh.</summary>
+    internal void Offer(ClusterDirectory directory) => _completions.Offer(directory);
+
     /// <summary>The site that gets this client's requests now.</summary>
     /// <exception cref="DynamoUnavailableException">No site has responded.</exception>
     internal async ValueTask<CompletionQueue> CurrentSiteAsync(CancellationToken cancellation) =>

@@ -11,11 +11,10 @@ internal static class Directories
     /// <param name="isDraining">This node takes no requests. Who knows the cluster asks again to learn who does, so it is told.</param>
     public static IWireMessage Answer(DirectoryRequest request, DynamoSettings settings, ClusterView view, ulong hash, bool isDraining) => request.KnownHash == hash
         ? new DirectoryUnchanged([.. (isDraining ? view.Unreachable.Add(view.Self) : view.Unreachable).Order()])
-        : new ClusterDirectory(
-            settings.Cluster.Name, view.Self, view.State, hash, [.. view.Unreachable.Order()], settings.Bucket, settings.Limits.Requests)
-        {
-            IsWhole = request == DirectoryRequest.Whole,
-        };
+        : Of(settings, view, hash) with { IsWhole = request == DirectoryRequest.Whole };
+
+    public static ClusterDirectory Of(DynamoSettings settings, ClusterView view, ulong hash) => new(
+        settings.Cluster.Name, view.Self, view.State, hash, [.. view.Unreachable.Order()], settings.Bucket, settings.Limits.Requests);
 
     public static BucketStates Answer(BucketStatesRequest request, DynamoSettings settings, ClusterState state) => new(
     [

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Dynamo.Actors.Background;
+using Dynamo.Actors.Gossip;
 using Dynamo.Actors.Membership;
 using Dynamo.Actors.Settings;
 using Dynamo.Client;
@@ -33,6 +34,7 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
     private readonly HashSet<NodeId> _asked = [];
     private DynamoClient? _client;
     private ClusterView? _view;
+    private ulong _offeredHash;
 
     private enum Signal { Review }
 
@@ -54,7 +56,10 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
     {
         switch (message)
         {
-            case ViewChanged changed: Assign(changed.View); break;
+            case ViewChanged changed:
+                Assign(changed.View);
+                OfferDirectory(changed);
+                break;
             case FollowersRequest: Sender.Tell(new FollowersReport([.. _gauges.Reports])); break;
             case SlicesRequest asked:
                 Sender.Tell(new SlicesReport(
@@ -97,6 +102,14 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
         if (added.Length > 0) Timers.StartSingleTimer(Signal.Review, Signal.Review, KeptIndex.BuildInterval / 2);
 
         SliceOwners OwnersOf(string bucket) => owners.GetValueOrDefault(bucket) ?? (owners[bucket] = SliceOwners.Of(view, bucket));
+    }
+
+    // Lookups wait until the followers have noticed the end of a restore, and an idle client refreshes only every few seconds.
+    private void OfferDirectory(ViewChanged changed)
+    {
+        if (_client is null || changed.View.IsInDoubt || changed.StateHash == _offeredHash) return;
+        _offeredHash = changed.StateHash;
+        _client.Offer(Directories.Of(settings, changed.View, changed.StateHash));
     }
 
     private KeptIndex Keep(IndexGeneration index, IndexDuties duties)

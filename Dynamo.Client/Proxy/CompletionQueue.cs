@@ -56,6 +56,9 @@ internal sealed class CompletionQueue(MessageDispatcher outside, MessageDispatch
 
     public void Attach(IActorRef proxy) => _proxy = proxy;
 
+    /// <summary>Gives the proxy a directory that it has not asked for.</summary>
+    public void Offer(ClusterDirectory directory) => _proxy.Tell(directory);
+
     public void Open() => _isOpen = true;
 
     public void Close() => _isOpen = false;

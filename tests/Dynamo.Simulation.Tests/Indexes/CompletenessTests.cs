@@ -31,6 +31,24 @@ public sealed class CompletenessTests
         },
         retention: 20);
 
+    [Fact]
+    public void The_owners_notice_the_end_of_a_restore_without_waiting_for_a_directory() => Run(s =>
+    {
+        using var target = new MemoryTarget();
+        var index = new IndexStage(s, isDeclared: true);
+        s.Put(Keys(3), IndexStage.Json(1));
+        index.CatchUp();
+        var backup = BackUp(s, target);
+        for (var i = 1; i <= 6; i++)
+        {
+            s.Wait(3 + (0.3 * i));
+            s.Cluster.Finish(Restore(s, target).RunAsync(backup, new RestoreOptions { Bucket = Bucket }));
+            s.Wait(2);
+
+            Assert.Equal(IndexState.Current, index.State);
+        }
+    });
+
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, false)]
