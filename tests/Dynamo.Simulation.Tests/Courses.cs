@@ -279,7 +279,11 @@ internal static class Courses
         run.Commit(run.Nodes[0], ChangeKind.Join, run.Nodes[3..]);
         run.Pass(15);
         Assert.True(run.Cluster.State.Ring.IsSettled);
-        run.Cluster.Finish(restores.ReadAsync(run.Await(restores.RestoreAsync(run.Nodes[0], unreachable: null, undeletes: false))));
+        // Otherwise the former owners may hand the keys off before the reads.
+        run.Cluster.World.StallsRepair = true;
+        // Only a key whose read quorum has no former owner shows the fault.
+        for (var i = 0; i < 4; i++)
+            run.Cluster.Finish(restores.ReadAsync(run.Await(restores.RestoreAsync(run.Nodes[0], unreachable: null, undeletes: false))));
         return restores.Check();
     }
 
