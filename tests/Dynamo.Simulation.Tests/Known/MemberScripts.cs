@@ -80,8 +80,7 @@ internal static class MemberScripts
         foreach (var node in first) cluster.Kill(node, losesTail: false);
         foreach (var node in cluster.Nodes) cluster.Start(node);
         world.RunFor(TimeSpan.FromSeconds(15));
-        var history = new History(cluster.Shape.Buckets, () => world.Now.TotalSeconds);
-        return Simulation.Summary(world, history, new Convergence(cluster, history, reaps: false).ReportedLosses());
+        return JudgeLosses(cluster);
     }
 
     /// <summary>With N = W = 2, the only started primary of some partitions loses its disk. Fallbacks have the writes.</summary>
@@ -98,8 +97,7 @@ internal static class MemberScripts
             cluster.Start(node);
             world.RunFor(TimeSpan.FromSeconds(15));
         }
-        var history = new History(shape.Buckets, () => world.Now.TotalSeconds);
-        return Simulation.Summary(world, history, new Convergence(cluster, history, reaps: false).ReportedLosses());
+        return JudgeLosses(cluster);
     }
 
     public static SimulationRun ReadWhileOneNodeGrows() => WhileOneNodeGrows(ReadFromNewNodes);
@@ -142,6 +140,12 @@ internal static class MemberScripts
         run.Pass(2);
         Assert.False(run.Cluster.State.Ring.IsSettled, "the script no longer reaches its case");
         return run;
+    }
+
+    private static SimulationRun JudgeLosses(SimCluster cluster)
+    {
+        var history = new History(cluster.Shape.Buckets, () => cluster.World.Now.TotalSeconds);
+        return Simulation.Summary(cluster.World, history, new Convergence(cluster, history, reaps: false).ReportedLosses());
     }
 
     private static SimulationRun WhileOneNodeGrows(Func<ScriptedRun, IEnumerable<Violation>> act)
