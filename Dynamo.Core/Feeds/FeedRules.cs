@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Planning;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -41,8 +42,7 @@ internal static class FeedRules
             return (state, $"bucket {bucket}: {bad}");
         if (KeepsCursors(feed, retentionMs)) return (state.With(bucket, feed with { RetentionMs = retentionMs }), null);
         var generation = Math.Max(SharedOf(state, bucket).Generation + 1, nowMs);
-        var next = FeedSetting.Of(generation, retentionMs);
-        return (feed.Id == 0 ? Begin(state, bucket, next) : Replace(state, bucket, next), null);
+        return (Replace(state, bucket, FeedSetting.Of(generation, retentionMs)), null);
     }
 
     /// <returns>Why the cursors with a feed id are no longer valid; null: no change of the feed has ended them.</returns>
@@ -56,6 +56,7 @@ internal static class FeedRules
     public static string? WhyEnded(ClusterState state, string bucket, long cursorId)
     {
         var (feed, since) = (state.FeedOf(bucket), new FeedSetting(cursorId, 0).Generation);
+        if (RingRecovery.Of(state).Epoch > since) return "the cluster was recovered from copies or a backup";
         return Follows(EntryTag.FeedTurnedOn) ? "the feed was turned on again"
             : Follows(EntryTag.FeedShortened) ? "the feed's retention was shortened"
             : WhyEnded(feed, cursorId);
@@ -118,26 +119,47 @@ internal static class FeedRules
         return Renew(state, [.. sizes.Distinct()], defaults);
     }
 
+    /// <summary>Raises each feed's id above those of the history that a recovery has discarded.</summary>
+    public static ClusterState RenewAfterRecovery(ClusterState state)
+    {
+        var epoch = RingRecovery.Of(state).Epoch;
+        if (epoch == 0) return state;
+        return state.Feeds().Where(entry => entry.Feed.Generation < epoch).Aggregate(state, (all, entry) => Note(
+            all.With(entry.Bucket, FeedSetting.Of(epoch, entry.Feed.RetentionMs)),
+            EntryTag.FeedAdopted, entry.Bucket, SharedOf(state, entry.Bucket)));
+    }
+
     private static bool KeepsCursors(FeedSetting feed, long retentionMs) => feed.IsOn && retentionMs >= feed.RetentionMs;
 
-    private static FeedSetting SharedOf(ClusterState state, string bucket) => state.FeedOf(bucket).Shared()
-        .Merge(FeedSetting.Of(state.Entries[EntryTag.FeedAdopted, bucket].Version, state.FeedOf(bucket).RetentionMs));
+    // An id that is named after this site's bootstrap or recovery does not say when an operator chose the setting.
+    private static FeedSetting SharedOf(ClusterState state, string bucket)
+    {
+        var own = state.FeedOf(bucket);
+        var noted = state.Entries[EntryTag.FeedAdopted, bucket].Version;
+        var isLocal = noted > 0 && (own.Generation == BootstrapOf(state) || own.Generation == RingRecovery.Of(state).Epoch);
+        return FeedSetting.Of(isLocal ? noted : Math.Max(noted, own.Generation), own.RetentionMs);
+    }
+
+    private static long BootstrapOf(ClusterState state) => state.Level < FeatureLevel.V090 ? 0 : new RollCalls(state).Stamp.Founding;
 
     private static bool IsNews(ClusterState state, string bucket, FeedSetting theirs) =>
         SharedOf(state, bucket) is var own && own.Merge(theirs.Shared()) != own;
 
-    // A bucket's first feed is named after the cluster's bootstrap, so that concurrent commands agree and expire no cursor.
-    // Linked sites still compare the commands' times.
-    private static ClusterState Begin(ClusterState state, string bucket, FeedSetting shared)
+    private static ClusterState Replace(ClusterState state, string bucket, FeedSetting shared)
     {
-        var bootstrap = state.Level < FeatureLevel.V090 ? 0 : new RollCalls(state).Stamp.Founding;
-        if (bootstrap == 0) return Replace(state, bucket, shared);
-        return Note(Replace(state, bucket, FeedSetting.Of(bootstrap, shared.RetentionMs)), EntryTag.FeedAdopted, bucket, shared);
+        var own = state.FeedOf(bucket);
+        var next = shared;
+        // A bucket's first feed is named after the cluster's bootstrap, so that concurrent commands and adoptions agree.
+        if (own.Id == 0 && shared.IsOn && BootstrapOf(state) > 0)
+        {
+            next = FeedSetting.Of(BootstrapOf(state), shared.RetentionMs);
+            state = Note(state, EntryTag.FeedAdopted, bucket, shared);
+        }
+        if (own.Merge(next) != next) next = FeedSetting.Of(own.Generation + 1, next.RetentionMs);
+        state = state.With(bucket, next);
+        if (!next.IsOn || state.Level < FeatureLevel.V080) return state;
+        return Note(state, own.IsOn ? EntryTag.FeedShortened : EntryTag.FeedTurnedOn, bucket, next);
     }
-
-    private static ClusterState Replace(ClusterState state, string bucket, FeedSetting next) =>
-        !next.IsOn || state.Level < FeatureLevel.V080 ? state.With(bucket, next)
-        : Note(state.With(bucket, next), state.FeedOf(bucket).IsOn ? EntryTag.FeedShortened : EntryTag.FeedTurnedOn, bucket, next);
 
     private static ClusterState Note(ClusterState state, EntryTag tag, string bucket, FeedSetting feed) =>
         state with { Entries = state.Entries.With(tag, bucket, new(feed.Generation)) };

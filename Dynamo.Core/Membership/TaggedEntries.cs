@@ -22,7 +22,7 @@ internal enum EntryTag
     /// <summary>By node: it had set-aside records when it reached feature level 0.9.0.</summary>
     SetAsideAtUpgrade = 5,
 
-    /// <summary>By bucket: the generation of a linked site's feed setting that this site took without a new feed id.</summary>
+    /// <summary>By bucket: the feed's generation as linked sites compare it, where this site's feed id has another.</summary>
     FeedAdopted = 10,
 
     /// <summary>By bucket: the last generation that turned the feed on.</summary>

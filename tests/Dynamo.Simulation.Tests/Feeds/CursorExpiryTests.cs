@@ -67,11 +67,63 @@ public sealed class CursorExpiryTests
         var copies = Array.ConvertAll(s.Nodes, node => node.Disk.Copy());
         s.SetFeed(10);
         s.CatchUp();
-        foreach (var node in s.Nodes) s.Cluster.Kill(node, losesTail: false);
-        foreach (var attach in copies) attach();
-        foreach (var node in s.Nodes) s.Cluster.Start(node);
-        s.Wait(20);
+        Recover(s.Cluster, copies);
         Assert.Throws<DynamoCursorExpiredException>(() => s.CatchUp());
+    });
+
+    [Theory]
+    [InlineData(0, 600)]
+    [InlineData(3600, 600)]
+    public void A_recovery_expires_the_cursors_of_a_feed_that_was_set_after_the_copies(int copied, int later) => Run(
+        s =>
+        {
+            s.Wait(5);
+            var copies = Array.ConvertAll(s.Nodes, node => node.Disk.Copy());
+            s.SetFeed(later);
+            s.Put(["lost"]);
+            s.CatchUp();
+            Recover(s.Cluster, copies);
+            if (copied == 0) s.SetFeed(later);
+            AssertExpired(s, "the cluster was recovered from copies or a backup");
+        },
+        retention: copied);
+
+    [Fact]
+    public void A_recovered_site_takes_the_setting_of_its_linked_site_and_expires_no_cursor_there() => Links.TwoSites.Run(s =>
+    {
+        s.Link();
+        s.Finish(s.East.Admin.SetFeedAsync(s.East.Contact, Bucket, TimeSpan.FromHours(2), Limit));
+        s.Wait(8);
+        var copies = s.East.Cluster.Members.Select(node => node.Disk.Copy()).ToArray();
+        s.Finish(s.West.Admin.SetFeedAsync(s.West.Contact, Bucket, TimeSpan.FromHours(1), Limit));
+        s.Wait(8);
+        var (lost, kept) = (CatchUp(s.East, DynamoWatch.Beginning), CatchUp(s.West, DynamoWatch.Beginning));
+        s.Cut();
+        Recover(s.East.Cluster, copies);
+        s.Wan.Heal();
+        s.Finish(s.East.Admin.MergeCopiesAsync(s.East.Contact, Limit));
+        s.Sync();
+        s.Wait(8);
+        Assert.All([s.East, s.West], site => Assert.Equal(3_600_000, site.Cluster.State.BucketTable[Bucket].Feed.RetentionMs));
+        Assert.Throws<DynamoCursorExpiredException>(() => CatchUp(s.East, lost));
+        CatchUp(s.West, kept);
+    });
+
+    [Fact]
+    public void A_first_feed_that_is_turned_on_here_and_adopted_from_a_linked_site_keeps_its_cursors() => Links.TwoSites.Run(s =>
+    {
+        s.Link();
+        var nodes = s.East.Cluster.Members.ToArray();
+        foreach (var other in nodes[..2]) s.World.Network.Cut(nodes[2].Id.Name, other.Id.Name);
+        s.World.Network.Cut(s.East.Cluster.NameOf("c1"), nodes[2].Id.Name);
+        s.Wait(10);
+        s.Finish(s.East.Admin.SetFeedAsync(nodes[0].Address, Bucket, TimeSpan.FromHours(1), Limit));
+        var cursor = CatchUp(s.East, DynamoWatch.Beginning);
+        s.Wait(15);
+        Assert.True(nodes[2].State.BucketTable[Bucket].Feed.IsOn, "the script no longer reaches its case");
+        s.World.Network.Heal();
+        s.Wait(20);
+        CatchUp(s.East, cursor);
     });
 
     [Fact]
@@ -96,21 +148,30 @@ public sealed class CursorExpiryTests
             s.Finish(site.Admin.SetFeedAsync(site.Contact, Bucket, TimeSpan.FromHours(1), Limit));
             s.Wait(2);
         }
-        var cursor = CatchUp(DynamoWatch.Beginning);
+        var cursor = CatchUp(s.East, DynamoWatch.Beginning);
         s.Link();
         s.Wait(8);
         foreach (var (site, hours) in new[] { (s.East, 2), (s.West, 3), (s.East, 1) })
         {
-            cursor = CatchUp(cursor);
+            cursor = CatchUp(s.East, cursor);
             s.Finish(site.Admin.SetFeedAsync(site.Contact, Bucket, TimeSpan.FromHours(hours), Limit));
             s.Wait(8);
             Assert.All([s.East, s.West], any => Assert.Equal(hours * 3_600_000, any.Cluster.State.BucketTable[Bucket].Feed.RetentionMs));
         }
-        Assert.Throws<DynamoCursorExpiredException>(() => CatchUp(cursor));
-
-        string CatchUp(string from) => s.East.Cluster.Run(
-            s.East.Client.WatchAsync(new(Bucket) { From = from, UntilCaughtUp = true }).LastAsync().AsTask(), Limit).Cursor;
+        Assert.Throws<DynamoCursorExpiredException>(() => CatchUp(s.East, cursor));
     });
+
+    private static string CatchUp(Links.TwoSites.Side site, string from) => site.Cluster.Run(
+        site.Client.WatchAsync(new(Bucket) { From = from, UntilCaughtUp = true }).LastAsync().AsTask(), Limit).Cursor;
+
+    private static void Recover(SimCluster cluster, Action[] copies)
+    {
+        var nodes = cluster.Members.ToArray();
+        foreach (var node in nodes) cluster.Kill(node, losesTail: false);
+        foreach (var attach in copies) attach();
+        foreach (var node in nodes) cluster.Start(node);
+        cluster.World.RunFor(TimeSpan.FromSeconds(20));
+    }
 
     private static void LeaveAndDelete(FeedStage s)
     {
