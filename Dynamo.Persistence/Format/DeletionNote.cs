@@ -1,3 +1,5 @@
+using Dynamo.Client;
+
 namespace Dynamo.Persistence.Format;
 
 /// <summary>Says which deleted events a snapshot stood for. It is stored before the head hides them.</summary>
@@ -6,6 +8,8 @@ namespace Dynamo.Persistence.Format;
 /// <param name="PurgingTo">Batches up to here may have been removed.</param>
 internal sealed record DeletionNote(long DeletedTo, long Covered, long PurgingTo)
 {
+    private const string ContentTypePrefix = "application/octet-stream; note=";
+
     public static readonly DeletionNote Empty = new(0, 0, 0);
 
     public static DeletionNote Decode(ReadOnlyMemory<byte> value)
@@ -25,14 +29,20 @@ internal sealed record DeletionNote(long DeletedTo, long Covered, long PurgingTo
         return to.ToArray();
     }
 
-    /// <summary>The last hidden event that a recovery needs, either replayed or in its snapshot.</summary>
-    public long CoveredIn(Head head)
+    /// <summary>The copy in a head's content type. Its value has no room, since 0.9.0 rejects additions.</summary>
+    public static DeletionNote InContentType(DynamoKey key, string? type)
     {
-        if (DeletedTo >= head.DeletedTo) return Math.Min(Covered, head.DeletedTo);
-        // A release without notes purges at once. Otherwise a backup has copied a replica that had missed the later note.
-        var isNoteLost = head.PurgedTo < head.DeletedTo;
-        return isNoteLost && Covered > 0 && Covered == DeletedTo ? head.DeletedTo : 0;
+        if (type?.StartsWith(ContentTypePrefix, StringComparison.Ordinal) != true) return Empty;
+        var bytes = new byte[type.Length];
+        Convert.FromHexString(type.AsSpan(ContentTypePrefix.Length), bytes, out _, out var length);
+        return StoredValue.Decode(key, bytes.AsMemory(0, length), Decode);
     }
+
+    /// <inheritdoc cref="InContentType"/>
+    public string? ToContentType() => this == Empty ? null : ContentTypePrefix + Convert.ToHexStringLower(Encode());
+
+    /// <summary>The last hidden event that a recovery needs, either replayed or in its snapshot.</summary>
+    public long CoveredIn(Head head) => DeletedTo < head.DeletedTo ? 0 : Math.Min(Covered, head.DeletedTo);
 
     /// <summary>No purge has touched the events after this number, whether or not they are hidden.</summary>
     public long IntactAfter(Head head) =>

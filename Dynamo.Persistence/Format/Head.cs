@@ -36,6 +36,9 @@ internal sealed record Head
     /// <summary>No batch covers more sequence numbers.</summary>
     public long MaxSpan { get; init; } = 16;
 
+    /// <summary>A copy of the note of <see cref="DeletedTo"/>, for a backup that has the head but not that note.</summary>
+    public DeletionNote Note { get; init; } = DeletionNote.Empty;
+
     /// <summary>All live events have higher sequence numbers.</summary>
     public long Floor => Math.Max(DeletedTo, Claim.Origin);
 
@@ -97,6 +100,7 @@ internal sealed record Head
         PurgedTo = Math.Max(PurgedTo, other.PurgedTo),
         LastSegment = Math.Max(LastSegment, other.LastSegment),
         MaxSpan = Math.Max(MaxSpan, other.MaxSpan),
+        Note = Note.Merge(other.Note),
     };
 
     // Within one site, a round has only one claim.

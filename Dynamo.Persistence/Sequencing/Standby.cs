@@ -49,7 +49,7 @@ internal sealed class Standby(IRecords records, IEventFeed feed, int valueBytes)
                     records.Warn($"the sequencer of events has failed, and will try again: {e.Message}");
                 _failure = e;
             }
-            await records.PauseAsync(WatchInterval * (0.5 + ClientClock.Jitter), stop)
+            await records.PauseAsync(WatchInterval * (0.5 + records.Jitter), stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

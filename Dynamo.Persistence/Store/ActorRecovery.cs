@@ -35,7 +35,7 @@ internal sealed class ActorRecovery(EventLog log, Snapshots snapshots, SnapshotS
     {
         if (from > to || criteria is not { MaxSequenceNr: > 0 }) yield break;
         var head = (await log.GetHeadAsync().ConfigureAwait(false)).Head;
-        var (note, _) = await log.GetNoteAsync().ConfigureAwait(false);
+        var (note, _) = await log.GetNoteAsync(head).ConfigureAwait(false);
         var covered = note.CoveredIn(head);
         from = Math.Max(from, head.Claim.Origin + 1);
         to = Math.Min(to, covered);

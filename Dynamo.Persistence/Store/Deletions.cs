@@ -36,9 +36,10 @@ internal sealed class Deletions(IRecords records, Snapshots snapshots, Operation
 
         var newest = await snapshots.NewestAsync(log.Id, SnapshotSelectionCriteria.Latest, _ => true).ConfigureAwait(false);
         var covered = newest is null ? 0 : Math.Min(to, SnapshotName.Of(newest).SequenceNr);
-        var (note, context) = await log.GetNoteAsync().ConfigureAwait(false);
-        await log.PutNoteAsync(note.Merge(new(to, covered, note.IntactAfter(head))), context).ConfigureAwait(false);
-        await log.PutHeadAsync(head with { DeletedTo = to }, stored.Context).ConfigureAwait(false);
+        var (note, context) = await log.GetNoteAsync(head).ConfigureAwait(false);
+        note = note.Merge(new(to, covered, note.IntactAfter(head)));
+        await log.PutNoteAsync(note, context).ConfigureAwait(false);
+        await log.PutHeadAsync(head with { DeletedTo = to, Note = note }, stored.Context).ConfigureAwait(false);
     }
 
     private async Task HideSnapshotsAsync(EventLog log, SnapshotSelectionCriteria criteria)
@@ -55,7 +56,8 @@ internal sealed class Deletions(IRecords records, Snapshots snapshots, Operation
         // The actor gives up its latest state on purpose, so recoveries must no longer miss it.
         var kept = await snapshots.NewestAsync(log.Id, all, name => !Snapshots.Selects(criteria, name)).ConfigureAwait(false);
         var covered = kept is null ? 0 : SnapshotName.Of(kept).SequenceNr;
-        var (note, context) = await log.GetNoteAsync().ConfigureAwait(false);
+        var head = (await log.GetHeadAsync().ConfigureAwait(false)).Head;
+        var (note, context) = await log.GetNoteAsync(head).ConfigureAwait(false);
         if (covered < note.Covered && note.Covered <= criteria.MaxSequenceNr)
             await log.PutNoteAsync(note with { Covered = covered }, context).ConfigureAwait(false);
         await snapshots.DeleteAsync(log.Id, criteria).ConfigureAwait(false);

@@ -13,9 +13,12 @@ internal sealed record ReplayPage(long From, List<Batch> Batches)
 /// <summary>The merged siblings of a head, as one read has found them.</summary>
 internal sealed record StoredHead(Head Head, DynamoContext Context, bool IsSettled)
 {
-    public static StoredHead Of(DynamoKey key, GetResult got) => new(
-        StoredValue.DecodeAll(key, got, Head.Decode).Aggregate(Head.Empty, (a, b) => a.Merge(b)),
-        got.Context, got.IsSettled);
+    public static StoredHead Of(DynamoKey key, GetResult got)
+    {
+        var siblings = StoredValue.DecodeAll(key, got, Head.Decode).Zip(
+            got.Metadata, (head, metadata) => head with { Note = DeletionNote.InContentType(key, metadata.ContentType) });
+        return new(siblings.Aggregate(Head.Empty, (a, b) => a.Merge(b)), got.Context, got.IsSettled);
+    }
 }
 
 /// <summary>The head, the note and the batches of one persistence id.</summary>
@@ -52,7 +55,8 @@ internal sealed class EventLog(IRecords records, string id, Layout? layout = nul
     }
 
     /// <summary>Stores a head, which must include the one that was read with the context.</summary>
-    public Task PutHeadAsync(Head head, DynamoContext context) => records.PutAsync(Layout.HeadOf(id), head.Encode(), context);
+    public Task PutHeadAsync(Head head, DynamoContext context) =>
+        records.PutAsync(Layout.HeadOf(id), head.Encode(), context, head.Note.ToContentType());
 
     public async Task MergeHeadAsync(Head change)
     {
@@ -60,12 +64,11 @@ internal sealed class EventLog(IRecords records, string id, Layout? layout = nul
         await PutHeadAsync(stored.Head.Merge(change), stored.Context).ConfigureAwait(false);
     }
 
-    public async Task<(DeletionNote Note, DynamoContext Context)> GetNoteAsync()
+    /// <summary>Reads the note, and merges the head's copy of it.</summary>
+    public async Task<(DeletionNote Note, DynamoContext Context)> GetNoteAsync(Head head)
     {
-        var key = Layout.NoteOf(id);
-        var got = await records.GetAsync(key).ConfigureAwait(false);
-        var siblings = StoredValue.DecodeAll(key, got, DeletionNote.Decode);
-        return (siblings.Aggregate(DeletionNote.Empty, (a, b) => a.Merge(b)), got.Context);
+        var got = await records.GetAsync(Layout.NoteOf(id)).ConfigureAwait(false);
+        return (NoteIn(got).Merge(head.Note), got.Context);
     }
 
     public Task PutNoteAsync(DeletionNote note, DynamoContext context) =>
@@ -186,7 +189,13 @@ internal sealed class EventLog(IRecords records, string id, Layout? layout = nul
     private async ValueTask<long> FirstAvailableAsync(Head head, ReplayStart wanted)
     {
         if (!wanted.IncludesHidden || head.Floor < wanted.From) return Math.Max(wanted.From, head.Floor + 1);
-        var (note, _) = await GetNoteAsync().ConfigureAwait(false);
-        return Math.Max(wanted.From, note.IntactAfter(head) + 1);
+        // Events that one read has skipped as purged must not come back in the next: they would get second offsets.
+        var got = await records.GetSettledAsync(Layout.NoteOf(id)).ConfigureAwait(false);
+        var note = NoteIn(got);
+        if (!got.IsSettled && note.PurgingTo > head.PurgedTo) await PutNoteAsync(note, got.Context).ConfigureAwait(false);
+        return Math.Max(wanted.From, note.Merge(head.Note).IntactAfter(head) + 1);
     }
+
+    private DeletionNote NoteIn(GetResult got) =>
+        StoredValue.DecodeAll(Layout.NoteOf(id), got, DeletionNote.Decode).Aggregate(DeletionNote.Empty, (a, b) => a.Merge(b));
 }

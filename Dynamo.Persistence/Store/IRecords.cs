@@ -18,6 +18,9 @@ internal interface IRecords
     /// <summary>The wall clock.</summary>
     long UtcTicks { get; }
 
+    /// <summary>A random number from 0 to 1.</summary>
+    double Jitter { get; }
+
     /// <summary>A random number above 0, which no other process draws.</summary>
     ulong NewProposer();
 
@@ -26,7 +29,7 @@ internal interface IRecords
     /// <summary>Asks the coordinator to settle the result, as every query does. It may be unable to.</summary>
     Task<GetResult> GetSettledAsync(DynamoKey key);
 
-    Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context);
+    Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context, string? contentType = null);
 
     Task DeleteAsync(DynamoKey key, DynamoContext context);
 

@@ -30,6 +30,8 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
 
     public long UtcTicks => system.Scheduler.Now.UtcTicks;
 
+    public double Jitter => ClientClock.Jitter;
+
     // From the client's source, which a simulation seeds.
     public ulong NewProposer() => (client as DynamoClient)?.NextWriteId() ?? (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 
@@ -37,8 +39,11 @@ internal sealed class MajorityRecords(IDynamoClient client, Layout layout, Actor
 
     public Task<GetResult> GetSettledAsync(DynamoKey key) => SendAsync(() => client.GetAsync(key, Settled));
 
-    public Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context) =>
-        SendAsync(() => client.PutAsync(key, value, context, Majority));
+    public Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context, string? contentType = null)
+    {
+        var settings = contentType is null ? Majority : Majority with { ContentType = contentType };
+        return SendAsync(() => client.PutAsync(key, value, context, settings));
+    }
 
     public Task DeleteAsync(DynamoKey key, DynamoContext context) =>
         SendAsync(() => client.DeleteAsync(key, context, Majority));

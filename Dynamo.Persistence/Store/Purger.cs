@@ -23,7 +23,7 @@ internal sealed class Purger(IRecords records, Snapshots snapshots, TimeSpan del
         {
             try
             {
-                await records.PauseAsync(interval * (0.5 + ClientClock.Jitter), stop).ConfigureAwait(false);
+                await records.PauseAsync(interval * (0.5 + records.Jitter), stop).ConfigureAwait(false);
                 await PurgeDueAsync().ConfigureAwait(false);
             }
             catch (DynamoException e) when (e.Code == FailureCodes.Forbidden)
@@ -55,7 +55,7 @@ internal sealed class Purger(IRecords records, Snapshots snapshots, TimeSpan del
     public async Task PurgeEventsAsync(EventLog log, long to)
     {
         var head = (await log.GetHeadAsync().ConfigureAwait(false)).Head;
-        var (note, context) = await log.GetNoteAsync().ConfigureAwait(false);
+        var (note, context) = await log.GetNoteAsync(head).ConfigureAwait(false);
         var from = Math.Max(head.PurgedTo, head.Claim.Origin) + 1;
         to = Math.Min(to, head.DeletedTo);
         if (from > to) return;

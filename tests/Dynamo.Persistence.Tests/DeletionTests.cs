@@ -120,15 +120,38 @@ public sealed class DeletionTests
         Assert.Equal("d", await RecoverAsync());
     });
 
-    [Fact]
-    public void A_backup_with_a_deletion_but_neither_its_note_nor_its_snapshot_fails_the_recovery() => _records.Run(async () =>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void A_backup_with_a_deletion_but_neither_its_note_nor_its_snapshot_skips_nothing(int earlier) => _records.Run(async () =>
     {
-        await CompactAsync(2);
+        if (earlier > 0) await CompactAsync(earlier);
         var restore = _records.BackUp(key => IsIn(key, "snapshots") || key.Sort == "note");
         await CompactAsync(4);
+        await new Process(_records).Writers.AppendAsync("a", "successor", [new(5, 5, [(byte)'e'])], default);
         restore();
-        var error = await Assert.ThrowsAsync<InvalidDataException>(RecoverAsync);
-        Assert.StartsWith("events 3 to 4 of 'a' are missing", error.Message, StringComparison.Ordinal);
+        Assert.Equal("abcde", await RecoverAsync());
+        await PurgeAsync();
+        Assert.Equal("abcde", await RecoverAsync());
+    });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Events_that_a_read_has_skipped_as_purged_never_come_back(double settledShare) => _records.Run(async () =>
+    {
+        await CompactAsync(2);
+        await WriteAsync(3);
+        (_records.FailureRate, _records.SettledShare) = (1, settledShare);
+        await Assert.ThrowsAsync<DynamoQuorumException>(() => _actor.Log.PutNoteAsync(new(2, 2, PurgingTo: 2), default));
+        _records.FailureRate = 0;
+
+        List<long> starts = [];
+        for (var i = 0; i < 30; i++)
+            starts.Add((await _actor.Log.ReplayAsync(new(1) { IncludesHidden = true }, to: 3).FirstAsync()).From);
+
+        Assert.Equal(starts.Order(), starts);
+        Assert.Equal(3, starts[^1]);
     });
 
     private static bool IsIn(DynamoKey key, string prefix) =>

@@ -21,6 +21,8 @@ internal sealed class FlakyRecords(Random random) : IRecords
 
     public long UtcTicks => DateTime.UnixEpoch.Ticks + Now.Ticks;
 
+    public double Jitter => random.NextDouble();
+
     public double FailureRate { get; set; }
 
     /// <summary>The share of coordinators that settle reads, which those of 0.9.0 do not.</summary>
@@ -90,10 +92,10 @@ internal sealed class FlakyRecords(Random random) : IRecords
 
     public Task<GetResult> GetSettledAsync(DynamoKey key) => GetAsync(key, random.NextDouble() < SettledShare);
 
-    public Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context) =>
-        WriteAsync(key, value.ToArray(), context);
+    public Task<PutResult> PutAsync(DynamoKey key, ReadOnlyMemory<byte> value, DynamoContext context, string? contentType = null) =>
+        WriteAsync(key, value.ToArray(), context, contentType);
 
-    public Task DeleteAsync(DynamoKey key, DynamoContext context) => WriteAsync(key, null, context);
+    public Task DeleteAsync(DynamoKey key, DynamoContext context) => WriteAsync(key, null, context, null);
 
     public async Task<QueryPage> QueryAsync(DynamoQuery query, string token)
     {
@@ -135,12 +137,12 @@ internal sealed class FlakyRecords(Random random) : IRecords
         return got;
     }
 
-    private async Task<PutResult> WriteAsync(DynamoKey key, byte[]? value, DynamoContext context)
+    private async Task<PutResult> WriteAsync(DynamoKey key, byte[]? value, DynamoContext context, string? contentType)
     {
         Requests++;
         Writes++;
         var seen = context.IsNone ? [] : _contexts[BitConverter.ToInt32(Base64Url.DecodeFromChars($"{context}"))];
-        var write = new Write(value, seen);
+        var write = new Write(value, seen) { Metadata = new(contentType, null, null) };
         await TravelAsync();
         if (!_records.TryGetValue(key, out var writes)) _records[key] = writes = [];
         if (Drops(key, seen.Any(other => other.Value.AsSpan().SequenceEqual(value)))) return new(default, 2, []);
@@ -160,11 +162,13 @@ internal sealed class FlakyRecords(Random random) : IRecords
         if (settles && seen.Any(write => !write.IsOnMajority)) Changes.Add(key);
         foreach (var write in seen) write.IsOnMajority |= settles;
         _contexts.Add([.. seen.Union(replaced)]);
+        Write[] live = [.. seen.Except(replaced).Where(write => write.Value is not null)];
         return new(
-            [.. seen.Except(replaced).Select(write => write.Value).OfType<byte[]>()],
+            [.. live.Select(write => write.Value!)],
             DynamoContext.Parse(Base64Url.EncodeToString(BitConverter.GetBytes(_contexts.Count - 1))), 2)
         {
             IsSettled = settles,
+            Metadata = [.. live.Select(write => write.Metadata)],
         };
     }
 
@@ -173,6 +177,8 @@ internal sealed class FlakyRecords(Random random) : IRecords
         public byte[]? Value => value;
 
         public Write[] Replaces => replaces;
+
+        public required ValueMetadata Metadata { get; init; }
 
         public bool IsOnMajority { get; set; }
     }
