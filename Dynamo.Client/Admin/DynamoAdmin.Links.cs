@@ -89,10 +89,16 @@ public sealed partial class DynamoAdmin
             if (_nodes.Now - start < limit) continue;
             var (behind, ahead) = isSent ? (here.Name, datacenter) : (datacenter, here.Name);
             throw new DynamoUnavailableException($"{behind} may still lack writes of {ahead} after {limit.TotalSeconds:0.#} s: "
-                + (link.Failure ?? link.WaitsFor ?? here.Site.WhySeeding
-                    ?? (link.Phase == LinkPhase.Seeding ? $"{datacenter} is still being seeded" : null)
-                    ?? $"see 'dynamo admin status' in {ahead}"));
+                + (link.Failure ?? link.WaitsFor ?? WhySeeding(here, link) ?? $"see 'dynamo admin status' in {ahead}"));
         }
+    }
+
+    // A seeding may wait for a third site, which sends nothing while it is held.
+    private static string? WhySeeding(DatacenterInfo here, LinkInfo link)
+    {
+        var seeding = here.Site.WhySeeding ?? (link.Phase == LinkPhase.Seeding ? $"{link.Name} is still being seeded" : null);
+        var held = here.Links.FirstOrDefault(other => other.IsHeld);
+        return seeding is null || held is null ? seeding : $"{seeding}; {SiteCompleteness.WhyHeld(held.Name)}";
     }
 
     /// <summary>

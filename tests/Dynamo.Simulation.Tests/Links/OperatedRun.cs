@@ -153,9 +153,7 @@ internal sealed class OperatedRun
                 for (var i = 0; i < 8; i++)
                     Finish(site.Client.TryPutAsync(_ledger.Add(Ledger.Shop).Key, new byte[1], DynamoContext.None));
             }
-            var pairs = group.SelectMany((one, i) => group[(i + 1)..].Where(one.IsLinkedTo), ValueTuple.Create);
-            // A site that was started from copies sends nothing until it is merged, and a third site's seeding waits for it.
-            foreach (var pair in pairs.OrderBy(pair => (pair.Item1.RolledBackAt ?? pair.Item2.RolledBackAt) is null))
+            foreach (var pair in group.SelectMany((one, i) => group[(i + 1)..].Where(one.IsLinkedTo), ValueTuple.Create))
             {
                 _world.Tally.Judges(Rule.Progress);
                 string? failure = "";
