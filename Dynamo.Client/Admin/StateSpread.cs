@@ -25,6 +25,9 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
     /// <summary>Every member that responded agrees.</summary>
     public bool IsAgreed => _silent.IsSupersetOf(Unreached);
 
+    /// <summary>No member has confirmed the last <see cref="SaveAsync"/>.</summary>
+    public bool IsUnsaved { get; private set; }
+
     /// <returns>The contact's directory, once all agree or the pauses have added up to the limit.</returns>
     public async Task<ClusterDirectory> UntilAsync(Func<ClusterState, ClusterState, bool> agree, TimeSpan limit)
     {
@@ -57,7 +60,9 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
         if (here.State.Level < FeatureLevel.V0100) return [];
         var saved = await NodeQuestions.AskReachableAsync(here, member => !Unreached.Contains(member.Id), SavedStateOfAsync)
             .ConfigureAwait(false);
-        return [.. saved.Keys.Where(node => saved[node] is not { } state || !agree(state, here.State)).Order()];
+        NodeId[] unsaved = [.. saved.Keys.Where(node => saved[node] is not { } state || !agree(state, here.State)).Order()];
+        IsUnsaved = unsaved.Length == saved.Keys.Count();
+        return unsaved;
     }
 
     private async Task<ClusterState> SavedStateOfAsync(Member member)
