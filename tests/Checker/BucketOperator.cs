@@ -14,6 +14,9 @@ public sealed class BucketOperator(
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     private double _ttl = Workload.BriefTtl;
 
+    // A change of the protection may still arrive at some node.
+    private bool _isProtectionInDoubt;
+
     /// <summary>Draws a bucket's next quorum; null: quorums never change.</summary>
     public Func<QuorumRules>? NextQuorum { get; init; }
 
@@ -25,6 +28,7 @@ public sealed class BucketOperator(
         {
             await (random.Next(7) switch
             {
+                0 when Drops && random.Next(2) == 0 => DropProtectedAsync(),
                 0 or 1 when Drops => DropAsync(),
                 3 or 4 when NextQuorum is not null => SetQuorumAsync(NextQuorum()),
                 _ when !workload.HasTtls => Task.CompletedTask,
@@ -36,8 +40,30 @@ public sealed class BucketOperator(
         }
     }
 
-    public Task DropAsync() => RunAsync(new Operation(Verb.Drop, new Key(Workload.Scratch, "")), async contact =>
+    public Task DropAsync() => DropAsync(new Operation(Verb.Drop, new Key(Workload.Scratch, "")));
+
+    /// <summary>Tries a drop while the bucket is protected. Later reads must still find its keys.</summary>
+    public async Task DropProtectedAsync()
+    {
+        if (!_isProtectionInDoubt) await SetProtectedAsync(isProtected: true);
+        if (!_isProtectionInDoubt)
+        {
+            var drop = new Operation(Verb.Drop, new Key(Workload.Scratch, ""));
+            await DropAsync(drop);
+            drop.Ending = Ending.NoEffect;
+        }
+        await SetProtectedAsync(isProtected: false);
+    }
+
+    private Task DropAsync(Operation drop) => RunAsync(drop, async contact =>
         (await admin.DropBucketAsync(contact, client, Workload.Scratch, Timeout)).Select(node => node.Name));
+
+    private async Task SetProtectedAsync(bool isProtected)
+    {
+        var unreached = contacts() is not { Length: > 0 } nodes ? null : await NodeQuestions.MaybeAsync(() =>
+            admin.SetProtectedAsync(nodes[random.Next(nodes.Length)], Workload.Scratch, isProtected, Timeout));
+        _isProtectionInDoubt |= unreached is not [];
+    }
 
     /// <summary>Asks for the other TTL together with an invalid option. Later writes must keep the present TTL.</summary>
     public async Task SendBadPatchAsync()

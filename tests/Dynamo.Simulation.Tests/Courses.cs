@@ -42,6 +42,7 @@ internal static class Courses
         ["VouchesIgnored"] = new(Rule.Progress, new(Nodes: 8) { Grace = TimeSpan.FromSeconds(4) }, DeleteBesideOutages),
         ["StopsIgnoreMoves"] = new(Rule.SafeStops, new(Nodes: 3), StopAfterRaisingN),
         ["PatchesWriteBack"] = new(Rule.OptionsHold, new(Nodes: 3), ChangeTwoOptionsAtOnce),
+        ["ProtectionIgnored"] = new(Rule.Durable, new(Nodes: 3), DropProtectedBucket),
         ["BulkHidesDoubts"] = new(Rule.BulkOrder, Three, BulkCourse.RemoveBesidePausedNode),
         ["CallersShareOneQueue"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodSharedClient),
         ["BucketsShareOneLimit"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodCoordinators),
@@ -257,6 +258,15 @@ internal static class Courses
         Assert.Equal(50, run.Await(rival).Options.WarnSiblings);
         run.Put(new Key(Workload.Brief, "k"));
         run.Pass(2 * Workload.BriefTtl);
+        run.Stores.ReadAll();
+        return run.Check();
+    }
+
+    private static IReadOnlyList<Violation> DropProtectedBucket(ScriptedRun run)
+    {
+        run.Put(new Key(Workload.Scratch, "k"));
+        run.Cluster.Finish(Simulation.BucketOperatorOf(run.Cluster, run.Workload, Scenario.Usual).DropProtectedAsync());
+        run.Pass(1);
         run.Stores.ReadAll();
         return run.Check();
     }

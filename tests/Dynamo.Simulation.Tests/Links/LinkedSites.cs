@@ -85,7 +85,8 @@ internal sealed class LinkedSites(SimSite[] sites, Scenario scenario)
     /// <summary>Destroys a site or leaves it running, and gives it up.</summary>
     public Task LoseAsync()
     {
-        var lost = AnySite();
+        // A swarm's applications and operators need the host.
+        var lost = scenario.IsSwarm ? sites[^1] : AnySite();
         _history.Begin(Chaos.SiteLoss);
         _world.Note($"{Chaos.SiteLoss} {lost.Cluster.Name}");
         SiteOf(lost).IsLost = true;

@@ -53,6 +53,7 @@ internal static class SwarmDraw
             Rebuilds = backsUp && !OneIn(4),
             Restores = OneIn(3),
             Faults = OneIn(6) ? [] : Half(Enum.GetValues<Fault>()),
+            LosesSite = sites > 1 && OneIn(3),
         };
 
         bool OneIn(int chances) => random.Next(chances) == 0;

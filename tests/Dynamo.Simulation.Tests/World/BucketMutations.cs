@@ -24,6 +24,7 @@ internal static class BucketMutations
                 return message;
             case (WireMutation.PatchesWriteBack, ClusterDirectory { State: var state } directory):
                 return directory with { State = state with { Header = state.Header with { Level = FeatureLevel.V080 } } };
+            case (WireMutation.ProtectionIgnored, AuditNote note): return note with { Buckets = [] };
             default: return message;
         }
     }

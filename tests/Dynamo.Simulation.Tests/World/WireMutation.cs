@@ -301,4 +301,7 @@ public enum WireMutation
 
     /// <summary>Only the collector of a link's proofs knows which partitions are proven, as below feature level 0.10.0.</summary>
     ProofsNotShared,
+
+    /// <summary>A drop does not tell the node which bucket it is about to empty.</summary>
+    ProtectionIgnored,
 }
