@@ -154,6 +154,8 @@ internal sealed class SimSite
             .Append(new Operation(Verb.List, new Key(Workload.Plain, "")) { IsFinal = true });
         foreach (var some in reads.ToArray().Chunk(Chaos.MaxInFlight / 4))
             await Task.WhenAll([.. some.Select(read => Workload.SendAsync(Workload.Endpoints[0], isStrict: true, read))]);
+        // The losers of hedged gets still count towards a coordinator's limit, which is as low as eight.
+        await Workload.PauseAsync(TimeSpan.FromSeconds(0.5));
         await Workload.RaceAsync();
     }
 }

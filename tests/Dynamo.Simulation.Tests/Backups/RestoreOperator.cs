@@ -100,8 +100,7 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
             // The restore used the W of some moment in its course.
             var bucket = new BucketModel(history, Workload.Plain);
             var w = bucket.Quorums(workload.Site, puts[0].Start, history.Now).Min(rules => rules.W);
-            foreach (var put in puts.Where(put =>
-                !replaced.TryGetValue(put.Key, out var last) || (last.IsDelete && bucket.MustSee(ReadOf(put), last))))
+            foreach (var put in puts.Where(put => !replaced.TryGetValue(put.Key, out var last) || IsDeleted(last, put, bucket)))
                 (put.Ending, put.Primaries, put.Quorum) = (Ending.Ok, w, quorum with { W = w, PW = w });
             cluster.World.Note("restored");
             cluster.World.Actions.Add(OperatorAction.Restore);
@@ -117,6 +116,10 @@ internal sealed class RestoreOperator(SimCluster cluster, Workload workload, Ran
             .Select(put => (replaced[put.Key], ReadOf(put), put)));
         return puts;
     }
+
+    // An undelete leaves a key alone that a resent put has brought back.
+    private bool IsDeleted(Operation last, Operation restore, BucketModel bucket) => last.IsDelete
+        && bucket.MustSee(ReadOf(restore), last) && !bucket.Tally.Grants(Excuse.ResentPut, last.Basis!.MayRepeat);
 
     // An undelete first reads enough primaries to meet every write quorum.
     private Operation ReadOf(Operation restore)
