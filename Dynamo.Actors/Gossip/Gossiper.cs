@@ -94,7 +94,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _reconcilers = Reconcilers.Of(settings, engine, saved, Context.System.Scheduler);
         _newStore = new NewStore(self.Id, engine, saved);
         _rollCalls = new RollCaller(this, settings, engine, Context, saved);
-        _recovery = new RecoveryWatch(this, _warnings, _rollCalls.IsFreshCopy, isNew: past is null);
+        _recovery = new RecoveryWatch(this, _warnings, _rollCalls.IsFreshCopy, _newStore);
         _view = _view with { State = _rollCalls.Start(_view.State) };
         _clocks = new Clocks(self.Id, settings.Clock, Context.System.Scheduler, Context.Parent, _log);
         _names.Start(past);

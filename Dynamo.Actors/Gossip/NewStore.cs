@@ -27,6 +27,13 @@ internal sealed class NewStore(NodeId self, IStorageEngine engine, ClusterState 
     /// <summary>A peer knows an earlier life of this node.</summary>
     public void MetFormerLife() => _isReplacement = true;
 
+    /// <summary>The node has yet to learn whether its store is the first.</summary>
+    public bool IsUndecided => engine.Gaps.IsUndecided;
+
+    /// <summary>Whether the store was empty at the start, replaces a lost one, and has not been refilled.</summary>
+    public bool AwaitsRefill(ClusterState state) => _wasUndecided && (engine.Gaps.IsNewStore
+        ? _isReplacement || StoreHistory.WasFirstTwice(state, self) : engine.Gaps is { IsReplaced: true, IsEmpty: false });
+
     /// <summary>Records the decision in the store. The next call repeats a write that failed.</summary>
     /// <returns>The state to adopt.</returns>
     public ClusterState Settle(ClusterState state)

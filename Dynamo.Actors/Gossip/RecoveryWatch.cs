@@ -7,8 +7,7 @@ namespace Dynamo.Actors.Gossip;
 
 /// <summary>This node's part in a <see cref="RingRecovery"/>, and its defence against a wrong one.</summary>
 /// <param name="isCopy">The store is a marked copy that has not joined a running cluster yet.</param>
-/// <param name="isNew">The store was empty when this process started.</param>
-internal sealed class RecoveryWatch(IGossipNode node, WarningBoard warnings, bool isCopy, bool isNew)
+internal sealed class RecoveryWatch(IGossipNode node, WarningBoard warnings, bool isCopy, NewStore newStore)
 {
     // By then a node has met the members that run, also those that its own ring does not name.
     private const int RoundsToSettle = 10;
@@ -20,8 +19,11 @@ internal sealed class RecoveryWatch(IGossipNode node, WarningBoard warnings, boo
 
     // The peers whose next difference ends an exchange. Other differences come from the failure detector.
     private readonly HashSet<NodeId> _exchanging = [];
-    private bool _mayEnrol = isCopy || isNew;
+    private bool _hasEnrolled;
     private int _rounds;
+
+    // A small store may be refilled before the copies' flags arrive, so it counts as empty until this round.
+    private int _emptyUntil;
 
     /// <summary>The members with which the node should open a round, so that a recovery can end.</summary>
     public IEnumerable<Member> Awaited => !RingRecovery.TakesPart(node.State, Self) || node.State.RingMembers.FirstOrDefault() != Self
@@ -48,10 +50,12 @@ internal sealed class RecoveryWatch(IGossipNode node, WarningBoard warnings, boo
         _rounds++;
         var state = node.State;
         if (state.Level < FeatureLevel.V0100) return;
+        if (newStore.AwaitsRefill(state)) _emptyUntil = _rounds + RoundsToSettle;
+        var isEmpty = newStore.IsUndecided || _rounds < _emptyUntil;
         // Nodes that have merely booted empty begin no recovery, so that their volumes still win.
-        if (_mayEnrol && (isCopy || RingRecovery.IsPending(state)))
+        if (!_hasEnrolled && (isCopy || (isEmpty && RingRecovery.IsPending(state))))
         {
-            _mayEnrol = false;
+            _hasEnrolled = true;
             state = RingRecovery.Enrol(state, [Self], wallMs);
         }
         // The copy of a cluster's only node may belong to a cluster that has grown since.

@@ -37,6 +37,9 @@ internal sealed class StoreHistory(NodeId self, ClusterState saved)
             : PossibleLoss.Record(state, $"founded {state.Header.FoundingId} {repeats.Sum(claims => claims.Value)}");
     }
 
+    /// <summary>Whether two stores of the node have each passed for its first.</summary>
+    public static bool WasFirstTwice(ClusterState state, NodeId node) => ClaimsOf(state).Count(name => name == node.Name) > 1;
+
     private static IEnumerable<string> ClaimsOf(ClusterState state) =>
         state.Entries.All(EntryTag.FirstStore).Select(claim => claim.Name.Split(' ')[0]);
 

@@ -34,6 +34,46 @@ public sealed class DisasterTests
             site.Cluster.World.RunUntil(() => site.Cluster.Members.All(node => node.Engine!.Tombstones == 0), Limit));
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void One_copy_begins_no_recovery_among_nodes_that_have_run_since_they_were_empty(bool wereReplaced) =>
+        Run(nodes: 3, (site, _) =>
+        {
+            SimNode[] nodes = [.. site.Cluster.Members];
+            foreach (var node in nodes[1..].Where(_ => wereReplaced))
+            {
+                Restart(site, [node], _ => node.Disk.Wipe());
+                site.Settle();
+            }
+            site.Wait(15);
+            var (epoch, copy) = (site.Cluster.State.Ring.Epoch, nodes[0].Disk.Copy());
+
+            Restart(site, [nodes[0]], _ => copy());
+            site.Wait(15);
+
+            Assert.Equal(epoch, site.Cluster.State.Ring.Epoch);
+        });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(30)]
+    public void Empty_nodes_take_part_in_a_recovery_however_late_the_copy_starts(int seconds) => Run(nodes: 3, (site, _) =>
+    {
+        SimNode[] nodes = [.. site.Cluster.Members];
+        var copy = nodes[0].Disk.Copy();
+        foreach (var node in nodes) site.Cluster.Kill(node, losesTail: false);
+        foreach (var node in nodes[1..]) node.Disk.Wipe();
+        foreach (var node in nodes[1..]) site.Cluster.Start(node);
+        site.Wait(seconds);
+
+        copy();
+        site.Cluster.Start(nodes[0]);
+        site.Wait(15);
+
+        Assert.True(site.Cluster.State.Ring.Epoch > int.MaxValue);
+    });
+
     [Fact]
     public void Stores_that_are_replaced_in_turn_are_no_loss() => Run(nodes: 3, (site, admin) =>
     {
