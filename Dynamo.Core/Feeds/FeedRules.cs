@@ -56,10 +56,11 @@ internal static class FeedRules
     public static string? WhyEnded(ClusterState state, string bucket, long cursorId)
     {
         var (feed, since) = (state.FeedOf(bucket), new FeedSetting(cursorId, 0).Generation);
-        if (RingRecovery.Of(state).Epoch > since) return "the cluster was recovered from copies or a backup";
-        return Follows(EntryTag.FeedTurnedOn) ? "the feed was turned on again"
-            : Follows(EntryTag.FeedShortened) ? "the feed's retention was shortened"
-            : WhyEnded(feed, cursorId);
+        if (Follows(EntryTag.FeedTurnedOn)) return "the feed was turned on again";
+        if (Follows(EntryTag.FeedShortened)) return "the feed's retention was shortened";
+        if (feed.IsOn && feed.Generation > since && feed.Generation == RingRecovery.Of(state).Epoch)
+            return "the cluster was recovered from copies";
+        return WhyEnded(feed, cursorId);
 
         bool Follows(EntryTag change) => feed.IsOn && state.Entries[change, bucket].Version > since;
     }
@@ -124,7 +125,9 @@ internal static class FeedRules
     {
         var epoch = RingRecovery.Of(state).Epoch;
         if (epoch == 0) return state;
-        return state.Feeds().Where(entry => entry.Feed.Generation < epoch).Aggregate(state, (all, entry) => Note(
+        // A recovery bootstraps the roll calls again, and ids from then on are new already. So are those of a restore.
+        var start = Math.Min(epoch, BootstrapOf(state));
+        return state.Feeds().Where(entry => entry.Feed.Generation < start).Aggregate(state, (all, entry) => Note(
             all.With(entry.Bucket, FeedSetting.Of(epoch, entry.Feed.RetentionMs)),
             EntryTag.FeedAdopted, entry.Bucket, SharedOf(state, entry.Bucket)));
     }

@@ -72,19 +72,19 @@ public sealed class CursorExpiryTests
     });
 
     [Theory]
-    [InlineData(0, 600)]
-    [InlineData(3600, 600)]
-    public void A_recovery_expires_the_cursors_of_a_feed_that_was_set_after_the_copies(int copied, int later) => Run(
+    [InlineData(0, "the feed was turned on again")]
+    [InlineData(3600, "the cluster was recovered from copies")]
+    public void A_recovery_expires_the_cursors_of_a_feed_that_was_set_after_the_copies(int copied, string cause) => Run(
         s =>
         {
             s.Wait(5);
             var copies = Array.ConvertAll(s.Nodes, node => node.Disk.Copy());
-            s.SetFeed(later);
+            s.SetFeed(600);
             s.Put(["lost"]);
             s.CatchUp();
             Recover(s.Cluster, copies);
-            if (copied == 0) s.SetFeed(later);
-            AssertExpired(s, "the cluster was recovered from copies or a backup");
+            if (copied == 0) s.SetFeed(600);
+            AssertExpired(s, cause);
         },
         retention: copied);
 
