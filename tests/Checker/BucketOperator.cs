@@ -60,9 +60,15 @@ public sealed class BucketOperator(
 
     private async Task SetProtectedAsync(bool isProtected)
     {
-        var unreached = contacts() is not { Length: > 0 } nodes ? null : await NodeQuestions.MaybeAsync(() =>
-            admin.SetProtectedAsync(nodes[random.Next(nodes.Length)], Workload.Scratch, isProtected, Timeout));
-        _isProtectionInDoubt |= unreached is not [];
+        try
+        {
+            _isProtectionInDoubt |= contacts() is not { Length: > 0 } nodes
+                || await admin.SetProtectedAsync(nodes[random.Next(nodes.Length)], Workload.Scratch, isProtected, Timeout) is not [];
+        }
+        catch (DynamoException)
+        {
+            _isProtectionInDoubt = true;
+        }
     }
 
     /// <summary>Asks for the other TTL together with an invalid option. Later writes must keep the present TTL.</summary>
