@@ -31,21 +31,40 @@ internal sealed class FeedConsumer(DynamoWatch watch, FeedMembers members, TimeS
 
     public async IAsyncEnumerable<FeedPage> RunAsync()
     {
-        var start = await new FeedStart(watch, members, timeout).CursorAsync().ConfigureAwait(false);
-        _progress = new FeedProgress(start, watch.NeedsDeletes);
-        _availableAt = _extendedAt = _yieldedAt = members.Now;
+        await StartAsync().ConfigureAwait(false);
+        // Until its first page, a consumer from the beginning has no copy to discard. One restart cannot loop.
+        var mayRestart = watch.From == DynamoWatch.Beginning;
         while (true)
         {
-            await PollAsync().ConfigureAwait(false);
+            try
+            {
+                await PollAsync().ConfigureAwait(false);
+            }
+            catch (DynamoCursorExpiredException) when (mayRestart)
+            {
+                mayRestart = false;
+                await StartAsync().ConfigureAwait(false);
+                continue;
+            }
             var changes = await ReadAsync().ConfigureAwait(false);
             var hasPassed = PassReadPages();
             if (changes.Count == 0 && !hasPassed) continue;
             if (PageOf(changes, isCaughtUp: !AwaitsMinority() && _progress.TryEndRound()) is not { } page) continue;
+            mayRestart = false;
             yield return page;
             if (page.IsCaughtUp && watch.UntilCaughtUp) yield break;
             // The consumer's own time is no outage.
             _availableAt += members.Now - _yieldedAt;
         }
+    }
+
+    private async Task StartAsync()
+    {
+        var start = await new FeedStart(watch, members, timeout).CursorAsync().ConfigureAwait(false);
+        _progress = new FeedProgress(start, watch.NeedsDeletes);
+        _availableAt = _extendedAt = _yieldedAt = members.Now;
+        _sources.Clear();
+        _known = default;
     }
 
     /// <summary>Opens the polls that are due, and accepts responses. Waits for one if no rows are left to read.</summary>

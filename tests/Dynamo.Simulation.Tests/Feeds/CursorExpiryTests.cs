@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Core.Errors;
 using Dynamo.Simulation.Tests.World;
 using static Dynamo.Simulation.Tests.Feeds.FeedStage;
 
@@ -57,6 +58,24 @@ public sealed class CursorExpiryTests
             s.Cluster.World.Network.Heal();
             s.Wait(20);
             Assert.Empty(s.CatchUp());
+        },
+        retention: 0);
+
+    [Fact]
+    public void A_new_consumer_of_a_feed_that_is_lost_with_a_disk_is_told_that_there_is_none() => Run(
+        s =>
+        {
+            var cutOff = s.Nodes[2];
+            foreach (var other in s.Nodes[..2]) s.Cluster.World.Network.Cut(cutOff.Id.Name, other.Id.Name);
+            s.Wait(10);
+            s.Cluster.Finish(s.Admin.SetFeedAsync(cutOff.Address, Bucket, TimeSpan.FromSeconds(600), FeedStage.Timeout));
+            s.Settings = new(Timeout: TimeSpan.FromSeconds(20));
+            var following = s.FollowAsync(new(Bucket), _ => Assert.Fail("a minority has served a page"));
+            s.Wait(3);
+            Assert.False(following.IsCompleted, "the script no longer reaches its case");
+            s.Wipe(cutOff);
+            s.Cluster.World.Network.Heal();
+            Assert.Equal(FailureCodes.NoFeed, Assert.ThrowsAny<DynamoException>(() => s.Cluster.Finish(following)).Code);
         },
         retention: 0);
 
