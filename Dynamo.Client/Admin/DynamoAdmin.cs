@@ -206,10 +206,7 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         var here = await spread.UntilAsync(Agree, AgreementLimit).ConfigureAwait(false);
         if (!spread.IsAgreed)
             throw new DynamoUnavailableException($"the plan is committed at {contact}, but did not reach all nodes within {AgreementLimit.TotalSeconds:0}s");
-        // One saved copy suffices, because gossip brings the plan to a node that has lost it.
         await spread.SaveAsync(here, Agree).ConfigureAwait(false);
-        if (spread.IsUnsaved)
-            throw new DynamoUnavailableException($"the plan is committed at {contact}, but no node has confirmed that it is saved");
         return here.State.Ring.Epoch >= plan.Target.Epoch && here.State.Ring.PlanId == plan.Id;
 
         static bool Agree(ClusterState one, ClusterState other) => one.Ring.IsSamePlan(other.Ring);

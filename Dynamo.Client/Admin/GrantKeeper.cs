@@ -78,6 +78,7 @@ internal sealed class GrantKeeper(NodeQuestions nodes, NodeAddress contact, Time
                        select $"{NodeNames.Some([.. same])}: {same.Key}";
         var unconfirmed = responses.Keys.Where(node => responses[node]?.Hash != hash)
             .Union(BucketPatcher.StillWriting(here.State));
+        if (saves) StateSpread.RequireOneSave(responses.Keys, unconfirmed);
         var slips = GrantSlips.OfChange(change is { IsRestore: false } ? change.Grants : [], entries);
         return new(entries, [.. _spread.Unreached.Union(unconfirmed).Order()], [.. slips, .. warnings]);
     }

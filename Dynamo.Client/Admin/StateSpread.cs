@@ -25,9 +25,6 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
     /// <summary>Every member that responded agrees.</summary>
     public bool IsAgreed => _silent.IsSupersetOf(Unreached);
 
-    /// <summary>No member has confirmed the last <see cref="SaveAsync"/>.</summary>
-    public bool IsUnsaved { get; private set; }
-
     /// <returns>The contact's directory, once all agree or the pauses have added up to the limit.</returns>
     public async Task<ClusterDirectory> UntilAsync(Func<ClusterState, ClusterState, bool> agree, TimeSpan limit)
     {
@@ -55,14 +52,26 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
     /// <param name="here">The result of <see cref="UntilAsync"/>.</param>
     /// <param name="agree">As for <see cref="UntilAsync"/>.</param>
     /// <returns>The members that have not confirmed that.</returns>
+    /// <inheritdoc cref="RequireOneSave" path="/exception"/>
     public async Task<NodeId[]> SaveAsync(ClusterDirectory here, Func<ClusterState, ClusterState, bool> agree)
     {
         if (here.State.Level < FeatureLevel.V0100) return [];
         var saved = await NodeQuestions.AskReachableAsync(here, member => !Unreached.Contains(member.Id), SavedStateOfAsync)
             .ConfigureAwait(false);
         NodeId[] unsaved = [.. saved.Keys.Where(node => saved[node] is not { } state || !agree(state, here.State)).Order()];
-        IsUnsaved = unsaved.Length == saved.Keys.Count();
+        RequireOneSave(saved.Keys, unsaved);
         return unsaved;
+    }
+
+    /// <summary>One saved copy suffices, because gossip brings the change to the nodes that lack it.</summary>
+    /// <exception cref="DynamoUnavailableException">None of the asked nodes has confirmed its save.</exception>
+    public static void RequireOneSave(IEnumerable<NodeId> asked, IEnumerable<NodeId> unconfirmed)
+    {
+        if (asked.Except(unconfirmed).Any()) return;
+        throw new DynamoUnavailableException("no node has confirmed that it has saved the change, so a crash may undo it")
+        {
+            MayHaveTakenEffect = true,
+        };
     }
 
     private async Task<ClusterState> SavedStateOfAsync(Member member)

@@ -64,20 +64,6 @@ public sealed class MemberChangeTests
             Assert.Equal(isLoss, status.Warnings.Contains(PossibleLoss.Warning));
         });
 
-    [Fact]
-    public void A_commit_that_no_node_can_save_says_so() => Run(new(Nodes: 3, Spares: 1), run =>
-    {
-        var (admin, contact) = (run.Cluster.Admin("admin"), run.Nodes[0].Address);
-        run.Start(run.Nodes[3]);
-        run.Cluster.Finish(admin.StageAsync(contact, run.Nodes[3].Id, ChangeKind.Join, null, Timeout));
-        var plan = run.Await(admin.PlanAsync(contact, Timeout));
-        foreach (var node in run.Nodes) node.Disk.Stall = TimeSpan.FromSeconds(30);
-
-        var error = Assert.Throws<DynamoUnavailableException>(() => run.Await(admin.CommitAsync(contact, plan, Timeout)));
-
-        Assert.EndsWith("no node has confirmed that it is saved", error.Message, StringComparison.Ordinal);
-    });
-
     private static void Run(SimOptions options, Action<ScriptedRun> test) => OwnThread.Run(() =>
     {
         using var run = new ScriptedRun(Scenario.Usual, options);

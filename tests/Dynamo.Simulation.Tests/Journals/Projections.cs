@@ -26,6 +26,9 @@ internal sealed class Projections(SimCluster cluster, Workload workload, Journal
             .Any(key => key.Bucket == JournalUsers.Bucket),
     };
 
+    // The command has missed some nodes, so the feed may be lost with the disks of the others.
+    private bool _isFeedInDoubt;
+
     public IEnumerable<Violation> Violations => _order.Violations;
 
     /// <summary>The feed may come after the first events, and its retention may be shorter than an outage.</summary>
@@ -38,7 +41,9 @@ internal sealed class Projections(SimCluster cluster, Workload workload, Journal
         {
             var contact = _random.GetItems([.. of.Members], 1)[0].Address;
             var set = admin.SetFeedAsync(contact, JournalUsers.Bucket, retention, TimeSpan.FromSeconds(2));
-            if ((await DynamoResult.OfAsync(set)).IsDone) return;
+            var unreached = await DynamoResult.OfAsync(set);
+            _isFeedInDoubt = !unreached.IsDone || unreached.Value.Count > 0;
+            if (unreached.IsDone) return;
             await PauseAsync(1);
         }
     }
@@ -60,6 +65,7 @@ internal sealed class Projections(SimCluster cluster, Workload workload, Journal
     /// <summary>Call once the faults have ended.</summary>
     public async Task CheckAsync(SimProcess app)
     {
+        if (_isFeedInDoubt) await TurnFeedOnAsync(cluster.World.Network.Process(cluster.NameOf("admin")), cluster);
         var query = ReadAsync(app, after: 0, tag: null, isLive: false, CancellationToken.None);
         await EndsAsync(query, "after all faults");
     }
