@@ -38,7 +38,9 @@ public sealed partial class DynamoAdmin
     /// <param name="timeout">Allow for dynamo.links.timeout, to learn why a link fails.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <returns>The name of the other cluster.</returns>
-    /// <exception cref="DynamoException">The contact did not answer, or the clusters do not match.</exception>
+    /// <exception cref="DynamoException">
+    /// The contact did not answer, the clusters do not match, or too few nodes of one of them have saved the link.
+    /// </exception>
     public async Task<string> LinkAsync(
         NodeAddress contact, NodeAddress newcomer, TimeSpan timeout, CancellationToken cancellation = default)
     {
@@ -48,6 +50,11 @@ public sealed partial class DynamoAdmin
         var name = links.PeersOf(self).MaxBy(peer =>
             (links.Datacenters[peer].Contacts.Items.Contains(newcomer), links.Datacenters[peer].Id))
             ?? throw new DynamoBadRequestException($"the data centre at {newcomer} has unlinked {self}");
+        foreach (var site in new[] { self, name })
+        {
+            await confirmation.DemandAsync(new(site, NeedsAll: false), $"{name} is linked at {contact}, but a lost disk could undo that")
+                .ConfigureAwait(false);
+        }
         foreach (var site in OrderRules.NewlyExcluded(before.Links, links, name))
         {
             await confirmation.DemandAsync(

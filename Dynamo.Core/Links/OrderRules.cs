@@ -10,13 +10,12 @@ internal static class OrderRules
     /// <summary>An order on this many members survives the disk losses that a write survives, and any two such sets overlap.</summary>
     public static int Quorum(int members, int defaultW) => Math.Min(members, Math.Max(defaultW, QuorumRules.Majority(members)));
 
-    /// <summary>Whether a state has every unlink and every list of sites that another has.</summary>
+    /// <summary>Whether a state has every link, unlink and list of sites that another has.</summary>
     public static bool HasOrdersOf(this LinkState links, LinkState other) =>
         other.Scopes.All(scope =>
             links.Scopes.GetValueOrDefault(scope.Key) is { } own && ReferenceEquals(own.Merge(scope.Value), own))
-        && other.Datacenters.All(site => other.IsLinked(site.Key)
-            || (links.Datacenters.GetValueOrDefault(site.Key) is { } own
-                && (own.Id, own.Status).CompareTo((site.Value.Id, LinkStatus.Unlinked)) >= 0));
+        && other.Datacenters.All(site => links.Datacenters.GetValueOrDefault(site.Key) is { } own
+            && (own.Id, !links.IsLinked(site.Key)).CompareTo((site.Value.Id, !other.IsLinked(site.Key))) >= 0);
 
     /// <summary>
     /// Whether a peer's news would separate this site from a third one. The sender may have missed a later order by which

@@ -25,6 +25,24 @@ public sealed class OrderTests
         Assert.Empty(s.East.Info.Links);
     });
 
+    [Theory]
+    [InlineData("east")]
+    [InlineData("west")]
+    public void A_link_succeeds_only_once_it_survives_a_lost_disk(string name) => TwoSites.Run(s =>
+    {
+        var site = name == "east" ? s.East : s.West;
+        s.East.Fill(1);
+        CutOffAtInvitation(s, site, 0);
+        AssertInDoubt("a lost disk could undo that", s.StartLink);
+
+        s.World.Network.Heal();
+        s.Wait(5);
+        s.StartLink();
+        site.Restart(isEmpty: true, 0);
+        s.Wait(10);
+        s.Sync();
+    }, both: "dynamo.links.timeout = 10s");
+
     [Fact]
     public void A_node_that_missed_the_second_force_unlink_does_not_separate_the_other_sites() => TwoSites.Run(s =>
     {
@@ -57,13 +75,7 @@ public sealed class OrderTests
     {
         s.Finish(s.East.Admin.SetBucketDatacentersAsync(s.East.Contact, "home", ["east"], Patience));
         s.East.Fill(1);
-        var isCut = false;
-        s.World.Arrived += (_, message) =>
-        {
-            if (isCut || message is not LinkRequest { To: "west" }) return;
-            isCut = true;
-            CutOff(s.West, 2);
-        };
+        CutOffAtInvitation(s, s.West, 2);
         AssertInDoubt(reason, s.StartLink);
 
         foreach (var node in s.West.Cluster.Members.Take(2)) s.World.Network.Cut("west-c1", node.Id.Name);
@@ -94,6 +106,17 @@ public sealed class OrderTests
             s.Finish(s.East.Admin.SetBucketDatacentersAsync(s.East.Contact, "home", ["east"], Patience));
             Assert.Throws<DynamoBadRequestException>(() => s.West.Put(Private));
         });
+
+    private static void CutOffAtInvitation(TwoSites s, TwoSites.Side site, int node)
+    {
+        var isCut = false;
+        s.World.Arrived += (_, message) =>
+        {
+            if (isCut || message is not LinkRequest { To: "west" }) return;
+            isCut = true;
+            CutOff(site, node);
+        };
+    }
 
     private static void CutOff(TwoSites.Side site, int node)
     {
