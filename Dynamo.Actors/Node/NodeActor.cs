@@ -84,6 +84,7 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     private ClockMeasured _clock = new(0, IsOff: false);
     private ImmutableArray<string> _warnings = [];
     private string _http = "";
+    private RollbackWatch? _rollbacks;
     private bool _isDraining;
     private bool _hasFailed;
 
@@ -225,7 +226,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         var transfers = Start(NodePaths.Transfers,
             NearStore(TransferActor.Props(_settings, _engine, replica, antiEntropy, _pace, _losses)));
         var handOff = Start(NodePaths.HandOff, NearStore(HandOffActor.Props(_settings, _engine, _pace)));
-        var refill = Start(NodePaths.Refill, CompletenessActor.Props(_settings, _engine, _losses, new RollbackWatch(_self.Id, _engine)));
+        _rollbacks = new RollbackWatch(_self.Id, _engine, former: _rollbacks);
+        var refill = Start(NodePaths.Refill, CompletenessActor.Props(_settings, _engine, _losses, _rollbacks));
         var oldRecords = Start("old-records", NearStore(OldRecordsActor.Props(_settings, _engine, _losses, _pace)));
         Start(NodePaths.Upkeep, NearStore(UpkeepActor.Props(_engine, _pace, oldRecords)));
         Start(NodePaths.StopLeases, NearStore(

@@ -64,8 +64,8 @@ internal sealed class OldStoreActor(
                 + $"deleted: enlarge the disk, or move {settings.Storage.Sqlite.DataDir} away and start the node empty"));
             return;
         }
-        // A node that waits to join holds up no call, and lacks nothing.
-        _isMarked = Left == 0 && !state.RingMembers.Contains(settings.Node.Id);
+        // Calls do not wait for a node whose join the callers have not heard of, and its empty store lacks nothing.
+        _isMarked = Left == 0 && state.Ring.HasReceivedNothing(settings.Node.Id);
         if (Left > 0) Log.Warning("{0}: the node sets its {1} records aside, and then refills", finding, Left);
         Continue();
     }

@@ -11,12 +11,13 @@ namespace Dynamo.Actors.Transfers;
 /// Both sides of <see cref="CommitMemory"/>. It must outlive a restart of its actor, which would otherwise take this
 /// process's own notes for evidence of a rollback.
 /// </summary>
-internal sealed class RollbackWatch(NodeId self, IStorageEngine engine)
+/// <param name="former">The watch from before this process set an old store aside, or null.</param>
+internal sealed class RollbackWatch(NodeId self, IStorageEngine engine, RollbackWatch? former)
 {
-    private readonly CommitMemory _peers = new();
+    private readonly CommitMemory _peers = former?._peers ?? new();
 
     // The last commit that each peer has noted. A peer's first response tells what it knew before this node started.
-    private readonly Dictionary<NodeId, long> _noted = [];
+    private readonly Dictionary<NodeId, long> _noted = former?._noted ?? [];
 
     // A store that starts with a gap over all tokens refills anyway.
     private Task? _marking = engine.Gaps.Ranges.SequenceEqual(StoreGaps.OfNewStore.Ranges) ? Task.CompletedTask : null;

@@ -134,6 +134,10 @@ public sealed class RingVersion : IEquatable<RingVersion>
     /// <summary>The node will own the partition but does not serve it yet.</summary>
     public bool IsIncoming(NodeId node, int partition) => Incoming(partition).Contains(node);
 
+    /// <summary>The node waits to join, or its join has brought it no partition yet.</summary>
+    internal bool HasReceivedNothing(NodeId node) =>
+        !From.Nodes.Contains(node) && !Serving.Nodes.Contains(node) && Reports.GetValueOrDefault(node).Words.Length == 0;
+
     /// <summary>A plan that changes nothing, and wins over any other one for its epoch.</summary>
     public RingVersion Again() => new(To, new HashRing(Epoch + 1, To.Owners), ulong.MaxValue, Standings);
 

@@ -52,5 +52,6 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         IndexScripts.IndexLocalBucket,
         IndexScripts.DeclareUnderLastWriteWins,
         IndexScripts.RebuildIndexedCluster,
+        MemberScripts.JoinAfterMissedRollCalls,
     ];
 }

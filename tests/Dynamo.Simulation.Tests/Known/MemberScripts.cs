@@ -100,6 +100,28 @@ internal static class MemberScripts
         return JudgeLosses(cluster);
     }
 
+    /// <summary>Two nodes that wait to join miss several roll calls, and their join is committed as soon as they are back.</summary>
+    public static SimulationRun JoinAfterMissedRollCalls()
+    {
+        using var run = new ScriptedRun(Scenario.Usual, OneNode with { Grace = TimeSpan.FromSeconds(4) });
+        var (member, spares) = (run.Nodes[0], run.Nodes[1..]);
+        var (admin, timeout) = (run.Cluster.Admin("joiner"), TimeSpan.FromSeconds(5));
+        run.Start(spares);
+        foreach (var spare in spares) run.Cluster.World.Network.Cut(member.Id.Name, spare.Id.Name);
+        run.Workload.Quorums[Workload.Plain] = new(3, 1, 1);
+        var put = run.Send(new Operation(Verb.Put, new Key(Workload.Plain, "k")))[0];
+        run.Send(new Operation(Verb.Delete, put.Key) { Basis = put, Saw = [put.Number] });
+        Assert.True(run.Cluster.World.RunUntil(() => run.Cluster.Reaps > 0, TimeSpan.FromMinutes(1)));
+        foreach (var spare in spares) run.Cluster.Finish(admin.StageAsync(member.Address, spare.Id, ChangeKind.Join, null, timeout));
+        run.Cluster.Finish(admin.CommitWhenPossibleAsync(member.Address, run.Await(admin.PlanAsync(member.Address, timeout)), timeout));
+        run.Cluster.World.Network.Heal();
+        run.Pass(40);
+        Assert.Equal(3, run.Cluster.State.Ring.Serving.Nodes.Count);
+        var replaced = member.FullState.Entries.All(EntryTag.StoreReplaced)
+            .Select(flag => new Violation(Rule.TrueLosses, $"the first store of {flag.Name} counts as a replacement"));
+        return run.Summary(replaced.Concat(run.Stores.ReportedLosses()));
+    }
+
     public static SimulationRun ReadWhileOneNodeGrows() => WhileOneNodeGrows(ReadFromNewNodes);
 
     /// <summary>The only node with the data crashes, and the new nodes are asked for its keys.</summary>
