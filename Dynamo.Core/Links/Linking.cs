@@ -89,7 +89,8 @@ internal static class Linking
         if (!links.Accepts(self, peer, theirs)) return state;
         // A site that has given up all its peers was probably the one that was cut off, and removes only itself.
         string[] group = [self, .. links.PeersOf(self).Where(name => name != peer)];
-        if (group.Length > 1 && links.IsLinked(peer) && group.All(name =>
+        var hadOtherPeers = group.Length > 1 || OrderRules.UnknownGivenUp(links, theirs).Any();
+        if (hadOtherPeers && links.IsLinked(peer) && group.All(name =>
             theirs.Datacenters.GetValueOrDefault(name) is { Status: LinkStatus.Unlinked } entry
                 && entry.Id == links.Datacenters[name].Id))
             return state.With(links.With(peer, LinkStatus.Unlinked));

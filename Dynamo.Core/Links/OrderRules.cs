@@ -23,8 +23,12 @@ internal static class OrderRules
     /// </summary>
     /// <param name="heard">The links after <see cref="Linking.Heard"/>.</param>
     public static bool NeedsConfirmation(LinkState links, LinkState heard, string self, string peer) =>
-        links.IsLinked(peer) && heard.IsLinked(peer) && links.PeersOf(self).Any(third =>
+        links.IsLinked(peer) && heard.IsLinked(peer) && links.PeersOf(self).Concat(UnknownGivenUp(links, heard)).Any(third =>
             third != peer && (heard.Datacenters[third].IsGivenUp || heard.Datacenters[self].IsGivenUp));
+
+    /// <summary>The sites that a peer has linked and given up since this site has last heard from it.</summary>
+    public static IEnumerable<string> UnknownGivenUp(LinkState links, LinkState theirs) =>
+        theirs.Datacenters.Where(site => site.Value.IsGivenUp && !links.Datacenters.ContainsKey(site.Key)).Select(site => site.Key);
 
     /// <summary>The sites that must refuse some bucket from the moment that a newcomer is linked.</summary>
     public static IEnumerable<string> NewlyExcluded(LinkState before, LinkState linked, string newcomer) =>

@@ -20,6 +20,18 @@ public sealed class SmallRingTests
     }
 
     [Fact]
+    public void A_joining_node_has_received_nothing_until_its_first_partition()
+    {
+        NodeId a = new("a"), b = new("b"), c = new("c"), spare = new("d");
+        var (from, to) = (new HashRing(1, [[a], [a]]), new HashRing(2, [[a, b, c], [b, c, a]]));
+        var plan = new RingVersion(from, to, planId: 1, ImmutableSortedDictionary<NodeId, MemberStatus>.Empty);
+
+        var ring = plan.AsOfSmallRing().With(b, 0).KnownBy(c);
+
+        Assert.Equal([c, spare], new[] { a, b, c, spare }.Where(ring.HasReceivedNothing));
+    }
+
+    [Fact]
     public void In_a_plan_of_a_small_ring_only_the_nodes_that_have_a_partition_are_its_primaries()
     {
         NodeId a = new("a"), b = new("b"), c = new("c");

@@ -67,6 +67,28 @@ public sealed class OrderTests
         Assert.Equal(["west"], north.Info.Links.Select(link => link.Name));
     });
 
+    [Fact]
+    public void A_site_that_gives_up_both_peers_leaves_them_linked_although_one_has_not_heard_of_the_other() => TwoSites.Run(s =>
+    {
+        var north = new TwoSites.Side(s.World, "north", "");
+        s.Wait(5);
+        s.Link();
+        using (s.Wan.Isolate("west"))
+        {
+            s.Finish(s.East.Admin.LinkAsync(s.East.Contact, north.Contact, Patience));
+            s.Wan.Cut("east", "north");
+            s.Finish(s.East.Admin.ForceUnlinkAsync(s.East.Contact, "north", Patience));
+            s.Finish(s.East.Admin.ForceUnlinkAsync(s.East.Contact, "west", Patience));
+        }
+        s.Wan.Heal();
+        s.Wan.Cut("west", "north");
+        s.Wait(15);
+        s.Wan.Heal();
+        s.Wait(20);
+        Assert.Equal(["north"], s.West.Info.Links.Select(link => link.Name));
+        Assert.Equal(["west"], north.Info.Links.Select(link => link.Name));
+    });
+
     // With the short timeout the invitation gets no response, and heartbeats finish the link.
     [Theory]
     [InlineData("10s", "have not: west-n3")]
