@@ -30,6 +30,9 @@ public sealed class VersionSet : IEquatable<VersionSet>
     /// <summary>Approximate bytes of a sibling beside its value.</summary>
     public const int SiblingBytes = 32;
 
+    /// <summary>A put's context grows by one run for each put beside another writer's, up to this many.</summary>
+    internal const int MaxContextRuns = 64;
+
     private const int DotBytes = 16;
 
     public static readonly VersionSet Empty = new(CausalContext.Empty, []);
@@ -192,14 +195,19 @@ public sealed class VersionSet : IEquatable<VersionSet>
     /// <remarks>If that is a value of a data type, all such values stay: they merge by their type.</remarks>
     public VersionSet LastWriteOnly() => Siblings.Length <= 1 ? this : MergeLast(new VersionSet(Clock, Siblings));
 
-    /// <summary>The context of a writer after a put with this context made the dot here. It covers all replaced writes, so that contexts stay small.</summary>
-    /// <remarks>A node that still holds a replaced write loses nothing by it: the write that replaced it is on its way, or known to the writer.</remarks>
+    /// <summary>The context of a writer after a put with this context made the dot here.</summary>
+    /// <remarks>
+    /// Beside another writer's sibling it leaves out the writes which that sibling has replaced. The writer's next put
+    /// would otherwise remove them from a replica that lacks the sibling.
+    /// </remarks>
     public CausalContext SeenBy(CausalContext context, Dot dot)
     {
-        var seen = Clock;
-        foreach (var sibling in Siblings)
-            if (sibling.Dot != dot && !context.Covers(sibling.Dot)) seen = seen.Without(sibling.Dot);
-        return seen.Covers(context) ? seen : seen.Join(context);
+        if (Siblings.All(sibling => sibling.Dot == dot || context.Covers(sibling.Dot))) return Clock.Join(context);
+        var seen = context.With(dot);
+        if (seen.Cloud.Length <= Math.Max(MaxContextRuns, context.Cloud.Length)) return seen;
+        // Forgetting a replaced write hides no value. A replica that still has that write keeps it until its repair.
+        var oldest = context.Cloud.GroupBy(run => run.Tenure).MaxBy(runs => runs.Count())!.First();
+        return CausalContext.Of(seen.Vector, seen.Cloud.Remove(oldest));
     }
 
     /// <summary>True when merging <paramref name="other"/> into this set would change nothing.</summary>

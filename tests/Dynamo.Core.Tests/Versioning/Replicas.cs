@@ -40,7 +40,8 @@ internal sealed class Replicas
             new Write(client.Context, value, false, 0, 0), new StoreId((ulong)replica + 1), () => ++_sequences[replica], out var dot);
         _writeOfDot[dot] = write;
         var oracle = _oracles[replica] = _oracles[replica].Put(write, client.Seen);
-        return (this[replica].SeenBy(client.Context, dot), oracle.Known.Except(oracle.Shown).Union(client.Seen).Add(write));
+        var seen = oracle.Shown.All(shown => shown == write) ? oracle.Known : client.Seen.Add(write);
+        return (this[replica].SeenBy(client.Context, dot), seen);
     }
 
     public void Send(int from, int to)

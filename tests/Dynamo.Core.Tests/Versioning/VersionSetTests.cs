@@ -60,8 +60,21 @@ public sealed class VersionSetTests
         Assert.Equal(3, replicas[0].Siblings.Length);
         Assert.Single(replicas[0].Clock.Vector);
         Assert.Empty(replicas[0].Clock.Cloud);
-        // Their contexts stay as small: a run around each of the others' siblings.
-        foreach (var (context, _) in writers) Assert.InRange(context.Vector.Length + context.Cloud.Length, 1, 3);
+        foreach (var (context, _) in writers) Assert.Equal(VersionSet.MaxContextRuns, context.Cloud.Length);
+    }
+
+    [Fact]
+    public void The_context_of_a_put_removes_no_value_that_only_another_writer_has_replaced()
+    {
+        var replicas = new Replicas(2);
+        var stranger = replicas.Read(0);
+        var first = replicas.Put(0, stranger);
+        replicas.Send(0, 1);
+        replicas.Put(0, first);
+
+        replicas.Put(1, replicas.Put(0, stranger));
+
+        Assert.Equal(2, replicas[1].Siblings.Length);
     }
 
     [Fact]

@@ -53,5 +53,6 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
         IndexScripts.DeclareUnderLastWriteWins,
         IndexScripts.RebuildIndexedCluster,
         MemberScripts.JoinAfterMissedRollCalls,
+        ContextScripts.WriteBesideUnseenReplacement,
     ];
 }

@@ -1,3 +1,4 @@
+using Dynamo.Core.Versioning;
 using Dynamo.Simulation.Tests.World;
 using Dynamo.Tests.Checker;
 
@@ -16,7 +17,12 @@ internal sealed record KnownFault(string Name, Func<SimulationRun> Script, Func<
 /// </summary>
 internal static class KnownFaults
 {
-    public static IReadOnlyList<KnownFault> All { get; } = [];
+    public static IReadOnlyList<KnownFault> All { get; } =
+    [
+        // The violation lists the earlier puts of the value's writer, with commas.
+        new("a context forgets its oldest put", ContextScripts.OutgrowContext, (found, _) =>
+            found.Rule == Rule.NoFalseSibling && found.Text.Count(letter => letter == ',') > VersionSet.MaxContextRuns),
+    ];
 
     /// <returns>Null: the violation is new.</returns>
     public static string? NameOf(Violation found, SimWorld world) => All.FirstOrDefault(fault => fault.Signature(found, world))?.Name;
