@@ -1,6 +1,8 @@
 using Dynamo.Client;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Quorum;
+using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.Backups;
 using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
@@ -113,13 +115,31 @@ internal static class MemberScripts
         run.Send(new Operation(Verb.Delete, put.Key) { Basis = put, Saw = [put.Number] });
         Assert.True(run.Cluster.World.RunUntil(() => run.Cluster.Reaps > 0, TimeSpan.FromMinutes(1)));
         foreach (var spare in spares) run.Cluster.Finish(admin.StageAsync(member.Address, spare.Id, ChangeKind.Join, null, timeout));
-        run.Cluster.Finish(admin.CommitWhenPossibleAsync(member.Address, run.Await(admin.PlanAsync(member.Address, timeout)), timeout));
+        var plan = run.Await(admin.PlanAsync(member.Address, timeout));
+        run.Cluster.Finish(admin.CommitWhenPossibleAsync(member.Address, plan, timeout));
         run.Cluster.World.Network.Heal();
         run.Pass(40);
         Assert.Equal(3, run.Cluster.State.Ring.Serving.Nodes.Count);
         var replaced = member.FullState.Entries.All(EntryTag.StoreReplaced)
             .Select(flag => new Violation(Rule.TrueLosses, $"the first store of {flag.Name} counts as a replacement"));
         return run.Summary(replaced.Concat(run.Stores.ReportedLosses()));
+    }
+
+    /// <summary>A put with PW = 1 is on one primary and in hints for two full ones. That primary then loses its disk.</summary>
+    public static SimulationRun RefillBesideHints()
+    {
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 5));
+        var key = new Key(Workload.Plain, "k");
+        var primaries = run.Cluster.PrimariesOf(key.Stored);
+        run.Workload.Quorums[Workload.Plain] = new QuorumRules(3, 3, 2) { PR = 3, PW = 1 };
+        foreach (var node in primaries[1..]) node.Disk.Room = DiskRoom.DeletesOnly;
+        run.Put(key);
+        run.Kill(primaries[0]);
+        primaries[0].Disk.Wipe();
+        run.Start(primaries[0]);
+        Assert.True(run.Cluster.World.RunUntil(() => primaries[0].Engine!.Gaps.IsEmpty, TimeSpan.FromMinutes(1)));
+        run.Send(new Operation(Verb.Get, key));
+        return run.Summary(run.Check());
     }
 
     public static SimulationRun ReadWhileOneNodeGrows() => WhileOneNodeGrows(ReadFromNewNodes);
