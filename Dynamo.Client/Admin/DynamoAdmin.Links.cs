@@ -52,7 +52,8 @@ public sealed partial class DynamoAdmin
             ?? throw new DynamoBadRequestException($"the data centre at {newcomer} has unlinked {self}");
         foreach (var site in new[] { self, name })
         {
-            await confirmation.DemandAsync(new(site, NeedsAll: false), $"{name} is linked at {contact}, but a lost disk could undo that")
+            await confirmation.DemandAsync(
+                new(site, NeedsAll: false), $"{name} is linked at {contact}, but a lost disk could undo that")
                 .ConfigureAwait(false);
         }
         foreach (var site in OrderRules.NewlyExcluded(before.Links, links, name))
