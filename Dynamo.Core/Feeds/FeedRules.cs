@@ -152,10 +152,11 @@ internal static class FeedRules
     {
         var own = state.FeedOf(bucket);
         var next = shared;
+        var bootstrap = BootstrapOf(state);
         // A bucket's first feed is named after the cluster's bootstrap, so that concurrent commands and adoptions agree.
-        if (own.Id == 0 && shared.IsOn && BootstrapOf(state) > 0)
+        if (own.Id == 0 && shared.IsOn && bootstrap > 0)
         {
-            next = FeedSetting.Of(BootstrapOf(state), shared.RetentionMs);
+            next = FeedSetting.Of(bootstrap, shared.RetentionMs);
             state = Note(state, EntryTag.FeedAdopted, bucket, shared);
         }
         if (own.Merge(next) != next) next = FeedSetting.Of(own.Generation + 1, next.RetentionMs);
