@@ -5,7 +5,7 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Indexes;
 
-/// <summary>The metrics of the declared indexes that a node follows (docs/reference/metrics.md).</summary>
+/// <summary>The metrics of the declared indexes whose cursor a node keeps (docs/reference/metrics.md).</summary>
 internal sealed class IndexGauges : IDisposable
 {
     private readonly Meter _meter = new(NodeMetrics.MeterName, ProductVersion.Text);
@@ -16,7 +16,7 @@ internal sealed class IndexGauges : IDisposable
             of => of.State == IndexState.Building ? 1 : 0);
         Show("dynamo.index.behind", "{index}", "1 while an index is behind.", of => of.State == IndexState.Behind ? 1 : 0);
         Show("dynamo.index.keys_read", "{key}", "The progress of an index's build.", of => of.KeysRead);
-        Show("dynamo.index.lag", "s", "Time since this follower was caught up; 0 during a build.",
+        Show("dynamo.index.lag", "s", "Time since the whole index was last caught up; 0 during a build.",
             of => (of.LagMs ?? 0) / 1000d);
         Show("dynamo.index.unreadable", "{key}", "Keys that an index cannot read, up to 1000.", of => of.Unreadable);
     }

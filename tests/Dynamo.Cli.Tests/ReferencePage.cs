@@ -21,7 +21,7 @@ internal static class ReferencePage
         |---|---|
         | 0 | Success |
         | 1 | Key not found, or a verification failed |
-        | 2 | Usage error, or bad lines in an import |
+        | 2 | The command or the request was refused, or an import had bad lines |
         | 3 | The cluster could not complete the request |
         | 4 | The condition of a conditional write failed |
         | 5 | The cursor of `watch` has expired |

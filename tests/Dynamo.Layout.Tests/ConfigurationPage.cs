@@ -2,14 +2,18 @@ using System.Text;
 
 namespace Dynamo.Layout.Tests;
 
-/// <summary>Makes docs/reference/configuration.md of hocon/reference.conf: a table for each section, a row for each group of settings that share a comment.</summary>
+/// <summary>Makes docs/reference/configuration.md of a node's defaults: a table for each section, a row for each group of settings that share a comment.</summary>
 internal static class ConfigurationPage
 {
     private const string Head = """
         # Settings
 
-        Every node setting and its default, generated from [reference.conf](../../hocon/reference.conf). Override them in
-        the node's own file ([example](../../hocon/node.conf)). Unknown keys under `dynamo` are rejected.
+        This page has every setting for which AkkaDynamo has a default. It is generated from
+        [reference.conf](../../hocon/reference.conf), [wire.conf](../../hocon/wire.conf) and
+        [client.conf](../../hocon/client.conf). All other settings under `akka` have Akka.NET's defaults, such as those that
+        [turn TLS on](../operate/security.md#certificates). Leave the settings that name a class as they are.
+
+        Override a setting in the node's own file ([example](../../hocon/node.conf)). Unknown keys under `dynamo` are rejected.
         `dynamo-host --config FILE --check` validates a file without starting the node, and warns of lines that
         have no effect. Add `--print` for the effective settings, with secrets hidden.
 
@@ -22,52 +26,63 @@ internal static class ConfigurationPage
 
         """;
 
-    /// <param name="reference">The lines of reference.conf.</param>
-    public static string Of(IEnumerable<string> reference)
+    /// <param name="files">The lines of each file of defaults.</param>
+    public static string Of(IEnumerable<IEnumerable<string>> files)
     {
         var page = new StringBuilder(Head);
-        var path = new Stack<string>();
-        var (comment, settings, shown, headed) = (new List<string>(), new List<string>(), "", "");
-        foreach (var line in reference.SkipWhile(l => l.Length == 0 || l.StartsWith('#')).Select(l => l.Trim()).Append(""))
+        foreach (var section in files.SelectMany(EntriesOf).GroupBy(entry => entry.Section))
         {
-            if (settings.Count > 0 && !line.Contains(" = ", StringComparison.Ordinal)) Row();
-            if (line.StartsWith('#')) comment.Add(line[1..].Trim());
-            else if (line.EndsWith('{')) Open(line[..^1].Trim());
-            else if (line == "}") path.Pop();
-            else if (line.Length > 0) settings.Add(line);
+            page.AppendLine().AppendLine($"## `{section.Key}`");
+            foreach (var introduction in section.Where(entry => entry.Settings.Length == 0))
+                page.AppendLine().AppendLine(introduction.Text);
+            page.AppendLine().AppendLine("| Setting | Meaning |").AppendLine("|---|---|");
+            foreach (var row in section.Where(entry => entry.Settings.Length > 0)) page.AppendLine(RowOf(row));
         }
         return page.ToString().ReplaceLineEndings("\n");
+    }
 
-        void Open(string name)
+    private static string RowOf(Entry row)
+    {
+        if (row.Text.Length == 0) throw new InvalidDataException($"{row.Section}: add a comment to {row.Settings[0]}");
+        return $"| {string.Join("<br>", row.Settings.Select(setting => $"`{setting}`"))} | {row.Text} |";
+    }
+
+    private static List<Entry> EntriesOf(IEnumerable<string> file)
+    {
+        var entries = new List<Entry>();
+        var path = new Stack<string>();
+        var comment = new List<string>();
+        var settings = new List<string>();
+        foreach (var line in file.SkipWhile(l => l.Length == 0 || l.StartsWith('#')).Select(l => l.Trim()))
         {
-            path.Push(name);
-            if (comment.Count == 0) return;
-            Section();
-            page.AppendLine().AppendLine(Text());
-            shown = "";
+            var isComment = line.StartsWith('#');
+            if (!isComment && line.Contains(" = ", StringComparison.Ordinal))
+            {
+                settings.Add(line);
+                continue;
+            }
+            if (settings.Count > 0) EndEntry();
+            if (isComment) comment.Add(line[1..].Trim());
+            else if (line == "}") path.Pop();
+            else if (line.EndsWith('{')) Open(line[..^1].Trim());
+        }
+        return entries;
+
+        void Open(string section)
+        {
+            path.Push(section);
+            if (comment.Count > 0) EndEntry();
         }
 
-        void Row()
+        void EndEntry()
         {
-            if (shown != Section()) page.AppendLine().AppendLine("| Setting | Meaning |").AppendLine("|---|---|");
-            shown = string.Join('.', path.Reverse());
-            page.AppendLine($"| {string.Join("<br>", settings.Select(s => $"`{s}`"))} | {Text()} |");
+            var text = string.Join(' ', comment).Replace("|", "\\|", StringComparison.Ordinal);
+            entries.Add(new(string.Join('.', path.Reverse()), [.. settings], text));
+            comment.Clear();
             settings.Clear();
         }
-
-        // A heading, unless it is the latest one. Settings that follow a subsection repeat their section's heading.
-        string Section()
-        {
-            var section = string.Join('.', path.Reverse());
-            if (section != headed) page.AppendLine().AppendLine($"## `{section}`");
-            return headed = section;
-        }
-
-        string Text()
-        {
-            var text = string.Join(' ', comment);
-            comment.Clear();
-            return text.Replace("|", "\\|", StringComparison.Ordinal);
-        }
     }
+
+    /// <summary>A comment and the settings below it. Without settings, the comment introduces its section.</summary>
+    private sealed record Entry(string Section, string[] Settings, string Text);
 }

@@ -7,11 +7,12 @@ public sealed partial class DocsTests
 {
     public static TheoryData<string> Pages => [.. Repository.Pages];
 
-    /// <summary>After a change of reference.conf, DYNAMO_WRITE_DOCS=1 makes this test write the page anew.</summary>
+    /// <summary>After a change of these files, DYNAMO_WRITE_DOCS=1 makes this test write the page anew.</summary>
     [Fact]
-    public void The_configuration_page_is_that_of_reference_conf()
+    public void The_configuration_page_is_that_of_the_defaults()
     {
-        var page = ConfigurationPage.Of(File.ReadLines(Repository.At("hocon/reference.conf")));
+        string[] defaults = ["hocon/reference.conf", "hocon/wire.conf", "hocon/client.conf"];
+        var page = ConfigurationPage.Of(defaults.Select(file => File.ReadLines(Repository.At(file))));
         if (Environment.GetEnvironmentVariable("DYNAMO_WRITE_DOCS") == "1") File.WriteAllText(Repository.At("docs/reference/configuration.md"), page);
         Assert.Equal(page, File.ReadAllText(Repository.At("docs/reference/configuration.md")));
     }

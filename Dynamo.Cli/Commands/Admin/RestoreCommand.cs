@@ -28,7 +28,9 @@ internal static class RestoreCommand
     public static Command Create()
     {
         var target = BackupCommand.Target();
-        var name = BackupCommand.Name("The backup's name. Default: the newest of this cluster, or else of any.");
+        var name = BackupCommand.Name(
+            "The backup's name. Default: one of this cluster, or else of any. A backup with records is preferred, "
+            + "then one that the cluster owns, then the newest. --dry-run names the choice.");
         var merge = CommandLine.Flag("--merge", "Merge into a non-empty cluster. Keys deleted since the backup may reappear.");
         var bucket = new Option<string?>("--bucket") { Description = "Bring back this bucket's deleted keys. Live keys stay." };
         var prefix = new Option<string?>("--prefix") { Description = "With --bucket: only keys that begin with this text." };
