@@ -38,7 +38,7 @@ public static class DynamoCodec
     /// </remarks>
     /// <param name="type">Made by the source generator, so that nothing is found by reflection: <c>MyJsonContext.Default.Cart</c>.</param>
     /// <typeparam name="T">The type of the values.</typeparam>
-    public static IDynamoCodec<T> Json<T>(JsonTypeInfo<T> type) => JsonCodec<T>.Of(type);
+    public static IDynamoCodec<T> Json<T>(JsonTypeInfo<T> type) => LegacyJsonCodec<T>.Of(type);
 
     /// <summary>JSON by System.Text.Json, with exactly these options and no content type.</summary>
     /// <param name="options">Become read-only. Reuse one instance, since each new one is slow at first.</param>
@@ -58,11 +58,11 @@ public static class DynamoCodec
     /// <typeparam name="T">The type of the values.</typeparam>
     [RequiresUnreferencedCode(UsesReflection)]
     [RequiresDynamicCode(UsesReflection)]
-    public static IDynamoCodec<T> WebJson<T>() => JsonCodec<T>.Web(JsonSerializerOptions.Default);
+    public static IDynamoCodec<T> WebJson<T>() => LegacyJsonCodec<T>.Web(JsonSerializerOptions.Default);
 
     /// <inheritdoc cref="WebJson{T}()"/>
     /// <param name="type">From the source generator: <c>MyJsonContext.Default.Cart</c>. Its converters and naming policy apply.</param>
-    public static IDynamoCodec<T> WebJson<T>(JsonTypeInfo<T> type) => JsonCodec<T>.Web(type.Options);
+    public static IDynamoCodec<T> WebJson<T>(JsonTypeInfo<T> type) => LegacyJsonCodec<T>.Web(type.Options);
 
     /// <inheritdoc cref="WebJson{T}()"/>
     /// <param name="options">
@@ -70,7 +70,7 @@ public static class DynamoCodec
     /// </param>
     [RequiresUnreferencedCode(UsesReflection)]
     [RequiresDynamicCode(UsesReflection)]
-    public static IDynamoCodec<T> WebJson<T>(JsonSerializerOptions options) => JsonCodec<T>.Web(ReadOnly(options));
+    public static IDynamoCodec<T> WebJson<T>(JsonSerializerOptions options) => LegacyJsonCodec<T>.Web(ReadOnly(options));
 
     [RequiresUnreferencedCode(UsesReflection)]
     [RequiresDynamicCode(UsesReflection)]

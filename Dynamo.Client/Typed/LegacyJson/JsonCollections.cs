@@ -1,6 +1,6 @@
 using System.Collections;
 
-namespace Dynamo.Client.Typed;
+namespace Dynamo.Client.Typed.LegacyJson;
 
 /// <summary>Reads and copies collections whose types are known only at run time.</summary>
 internal static class JsonCollections

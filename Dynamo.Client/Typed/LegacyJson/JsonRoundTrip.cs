@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Dynamo.Client.Typed;
+namespace Dynamo.Client.Typed.LegacyJson;
 
 /// <summary>Reads an object back and compares the members that its shape leaves in doubt. Most types have none.</summary>
 internal static class JsonRoundTrip

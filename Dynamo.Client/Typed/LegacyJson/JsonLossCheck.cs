@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Dynamo.Client.Typed;
+namespace Dynamo.Client.Typed.LegacyJson;
 
 /// <summary>
 /// Refuses a value that a read would not restore. It visits only the members that reads restore, and leaves the objects

@@ -2,19 +2,20 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Dynamo.Client.Typed.LegacyJson;
 
 namespace Dynamo.Client.Typed;
 
-internal sealed class JsonCodec<T> : IDynamoCodec<T>
+internal sealed class LegacyJsonCodec<T> : IDynamoCodec<T>
 {
     // Contracts are slow to make, and programs make a codec for each request.
-    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonCodec<T>> WebCodecs = [];
-    private static readonly ConditionalWeakTable<JsonTypeInfo<T>, JsonCodec<T>> PlainCodecs = [];
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, LegacyJsonCodec<T>> WebCodecs = [];
+    private static readonly ConditionalWeakTable<JsonTypeInfo<T>, LegacyJsonCodec<T>> PlainCodecs = [];
 
     private readonly JsonTypeInfo<T> _writing, _reading;
     private readonly JsonShapes? _shapes;
 
-    private JsonCodec(JsonTypeInfo<T> type, string? contentType)
+    private LegacyJsonCodec(JsonTypeInfo<T> type, string? contentType)
     {
         (_writing, _reading, ContentType) = (type, type, contentType);
         // A contract that the application has made by hand cannot be derived again.
@@ -27,10 +28,10 @@ internal sealed class JsonCodec<T> : IDynamoCodec<T>
 
     public string? ContentType { get; }
 
-    public static JsonCodec<T> Of(JsonTypeInfo<T> type) => PlainCodecs.GetValue(type, _ => new(type, contentType: null));
+    public static LegacyJsonCodec<T> Of(JsonTypeInfo<T> type) => PlainCodecs.GetValue(type, _ => new(type, contentType: null));
 
     /// <inheritdoc cref="DynamoCodec.WebJson{T}()"/>
-    public static JsonCodec<T> Web(JsonSerializerOptions given) => WebCodecs.GetValue(given, _ =>
+    public static LegacyJsonCodec<T> Web(JsonSerializerOptions given) => WebCodecs.GetValue(given, _ =>
     {
         var options = new JsonSerializerOptions(given)
         {

@@ -5,7 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Dynamo.Client.Typed;
+namespace Dynamo.Client.Typed.LegacyJson;
 
 /// <summary>Makes reads restore the members that System.Text.Json writes but skips when it reads.</summary>
 internal sealed class JsonSetters

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Dynamo.Client.Typed;
+namespace Dynamo.Client.Typed.LegacyJson;
 
 /// <summary>How a read restores a member.</summary>
 internal enum JsonMemberSource

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace Dynamo.Client.Typed;
+namespace Dynamo.Client.Typed.LegacyJson;
 
 /// <summary>The <see cref="JsonShape"/> of each type under one set of serializer options.</summary>
 internal sealed class JsonShapes
