@@ -112,7 +112,7 @@ public sealed class DynamoBucket<T>
     /// <exception cref="DynamoException">See its derived types.</exception>
     public Task<Versioned<T>> UpdateAsync(
         string key, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20, CancellationToken cancellation = default) =>
-        ReadAndPutAsync(key, mutate, settings, keepsTtl: false, maxTries, cancellation);
+        AlwaysUpdateAsync(key, mutate, settings, keepsTtl: false, maxTries, cancellation);
 
     /// <summary>As <see cref="UpdateAsync"/>, but an existing value keeps its expiry, or its lack of one.</summary>
     /// <remarks>
@@ -124,7 +124,30 @@ public sealed class DynamoBucket<T>
     public Task<Versioned<T>> UpdateKeepingTtlAsync(
         string key, Func<T?, T> mutate, RequestSettings? settings = null, int maxTries = 20,
         CancellationToken cancellation = default) =>
-        ReadAndPutAsync(key, mutate, settings, keepsTtl: true, maxTries, cancellation);
+        AlwaysUpdateAsync(key, mutate, settings, keepsTtl: true, maxTries, cancellation);
+
+    /// <summary>As <see cref="UpdateAsync"/>, but writes nothing unless the current value meets a condition.</summary>
+    /// <remarks>
+    /// If another writer was first, the condition is tested again on that writer's value. A declined update leaves the
+    /// key as it is, with its siblings and its expiry.
+    /// </remarks>
+    /// <param name="key">At least 1 byte of UTF-8.</param>
+    /// <param name="condition">Gets the value, or the default when there is none. False declines the update.</param>
+    /// <param name="mutate">Gets a value that met the condition, and returns the next one. It may run several times.</param>
+    /// <param name="settings">Overrides of the bucket's options for each request.</param>
+    /// <param name="keepsTtl">Whether an existing value keeps its expiry, as in <see cref="UpdateKeepingTtlAsync"/>.</param>
+    /// <param name="maxTries">From 1. Tries are a few milliseconds apart at first, and twice as far each time.</param>
+    /// <param name="cancellation">Cancels the wait; the last put may still take effect.</param>
+    /// <returns>Whether the update wrote, and the value that it wrote or declined to change.</returns>
+    /// <inheritdoc cref="UpdateAsync" path="/exception"/>
+    public async Task<UpdateOutcome<T>> UpdateIfAsync(
+        string key, Func<T?, bool> condition, Func<T?, T> mutate, RequestSettings? settings = null, bool keepsTtl = false,
+        int maxTries = 20, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(condition);
+        ArgumentNullException.ThrowIfNull(mutate);
+        return await ReadAndPutAsync(key, condition, mutate, settings, keepsTtl, maxTries, cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>Reads many keys, some at a time, and gives each result as it comes. A key that fails does not end the others.</summary>
     /// <param name="keys">The keys.</param>
@@ -203,8 +226,17 @@ public sealed class DynamoBucket<T>
     /// <summary>A view in which each key stands for its item with this sort key.</summary>
     internal DynamoBucket<T> At(DynamoSortKey sort) => new(_client, Name, _codec, _resolver, sort);
 
-    private async Task<Versioned<T>> ReadAndPutAsync(
+    private async Task<Versioned<T>> AlwaysUpdateAsync(
         string key, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl, int maxTries,
+        CancellationToken cancellation)
+    {
+        var outcome = await ReadAndPutAsync(key, static _ => true, mutate, settings, keepsTtl, maxTries, cancellation)
+            .ConfigureAwait(false);
+        return outcome.Current;
+    }
+
+    private async Task<UpdateOutcome<T>> ReadAndPutAsync(
+        string key, Func<T?, bool> condition, Func<T?, T> mutate, RequestSettings? settings, bool keepsTtl, int maxTries,
         CancellationToken cancellation)
     {
         var clock = ClientClock.Of(_client);
@@ -212,7 +244,9 @@ public sealed class DynamoBucket<T>
         {
             var started = clock.Now;
             var got = await _client.GetAsync(Key(key), RequestSettings.Fresh(settings), cancellation).ConfigureAwait(false);
-            var next = mutate(Resolved(key, got).Value);
+            var current = Resolved(key, got);
+            if (!condition(current.Value)) return new UpdateOutcome<T>(isWritten: false, current);
+            var next = mutate(current.Value);
             var write = WithType(KeptMetadata.WithContent(settings ?? RequestSettings.Default, got.Metadata))!;
             if (keepsTtl && got.IsFound)
             {
@@ -230,7 +264,7 @@ public sealed class DynamoBucket<T>
             {
                 var put = await _client.PutIfUnchangedAsync(Key(key), Encoded(next), got.Context, write, cancellation)
                     .ConfigureAwait(false);
-                return new Versioned<T>(true, next, put.Context, 1);
+                return new UpdateOutcome<T>(isWritten: true, new Versioned<T>(true, next, put.Context, 1));
             }
             catch (DynamoConditionException) when (tries < maxTries)
             {

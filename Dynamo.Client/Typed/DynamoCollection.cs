@@ -128,6 +128,12 @@ public sealed class DynamoCollection<T>
         CancellationToken cancellation = default) =>
         _bucket.At(sort).UpdateKeepingTtlAsync(Key, mutate, settings, maxTries, cancellation);
 
+    /// <inheritdoc cref="DynamoBucket{T}.UpdateIfAsync"/>
+    public Task<UpdateOutcome<T>> UpdateIfAsync(
+        DynamoSortKey sort, Func<T?, bool> condition, Func<T?, T> mutate, RequestSettings? settings = null,
+        bool keepsTtl = false, int maxTries = 20, CancellationToken cancellation = default) =>
+        _bucket.At(sort).UpdateIfAsync(Key, condition, mutate, settings, keepsTtl, maxTries, cancellation);
+
     /// <inheritdoc cref="DynamoBucket{T}.GetBatchAsync"/>
     public Task<IReadOnlyList<Versioned<T>>> GetBatchAsync(
         IEnumerable<DynamoSortKey> sorts, RequestSettings? settings = null, CancellationToken cancellation = default) =>

@@ -38,6 +38,8 @@ public sealed partial class TypedCallsTests
             (() => Orders.PutIfUnchangedAsync("7", "b", default), "PutIfUnchanged"),
             (() => Orders.UpdateAsync("7", text => text + "b"), "Get PutIfUnchanged"),
             (() => Orders.UpdateKeepingTtlAsync("7", text => text + "b"), "Get PutIfUnchanged"),
+            (() => Orders.UpdateIfAsync("7", _ => true, text => text + "b"), "Get PutIfUnchanged"),
+            (() => Orders.UpdateIfAsync("7", _ => false, text => text + "b"), "Get"),
             (() => Orders.RemoveAsync("7"), "Remove"),
             (() => Orders.DeleteAsync("7", default), "Delete"),
             (() => Orders.DeleteIfUnchangedAsync("7", default), "DeleteIfUnchanged"),

@@ -132,6 +132,9 @@ public sealed partial class TypedCallsTests
 
         internal List<RequestSettings?> Writes { get; } = [];
 
+        /// <summary>The exceptions that the next writes end with.</summary>
+        internal Queue<Exception> WriteFailures { get; } = [];
+
         /// <summary>Each call's method and first argument.</summary>
         internal ConcurrentQueue<(string Method, object? Subject)> Calls { get; } = [];
 
@@ -150,6 +153,7 @@ public sealed partial class TypedCallsTests
                 case nameof(IDynamoClient.ListAsync): return Page.Items.Select(item => item.Key).ToAsyncEnumerable();
             }
             Writes.Add(args.OfType<RequestSettings>().SingleOrDefault());
+            if (WriteFailures.TryDequeue(out var failure)) return Task.FromException<PutResult>(failure);
             return Task.FromResult(new PutResult(default, 2, []));
         }
     }
