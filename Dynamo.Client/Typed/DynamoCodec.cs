@@ -24,6 +24,7 @@ public interface IDynamoCodec<T>
 public static class DynamoCodec
 {
     private const string UsesReflection = "Uses reflection. Pass a JsonTypeInfo from the source generator instead.";
+    private const string ComparesFields = "Uses reflection to compare each written value with its copy.";
 
     /// <summary>Text, as UTF-8.</summary>
     public static IDynamoCodec<string> Text { get; } = new TextCodec();
@@ -31,10 +32,38 @@ public static class DynamoCodec
     /// <summary>Bytes, as they are.</summary>
     public static IDynamoCodec<byte[]> Bytes { get; } = new BytesCodec();
 
+    /// <summary>
+    /// JSON as System.Text.Json reads and writes it, with camelCase names, stored as application/json. Whatever a read
+    /// would not restore is refused.
+    /// </summary>
+    /// <remarks>
+    /// Members with a setter, which may be private, or a constructor parameter are stored. Mark a member that follows
+    /// from the others with <see cref="DerivedAttribute"/>. Each write reads its own bytes back and compares the copy with
+    /// the value field by field. If they differ, it throws <see cref="NotSupportedException"/> and stores nothing.
+    /// Reads accept names in any case, and numbers in quotes. An unknown field is kept if its type has a
+    /// [JsonExtensionData] property, and fails the read otherwise.
+    /// </remarks>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    /// <exception cref="NotSupportedException">
+    /// A read could not restore the type. The message lists each fault and its cure.
+    /// </exception>
+    [RequiresUnreferencedCode(ComparesFields)]
+    [RequiresDynamicCode(ComparesFields)]
+    public static IDynamoCodec<T> Document<T>() => DocumentCodec<T>.Of(JsonSerializerOptions.Default);
+
+    /// <inheritdoc cref="Document{T}()"/>
+    /// <param name="options">
+    /// Their converters, naming policy and type resolver apply. They become read-only. Reuse one instance, since each new
+    /// one is slow at first.
+    /// </param>
+    [RequiresUnreferencedCode(ComparesFields)]
+    [RequiresDynamicCode(ComparesFields)]
+    public static IDynamoCodec<T> Document<T>(JsonSerializerOptions options) => DocumentCodec<T>.Of(ReadOnly(options));
+
     /// <summary>JSON by System.Text.Json, with the type's own options and no content type.</summary>
     /// <remarks>
-    /// The default options match names by case and skip unknown fields, which the next write then drops. For documents
-    /// that other programs also write, use <see cref="WebJson{T}()"/>.
+    /// The default options match names by case and skip unknown fields, which the next write then drops. This codec is
+    /// frozen. For new models, use <see cref="Document{T}()"/>.
     /// </remarks>
     /// <param name="type">Made by the source generator, so that nothing is found by reflection: <c>MyJsonContext.Default.Cart</c>.</param>
     /// <typeparam name="T">The type of the values.</typeparam>
@@ -53,7 +82,8 @@ public static class DynamoCodec
     /// Reads accept names in any case, and numbers in quotes. No field is dropped or invented silently: an unknown field
     /// is kept if its type has a [JsonExtensionData] property, and fails the read otherwise. A read also fails if the
     /// document lacks a constructor parameter that has no default value. Reads restore private setters and get-only
-    /// properties, and a write that a read would not restore throws <see cref="NotSupportedException"/>.
+    /// properties, and a write that a read would not restore throws <see cref="NotSupportedException"/>. This codec infers
+    /// which members are state, and is frozen. For new models, use <see cref="Document{T}()"/>.
     /// </remarks>
     /// <typeparam name="T">The type of the values.</typeparam>
     [RequiresUnreferencedCode(UsesReflection)]

@@ -1,11 +1,11 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Dynamo.Client.Typed.LegacyJson;
 
 namespace Dynamo.Client.Typed;
 
+/// <summary>WebJson and Json. They infer which members are state, and are frozen.</summary>
 internal sealed class LegacyJsonCodec<T> : IDynamoCodec<T>
 {
     // Contracts are slow to make, and programs make a codec for each request.
@@ -31,20 +31,8 @@ internal sealed class LegacyJsonCodec<T> : IDynamoCodec<T>
     public static LegacyJsonCodec<T> Of(JsonTypeInfo<T> type) => PlainCodecs.GetValue(type, _ => new(type, contentType: null));
 
     /// <inheritdoc cref="DynamoCodec.WebJson{T}()"/>
-    public static LegacyJsonCodec<T> Web(JsonSerializerOptions given) => WebCodecs.GetValue(given, _ =>
-    {
-        var options = new JsonSerializerOptions(given)
-        {
-            PropertyNamingPolicy = given.PropertyNamingPolicy ?? JsonNamingPolicy.CamelCase,
-            PropertyNameCaseInsensitive = true,
-            NumberHandling = given.NumberHandling | JsonNumberHandling.AllowReadingFromString,
-            // Without these three, the next write would silently drop a field or invent one.
-            UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-            AllowDuplicateProperties = false,
-            RespectRequiredConstructorParameters = true,
-        };
-        return new(ContractOf(options), "application/json");
-    });
+    public static LegacyJsonCodec<T> Web(JsonSerializerOptions given) =>
+        WebCodecs.GetValue(given, _ => new(ContractOf(JsonValues.WebOptions(given)), JsonValues.ContentType));
 
     /// <exception cref="NotSupportedException">The write would lose data.</exception>
     public ReadOnlyMemory<byte> Encode(T value)
@@ -57,18 +45,13 @@ internal sealed class LegacyJsonCodec<T> : IDynamoCodec<T>
 
     public T Decode(ReadOnlyMemory<byte> bytes)
     {
-        // Some Windows tools write a BOM, which the serializer rejects.
-        var json = bytes.Span is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : bytes.Span;
         try
         {
-            return JsonSerializer.Deserialize(json, _reading)
-                ?? throw new FormatException($"the value is null: expected JSON for {typeof(T).Name}");
+            return JsonValues.Read(bytes.Span, _reading) ?? throw JsonValues.NullValue(typeof(T));
         }
         catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException)
         {
-            var advice = e.Message.Contains("could not be mapped", StringComparison.Ordinal)
-                ? " Add the property to that type, or a [JsonExtensionData] property that keeps unknown fields." : "";
-            throw new FormatException($"the value is not valid JSON for {typeof(T).Name}: {e.Message}{advice}", e);
+            throw JsonValues.Unreadable(typeof(T), e);
         }
     }
 

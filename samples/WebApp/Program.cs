@@ -16,7 +16,7 @@ builder.Services.AddDataProtection().SetApplicationName("shop").PersistKeysToDyn
 builder.Services.AddAuthentication().AddCookie();
 builder.Services.AddHostedService<PriceInvalidation>();
 builder.Services.AddSingleton(services => services.GetRequiredService<IDynamoClient>().Bucket(
-    "customers", DynamoCodec.WebJson<Customer>(), ConflictResolver.LastWriter((Customer customer) => customer.Updated)));
+    "customers", DynamoCodec.Document<Customer>(), ConflictResolver.LastWriter((Customer customer) => customer.Updated)));
 
 var app = builder.Build();
 app.UseSession();
@@ -63,7 +63,7 @@ app.MapGet("/customers", async (string email, DynamoBucket<Customer> customers) 
 });
 
 // A customer's orders are one collection, sorted by time. The id keeps orders of the same instant apart.
-var orders = app.Services.GetRequiredService<IDynamoClient>().Bucket("orders", DynamoCodec.WebJson<Order>());
+var orders = app.Services.GetRequiredService<IDynamoClient>().Bucket("orders", DynamoCodec.Document<Order>());
 
 app.MapPost("/customers/{customer}/orders", async (string customer, string item) =>
 {

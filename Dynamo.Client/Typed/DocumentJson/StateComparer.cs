@@ -1,0 +1,142 @@
+using System.Collections;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Dynamo.Client.Typed.DocumentJson;
+
+/// <summary>
+/// Compares a value with the copy that a read made of it, field by field and including private fields. It changes
+/// neither. JSON would not show state that was never written, and a model's Equals may compare only an id.
+/// </summary>
+internal sealed class StateComparer
+{
+    private readonly StateLayouts _layouts;
+
+    // Pairs, because an object that is held twice comes back as two copies, and each must match.
+    private readonly HashSet<Pair> _visited = [];
+
+    private StateComparer(StateLayouts layouts) => _layouts = layouts;
+
+    /// <returns>Null if the copy has the state of the original.</returns>
+    public static StateDifference? Compare(object? original, object? copy, StateLayouts layouts) =>
+        new StateComparer(layouts).Compare(original, copy);
+
+    private static StateDifference? DifferenceUnless(bool isEqual) => isEqual ? null : StateDifference.OtherValue;
+
+    private static IEnumerable ElementsOfMemory(object memory) =>
+        (IEnumerable)memory.GetType().GetMethod(nameof(Memory<int>.ToArray))!.Invoke(memory, null)!;
+
+    private StateDifference? Compare(object? original, object? copy)
+    {
+        if (ReferenceEquals(original, copy) || (original ?? copy) is Delegate) return null;
+        if (original is null) return StateDifference.OtherValue;
+        var layout = _layouts.Of(original.GetType());
+        if (copy is null) return DifferenceUnless(MayComeBackAsNull(original, layout));
+        if (copy is JsonElement untyped && original is not JsonElement) return Compare(original, ReadAs(layout, untyped));
+        if (!HasMatchingType(original, layout, copy)) return StateDifference.OtherType(layout.Type, copy.GetType());
+
+        if (layout.Kind == StateKind.Primitive) return DifferenceUnless(original.Equals(copy));
+        if (layout.Kind == StateKind.Converted) return DifferenceUnless(original.Equals(copy) || HaveEqualJson(original, copy));
+        if (!layout.Type.IsValueType && !_visited.Add(new Pair(original, copy))) return null;
+
+        RuntimeHelpers.EnsureSufficientExecutionStack();
+        return CompareFields(original, copy, layout) ?? CompareContent(original, copy, layout);
+    }
+
+    private static bool MayComeBackAsNull(object original, StateLayout layout)
+    {
+        if (original is JsonElement json) return json.ValueKind == JsonValueKind.Null;
+        if (layout.Kind != StateKind.Collection || layout.Fields.Length > 0) return false;
+        return !((IEnumerable)original).Cast<object?>().Any();
+    }
+
+    // A member of type object comes back as a JsonElement. Read that as the type that the member held.
+    private object? ReadAs(StateLayout layout, JsonElement json)
+    {
+        // Iterators and read-only wrappers cannot be deserialized, so their elements are read one by one.
+        var isSequence = layout is { Kind: StateKind.Collection, Fields: [] } && json.ValueKind == JsonValueKind.Array;
+        var value = json.Deserialize(isSequence ? typeof(object[]) : layout.Type, _layouts.Options);
+        // A plain object has no state, and would be read as a JsonElement again.
+        return value is JsonElement ? new object() : value;
+    }
+
+    private bool HasMatchingType(object original, StateLayout layout, object copy)
+    {
+        if (copy.GetType() == layout.Type) return true;
+        if (original is JsonNode && copy is JsonNode) return true;
+        // A member of an interface type comes back as the serializer's default collection.
+        return layout is { Kind: StateKind.Collection, Fields: [] } && _layouts.Of(copy.GetType()).Kind == StateKind.Collection;
+    }
+
+    private bool HaveEqualJson(object original, object copy)
+    {
+        if (original is byte[] bytes && copy is byte[] copiedBytes) return bytes.AsSpan().SequenceEqual(copiedBytes);
+        try
+        {
+            return JsonElement.DeepEquals(
+                JsonSerializer.SerializeToElement(original, _layouts.Options),
+                JsonSerializer.SerializeToElement(copy, _layouts.Options));
+        }
+        // The serializer refuses some types, such as Type, through a converter that throws.
+        catch (NotSupportedException)
+        {
+            return false;
+        }
+    }
+
+    private StateDifference? CompareFields(object original, object copy, StateLayout layout)
+    {
+        foreach (var field in layout.Fields)
+        {
+            var difference = Compare(field.Info.GetValue(original), field.Info.GetValue(copy));
+            if (difference is not null) return difference.Beneath($".{field.Name}");
+        }
+        return null;
+    }
+
+    private StateDifference? CompareContent(object original, object copy, StateLayout layout)
+    {
+        if (layout.Kind == StateKind.Fields) return null;
+        if (layout.Kind == StateKind.Memory) return CompareElements(ElementsOfMemory(original), ElementsOfMemory(copy));
+        // A default ImmutableArray or ArraySegment throws when it is enumerated.
+        if (layout.Type.IsValueType && StateLayouts.IsFramework(layout.Type) && original.Equals(copy)) return null;
+        if (original is IDictionary entries && copy is IDictionary copiedEntries) return CompareEntries(entries, copiedEntries);
+        return CompareElements((IEnumerable)original, (IEnumerable)copy);
+    }
+
+    private StateDifference? CompareEntries(IDictionary original, IDictionary copy)
+    {
+        if (original.Count != copy.Count) return StateDifference.OtherValue;
+        var entries = original.GetEnumerator();
+        while (entries.MoveNext())
+        {
+            var key = entries.Key;
+            var difference = copy.Contains(key) ? Compare(entries.Value, copy[key]) : StateDifference.OtherValue;
+            if (difference is not null) return difference.Beneath($"[{JsonSerializer.Serialize(key.ToString())}]");
+        }
+        return null;
+    }
+
+    private StateDifference? CompareElements(IEnumerable original, IEnumerable copy)
+    {
+        using var copies = copy.Cast<object?>().GetEnumerator();
+        var index = 0;
+        foreach (var element in original)
+        {
+            if (!copies.MoveNext()) return StateDifference.OtherValue;
+            var difference = Compare(element, copies.Current);
+            if (difference is not null) return difference.Beneath($"[{index}]");
+            index++;
+        }
+        return DifferenceUnless(!copies.MoveNext());
+    }
+
+    /// <summary>Two objects, compared by reference.</summary>
+    private readonly record struct Pair(object Original, object Copy)
+    {
+        public bool Equals(Pair other) => ReferenceEquals(Original, other.Original) && ReferenceEquals(Copy, other.Copy);
+
+        public override int GetHashCode() => RuntimeHelpers.GetHashCode(Original);
+    }
+}

@@ -1,0 +1,112 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Dynamo.Client.Typed.DocumentJson;
+
+/// <summary>Where the instances of a type keep their state.</summary>
+internal enum StateKind
+{
+    /// <summary>In one value, which <see cref="object.Equals(object)"/> compares exactly.</summary>
+    Primitive,
+
+    /// <summary>Wherever the type's converter finds it.</summary>
+    Converted,
+
+    /// <summary>In fields.</summary>
+    Fields,
+
+    /// <summary>In elements, and in the fields that an application has added to the collection.</summary>
+    Collection,
+
+    /// <summary>In the elements of a <see cref="Memory{T}"/> or a <see cref="ReadOnlyMemory{T}"/>.</summary>
+    Memory,
+}
+
+/// <summary>The state of the instances of exactly one type.</summary>
+internal sealed record StateLayout(Type Type, StateKind Kind, StateField[] Fields);
+
+/// <summary>Finds and caches the <see cref="StateLayout"/> of each type under one set of serializer options.</summary>
+internal sealed class StateLayouts(JsonSerializerOptions options)
+{
+    private const BindingFlags Declared =
+        BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    private readonly ConcurrentDictionary<Type, StateLayout> _layouts = [];
+
+    public JsonSerializerOptions Options => options;
+
+    public static bool IsPrimitive(Type type) => type.IsPrimitive || type.IsEnum || type == typeof(string);
+
+    public static bool IsFramework(Type type)
+    {
+        var prefix = $"{type.Namespace}.";
+        return prefix.StartsWith("System.", StringComparison.Ordinal)
+            || prefix.StartsWith("Microsoft.FSharp.", StringComparison.Ordinal);
+    }
+
+    public StateLayout Of(Type type) => _layouts.GetOrAdd(type, static (type, layouts) => layouts.Create(type), this);
+
+    private static IEnumerable<StateField> FieldsOf(Type type, StateKind kind)
+    {
+        for (var declaring = type; declaring is not null; declaring = declaring.BaseType)
+        {
+            var properties = declaring.GetProperties(Declared);
+            foreach (var field in declaring.GetFields(Declared))
+            {
+                var property = Array.Find(properties, property => field.Name == $"<{property.Name}>k__BackingField");
+                if (DocumentContracts.IsIgnored(field) || DocumentContracts.IsIgnored(property)) continue;
+                if (kind == StateKind.Collection && IsCollectionInternal(field, property)) continue;
+                yield return new StateField(field, property?.Name ?? field.Name);
+            }
+        }
+    }
+
+    // Two collections with equal elements may differ in capacity, version or tree shape.
+    private static bool IsCollectionInternal(FieldInfo field, PropertyInfo? autoProperty)
+    {
+        var declaring = field.DeclaringType!;
+        // The C# and F# compilers give their iterators and collection expressions names that no source can spell.
+        var isGenerated = declaring.Name.AsSpan().ContainsAny('<', '@');
+        if (IsFramework(declaring) || isGenerated) return true;
+        if (autoProperty is not null || field.IsPublic) return false;
+
+        // A class that implements the collection itself keeps the elements in a collection field.
+        var implementsCollection = declaring.BaseType?.IsAssignableTo(typeof(IEnumerable)) != true;
+        return implementsCollection && field.FieldType != typeof(string) && field.FieldType.IsAssignableTo(typeof(IEnumerable));
+    }
+
+    private StateLayout Create(Type type)
+    {
+        var kind = KindOf(type);
+        var hasFields = kind is StateKind.Fields or StateKind.Collection;
+        return new StateLayout(type, kind, hasFields ? [.. FieldsOf(type, kind)] : []);
+    }
+
+    private StateKind KindOf(Type type)
+    {
+        if (IsPrimitive(type) || type == typeof(Pointer)) return StateKind.Primitive;
+        // The serializer's converter for a multidimensional array only throws.
+        if (type is { IsArray: true, IsSZArray: false }) return StateKind.Collection;
+        if (HasConverter(type)) return StateKind.Converted;
+        if (type.IsAssignableTo(typeof(IEnumerable))) return StateKind.Collection;
+
+        var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : null;
+        return definition == typeof(Memory<>) || definition == typeof(ReadOnlyMemory<>) ? StateKind.Memory : StateKind.Fields;
+    }
+
+    private bool HasConverter(Type type)
+    {
+        try
+        {
+            return options.GetTypeInfo(type).Kind == JsonTypeInfoKind.None;
+        }
+        // A private field may hold a type that the serializer rejects. Its fields can still be compared.
+        catch (Exception e) when (e is InvalidOperationException or NotSupportedException or ArgumentException)
+        {
+            return false;
+        }
+    }
+}

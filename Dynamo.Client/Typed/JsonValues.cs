@@ -1,0 +1,41 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Dynamo.Client.Typed;
+
+/// <summary>The options and the read path that the JSON codecs share.</summary>
+internal static class JsonValues
+{
+    public const string ContentType = "application/json";
+
+    /// <summary>A copy of the options, for documents that programs in other languages also read and write.</summary>
+    public static JsonSerializerOptions WebOptions(JsonSerializerOptions given) => new(given)
+    {
+        PropertyNamingPolicy = given.PropertyNamingPolicy ?? JsonNamingPolicy.CamelCase,
+        PropertyNameCaseInsensitive = true,
+        NumberHandling = given.NumberHandling | JsonNumberHandling.AllowReadingFromString,
+        // Without these three, the next write would silently drop a field or invent one.
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+        AllowDuplicateProperties = false,
+        RespectRequiredConstructorParameters = true,
+    };
+
+    /// <summary>Deserializes stored bytes. Returns null for the JSON literal null.</summary>
+    public static T? Read<T>(ReadOnlySpan<byte> bytes, JsonTypeInfo<T> contract)
+    {
+        // Some Windows tools write a BOM, which the serializer rejects.
+        var json = bytes is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : bytes;
+        return JsonSerializer.Deserialize(json, contract);
+    }
+
+    public static FormatException NullValue(Type type) => new($"the value is null: expected JSON for {type.Name}");
+
+    public static FormatException Unreadable(Type type, Exception cause)
+    {
+        var advice = cause.Message.Contains("could not be mapped", StringComparison.Ordinal)
+            ? " Add the property to that type, or a [JsonExtensionData] property that keeps unknown fields."
+            : "";
+        return new($"the value is not valid JSON for {type.Name}: {cause.Message}{advice}", cause);
+    }
+}
