@@ -138,7 +138,7 @@ internal interface IBackend : IRowReader
     {
     }
 
-    /// <summary>Searches the files for damage that can be undone without a loss. Changes nothing.</summary>
+    /// <summary>Searches the files for damage that hides intact records. Changes nothing.</summary>
     IReadOnlyList<FilePatch> FindPatches() => [];
 
     /// <returns>Null: the damage is not confined to a file that can be dropped.</returns>

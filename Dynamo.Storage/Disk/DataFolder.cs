@@ -77,11 +77,11 @@ internal sealed partial class DataFolder(string path, MemoryBudget memory)
     /// <returns>Whether a file was changed.</returns>
     public bool Patch(IBackend backend, Action<string> log)
     {
-        var patches = backend.FindPatches();
+        var patches = backend.FindPatches().Where(patch => !patch.IsOfResizedFile).ToList();
         foreach (var patch in patches)
         {
             patch.Apply(path);
-            log($"the footer of {At(patch.Name)} was damaged, and is written again: check the disk");
+            log($"the {patch.Part} of {At(patch.Name)} was damaged, and is written again: check the disk");
         }
         return patches.Count > 0;
     }

@@ -58,6 +58,7 @@ internal static unsafe partial class Native
         nint options, string folder, int count, string[] names, nint[] familyOptions, Span<nint> families,
         byte refuseLog, ref nint error);
     [LibraryImport(Library)] public static partial void rocksdb_column_family_handle_destroy(nint family);
+    [LibraryImport(Library)] public static partial uint rocksdb_column_family_handle_get_id(nint family);
     [LibraryImport(Library)] public static partial void rocksdb_close(nint db);
     [LibraryImport(Library)] public static partial void rocksdb_free(nint memory);
     [LibraryImport(Library, StringMarshalling = StringMarshalling.Utf8)]

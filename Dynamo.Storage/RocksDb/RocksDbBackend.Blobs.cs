@@ -46,8 +46,11 @@ internal sealed unsafe partial class RocksDbBackend
         else CompactFamilies([Records]);
     }
 
-    public IReadOnlyList<FilePatch> FindPatches() =>
-        [.. ListBlobs().Files.Select(blob => BlobFooter.PatchFor(_folder, blob)).OfType<FilePatch>()];
+    public IReadOnlyList<FilePatch> FindPatches()
+    {
+        var family = rocksdb_column_family_handle_get_id(Records);
+        return [.. ListBlobs().Files.SelectMany(blob => BlobFrame.PatchesFor(_folder, blob, family))];
+    }
 
     /// <returns>Whether the pass has removed a file.</returns>
     private bool TryCollect(long newest, long spareBytes)

@@ -4,6 +4,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Storage.Backend;
+using Dynamo.Storage.Disk;
 using Dynamo.Storage.Legacy;
 using Dynamo.Storage.RocksDb;
 using Dynamo.Storage.Tests.Sweep;
@@ -151,7 +152,8 @@ public sealed class BlobFileTests : IDisposable
         else Overwrite([.. whole[..13], 0, .. whole[14..]]);
         on.CheckHealth();
         Overwrite(whole);
-        Assert.Contains(on.Log, line => line.Contains("the repair of a blob file did not finish"));
+        var outcome = harm is "removed" or "truncated" ? "the repair of a blob file did not finish" : "the header of";
+        Assert.Contains(on.Log, line => line.Contains(outcome));
         on.Reopen();
         Assert.Throws<StoreException>(() => on.Store.Read(KeyOf(7)));
         on.CheckHealth();
@@ -196,6 +198,38 @@ public sealed class BlobFileTests : IDisposable
         Assert.Empty(Missing(on.Store));
         Assert.Equal((id, null, true), (on.Store.Store, on.Store.Warning, on.Store.Gaps.IsEmpty));
         Assert.Contains("was damaged, and is written again", Assert.Single(on.Log, line => line.Contains("footer of")));
+    }
+
+    [Fact]
+    public async Task A_flipped_bit_in_a_header_costs_no_record()
+    {
+        await FillAsync();
+        var path = Blobs.Single().FullName;
+        var intact = await File.ReadAllBytesAsync(path);
+        await File.WriteAllBytesAsync(path, [(byte)(intact[0] ^ 1), .. intact[1..]]);
+        using var on = new SteppedStore("rocksdb", _folder.Data);
+        on.Reopen();
+
+        Assert.Throws<StoreException>(() => on.Store.Read(KeyOf(7)));
+        on.CheckHealth();
+
+        Assert.Equal(intact, await File.ReadAllBytesAsync(path));
+        Assert.Empty(Missing(on.Store));
+    }
+
+    [Fact]
+    public async Task A_node_leaves_a_truncated_blob_file_as_it_is()
+    {
+        await FillAsync();
+        var path = Blobs.Single().FullName;
+        var cut = (await File.ReadAllBytesAsync(path))[..^ValueBytes];
+        await File.WriteAllBytesAsync(path, cut);
+        var folder = new DataFolder(_folder.Data, new MemoryBudget(256 << 20));
+        using var backend = folder.OpenBackend("rocksdb", OpenMode.Salvage);
+
+        Assert.False(folder.Patch(backend, _ => { }));
+
+        Assert.Equal(cut, await File.ReadAllBytesAsync(path));
     }
 
     [Fact]

@@ -17,6 +17,7 @@ public sealed class StoreDumpTests : IDisposable
 {
     private const int Keys = 60;
     private const int AllRecords = Keys + 2;
+    private const int ValueBytes = 5000;
     private readonly StoreFolder _folder = new() { Level = FeatureLevel.V090 };
 
     public static TheoryData<string> Kept =>
@@ -115,6 +116,39 @@ public sealed class StoreDumpTests : IDisposable
         var (_, items, summary) = await DumpAsync(_folder.Data);
 
         Assert.Equal((AllRecords, damaged), (items.Count, summary.Damaged));
+    }
+
+    [Fact]
+    public async Task No_byte_of_a_blob_files_header_costs_a_record()
+    {
+        const int headerBytes = 30;
+        await FillAsync("rocksdb");
+        foreach (var offset in Enumerable.Range(0, headerBytes))
+        {
+            Change(_folder.Data, "*.blob", bytes => bytes[offset] ^= 1);
+            var (_, items, summary) = await DumpAsync(_folder.Data);
+            Change(_folder.Data, "*.blob", bytes => bytes[offset] ^= 1);
+
+            Assert.Equal((offset, AllRecords, 0), (offset, items.Count, summary.Damaged));
+        }
+    }
+
+    [Theory]
+    [InlineData(7, 0)]
+    [InlineData(-7, 0)] // Within the footer.
+    [InlineData(-100, 1)]
+    [InlineData(-10 * ValueBytes, 10)]
+    public async Task A_blob_file_of_the_wrong_length_costs_only_the_records_beyond_its_end(int addedBytes, int lost)
+    {
+        await FillAsync("rocksdb");
+        await using (var file = File.OpenWrite(Directory.GetFiles(_folder.Data, "*.blob").Single()))
+            file.SetLength(file.Length + addedBytes);
+
+        var (_, items, summary) = await DumpAsync(_folder.Data);
+
+        Assert.Equal(AllRecords - lost, items.Count);
+        Assert.Empty(Sorted(items).Except(Sorted(Enumerable.Range(0, AllRecords).Select(ItemOf))));
+        Assert.InRange(summary.Damaged, lost, lost + 1);
     }
 
     [Theory]
@@ -260,7 +294,7 @@ public sealed class StoreDumpTests : IDisposable
 
     private static byte[] ValueOf(int number)
     {
-        var value = new byte[5000];
+        var value = new byte[ValueBytes];
         new Random(number).NextBytes(value);
         return value;
     }
