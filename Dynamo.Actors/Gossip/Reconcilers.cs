@@ -2,6 +2,7 @@ using Akka.Actor;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Patches;
@@ -30,6 +31,7 @@ internal static class Reconcilers
             (_, state) => Linking.Conform(state, site, defaults),
             (former, state) => IndexUpkeep.KeepSiblings(state, former.Self, site, defaults),
             (_, state) => IndexUpkeep.MirrorSeeding(state, site),
+            (_, state) => FormerNames.Track(state, site, settings.Storage.Rename?.FormerName),
             (former, state) => BucketMove.Track(former.State, state, former.Self, defaults),
             (former, state) => FeedRules.RenewAfterRemovals(former, state, engine.Gaps, defaults),
             (_, state) => FeedRules.RenewAfterRecovery(state),

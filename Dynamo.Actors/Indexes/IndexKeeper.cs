@@ -17,7 +17,8 @@ namespace Dynamo.Actors.Indexes;
 
 /// <summary>
 /// Runs this node's share of the declared indexes (docs/decisions/indexes.md). Their followers are ordinary clients of the
-/// cluster. In a cluster without such an index, this actor has no client and no timer.
+/// cluster. For indexes of both kinds, it also closes the fences of dead restores and deletes the entries of the cluster's
+/// former names. Without any of this work, the actor has no client and no timer.
 /// </summary>
 internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, BackgroundPace pace)
     : UntypedActor, IWithTimers
@@ -31,8 +32,10 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
     private readonly List<KeptIndex> _kept = [];
     private readonly Dictionary<(string Bucket, SliceSet? Slices), SharedFeed> _feeds = [];
     private readonly PeerReports _peers = new();
+    private readonly FenceWatch _fences = new(settings.Cluster.Name);
     private readonly HashSet<NodeId> _asked = [];
     private DynamoClient? _client;
+    private FormerEntries? _former;
     private ClusterView? _view;
     private ulong _offeredHash;
 
@@ -48,6 +51,7 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
     protected override void PostStop()
     {
         foreach (var index in _kept) index.Stop();
+        _former?.Stop();
         _client?.Close();
         _gauges.Dispose();
     }
@@ -58,7 +62,12 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
         {
             case ViewChanged changed:
                 Assign(changed.View);
+                AssignFormerEntries(changed.View);
                 OfferDirectory(changed);
+                _fences.Use(changed.View.State, Context.System.Scheduler.Now.ToUnixTimeMilliseconds(), Timers);
+                break;
+            case FenceLapsed lapsed:
+                Context.Parent.Tell(new ChangeState(state => BucketFill.CloseRestore(state, lapsed.Fence)));
                 break;
             case FollowersRequest: Sender.Tell(new FollowersReport([.. _gauges.Reports])); break;
             case SlicesRequest asked:
@@ -103,6 +112,22 @@ internal sealed class IndexKeeper(DynamoSettings settings, NodeAddress address, 
 
         SliceOwners OwnersOf(string bucket) => owners.GetValueOrDefault(bucket) ?? (owners[bucket] = SliceOwners.Of(view, bucket));
     }
+
+    // The first node that seems up does the work. Views need not agree, since a second node only repeats deletes.
+    private void AssignFormerEntries(ClusterView view)
+    {
+        var buckets = FormerNames.DeadBuckets(view.State, settings.Cluster.Name);
+        if (buckets.Length > 0 && !IsFirstNode(view)) buckets = [];
+        if (buckets.SequenceEqual(_former?.Buckets ?? [])) return;
+        _former?.Stop();
+        _former = null;
+        if (buckets.Length == 0) return;
+        _former = new(_client ??= Connect(), buckets, pace, Context.GetLogger());
+        KeptIndex.UntilStoppedAsync(_former.RunAsync()).PipeTo(Self);
+    }
+
+    private static bool IsFirstNode(ClusterView view) =>
+        !view.IsInDoubt && view.State.RingMembers.Where(view.IsHealthy).Order().FirstOrDefault() == view.Self;
 
     // Lookups wait until the followers have noticed the end of a restore, and an idle client refreshes only every few seconds.
     private void OfferDirectory(ViewChanged changed)

@@ -48,7 +48,7 @@ internal sealed class KeptIndex : IndexHost
     {
         (_client, _pace, _log, _definition, Duties) = (client, pace, log, new(generation), duties);
         IsDeclared = generation.Declaration is not null;
-        _retiresAt = client.Now + RetirePauses[0];
+        _retiresAt = client.Now + PauseBeforeRetiring(pass: 0);
         _cursor = new(client, _definition, setBuilt);
         Slices = new(client, _definition, this, feedOf, _stop.Token);
     }
@@ -70,6 +70,9 @@ internal sealed class KeptIndex : IndexHost
     public bool AwaitsBuild => Duties is { IsSliced: true, IsKeeper: true } && Position is not { IsComplete: true };
 
     private IndexCheckpoint? Position => Duties.IsSliced ? _cursor.Position : Slices.Progress?.Position;
+
+    /// <summary>The pause before a pass that deletes entries which are no longer used.</summary>
+    public static TimeSpan PauseBeforeRetiring(int pass) => RetirePauses[Math.Min(pass, RetirePauses.Length - 1)];
 
     public void Assign(IndexDuties duties, long memoryBytes)
     {
@@ -151,7 +154,7 @@ internal sealed class KeptIndex : IndexHost
                 "index {0} cannot read a value: {1}; 'dynamo find --unreadable' lists the keys", _definition, reason);
     }
 
-    private static async Task UntilStoppedAsync(Task work)
+    public static async Task UntilStoppedAsync(Task work)
     {
         try
         {
@@ -229,7 +232,7 @@ internal sealed class KeptIndex : IndexHost
     {
         if (!Duties.IsFirstKeeper || _client.Now < _retiresAt) return;
         await sweeper.DropRetiredAsync(Generation);
-        _retiresAt = _client.Now + RetirePauses[Math.Min(++_retireSweeps, RetirePauses.Length - 1)];
+        _retiresAt = _client.Now + PauseBeforeRetiring(++_retireSweeps);
     }
 
     /// <param name="Owners">The reports of this node and its peers.</param>

@@ -26,8 +26,27 @@ internal readonly record struct BucketFill(Register Restore, Register Seeding)
         return new(registers[RestoreRegister(site)], registers[SeedingRegister(site)]);
     }
 
+    /// <summary>The site's registers that a restore has opened and not closed, whether or not their leases have ended.</summary>
+    public static IEnumerable<NamedRegister> OpenRestores(ClusterState state, string site)
+    {
+        var name = RestoreRegister(site);
+        return state.BucketTable.Registers.Where(named => named.Name == name && named.Register.Value == Open);
+    }
+
+    /// <summary>
+    /// Closes the register of a dead restore, unless it has changed. The version rises by one, so that all nodes write the
+    /// same register, and a concurrent renewal wins.
+    /// </summary>
+    public static ClusterState CloseRestore(ClusterState state, NamedRegister open) =>
+        state.BucketTable[open.Bucket].Registers[open.Name] == open.Register
+            ? state.With(open with { Register = new(open.Register.Version + 1, "") })
+            : state;
+
+    /// <param name="nowMs">Milliseconds since 1970, like the version of a restore's register.</param>
+    public static bool IsLeased(Register restore, long nowMs) => restore.Value == Open && nowMs < restore.Version + LeaseMs;
+
     /// <param name="nowMs">Milliseconds since 1970, like the version of a restore's register.</param>
     /// <returns>Null: no fill is running.</returns>
     public string? WhyOpen(long nowMs) => Seeding.Value == Open ? "its bucket is being filled from a linked data centre"
-        : Restore.Value == Open && nowMs < Restore.Version + LeaseMs ? "its bucket is being filled by a restore" : null;
+        : IsLeased(Restore, nowMs) ? "its bucket is being filled by a restore" : null;
 }

@@ -70,6 +70,9 @@ internal enum EntryTag
     /// <summary>By node, a flag: the node takes part in a <see cref="Planning.RingRecovery"/> that has not ended yet.</summary>
     Recovering = 26,
 
+    /// <summary>By name that the cluster has had: see <see cref="Indexes.FormerNames"/>.</summary>
+    FormerName = 29,
+
     /// <summary>By credential and target, from feature level 0.9.0 on: see <see cref="Access.GrantEntries"/>.</summary>
     Grant = 30,
 
