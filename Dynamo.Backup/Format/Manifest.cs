@@ -25,6 +25,14 @@ public sealed record ManifestPart(int Partition, string Hash, long Records, long
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal PartContent? Result { get; init; }
+
+    /// <summary>
+    /// In the top part of a replica's <see cref="PartChain"/>: the <see cref="LiveCount"/> of the whole chain. Absent in
+    /// backups of 0.10.0 and earlier.
+    /// </summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal long? LiveRecords { get; init; }
 }
 
 /// <summary>The records of a partition, as one whole part would have them.</summary>
@@ -135,6 +143,16 @@ public sealed record Manifest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsSalvage { get; init; }
 
+    /// <summary>In a salvage: the founding id in the node's saved state. Absent if that state was unreadable, and in 0.10.0.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal long? SalvagedFounding { get; init; }
+
+    /// <summary>The cluster's former names and linked sites, whose index entries the backup may hold. Absent if it has none.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal IReadOnlyList<string>? OtherIndexSites { get; init; }
+
     internal Lineage Lineage => new(Cluster, Founding, FormerFoundings ?? []);
 
     [JsonIgnore]
@@ -180,6 +198,7 @@ public sealed record Manifest(
             }
             var backup = JsonSerializer.Deserialize<Manifest>(content, Json)!;
             if (backup.Grants?.Any(grant => grant is null) == true) throw new FormatException("a grant is null");
+            if (backup.OtherIndexSites?.Any(site => site is null) == true) throw new FormatException("a site is null");
             return backup.Lineage.Foundings.All(id => id >= 0) ? backup : throw new FormatException("negative founding id");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)

@@ -54,7 +54,7 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
             var found = cluster.State.OptionsOf(bucket, cluster.Defaults);
             // Undeleted values merge with no others, so a bucket that keeps siblings can take them from either mode.
             if (isWhole || found.Conflicts != ConflictMode.Siblings)
-                RequireSameMode(own ?? backup.Defaults, found, $"in the bucket {bucket}");
+                RequireSameMode(SourceOptions(backup, source, cluster), found, $"in the bucket {bucket}");
             if (own is not null && own != found) kept.Add(bucket);
         }
         var optional = new List<BucketPatch>();
@@ -80,6 +80,20 @@ internal sealed record BucketPlan(IReadOnlyDictionary<string, BucketOptions> Ado
 
         bool HasData(string bucket) => used?.Contains(bucket) ?? throw new BackupException(
             $"too few nodes respond to tell whether the bucket {bucket} has data: start them, or set its options first");
+    }
+
+    /// <summary>
+    /// The options under which a bucket's saved records count. A salvaged node may have lost its options, or missed a later
+    /// change of them in this cluster. The bucket's own options in the cluster then stand for the node's.
+    /// </summary>
+    private static BucketOptions SourceOptions(Manifest backup, string bucket, ClusterDirectory cluster)
+    {
+        var saved = backup.Buckets.GetValueOrDefault(bucket, backup.Defaults);
+        if (!backup.IsSalvage) return saved;
+        // A salvage of 0.10.0 names no founding, and shows that it has lost the options only by having none.
+        var areUnknown = backup.SalvagedFounding is null && backup.Buckets.Count == 0;
+        var isOfMember = backup.SalvagedFounding == cluster.State.Header.FoundingId;
+        return areUnknown || isOfMember ? cluster.State.OptionsOf(bucket, saved) : saved;
     }
 
     private static void RequireSameMode(BucketOptions saved, BucketOptions live, string where)

@@ -35,7 +35,9 @@ internal sealed class SalvageWriter(
             throw new BackupException($"a salvage needs an empty target, and this one has the backup {newest}");
         await using var use = await TargetUse.BeginAsync(target, cancellation, progress);
         var began = TimeProvider.System.GetUtcNow();
-        var state = Decode(header.State, StateCodec.ReadState, "cluster state") ?? ClusterState.Empty;
+        var saved = Decode(header.State, StateCodec.ReadState, "cluster state");
+        if (header.State.IsEmpty) WarnOfLack("cluster state", "the store has none that can be read");
+        var state = saved ?? ClusterState.Empty;
         var links = Decode(header.Links, LinkStateCodec.Read, "lists of data centres") ?? LinkState.Empty;
         var partitions = state.Ring.To.IsNone ? PartitionsWithoutRing : state.Ring.To.PartitionCount;
         var records = RecordsAsync(dump, header.Records, IndexBucket.AllOf(links, header.Cluster), cancellation);
@@ -49,6 +51,7 @@ internal sealed class SalvageWriter(
             [.. parts.OrderBy(part => part.Partition)])
         {
             IsSalvage = true,
+            SalvagedFounding = saved?.Header.FoundingId,
             // Programs of 0.9.0 know no salvage, but take neither a backup in doubt nor another founding's for their own.
             Doubts = [new($"any record, as it is a salvage of node {header.Node}", [], [.. Enumerable.Range(0, partitions)])],
             Founding = Random.Shared.NextInt64(1, long.MaxValue),
@@ -70,10 +73,14 @@ internal sealed class SalvageWriter(
         }
         catch (MalformedBytesException e)
         {
-            _warnings.Add($"the salvage lacks the node's {subject} ({e.Message}): set the buckets' options before you restore");
+            WarnOfLack(subject, e.Message);
             return null;
         }
     }
+
+    private void WarnOfLack(string subject, string cause) => _warnings.Add(
+        $"the salvage lacks the node's {subject} ({cause}), so the cluster's bucket options apply: if the cluster is new, "
+        + "set them before you restore");
 
     private async IAsyncEnumerable<BackupItem> RecordsAsync(
         Stream dump, long expected, HashSet<string> indexBuckets, [EnumeratorCancellation] CancellationToken stopping)

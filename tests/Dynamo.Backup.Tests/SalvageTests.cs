@@ -2,6 +2,7 @@ using System.Text;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Restore;
 using Dynamo.Backup.Salvage;
+using Dynamo.Client.Admin;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Membership;
@@ -19,6 +20,8 @@ namespace Dynamo.Backup.Tests;
 /// <summary>The backup that is made from the folder of a stopped node.</summary>
 public sealed class SalvageTests : IDisposable
 {
+    private static readonly BucketOptions LastWriteWins = Bucket(1, 1, 1) with { Conflicts = ConflictMode.LastWriteWins };
+
     private readonly TempFolder _data = new();
     private readonly MemoryTarget _target = new();
 
@@ -57,6 +60,40 @@ public sealed class SalvageTests : IDisposable
         await RestoreAsync(site, salvage.Name, new RestoreOptions { Bucket = "shop" });
 
         Assert.Equal("hint own set-aside", await site.GetAsync("shop", "cart"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("ff")]
+    public async Task Without_the_nodes_options_a_merge_goes_by_those_of_the_cluster(string savedState)
+    {
+        await FillAsync(Convert.FromHexString(savedState));
+        var salvage = await SalvageAsync();
+        await using var site = await Site.StartAsync();
+        await site.SetAsync("logs", LastWriteWins);
+
+        var report = await RestoreAsync(site, salvage.Name, new RestoreOptions());
+
+        Assert.Equal("3 Restored", Site.Outcomes(report));
+        Assert.Equal("hint own set-aside", await site.GetAsync("shop", "cart"));
+        Assert.Contains(salvage.Warnings, warning => warning.Contains("the cluster's bucket options apply", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_change_of_the_mode_that_the_node_has_missed_counts_only_in_its_own_cluster(bool isOwnCluster)
+    {
+        await using var site = await Site.StartAsync();
+        var header = (await site.Admin.DirectoryAsync(site.Contact, Long)).State.Header;
+        await FillAsync(Saved(ClusterState.Empty with { Header = isOwnCluster ? header : header with { FoundingId = 1 } }));
+        var salvage = await SalvageAsync();
+        await site.SetAsync("shop", LastWriteWins);
+
+        var restoring = RestoreAsync(site, salvage.Name, new RestoreOptions());
+
+        if (isOwnCluster) Assert.Equal("3 Restored", Site.Outcomes(await restoring));
+        else await Assert.ThrowsAsync<BackupException>(() => restoring);
     }
 
     [Fact]
@@ -120,7 +157,15 @@ public sealed class SalvageTests : IDisposable
         return await new SalvageWriter(_target, mode, null, default).RunAsync(dump);
     }
 
-    private async Task FillAsync()
+    private static byte[] Saved(ClusterState state)
+    {
+        var to = new ByteWriter();
+        StateCodec.Write(to, state);
+        return to.ToArray();
+    }
+
+    /// <param name="savedState">Null: one in which the last write wins in the bucket logs.</param>
+    private async Task FillAsync(byte[]? savedState = null)
     {
         var settings = new StorageSettings("sqlite", new(_data.Path, SyncsCommits: false, 100, 1 << 20, 0, 100, 1 << 20));
         using var store = StorageEngines.Open(settings, "dynamo", N3);
@@ -132,11 +177,9 @@ public sealed class SalvageTests : IDisposable
             Put("shop", "hinted", N1, Value("fig", 7, start: 2)),
             Put("logs", "k", null, Value("line", 7, start: 3)),
         ]);
-        var logs = new BucketEntry(1, Bucket(1, 1, 1) with { Conflicts = ConflictMode.LastWriteWins });
-        var (state, links) = (new ByteWriter(), new ByteWriter());
-        StateCodec.Write(state, ClusterState.Empty.With("logs", logs));
+        var links = new ByteWriter();
         LinkStateCodec.Write(links, LinkState.Empty.With("local", new Revised<string>(1, ["east"])));
-        await store.SetMetaAsync("cluster", state.ToArray());
+        await store.SetMetaAsync("cluster", savedState ?? Saved(ClusterState.Empty.With("logs", new BucketEntry(1, LastWriteWins))));
         await store.SetMetaAsync(SectionCodec.LinksName, links.ToArray());
 
         static MergeIn Put(string bucket, string key, NodeId? hintFor, VersionSet set) =>
