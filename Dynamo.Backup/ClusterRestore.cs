@@ -86,7 +86,8 @@ public sealed class ClusterRestore(
         var cluster = await CheckClusterAsync(options);
         using var spool = options.Bucket is not null || backup.Parts.Any(part => part.Result is not null) ? new RecordSpool() : null;
         var indexBuckets = IndexBucket.AllOf(
-            await admin.Nodes.LinksAsync(cluster, timeout, cancellation), backup.Cluster, cluster.ClusterName);
+            await admin.Nodes.LinksAsync(cluster, timeout, cancellation),
+            [backup.Cluster, .. backup.OtherIndexSites ?? [], cluster.ClusterName, .. FormerNames.Of(cluster.State)]);
         var survey = await SurveyAsync(name, backup, options, cluster.Limits, spool, indexBuckets);
 
         // The cluster is inspected after the survey, which may take long.
@@ -122,7 +123,9 @@ public sealed class ClusterRestore(
         var step = options.IsDryRun ? "comparing" : "restoring";
         var records = spool?.Complete((share, done) => progress?.Report(new BackupProgress(step, share, done)));
         records ??= RecordsAsync(backup, options, step).Where(item => !IndexBucket.IsEntry(item.Key, indexBuckets));
-        var fenced = options.IsDryRun ? [] : IndexFence.BucketsOf(cluster, destinations, plan);
+        // In a bucket in use, restored keys are ordinary writes, which its indexes follow while they serve.
+        var filled = IndexFence.IsRebuild(backup, options, cluster) ? destinations : destinations.Except(contents.WithValues);
+        var fenced = options.IsDryRun ? [] : IndexFence.BucketsOf(cluster, filled, plan);
         await new IndexFence(patcher, admin.Nodes.Clock, cluster.ClusterName, fenced).RunAsync(async () =>
         {
             plan = await SetOptionalAsync(plan, SetAsync, protects: false);

@@ -1,5 +1,7 @@
+using Dynamo.Backup.Format;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Backup;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
@@ -13,11 +15,24 @@ internal sealed class IndexFence(BucketPatcher patcher, ClientClock clock, strin
 {
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromMilliseconds(BucketFill.LeaseMs / 3);
 
-    /// <summary>The buckets that may have an index: those that have a feed, or are about to get one.</summary>
-    public static string[] BucketsOf(ClusterDirectory cluster, IEnumerable<string> destinations, BucketPlan plan) =>
+    /// <summary>
+    /// Whether a restore brings the data of a lost cluster into its successor. The buckets of that successor are incomplete
+    /// even if they have values, from an early write or an interrupted restore.
+    /// </summary>
+    public static bool IsRebuild(Manifest backup, RestoreOptions options, ClusterDirectory cluster)
+    {
+        if (options.Bucket is not null || backup.IsSalvage) return false;
+        var lineage = Lineage.Of(cluster.ClusterName, cluster.State);
+        // A renamed cluster keeps its founding.
+        var isRenamed = backup.Founding != Lineage.NoId && lineage.Foundings.Contains(backup.Founding);
+        return !lineage.Owns(backup.Lineage) && !isRenamed;
+    }
+
+    /// <summary>The filled buckets that may have an index: those that have a feed, or are about to get one.</summary>
+    public static string[] BucketsOf(ClusterDirectory cluster, IEnumerable<string> filled, BucketPlan plan) =>
         cluster.State.Level < FeatureLevel.V0100 ? [] :
         [
-            .. destinations.Distinct().Order(StringComparer.Ordinal).Where(bucket => cluster.State.FeedOf(bucket).IsOn
+            .. filled.Distinct().Order(StringComparer.Ordinal).Where(bucket => cluster.State.FeedOf(bucket).IsOn
                 || plan.Optional.Any(patch => patch.Bucket == bucket && (patch.Index is not null || patch[BucketOption.Feed] > 0))),
         ];
 
@@ -32,7 +47,7 @@ internal sealed class IndexFence(BucketPatcher patcher, ClientClock clock, strin
         }
         catch
         {
-            // If this fails too, the lease ends the fence.
+            // If this fails too, the nodes end the fence.
             await TrySetAsync("");
             throw;
         }
