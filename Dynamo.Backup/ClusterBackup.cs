@@ -77,7 +77,14 @@ public sealed class ClusterBackup(
             throw new BackupException($"no backup was made: {seeding}. Wait, or back up another data centre");
         if (site.WhyLost is { } lost && needsAll) throw new BackupException($"no backup was made: {lost}, or use --partial");
         var siteLack = site.WhySeeding ?? site.WhyLost;
-        var parts = await PartStore.OfAsync(target, TrustsParts, cancellation, cluster.ClusterName, HasNewFormat(cluster));
+        string[] otherSites =
+        [
+            .. site.Links.Datacenters.Keys.Union(FormerNames.Of(cluster.State)).Except([cluster.ClusterName])
+                .Order(StringComparer.Ordinal),
+        ];
+        var indexBuckets = IndexBucket.AllOf(site.Links, [cluster.ClusterName, .. otherSites]);
+        var parts = await PartStore.OfAsync(
+            target, TrustsParts, cancellation, cluster.ClusterName, HasNewFormat(cluster), indexBuckets);
         var (began, startedAt) = (TimeProvider.System.GetUtcNow(), admin.Nodes.Now);
         using var stores = new ClusterStores(admin.Nodes, cluster, timeout, cancellation);
 
@@ -108,6 +115,7 @@ public sealed class ClusterBackup(
             Grants = GrantEntries.All(cluster.State.Entries).ToArray() is [_, ..] grants ? grants : null,
             DeniesByDefault = GrantEntries.DeniesByDefault(cluster.State.Entries),
             FormerFoundings = lineage.Former is [] ? null : lineage.Former,
+            OtherIndexSites = otherSites is [] ? null : otherSites,
             RecoveryEpoch = RingRecovery.Of(cluster.State).Epoch,
             FollowsPossibleLoss = PossibleLoss.IsSuspected(cluster.State, cluster.Defaults),
             Doubts = isInDoubt ? doubts : [],

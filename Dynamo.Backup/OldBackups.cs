@@ -32,8 +32,8 @@ public sealed class OldBackups(IBackupTarget target, CancellationToken cancellat
     private const int MaxInDoubt = 3;
 
     /// <summary>
-    /// By default, a backup that has lost over a quarter of its predecessor's records stays for a week, and so does that
-    /// predecessor. True: both are removed like any other.
+    /// By default, a backup that has lost over a quarter of its predecessor's live records stays for a week, and so does
+    /// that predecessor. True: both are removed like any other.
     /// </summary>
     public bool AcceptsShrinkage { get; init; }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Dynamo.Backup.Format;
 using Dynamo.Backup.Targets;
 using Dynamo.Core.Backup;
@@ -37,13 +38,17 @@ internal sealed class PartStore
 
     private bool WritesDeltas { get; init; }
 
+    private IReadOnlySet<string> IndexBuckets { get; init; } = ImmutableHashSet<string>.Empty;
+
     /// <summary>A reused part must be locked until then. Null: the target does not lock new files.</summary>
     private DateTimeOffset? MinLockEnd { get; init; }
 
     /// <param name="cluster">The cluster whose newest backup the new one builds on.</param>
     /// <param name="writesDeltas">False: the parts are those of the formats before 0.8.0.</param>
+    /// <param name="indexBuckets">See <see cref="LiveCount"/>; null: none.</param>
     public static async Task<PartStore> OfAsync(
-        IBackupTarget target, bool trustsFiles, CancellationToken cancellation, string cluster = "", bool writesDeltas = false)
+        IBackupTarget target, bool trustsFiles, CancellationToken cancellation, string cluster = "", bool writesDeltas = false,
+        IReadOnlySet<string>? indexBuckets = null)
     {
         var files = await target.ListAsync(BackupCatalog.Parts, cancellation);
         var last = PartChain.Of(await LastAsync(new BackupCatalog(target), cluster, cancellation))
@@ -52,6 +57,7 @@ internal sealed class PartStore
         return new PartStore(target, files.Keys, last, trustsFiles)
         {
             WritesDeltas = writesDeltas,
+            IndexBuckets = indexBuckets ?? ImmutableHashSet<string>.Empty,
             // Half the retention period. No earlier part has all of it left, so more would soon mean only full backups.
             MinLockEnd = lockEnd - ((lockEnd - TimeProvider.System.GetUtcNow()) / 2),
         };
@@ -67,7 +73,11 @@ internal sealed class PartStore
         if (copies is [var (partition, hash, records, bytes)])
             chains = chains.Prepend(new PartChain(new ManifestPart(partition, hash, records, bytes, sources)));
         foreach (var chain in chains.DistinctBy(chain => chain.Top.Hash))
-            if (await AllAsync(chain, layer => IsIntactAsync(layer, cancellation))) return chain.From(sources);
+        {
+            if (!await AllAsync(chain, layer => IsIntactAsync(layer, cancellation))) continue;
+            var live = LastCountOf(chain) ?? await TryCountAsync(chain, cancellation);
+            if (live is not null) return chain.From(sources, live);
+        }
         return null;
     }
 
@@ -78,18 +88,19 @@ internal sealed class PartStore
         int partition, IReadOnlyList<string> sources, Func<PartWriter, Task> fill, CancellationToken cancellation) =>
         _target.WithNewFileAsync("a part", async file =>
         {
-            var whole = await WriteAsync(file, partition, fill);
-            if (await IsIntactAsync(whole.Hash, cancellation)) return new PartChain(whole).From(sources);
+            var live = sources.Count > 0 ? new LiveCount(IndexBuckets) : null;
+            var whole = await WriteAsync(file, partition, fill, live);
+            if (await IsIntactAsync(whole.Hash, cancellation)) return new PartChain(whole).From(sources, live?.Records);
             if (WritesDeltas && sources.Count > 0 && _last[partition].FirstOrDefault() is { } last
                 && await TrySaveDeltaAsync(last, whole, file, cancellation) is { } chain)
-                return chain.From(sources);
+                return chain.From(sources, live?.Records);
             await StoreAsync(whole, file, cancellation);
-            return new PartChain(whole).From(sources);
+            return new PartChain(whole).From(sources, live?.Records);
         });
 
-    private static async Task<ManifestPart> WriteAsync(string file, int partition, Func<PartWriter, Task> fill)
+    private static async Task<ManifestPart> WriteAsync(string file, int partition, Func<PartWriter, Task> fill, LiveCount? live)
     {
-        using var part = new PartWriter(file);
+        using var part = new PartWriter(file, live);
         await fill(part);
         return new ManifestPart(partition, part.Complete(), part.Records, part.Bytes, []);
     }
@@ -111,6 +122,28 @@ internal sealed class PartStore
         }
     }
 
+    /// <returns>Null: the previous backup has no count for this content.</returns>
+    private long? LastCountOf(PartChain chain) =>
+        _last[chain.Top.Partition].FirstOrDefault(last => last.Content.Hash == chain.Content.Hash)?.Top.LiveRecords;
+
+    /// <returns>Null: the chain cannot be read, so this backup does not reuse its parts.</returns>
+    private async Task<long?> TryCountAsync(PartChain chain, CancellationToken cancellation)
+    {
+        var live = new LiveCount(IndexBuckets);
+        try
+        {
+            await using var reader = new ChainReader(_target, chain, cancellation);
+            await foreach (var record in reader.RecordsAsync().WithCancellation(cancellation))
+                record.Items().ForEach(live.Add);
+            return live.Records;
+        }
+        catch (Exception e) when (e is MalformedBytesException or BackupException or IOException)
+        {
+            foreach (var layer in chain.Layers) _files.TryRemove(layer.Hash, out _);
+            return null;
+        }
+    }
+
     /// <returns>Null: the earlier parts are unusable, or a new base is due.</returns>
     private async Task<PartChain?> TrySaveDeltaAsync(
         PartChain last, ManifestPart whole, string wholeFile, CancellationToken cancellation)
@@ -122,7 +155,7 @@ internal sealed class PartStore
             ManifestPart delta;
             try
             {
-                delta = await WriteAsync(file, whole.Partition, AddChangesAsync);
+                delta = await WriteAsync(file, whole.Partition, AddChangesAsync, live: null);
             }
             catch (Exception e) when (e is MalformedBytesException or BackupException or IOException)
             {
@@ -133,7 +166,7 @@ internal sealed class PartStore
             if (!PaysOff(delta.Bytes)) return null;
             if (!await IsIntactAsync(delta.Hash, cancellation)) await StoreAsync(delta, file, cancellation);
             return new PartChain(
-                [.. beneath.From([]).Layers, delta with { Result = new(whole.Hash, whole.Records, whole.Bytes) }]);
+                [.. beneath.From([], liveRecords: null).Layers, delta with { Result = new(whole.Hash, whole.Records, whole.Bytes) }]);
         });
 
         bool PaysOff(long delta) => Layering.PaysOff(whole.Partition, beneath.Layers.Sum(l => l.Bytes), delta, whole.Bytes);

@@ -4,8 +4,8 @@ using NamedBackup = (string Name, Dynamo.Backup.Format.Manifest Backup);
 namespace Dynamo.Backup;
 
 /// <summary>
-/// A complete backup that has lost over a quarter of its predecessor's records. The cluster may have lost them without
-/// noticing, so pruning keeps both for a week: the predecessor for its records, and the successor as the evidence.
+/// A complete backup that has lost over a quarter of its predecessor's live records. The cluster may have lost them
+/// without noticing, so pruning keeps both for a week: the predecessor for its records, and the successor as the evidence.
 /// </summary>
 internal sealed record Shrinkage(NamedBackup Predecessor, NamedBackup Successor)
 {
@@ -14,9 +14,20 @@ internal sealed record Shrinkage(NamedBackup Predecessor, NamedBackup Successor)
     private static readonly TimeSpan HoldTime = TimeSpan.FromDays(7);
 
     public string Warning =>
-        $"the backup {Successor.Name} has {RecordsOf(Successor)} records, and its predecessor {Predecessor.Name} has "
-        + $"{RecordsOf(Predecessor)}, so pruning keeps both until {HeldUntil.UtcDateTime:yyyy-MM-dd HH:mm}Z. If the "
-        + $"records were deleted on purpose, pass {Flag}; otherwise restore the predecessor";
+        $"the backup {Successor.Name} has {After} records, and its predecessor {Predecessor.Name} has {Before}, so pruning "
+        + $"keeps both until {HeldUntil.UtcDateTime:yyyy-MM-dd HH:mm}Z. {Advice}";
+
+    private string Advice => ComparesLiveRecords
+        ? $"If the records were deleted on purpose, pass {Flag}; otherwise restore the predecessor"
+        : "A backup by 0.10.0 or earlier also counts tombstones and index entries, so no record need be lost. If none is, "
+            + $"pass {Flag}";
+
+    private bool ComparesLiveRecords => LiveRecordsOf(Predecessor) is not null && LiveRecordsOf(Successor) is not null;
+
+    // A successor of an older release has only its stored records, and is compared with the predecessor's.
+    private long Before => ComparesLiveRecords ? LiveRecordsOf(Predecessor)!.Value : StoredRecordsOf(Predecessor);
+
+    private long After => LiveRecordsOf(Successor) ?? StoredRecordsOf(Successor);
 
     private DateTimeOffset HeldUntil => Successor.Backup.Taken + HoldTime;
 
@@ -29,13 +40,21 @@ internal sealed record Shrinkage(NamedBackup Predecessor, NamedBackup Successor)
             from at in Enumerable.Range(0, complete.Length)
             let predecessor = complete[at]
             from successor in complete.Skip(at + 1).Where(b => b.Backup.Lineage.Owns(predecessor.Backup.Lineage)).Take(1)
-            where RecordsOf(successor) < 0.75 * RecordsOf(predecessor)
             let shrinkage = new Shrinkage(predecessor, successor)
-            where now < shrinkage.HeldUntil
+            where now < shrinkage.HeldUntil && shrinkage.After < 0.75 * shrinkage.Before
             select shrinkage;
     }
 
+    /// <returns>Null: the backup is of a release that did not count them.</returns>
+    private static long? LiveRecordsOf(NamedBackup named)
+    {
+        var counts = ReplicaChainsOf(named).Select(chain => chain.Top.LiveRecords).ToArray();
+        return counts.Contains(null) ? null : counts.Sum();
+    }
+
+    private static long StoredRecordsOf(NamedBackup named) => ReplicaChainsOf(named).Sum(chain => chain.Content.Records);
+
     // Hints come and go with outages, and repeat records of their owners. Their parts have no sources.
-    private static long RecordsOf(NamedBackup named) =>
-        PartChain.Of(named.Backup.Parts).Where(chain => chain.Top.Sources.Count > 0).Sum(chain => chain.Content.Records);
+    private static IEnumerable<PartChain> ReplicaChainsOf(NamedBackup named) =>
+        PartChain.Of(named.Backup.Parts).Where(chain => chain.Top.Sources.Count > 0);
 }

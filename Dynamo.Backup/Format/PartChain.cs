@@ -18,6 +18,7 @@ internal sealed record PartChain(params ManifestPart[] Layers)
         return chains.Select(layers => new PartChain([.. layers]));
     }
 
-    /// <inheritdoc cref="ManifestPart.Sources"/>
-    public PartChain From(IReadOnlyList<string> sources) => new([.. Layers[..^1], Top with { Sources = sources }]);
+    /// <summary>Sets the fields of the top part that describe the whole chain.</summary>
+    public PartChain From(IReadOnlyList<string> sources, long? liveRecords) =>
+        new([.. Layers[..^1], Top with { Sources = sources, LiveRecords = liveRecords }]);
 }

@@ -8,7 +8,8 @@ using Dynamo.Core.Wire;
 namespace Dynamo.Backup.Format;
 
 /// <summary>Writes a part into a file: a byte for its form, then its items, compressed if the first of them get smaller by it.</summary>
-internal sealed class PartWriter(string file) : IDisposable
+/// <param name="live">Gets each record that is added as a set or in a page; null: none counts them.</param>
+internal sealed class PartWriter(string file, LiveCount? live = null) : IDisposable
 {
     public const byte Plain = 1;
     public const byte Brotli = 2;
@@ -29,11 +30,17 @@ internal sealed class PartWriter(string file) : IDisposable
     {
         foreach (var slice in SetSlices.Of(set, BackupItem.SliceBytes)) new BackupItem(key, slice).Write(_buffer, _scratch);
         Records++;
+        live?.Add(new BackupItem(key, set));
         if (_buffer.Length >= BufferBytes) Flush();
     }
 
     /// <summary>Adds items as a node sent them.</summary>
-    public void Add(BackupPage page) => Add(page.Content.Span, page.Records);
+    public void Add(BackupPage page)
+    {
+        Add(page.Content.Span, page.Records);
+        if (live is null) return;
+        foreach (var item in page.Items()) live.Add(item);
+    }
 
     public void Add(PartRecord record) => Add(record.Content.Span, records: 1);
 

@@ -51,6 +51,7 @@ public sealed class SuccessorTests
     [Theory]
     [InlineData(TargetMutation.RecordsNotCounted)]
     [InlineData(TargetMutation.HintsCounted)]
+    [InlineData(TargetMutation.TombstonesCounted)]
     public void The_sweep_catches_a_shrinkage_that_pruning_overlooks(TargetMutation mutation) =>
         Assert.NotEmpty(SilentLossViolations(keep: 1, mutation));
 
@@ -73,11 +74,36 @@ public sealed class SuccessorTests
         Assert.Equal(kept, string.Join(' ', target.Select(b => b.Name)));
     }
 
-    // Before each night's backup, the cluster gets writes (w), loses half of its records without a report (x), or does
-    // so during an outage that leaves as many hints (h).
+    // A backup has its stored records, and after a slash its live ones, which 0.10.0 did not count.
+    [Theory]
+    [InlineData("100/100", "100/0", "otherwise restore the predecessor")]
+    [InlineData("200/100", "100/100", null)]
+    [InlineData("100/0", "0/0", null)]
+    [InlineData("100", "100/0", "no record need be lost")]
+    [InlineData("100", "100/100", null)]
+    [InlineData("100", "10", "no record need be lost")]
+    [InlineData("100/50", "70", "no record need be lost")]
+    [InlineData("100/100", "100", null)]
+    public void Only_a_loss_of_live_records_advises_a_restore(string predecessor, string successor, string? advice)
+    {
+        var shrinkages = Shrinkage.Recent([("0", Parse(predecessor)), ("1", Parse(successor))], DateTimeOffset.UnixEpoch);
+
+        if (advice is null) Assert.Empty(shrinkages);
+        else Assert.Contains(advice, Assert.Single(shrinkages).Warning, StringComparison.Ordinal);
+
+        static Manifest Parse(string text)
+        {
+            var counts = Array.ConvertAll(text.Split('/'), count => int.Parse(count, CultureInfo.InvariantCulture));
+            var backup = ManifestOf(Records.Owner, counts[0]);
+            return backup with { Parts = [backup.Parts[0] with { LiveRecords = counts is [_, var live] ? live : null }] };
+        }
+    }
+
+    // Before each night's backup, the cluster gets writes (w), or loses half of its records: without a report (x), during
+    // an outage that leaves as many hints (h), or to deletes whose tombstones are still stored (d).
     private static IEnumerable<string> SilentLossViolations(int keep, TargetMutation mutation) =>
-        from number in Enumerable.Range(0, (int)Math.Pow(3, Steps))
-        let nights = "w" + string.Concat(Enumerable.Range(0, Steps).Select(at => "wxh"[number / (int)Math.Pow(3, at) % 3]))
+        from number in Enumerable.Range(0, 1 << (2 * Steps))
+        let nights = "w" + string.Concat(Enumerable.Range(0, Steps).Select(at => "wxhd"[(number >> (2 * at)) & 3]))
         where !KeepsLostRecords(nights, keep, mutation)
         select nights;
 
@@ -88,6 +114,11 @@ public sealed class SuccessorTests
         {
             records = night == 'w' ? records + 100 : records / 2;
             var backup = ManifestOf(Records.Owner, mutation == TargetMutation.RecordsNotCounted ? 1 : records);
+            if (night == 'd')
+            {
+                var live = mutation == TargetMutation.TombstonesCounted ? 2 * records : records;
+                backup = backup with { Parts = [backup.Parts[0] with { Records = 2 * records, LiveRecords = live }] };
+            }
             var hints = backup.Parts[0] with { Sources = mutation == TargetMutation.HintsCounted ? ["a replica"] : [] };
             AddAndPrune(target, day, night == 'h' ? backup with { Parts = [hints, .. backup.Parts] } : backup, keep);
             var losses = Enumerable.Range(0, day + 1).Where(past => nights[past] != 'w' && day - past < 7);
@@ -149,7 +180,8 @@ public sealed class SuccessorTests
 
     private static Manifest ManifestOf(Lineage cluster, int records) => new(
         Manifest.CurrentForm, cluster.Cluster, DateTimeOffset.UnixEpoch, 1, BucketOptions.Default,
-        new Dictionary<string, BucketOptions>(), [], [], MayLackWrites: false, [new(0, "", records, records, ["a replica"])])
+        new Dictionary<string, BucketOptions>(), [], [], MayLackWrites: false,
+        [new(0, "", records, records, ["a replica"]) { LiveRecords = records }])
     {
         Founding = cluster.Founding,
         FormerFoundings = cluster.Former,

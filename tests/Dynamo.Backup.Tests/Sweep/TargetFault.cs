@@ -52,4 +52,7 @@ public enum TargetMutation
 
     /// <summary>Manifests do not tell the parts of hints from those of replicas.</summary>
     HintsCounted,
+
+    /// <summary>Manifests count tombstones as live records.</summary>
+    TombstonesCounted,
 }
