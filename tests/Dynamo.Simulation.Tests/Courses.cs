@@ -5,6 +5,7 @@ using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.Backups;
 using Dynamo.Simulation.Tests.Disasters;
 using Dynamo.Simulation.Tests.Feeds;
+using Dynamo.Simulation.Tests.Indexes;
 using Dynamo.Simulation.Tests.Known;
 using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
@@ -48,6 +49,8 @@ internal static class Courses
         ["BucketsShareOneLimit"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodCoordinators),
         ["BothPlansWin"] = new(Rule.Convergence, Five, CommitRivalPlans),
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
+        ["BucketsInUseFenced"] = new(Rule.Available, FenceCourses.Options, FenceCourses.MergeIntoBucketInUse),
+        ["DeadFencesStay"] = new(Rule.Available, FenceCourses.Options, FenceCourses.KillRestoreAfterWrongClock),
         ["RemovalsLowerQuorums"] = new(Rule.StrictQuorums, Three with { Shape = Five.Shape }, ReadBesideRemovalOfStranger),
         ["SmallRingsUnmarked"] = new(
             Rule.StrictQuorums, MemberScripts.OneNode, run => MemberScripts.ReadFromNewNodes(MemberScripts.BeginGrowth(run))),

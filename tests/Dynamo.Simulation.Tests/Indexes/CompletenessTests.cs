@@ -1,9 +1,11 @@
+using Dynamo.Actors.Membership;
 using Dynamo.Backup;
 using Dynamo.Backup.Restore;
 using Dynamo.Backup.Tests;
 using Dynamo.Client;
 using Dynamo.Client.Indexes;
 using Dynamo.Core.Indexes;
+using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 using Dynamo.Simulation.Tests.Feeds;
 using static Dynamo.Simulation.Tests.Feeds.FeedStage;
@@ -41,6 +43,7 @@ public sealed class CompletenessTests
         var backup = BackUp(s, target);
         for (var i = 1; i <= 6; i++)
         {
+            foreach (var key in Keys(3)) s.Remove(key);
             s.Wait(3 + (0.3 * i));
             s.Cluster.Finish(Restore(s, target).RunAsync(backup, new RestoreOptions { Bucket = Bucket }));
             s.Wait(2);
@@ -83,6 +86,51 @@ public sealed class CompletenessTests
     });
 
     [Fact]
+    public void A_rebuild_fences_a_bucket_with_an_early_write_until_it_has_adopted_the_founding() => Run(s =>
+    {
+        using var target = new MemoryTarget();
+        s.Put(Keys(3), IndexStage.Json(1));
+        var backup = BackUp(s, target);
+        s.Wipe(s.Nodes);
+        s.Wait(15);
+        var index = new IndexStage(s, isDeclared: true);
+        s.Put(["early"], IndexStage.Json(2));
+        index.CatchUp();
+
+        var restoring = Restore(s, target, merges: true).RunAsync(backup);
+        s.Await(() => s.CopiesOf("k00000") == 3);
+        s.Cluster.World.Network.Process("admin").Pause();
+        IndexTests.AssertIncomplete("by a restore", () => index.Find());
+        s.Cluster.World.Network.Process("admin").Resume();
+        s.Cluster.Finish(restoring);
+        Assert.Equal(4, index.Find().Split(' ').Length);
+
+        var fill = FillOf(s);
+        s.Cluster.Finish(Restore(s, target, merges: true).RunAsync(backup));
+        Assert.Equal(fill, FillOf(s));
+    });
+
+    [Fact]
+    public void A_fence_that_is_renewed_stays_and_one_whose_lease_is_long_over_is_left_alone() => Run(s =>
+    {
+        var name = BucketFill.RestoreRegister(s.Cluster.Name);
+        Plant(new(Version: 1, BucketFill.Open));
+        s.Wait(70);
+        Assert.Equal(new(Version: 1, BucketFill.Open), FillOf(s).Restore);
+
+        for (var renewals = 0; renewals < 3; renewals++)
+        {
+            var renewed = new Register(s.Client.WallMs, BucketFill.Open);
+            Plant(renewed);
+            s.Wait(40);
+            Assert.Equal(renewed, FillOf(s).Restore);
+        }
+
+        void Plant(Register register) =>
+            s.Nodes[0].Root.Tell(new ChangeState(state => state.With(new NamedRegister(Bucket, name, register))), sender: null);
+    });
+
+    [Fact]
     public void A_restore_skips_the_entries_and_no_key_that_only_looks_like_one() => Run(s =>
     {
         using var target = new MemoryTarget();
@@ -104,6 +152,8 @@ public sealed class CompletenessTests
     private static string BackUp(FeedStage s, MemoryTarget target) => s.Cluster.Run(
         new ClusterBackup(s.Admin, s.Contact, target, FeedStage.Timeout, false, null, default).RunAsync(), Limit).Name;
 
-    private static ClusterRestore Restore(FeedStage s, MemoryTarget target) =>
-        new(s.Admin, s.Contact, target, FeedStage.Timeout, false, null, default);
+    private static BucketFill FillOf(FeedStage s) => BucketFill.Of(s.Cluster.State, s.Cluster.Name, Bucket);
+
+    private static ClusterRestore Restore(FeedStage s, MemoryTarget target, bool merges = false) =>
+        new(s.Admin, s.Contact, target, FeedStage.Timeout, merges, null, default);
 }

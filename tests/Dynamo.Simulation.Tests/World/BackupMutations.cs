@@ -1,3 +1,4 @@
+using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 using Dynamo.Protocol;
 
@@ -19,6 +20,14 @@ internal sealed class BackupMutations(SimProcess process)
             reply with { Coverage = reply.Coverage with { MinCopies = 1 } },
         (WireMutation.RestoresKeepTheirRing, RestoreProcess, ClusterDirectory { State.Ring.Serving.IsNone: false } directory) =>
             directory with { State = directory.State with { Ring = _firstRing ??= directory.State.Ring } },
+        (WireMutation.BucketsInUseFenced, RestoreProcess, BucketSizesPage page) =>
+            new BucketSizesPage([.. page.Buckets.Select(size => size with { Keys = 0 })]),
+        (WireMutation.DeadFencesStay, Indexes.IndexUsers.Finder, ClusterDirectory directory) =>
+            directory with { State = WithOpenFences(directory.State, directory.ClusterName) },
         _ => message,
     };
+
+    private static ClusterState WithOpenFences(ClusterState state, string site) => state.BucketTable.Registers
+        .Where(named => named.Name == BucketFill.RestoreRegister(site))
+        .Aggregate(state, (all, named) => all.With(named with { Register = named.Register with { Value = BucketFill.Open } }));
 }

@@ -170,6 +170,12 @@ public enum WireMutation
     /// <summary>A restore writes to the owners of the first ring that it saw.</summary>
     RestoresKeepTheirRing,
 
+    /// <summary>A restore sees no value in any bucket, and so fences the indexes of all.</summary>
+    BucketsInUseFenced,
+
+    /// <summary>The client that looks up never learns that a restore's fence was closed, so only the clock ends it.</summary>
+    DeadFencesStay,
+
     /// <summary>A restarted process uses the reply addresses of its predecessor.</summary>
     ReplyAddressesRepeat,
 
