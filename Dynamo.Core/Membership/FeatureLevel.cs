@@ -9,6 +9,7 @@ public enum FeatureLevel
     V080 = 5,
     V090 = 6,
     V0100 = 7,
+    V0110 = 8,
 }
 
 public static class FeatureLevels
@@ -22,6 +23,7 @@ public static class FeatureLevels
         FeatureLevel.V080 => "0.8.0",
         FeatureLevel.V090 => "0.9.0",
         FeatureLevel.V0100 => "0.10.0",
+        FeatureLevel.V0110 => "0.11.0",
         _ => $"protocol {(int)level}",
     };
 }
