@@ -70,7 +70,10 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         var saved = NewStore.ForgetLonelyLife(SavedState.Load(engine, settings), engine);
         var past = saved.Members.GetValueOrDefault(self.Id);
         _self = past is null ? self : self.After(past);
-        _levels = new LevelVotes(settings.Cluster.HoldsFeatureLevel, isNew: past is null);
+        _levels = new LevelVotes(settings.Cluster.HoldsFeatureLevel, isNew: past is null)
+        {
+            CoFounders = settings.Cluster.Founders.Contains(self.Id) ? [.. settings.Cluster.Founders.Except([self.Id])] : null,
+        };
         _view = new ClusterView(self.Id, _levels.Start(saved).With(_self), []);
         var gossip = settings.Gossip;
         _detection = new Detection(this, _self, gossip, traffic, random, Context.System, _log);
@@ -80,6 +83,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         _founding = new Founding(settings.Cluster.Founders, settings.Partitions, settings.Bucket.Quorum.N, settings.Cluster.Seeds.Any(seed => seed != self.Address))
         {
             Id = WallMs,
+            LevelOf = _levels.OfFounding,
         };
         (_agreed, _seal) = (AgreedSettings.Of(settings, Context.System.Settings.Config), new ClusterSeal(settings.Cluster.Secret));
         _warnings = new WarningBoard(all => Context.Parent.Tell(new NodeWarnings(all)));
@@ -267,13 +271,24 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         else _warnings.Clear("reaping");
         _founding.RoundBegan();
         Change(_founding.Found(_view.State, _self.Id));
-        if (_life.IsServing) Change(Rebalancing.Apply(_view, _settings.Bucket));
+        if (_life.IsServing) Rebalance();
         if (_life.IsServing) Change(WaitingPlan.Advance(_view.State, _self.Id, _settings.Bucket));
         _detection.RoundEnded(_rounds.TakeUnanswered(_detection.NowMs), Sender);
         foreach (var seed in _rounds.TakeSilentSeeds(_view.State, _detection.NowMs)) _detection.Reconnect(seed);
         var syn = Syn();
         foreach (var peer in _rounds.Next(_detection.Peers, _detection.Opinions.IsUnreachable, _view.State, _self.Address, _detection.NowMs)) GossiperAt(peer).Tell(syn);
-        foreach (var member in _recovery.Awaited) GossiperAt(member.Address).Tell(syn);
+        foreach (var member in _recovery.Awaited.Concat(_levels.Unheard(_view.State))) GossiperAt(member.Address).Tell(syn);
+    }
+
+    // Replacing a provisional ring ends the founding, so the level is chosen first.
+    private void Rebalance()
+    {
+        if (_view.State.Ring.IsProvisional)
+        {
+            if (_levels.OfFounding(_view.State) is not { } level) return;
+            if (level > _view.Level) Change(_view.State.Header with { Level = level });
+        }
+        Change(Rebalancing.Apply(_view, _settings.Bucket));
     }
 
     private GossipSyn Syn() => new(Origin, GossipHash, ToTell(), _agreed, _clocks.NowMs);

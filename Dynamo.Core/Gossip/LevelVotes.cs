@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 
@@ -9,15 +10,39 @@ namespace Dynamo.Core.Gossip;
 internal sealed class LevelVotes(bool isHeld, bool isNew)
 {
     private const FeatureLevel Latest = (FeatureLevel)NodeProtocol.Current;
+    private const FeatureLevel Previous = Latest - 1;
     private static readonly ulong NoRing = GossipDigest.MarksOf(ClusterState.Empty).Parts[0];
     private readonly Dictionary<NodeId, Origin> _votes = [];
     private readonly HashSet<NodeId> _confirmed = [];
     private bool _hasPeers;
 
-    public FeatureLevel Announced(ClusterState state) => isHeld && state.Level < Latest ? state.Level : Latest;
+    /// <summary>The other founders, if this node is one; otherwise null.</summary>
+    public ImmutableArray<NodeId>? CoFounders { get; init; }
 
-    /// <summary>A held node founds its cluster at the oldest level.</summary>
+    public FeatureLevel Announced(ClusterState state) =>
+        !isHeld || state.Level >= Latest ? Latest : IsFounding(state) || IsAlone(state) ? Previous : state.Level;
+
+    /// <summary>Keeps a held node from founding at the latest level. The oldest level raises no cluster in a merge.</summary>
     public ClusterState Start(ClusterState saved) => isHeld ? saved.With(new ClusterHeader(FeatureLevel.V050)) : saved;
+
+    /// <summary>
+    /// The level of a new cluster. With a held founder it is the previous release's, but only once all founders accept that:
+    /// some of them may have lost their disks, and belong to a cluster that is held lower.
+    /// </summary>
+    /// <returns>Null: some founders are <see cref="Unheard"/>.</returns>
+    public FeatureLevel? OfFounding(ClusterState state)
+    {
+        if (!isHeld && state.Header.Level is null && state.Ring.To.IsNone) return Latest;
+        if (!IsFounding(state) || CoFounders is not { } others || !others.All(state.Members.ContainsKey)) return state.Level;
+        if (Unheard(state).Any()) return null;
+        return others.All(founder => _votes[founder].Protocol >= (int)Previous) ? Previous : state.Level;
+    }
+
+    /// <summary>The founders that this node knows only through others, and whose votes the founding needs.</summary>
+    public IEnumerable<Member> Unheard(ClusterState state) => !IsFounding(state) ? [] :
+        from founder in CoFounders ?? []
+        where state.Members.ContainsKey(founder) && !_votes.ContainsKey(founder)
+        select state.Members[founder];
 
     public bool IsTooOld(Origin peer, ClusterState state) => peer.Protocol < (int)state.Level && !IsAlone(state);
 
@@ -27,7 +52,8 @@ internal sealed class LevelVotes(bool isHeld, bool isNew)
     {
         _hasPeers = true;
         if (state.Level < Latest && state.Members.ContainsKey(peer.Node)) _votes[peer.Node] = peer;
-        return peer.Protocol < (int)Latest && (IsAlone(state) || (state.Ring.To.IsNone && state.Header.Level is null))
+        var needed = state.Ring.To.IsNone ? Latest : state.Level;
+        return peer.Protocol < (int)needed && (IsAlone(state) || (state.Ring.To.IsNone && state.Header.Level is null))
             ? state.Header with { Level = (FeatureLevel)NodeProtocol.Oldest } : state.Header;
     }
 
@@ -58,6 +84,9 @@ internal sealed class LevelVotes(bool isHeld, bool isNew)
 
         Origin? VoteOf(Member member) => _votes.TryGetValue(member.Id, out var vote) && vote.Protocol >= (int)Latest ? vote : null;
     }
+
+    private bool IsFounding(ClusterState state) =>
+        isNew && state.Level == FeatureLevel.V050 && (state.Ring.To.IsNone || state.Ring.IsProvisional);
 
     // Such a node may be a founder that lost its disk, whose real cluster is at a lower level.
     private bool IsAlone(ClusterState state) => isNew && state.Members.Count == 1;

@@ -17,12 +17,20 @@ public sealed class Founding(ImmutableArray<NodeId> founders, int partitions, in
     /// <summary>This founder's proposal for <see cref="ClusterHeader.FoundingId"/>.</summary>
     public long Id { get; init; }
 
+    /// <summary>Chooses the new cluster's feature level; null: wait for it, as for a founder.</summary>
+    internal Func<ClusterState, FeatureLevel?> LevelOf { get; init; } =
+        state => state.Header.Level ?? (FeatureLevel)NodeProtocol.Current;
+
     public void RoundBegan() => _rounds++;
 
     /// <returns>The state with the first ring, if it is time for this node to make one.</returns>
-    public ClusterState Found(ClusterState state, NodeId self) =>
-        state.Ring.Serving.IsNone && founders.Contains(self) && (_rounds >= RoundsToWait || HasMetAll(state))
-            ? state.With(new ClusterHeader(state.Header.Level ?? (FeatureLevel)NodeProtocol.Current, Id)).With(FirstRing(state)) : state;
+    public ClusterState Found(ClusterState state, NodeId self)
+    {
+        if (!state.Ring.Serving.IsNone || !founders.Contains(self)) return state;
+        var level = LevelOf(state);
+        if (_rounds < RoundsToWait && (level is null || !HasMetAll(state))) return state;
+        return state.With(new ClusterHeader(level, Id)).With(FirstRing(state));
+    }
 
     /// <summary>Equal weights, and no two zones of which one is shared: any even table suits these nodes.</summary>
     internal static bool AreAlike(IReadOnlyCollection<Claimant> nodes) => nodes.DistinctBy(node => node.Weight).Count() == 1
