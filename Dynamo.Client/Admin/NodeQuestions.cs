@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
 using Wire = Dynamo.Protocol;
@@ -54,14 +55,16 @@ internal sealed class NodeQuestions(ActorSystem system)
     public async Task<SiteCompleteness> SiteAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
     {
         var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
-        if (!directory.State.LacksLinks) return new(directory.ClusterName, directory.State);
-        var report = await LinkReportAsync(node, directory.State.Level, timeout, cancellation).ConfigureAwait(false);
-        return new(directory.ClusterName, report.State, report.Site);
+        return await SiteAsync(node, directory, timeout, cancellation).ConfigureAwait(false);
     }
 
-    /// <inheritdoc cref="SiteCompleteness.WhyUnready"/>
-    public async Task<string?> WhySiteUnreadyAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
-        (await SiteAsync(node, timeout, cancellation).ConfigureAwait(false)).WhyUnready;
+    /// <summary>Why the cluster's state makes the node refuse requests; null: it does not.</summary>
+    public async Task<string?> WhyUnreadyAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var directory = await DirectoryAsync(node, timeout, cancellation).ConfigureAwait(false);
+        if (Completeness.MayLackBucketOptions(directory.State)) return "has not met a majority of the founders, and refuses writes";
+        return (await SiteAsync(node, directory, timeout, cancellation).ConfigureAwait(false)).WhyUnready;
+    }
 
     /// <summary>The directory, once the node has a ring. A node that has just started empty knows only itself.</summary>
     public async Task<ClusterDirectory> RingDirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation)
@@ -149,6 +152,14 @@ internal sealed class NodeQuestions(ActorSystem system)
         {
             return null;
         }
+    }
+
+    private async Task<SiteCompleteness> SiteAsync(
+        NodeAddress node, ClusterDirectory directory, TimeSpan timeout, CancellationToken cancellation)
+    {
+        if (!directory.State.LacksLinks) return new(directory.ClusterName, directory.State);
+        var report = await LinkReportAsync(node, directory.State.Level, timeout, cancellation).ConfigureAwait(false);
+        return new(directory.ClusterName, report.State, report.Site);
     }
 
     private async Task<T> AskAsync<T>(IActorRef actor, NodeAddress node, IWireMessage request, TimeSpan timeout, CancellationToken cancellation)

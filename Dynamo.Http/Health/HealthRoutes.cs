@@ -59,7 +59,7 @@ internal sealed class HealthRoutes(NodeAccess node, string name, bool expectsPee
             // A full node still serves reads and deletes, so a load balancer must keep it if it has no better one.
             if (status.StoreFailure.Length > 0 && await HasWritablePeerAsync(aborted))
                 return $"the store of node {name} rejects writes: {status.StoreFailure}";
-            return await node.Admin.Nodes.WhySiteUnreadyAsync(node.Self, Limit, aborted) is { } why ? $"node {name} {why}"
+            return await node.Admin.Nodes.WhyUnreadyAsync(node.Self, Limit, aborted) is { } why ? $"node {name} {why}"
                 : null;
         }
         catch (DynamoUnavailableException)

@@ -15,7 +15,7 @@ internal static class ReadyCommand
     {
         var (contact, cluster) = await call.FindAsync();
         var why = Readiness.WhyNot(await call.Admin.StatusAsync(contact, call.Timeout, call.Cancellation))
-            ?? await call.Admin.Nodes.WhySiteUnreadyAsync(contact, call.Timeout, call.Cancellation);
+            ?? await call.Admin.Nodes.WhyUnreadyAsync(contact, call.Timeout, call.Cancellation);
         if (call.IsJson) PrintJson(cluster.Node.Name, why);
         else Console.Out.WriteLine(TerminalText.Line($"{cluster.Node} {why ?? "is ready"}"));
         return why is null ? ExitCodes.Done : ExitCodes.Failed;
