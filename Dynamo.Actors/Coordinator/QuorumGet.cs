@@ -22,7 +22,10 @@ internal sealed class QuorumGet(RequestContext context, ClientCall call, GetCoor
         var (request, bucket) = (call.Request, context.OptionsOf(call.Request.Key.Bucket));
         read ??= new(
             request.Key, request.Quorum.Over(bucket.Quorum), bucket.Conflicts, call.Deadline, context.View,
-            request is GetRequest { IsQueried: true });
+            request is GetRequest { IsQueried: true })
+        {
+            ProvesAbsenceForW = request is PutRequest { Terms.Condition: PutCondition.IfContext } ? bucket.Quorum.W : null,
+        };
         var get = new QuorumGet(context, call, read);
         if (!context.Spares.TakeFullRead(context.Now)) read.ChooseSpares(context.Spares, context.View);
         if (read.HasSpares) context.GetsWithSpares.Enqueue(get);

@@ -68,8 +68,9 @@ internal sealed class QuorumPut : QuorumRequest
         var (request, self) = ((PutRequest)call.Request, context.View.Self);
         var (condition, bucket) = (request.Terms!.Condition, context.OptionsOf(request.Key.Bucket));
         var write = WriteOf(context, request, bucket);
-        if (condition.WhyNot(found.Merged, write, context.Clock.NowMs) is { } reason)
-            return new Outcome.ConditionFailed(reason, found.Merged);
+        var reason = found.IsSurelyAbsent
+            ? condition.WhyNotOnAbsentKey(found.Merged, write) : condition.WhyNot(found.Merged, write, context.Clock.NowMs);
+        if (reason is not null) return new Outcome.ConditionFailed(reason, found.Merged);
         try
         {
             if (condition != PutCondition.None)

@@ -27,6 +27,7 @@ public sealed class GetCoordination : Coordination
     private readonly int _first;
     private readonly bool _overlapsWrites;
     private readonly int _settling;
+    private readonly int _writeQuorum;
 
     // The rest of the joint quorum while N changes; otherwise null.
     private readonly QuorumGroup[]? _former;
@@ -51,6 +52,7 @@ public sealed class GetCoordination : Coordination
         _key = key;
         _conflicts = conflicts;
         _overlapsWrites = rules.R + rules.W > rules.N;
+        _writeQuorum = rules.W;
         _settling = UnsettledUpdates.Settling(rules);
         if (Replicas.Move is not null)
         {
@@ -98,6 +100,15 @@ public sealed class GetCoordination : Coordination
     private bool AwaitsTaker => (Quorum.Acks.Acked & _takers) == 0 && Quorum.IsAnyPending(_takers);
 
     private bool IsBeforeUpdate { get; init; }
+
+    // Fewer primaries may all have missed a write, and so may the current ones while N changes.
+    private bool OverlapsWriteQuorum => Replicas.Move is null
+        && Quorum.ShortfallOf(Replicas.Groups(Math.Max(1, Replicas.Primaries.Length - MinWriteQuorum + 1))) is null;
+
+    private int MinWriteQuorum => Math.Min(_writeQuorum, ProvesAbsenceForW ?? _writeQuorum);
+
+    /// <summary>The bucket's W, if the read is to find out whether the key <see cref="Outcome.Found.IsSurelyAbsent"/>.</summary>
+    internal int? ProvesAbsenceForW { get; init; }
 
     /// <summary>
     /// The read that precedes an update of a data type. Every update needs one: on a replica that missed a delete, even
@@ -254,7 +265,10 @@ public sealed class GetCoordination : Coordination
 
     private protected override Effect Question(int place) => IsAskedWhole(place) ? Asks[place].Whole : Asks[place].Digest;
 
-    private protected override Outcome Success() => new Outcome.Found(Merged, Quorum.AckCount);
+    private protected override Outcome Success() => new Outcome.Found(Merged, Quorum.AckCount)
+    {
+        IsSurelyAbsent = ProvesAbsenceForW is not null && Merged.Siblings.IsEmpty && OverlapsWriteQuorum,
+    };
 
     private protected override Outcome NotMet(string when)
     {

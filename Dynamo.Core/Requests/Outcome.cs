@@ -35,6 +35,9 @@ public abstract record Outcome
     {
         public override bool IsMeasured => true;
 
+        /// <summary>The key has no version, on enough primaries to overlap every write quorum.</summary>
+        internal bool IsSurelyAbsent { get; init; }
+
         /// <summary>The plain values that are neither deleted nor expired. A write that a client sent twice may have two dots, but is one value.</summary>
         public ImmutableArray<ReadOnlyMemory<byte>> Values(long nowMs) =>
             ImmutableArray.CreateRange(Merged.PlainValues(nowMs), sibling => sibling.Value);

@@ -23,6 +23,14 @@ public static class PutConditions
         return condition == PutCondition.IfAbsent ? write with { Context = write.Context.Join(held.Clock) } : write;
     }
 
+    /// <summary>
+    /// Why the condition does not hold for a key that is known to have no version. A context that has seen one is then
+    /// older than a delete or an expiry whose tombstone has been reaped. A delete may be repeated, so it is not refused.
+    /// </summary>
+    internal static string? WhyNotOnAbsentKey(this PutCondition condition, VersionSet held, Write write) =>
+        condition == PutCondition.IfContext && !write.IsTombstone && !held.Clock.Covers(write.Context)
+            ? "the key was deleted or has expired since the context was read" : null;
+
     /// <summary>Why the condition does not hold; null: it holds, or the write is here already and met it when it came.</summary>
     /// <param name="held">The key's set, as far as it is known here.</param>
     public static string? WhyNot(this PutCondition condition, VersionSet held, Write write, long nowMs)

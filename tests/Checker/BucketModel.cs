@@ -64,6 +64,14 @@ internal sealed class BucketModel(History history, string bucket)
         write.IsOk && write.End <= at && write.Site == site && IsMajority(write, Copies(write)) && SurvivesMoves(write, at)
         && (Ns(site, write.Start, at).Length == 1 || AllKnowQuorum(at));
 
+    /// <summary>The read of a condition had enough primaries to overlap the bucket's write quorum and its own.</summary>
+    public bool ProvesAbsence(Operation put)
+    {
+        if (Ns(put.Site, 0, put.End) is not [var n] || MeetsRingChange(put.Start, put.End)) return false;
+        var primaries = (put.Site?.Nodes ?? history.Nodes) <= n ? put.Quorum.R : put.Quorum.PR;
+        return primaries + Quorums(put.Site, 0, put.End).Append(put.Quorum).Min(quorum => quorum.W) > n;
+    }
+
     public bool MeetsRingChange(double from, double to) => _ringChanges.Any(change => change.Overlaps(from, to));
 
     // The put has waited for a replica's timeout, or a fault may have made a primary refuse it or look down.

@@ -77,6 +77,7 @@ public sealed class HistoryChecker
                 break;
             case (Verb.PutIfUnchanged or Verb.DeleteIfUnchanged, Ending.Ok):
                 RequireOnly(Rule.TrueConditions, o, o.Saw);
+                if (o.Verb == Verb.PutIfUnchanged) RequireUnreplaced(o);
                 break;
             case (Verb.PutIfUnchanged or Verb.DeleteIfUnchanged, Ending.Denied) when !MayHaveChanged(o):
                 Report(Rule.TrueConditions, o, "the key was unchanged");
@@ -180,6 +181,17 @@ public sealed class HistoryChecker
 
         Rule RuleFor(Operation value) => (value.Site != read.Site ? read.Site!.PromiseOf(value, read.Start) : null)
             ?? (read.IsFinal && _bucket.UsesChangedTtl(value) ? Rule.OptionsHold : rule);
+    }
+
+    // A replacement may have been reaped, and only a read that proves the key's absence then knows of it.
+    private void RequireUnreplaced(Operation put)
+    {
+        if (put.Basis is not { Verb: Verb.Get or Verb.Query, MayBeStale: false } || !_bucket.ProvesAbsence(put)) return;
+        foreach (var value in put.Saw.Select(_model.ValueOf).OfType<Operation>())
+        {
+            if (_model.ReplacerOf(value, put) is { } by && !put.Saw.Contains(by.Number) && by.Start >= put.Basis.End)
+                Report(Rule.TrueConditions, put, $"{value} was replaced by {by}");
+        }
     }
 
     private void RequirePresent(Rule rule, Operation read)

@@ -31,6 +31,7 @@ public sealed class Worker(Workload workload, int number, Random steps)
     private readonly IEndpoint _endpoint = workload.Endpoints[number % workload.Endpoints.Count];
     private readonly bool _writesLarge = steps.Next(6) == 0 && number % 16 < 4;
     private readonly Dictionary<Key, HashSet<int>> _seenInSession = [];
+    private readonly Queue<Operation> _readsBeforeDeletes = [];
     private Random _random = new(0);
     private Key? _own;
     private bool _isStrict;
@@ -55,6 +56,7 @@ public sealed class Worker(Workload workload, int number, Random steps)
     {
         Step.OwnData or Step.SharedData when !workload.HasDataTypes => TakeAsync(Step.Modify),
         Step.Expire when !workload.HasTtls => TakeAsync(Step.Modify),
+        Step.Modify when _readsBeforeDeletes.Count > 0 && OneIn(12) => PutWithOldContextAsync(_readsBeforeDeletes.Dequeue()),
         Step.Modify => ModifyAsync(KeyOf(Workload.Plain), Any(Verb.Put, Verb.Put, Verb.PutIfUnchanged)),
         Step.Delete => ModifyAsync(KeyOf(Workload.Plain, keys: 3 * workload.Keys), Any(Verb.Delete, Verb.DeleteIfUnchanged)),
         Step.Overwrite => WriteAndReadAsync(KeyOf(Workload.Plain, "over"), Any(Verb.Overwrite, Verb.PutIfPresent, Verb.Remove)),
@@ -84,8 +86,12 @@ public sealed class Worker(Workload workload, int number, Random steps)
     {
         var get = OneIn(5) ? null : await GetAsync(key);
         if (get is { IsOk: false }) return;
-        await SendAsync(WriteOf(get is { Shown.Count: > 0 } ? verb : Verb.Put, key, get, ttl));
+        var write = await SendAsync(WriteOf(get is { Shown.Count: > 0 } ? verb : Verb.Put, key, get, ttl));
+        if (write is { IsDelete: true, IsOk: true }) _readsBeforeDeletes.Enqueue(get!);
     }
+
+    // The tombstone may have been reaped by now.
+    private async Task PutWithOldContextAsync(Operation get) => await SendAsync(WriteOf(Verb.PutIfUnchanged, get.Key, get));
 
     private async Task WriteAndReadAsync(Key key, Verb verb)
     {

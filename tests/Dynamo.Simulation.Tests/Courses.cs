@@ -32,6 +32,7 @@ internal static class Courses
         ["IgnoresGaps"] = new(Rule.ReadsSeeWrites, Three, run => ReadWithoutHolders(run, allowsStale: false)),
         ["StaleNotMarked"] = new(Rule.ReadsSeeWrites, Three, run => ReadWithoutHolders(run, allowsStale: true)),
         ["ChecksOwnRecordOnly"] = new(Rule.TrueConditions, Three, ClaimDeletedKeys),
+        ["ReapedContextsPass"] = new(Rule.TrueConditions, Three with { Grace = TimeSpan.FromSeconds(4) }, PutWithReapedContext),
         ["QueriesReadOneReplica"] = new(Rule.CompleteQueries, Three, run =>
             AskStaleReplica(run, item => new(Verb.Query, Bucket) { Selection = new(item.Collection) })),
         ["ExportsReadOneReplica"] = new(Rule.CompleteListing, Three, run =>
@@ -182,6 +183,17 @@ internal static class Courses
         // Slow reads ask a spare, and repair the stale replica only once that has responded too.
         run.Cluster.World.Network.Faults = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(150));
         foreach (var item in Items) run.Send(new Operation(Verb.PutIfAbsent, item));
+        return run.Check();
+    }
+
+    private static IReadOnlyList<Violation> PutWithReapedContext(ScriptedRun run)
+    {
+        var key = new Key(Workload.Plain, "k");
+        run.Put(key);
+        var get = run.Send(new Operation(Verb.Get, key))[0];
+        Assert.True(run.Send(new Operation(Verb.Delete, key) { Basis = get, Saw = get.Shown })[0].IsOk);
+        Assert.True(run.Cluster.World.RunUntil(() => run.Cluster.Reaps == run.Nodes.Length, TimeSpan.FromMinutes(1)));
+        run.Send(new Operation(Verb.PutIfUnchanged, key) { Basis = get, Saw = get.Shown });
         return run.Check();
     }
 

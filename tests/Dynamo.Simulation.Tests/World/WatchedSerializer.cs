@@ -91,6 +91,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
             (WireMutation.EventsNotWrittenBack, WriteBatch writes) => Without(writes, i => i.Cause == WriteCause.ReadRepair),
             (WireMutation.ValuesDoNotExpire, WriteBatch writes) => writes with { Items = [.. writes.Items.Select(i => i with { Set = ForEver(i.Set) })] },
             (WireMutation.ConditionsIgnored, ClientBatch batch) => Changed(batch, p => p.Terms is { } terms ? p with { Terms = terms with { Condition = PutCondition.None } } : p),
+            (WireMutation.ReapedContextsPass, ClientBatch batch) => Changed(batch, p =>
+                Own()?.Engine!.Read(new RecordKey(p.Key)).Versions.IsEmpty == true ? p with { Context = default } : p),
             (WireMutation.ResentUpdatesAreNew, ClientBatch batch) => Changed(batch, p => p.Terms is { IsAgain: true } ? p with { WriteId = p.WriteId + 1 } : p),
             (WireMutation.UpdateLogsDropped, WriteBatch writes) =>
                 writes with { Items = [.. writes.Items.Select(i => i with { Set = new(i.Set.Clock, i.Set.Siblings) })] },

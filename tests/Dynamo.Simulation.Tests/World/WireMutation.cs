@@ -310,4 +310,7 @@ public enum WireMutation
 
     /// <summary>A drop does not tell the node which bucket it is about to empty.</summary>
     ProtectionIgnored,
+
+    /// <summary>A condition on a key without a record passes, whatever its context has seen.</summary>
+    ReapedContextsPass,
 }
