@@ -11,7 +11,8 @@ public static class TreeAnswers
     public static (ImmutableArray<int> Differing, ImmutableArray<int> NotCompared) Compare(long epoch, IEnumerable<RootHash> roots, Placement owners, Forest forest)
     {
         var ring = owners.View.Ring;
-        var compared = roots.ToLookup(r => epoch == ring.Epoch && r.Partition < ring.PartitionCount && owners.IsInList(r.Partition) && forest.IsPartitionBuilt(r.Partition));
+        var compared = roots.ToLookup(r => epoch == ring.Epoch && r.Partition < ring.PartitionCount
+            && (owners.IsInList(r.Partition) || owners.IsIncoming(r.Partition)) && forest.IsPartitionBuilt(r.Partition));
         return ([.. compared[true].Where(r => forest.Root(r.Partition) != r).Select(r => r.Partition)], [.. compared[false].Select(r => r.Partition)]);
     }
 

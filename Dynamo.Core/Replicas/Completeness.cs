@@ -123,5 +123,14 @@ internal sealed class Completeness(ClusterView view, BucketOptions defaults, Sto
         view.Ring.Tokens(partition) is var (first, last) && !Counts(gaps, first, last) && _owners.IsInList(partition);
 
     private ImmutableArray<NodeId> PeersOf(int partition) =>
-        _owners.Owners(partition).RemoveAll(n => n == view.Self || view.State.IsGone(n) || view.State.IsUnmetOwner(n));
+    [
+        .. _owners.Owners(partition).Union(IncomingSourcesOf(partition))
+            .Where(n => n != view.Self && !view.State.IsGone(n) && !view.State.IsUnmetOwner(n)),
+    ];
+
+    // Other nodes may count an incoming owner in write quorums already. One that is down is awaited only if it is known to
+    // have received the partition: its move may wait for this refill. Older nodes compare only partitions that they serve.
+    private IEnumerable<NodeId> IncomingSourcesOf(int partition) => view.Level < FeatureLevel.V0110 ? []
+        : _owners.ReceiversOf(partition).Where(node =>
+            view.IsHealthy(node) || view.State.Ring.Reports.GetValueOrDefault(node).Contains(partition));
 }

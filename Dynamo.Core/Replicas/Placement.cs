@@ -110,9 +110,10 @@ public sealed class Placement(ClusterView view, BucketOptions fallback)
     /// <summary>This node owns the key in the ring that a plan leads to. Late in a partition's list it owns no keys of buckets with few replicas.</summary>
     public bool IsToOwn(StorageKey key) => For(key).WillHold(view.Self);
 
-    /// <summary>The peer owns the key, and this node does or is about to.</summary>
+    /// <summary>The peer and this node both own the key, or are about to.</summary>
     public bool AreBothOwners(NodeId peer, StorageKey key) => For(key) is var replicas
-        && replicas.Holders.Contains(peer) && (replicas.Holders.Contains(view.Self) || IsIncoming(replicas.Partition));
+        && (replicas.Holders.Contains(peer) || replicas.Incoming.Contains(peer))
+        && (replicas.Holders.Contains(view.Self) || IsIncoming(replicas.Partition));
 
     /// <summary>The owners, and any further nodes of a list that was planned for a larger N.</summary>
     public ReadOnlySpan<NodeId> Listed(int partition) =>

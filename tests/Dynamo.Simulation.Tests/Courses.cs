@@ -52,6 +52,7 @@ internal static class Courses
         ["RestoresKeepTheirRing"] = new(Rule.RestoreHolds, new(Nodes: 3, Spares: 3), RestoreAroundJoins),
         ["BucketsInUseFenced"] = new(Rule.Available, FenceCourses.Options, FenceCourses.MergeIntoBucketInUse),
         ["DeadFencesStay"] = new(Rule.Available, FenceCourses.Options, FenceCourses.KillRestoreAfterWrongClock),
+        ["RefillsSkipIncoming"] = new(Rule.StrictQuorums, MoveCourses.OptionsOf(3, joiners: 1), MoveCourses.LoseDiskBesideJoiner),
         ["RemovalsLowerQuorums"] = new(Rule.StrictQuorums, Three with { Shape = Five.Shape }, ReadBesideRemovalOfStranger),
         ["SmallRingsUnmarked"] = new(
             Rule.StrictQuorums, MemberScripts.OneNode, run => MemberScripts.ReadFromNewNodes(MemberScripts.BeginGrowth(run))),

@@ -82,6 +82,9 @@ public sealed class SimWorld
     /// <summary>Gossip carries no differences, so nodes learn nothing new.</summary>
     public bool StallsGossip { get; set; }
 
+    /// <summary>As <see cref="StallsGossip"/>, from one node to another.</summary>
+    public HashSet<(string From, string To)> StalledGossip { get; } = [];
+
     /// <summary>The next read of a feed gets no response, as when its member crashes and is restarted.</summary>
     public bool LosesFeedRead { get; set; }
 

@@ -67,6 +67,9 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
             replies with { Replies = [.. replies.Replies.Select(reply => reply with { MayBeStale = false })] },
         (WireMutation.StaleNotAllowed, ClientBatch batch) =>
             new ClientBatch([.. batch.Requests.Select(request => request with { Stale = StaleReads.Never })]),
+        (WireMutation.RefillsSkipIncoming, TreeDifferences differences)
+            when OwnRing() is { From.IsNone: false } ring && !ring.From.Nodes.Contains(new(_process.Name)) =>
+            differences with { Partitions = [] },
         (WireMutation.TreesAgree, TreeDifferences differences) => differences with { Partitions = [] },
         (WireMutation.AllReceivedAtOnce, GossipDelta delta) => delta with { Difference = delta.Difference with { Ring = Received(delta.Difference.Ring) } },
         _ => message,
@@ -81,6 +84,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
         message = BucketMutations.Apply(_process, _feeds.Received(message));
         return (_world.Mutation, message) switch
         {
+            (_, GossipDelta delta) when _world.StalledGossip.Contains((delta.From.Node.Name, _process.Name)) =>
+                delta with { Difference = ClusterState.Empty },
             (WireMutation.StampsIgnored, StoreRequest request) => request with { Stamp = StoreFence.Of(system).Stamp },
             (WireMutation.DiscardsForced, SetAsideOrder { Restores: false } order) =>
                 new ForcedDiscard(order.Bucket, order.After),

@@ -313,4 +313,7 @@ public enum WireMutation
 
     /// <summary>A condition on a key without a record passes, whatever its context has seen.</summary>
     ReapedContextsPass,
+
+    /// <summary>A joining node gives a refill none of its keys.</summary>
+    RefillsSkipIncoming,
 }
