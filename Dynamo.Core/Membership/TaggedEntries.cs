@@ -72,6 +72,8 @@ internal enum EntryTag
 
     /// <summary>By name that the cluster has had: see <see cref="Indexes.FormerNames"/>.</summary>
     FormerName = 29,
+    /// <summary>Without a name, a flag: see <see cref="Planning.Overtaking.NeedsFollowUp"/>.</summary>
+    FollowUpPlan = 27,
 
     /// <summary>By credential and target, from feature level 0.9.0 on: see <see cref="Access.GrantEntries"/>.</summary>
     Grant = 30,

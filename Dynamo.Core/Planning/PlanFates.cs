@@ -21,11 +21,23 @@ internal static class PlanFates
         var hasEffects = ring.To.PartitionCount >= plan.Target.PartitionCount && planned.Staged.All(IsApplied)
             // Only a clear makes a plan with the greatest id.
             && !(ring.Epoch == plan.Target.Epoch && ring.PlanId == ulong.MaxValue);
-        return !hasEffects ? PlanFate.Dropped
-            : ring.IsSettled || ring.Epoch > plan.Target.Epoch ? PlanFate.Done : PlanFate.Pending;
+        if (!hasEffects) return PlanFate.Dropped;
+        var isDone = plan.NeedsFollowUp
+            ? ring.IsSettled && !Overtaking.NeedsFollowUp(now) : ring.IsSettled || ring.Epoch > plan.Target.Epoch;
+        return isDone ? PlanFate.Done : PlanFate.Pending;
 
+        // A leaving node may keep partitions until the follow-up plan.
         bool IsApplied(KeyValuePair<Ring.NodeId, StagedChange> staged) =>
-            staged.Value.Kind == ChangeKind.Join ? ring.Standings.ContainsKey(staged.Key) : !ring.To.Nodes.Contains(staged.Key);
+            staged.Value.Kind == ChangeKind.Join ? ring.Standings.ContainsKey(staged.Key)
+            : !ring.To.Nodes.Contains(staged.Key) || ring.Standings.GetValueOrDefault(staged.Key) == MemberStatus.Leaving;
+    }
+
+    /// <summary>Whether a ring is the plan's, or a later one with the members that the plan has left.</summary>
+    public static bool HasWon(RingPlan plan, RingVersion ring)
+    {
+        if (ring.Epoch <= plan.Target.Epoch) return ring.Epoch == plan.Target.Epoch && ring.PlanId == plan.Id;
+        var members = ring.Standings.Where(member => member.Value == MemberStatus.Up).Select(member => member.Key);
+        return ring.To.PartitionCount >= plan.Target.PartitionCount && members.SequenceEqual(plan.Claimants.Select(node => node.Id));
     }
 
     // A node that has yet to hear of the plan's own changes has only older ones.

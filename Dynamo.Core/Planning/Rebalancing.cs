@@ -11,11 +11,14 @@ internal static class Rebalancing
     public static int InOneZone(ClusterState state, BucketOptions defaults) =>
         Array.Find(state.ReplicaCounts(defaults), n => n > 1) is > 1 and var min ? Spanning(state, min, fewerThan: 2) : 0;
 
-    /// <summary>Once all members are up, replaces a provisional first ring, or a table too short to spread a raised N.</summary>
+    /// <summary>
+    /// Once all members are up, replaces a provisional first ring, a table too short to spread a raised N, or one that an
+    /// <see cref="Overtaking"/> has constrained.
+    /// </summary>
     public static ClusterState Apply(ClusterView view, BucketOptions defaults)
     {
         var (state, ring) = (view.State, view.State.Ring);
-        if (!ring.IsProvisional && !IsOutgrown(state)) return state;
+        if (!ring.IsProvisional && !IsOutgrown(state) && !Overtaking.NeedsFollowUp(state)) return state;
         if (!ring.IsSettled || state.Staged.Any() || Splitting.IsStaged(state) || ring.To.Nodes.Min() != view.Self) return state;
         if (!state.RingMembers.All(view.IsHealthy)) return state;
         if (ring.IsProvisional && Founding.AreAlike(Owners(state))) return state.With(RingVersion.Founding(ring.To));
@@ -26,7 +29,7 @@ internal static class Rebalancing
         catch (PlanException)
         {
             // The table needs no change.
-            return ring.IsProvisional ? state.With(RingVersion.Founding(ring.To)) : state;
+            return ring.IsProvisional ? state.With(RingVersion.Founding(ring.To)) : Overtaking.WithFollowUp(state, false);
         }
     }
 

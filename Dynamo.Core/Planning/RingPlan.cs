@@ -26,15 +26,20 @@ public sealed record RingPlan(
     /// <summary>See <see cref="RingVersion.AsOfSmallRing"/>.</summary>
     private bool IsOfSmallRing { get; init; }
 
+    /// <inheritdoc cref="Overtaking.NeedsFollowUp"/>
+    internal bool NeedsFollowUp { get; private init; }
+
     /// <param name="fallback">Options of buckets that have none of their own. The ring has as many replicas as the largest N of any bucket.</param>
     /// <param name="isReachable">Whether the planning node believes a member reachable.</param>
     /// <exception cref="PlanException">There is no ring yet, no node would be left, or there is nothing to do.</exception>
     public static RingPlan Of(ClusterState state, BucketOptions fallback, Func<NodeId, bool> isReachable) =>
-        Of(state, fallback, isReachable, mayPromote: state.Level >= FeatureLevel.V060);
+        Of(state, fallback, isReachable, state.Level);
 
-    /// <param name="mayPromote">Owners may move forward in their lists. False: the plan that 0.5.0 makes.</param>
-    internal static RingPlan Of(ClusterState state, BucketOptions fallback, Func<NodeId, bool> isReachable, bool mayPromote)
+    /// <param name="planner">Makes the plan as this release does, at most the cluster's level.</param>
+    internal static RingPlan Of(ClusterState state, BucketOptions fallback, Func<NodeId, bool> isReachable, FeatureLevel planner)
     {
+        // Whether owners may move forward in their lists.
+        var mayPromote = planner >= FeatureLevel.V060;
         var ring = state.Ring;
         if (ring.To.IsNone) throw new PlanException("there is no ring yet");
         var staged = state.Staged.ToDictionary();
@@ -45,20 +50,25 @@ public sealed record RingPlan(
         var sizes = state.ReplicaCounts(fallback);
         var replicas = Math.Min(QuorumRules.MaxN, sizes[^1]);
         var serving = Splitting.Source(state);
-        if (Splitting.IsStaged(state) && staged.Count == 0) return Split(ring.Serving, serving, claimants, replicas);
+        if (Splitting.IsStaged(state) && staged.Count == 0)
+            return Split(ring.Serving, serving, claimants, replicas) with { NeedsFollowUp = Overtaking.NeedsFollowUp(state) };
         // With an N above the lists' length, primaries come from the walk, which would shift as other partitions move.
         ImmutableArray<ImmutableArray<NodeId>> primaries =
             [.. serving.Owners.Select((_, p) => serving.Primaries(p, replicas).ToImmutableArray())];
         var current = mayPromote ? primaries : serving.Owners;
-        var owners = Claim.Assign(current, claimants, replicas, replacements);
-        mayPromote &= current.All(list => list.Length <= owners[0].Length);
-        if (mayPromote) owners = ClaimPrefixes.Order(owners, [.. claimants], sizes);
-        var target = new HashRing(ring.Epoch + 1, owners);
-        if (staged.Count == 0 && target.HasOwnersOf(ring.Serving)) throw new PlanException("nothing is staged, and the ring needs no rebalancing");
         ImmutableArray<NodeId> removed =
         [
             .. staged.Where(s => s.Value.Kind == ChangeKind.ForceRemove || (s.Value.Kind == ChangeKind.Replace && !isReachable(s.Key))).Select(s => s.Key).Order(),
         ];
+        var overtakes = planner >= FeatureLevel.V0110 && !ring.IsSettled && !removed.IsEmpty && !Splitting.IsStaged(state);
+        var overtaking = overtakes ? new Overtaking(ring, sizes, claimants, IsLost) : null;
+        var start = overtaking is null ? current : [.. current.Select((list, p) => overtaking.StartOf(p, list, replacements.ContainsKey))];
+        var claimed = Claim.Assign(start, claimants, replicas, replacements);
+        mayPromote &= current.All(list => list.Length <= claimed[0].Length);
+        if (mayPromote) claimed = ClaimPrefixes.Order(claimed, [.. claimants], sizes);
+        var owners = overtaking is null ? claimed : [.. claimed.Select((list, p) => overtaking.Pin(p, list))];
+        var target = new HashRing(ring.Epoch + 1, owners);
+        if (staged.Count == 0 && target.HasOwnersOf(ring.Serving)) throw new PlanException("nothing is staged, and the ring needs no rebalancing");
         ImmutableArray<ImmutableArray<NodeId>> complete = [.. current.Zip(owners, WithoutPromoted)];
         // With fewer than N nodes, no new owner replaces a departing one, whose writes may have one other copy or none.
         var consolidates = state.Level >= FeatureLevel.V090 && target.Nodes.Count < Math.Min(replicas, serving.Nodes.Count);
@@ -67,7 +77,7 @@ public sealed record RingPlan(
         return new RingPlan(
             ring.Epoch, IdOf(ring.Serving, target, staged, removed), target, claimants, removed, Claim.Moves(complete, owners),
             Claim.Risks(owners, claimants, replicas), [.. Enumerable.Range(0, target.PartitionCount).Where(p => current[p].All(IsLost))])
-        { Source = source, IsOfSmallRing = isSmall };
+        { Source = source, IsOfSmallRing = isSmall, NeedsFollowUp = !owners.SequenceEqual(claimed) };
 
         // An owner that moves forward may become a primary of buckets with a smaller N. It has none
         // of their keys, so it must receive the partition like a new owner.
@@ -98,7 +108,7 @@ public sealed record RingPlan(
                 throw new PlanException($"node {node} does not answer, and every remaining or leaving node must acknowledge a plan. "
                     + "Restart, replace or force-remove it, or commit with --when-possible");
         var next = new RingVersion(Source ?? ring.Serving, Target, Id, standings).KnownBy(self);
-        return state.With(IsOfSmallRing ? next.AsOfSmallRing() : next);
+        return Overtaking.WithFollowUp(state.With(IsOfSmallRing ? next.AsOfSmallRing() : next), NeedsFollowUp);
     }
 
     /// <summary>The nodes that must acknowledge the staged changes.</summary>

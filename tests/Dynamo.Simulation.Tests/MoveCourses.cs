@@ -9,7 +9,7 @@ namespace Dynamo.Simulation.Tests;
 internal static class MoveCourses
 {
     // Neither hints nor anti-entropy may bring a write to the replicas that have missed it.
-    private const string NoRepair = "dynamo { hints.max = 0, anti-entropy.interval = 300s }\n";
+    private const string NoRepair = "dynamo { hints.max = 0, anti-entropy.interval = 60s }\n";
     private static readonly Key[] Keys = [.. Enumerable.Range(0, 32).Select(i => new Key(Workload.Plain, $"k{i}"))];
 
     public static SimOptions OptionsOf(int founders, int joiners) => new(founders, joiners, Overrides: NoRepair);
@@ -29,6 +29,24 @@ internal static class MoveCourses
         Assert.True(run.Cluster.World.RunUntil(() => founders[0].Engine!.Gaps.IsEmpty, TimeSpan.FromMinutes(1)));
         run.Kill(joiner);
         Assert.Contains(SendThrough(run, client: 3, founders, Verb.Get), get => get.IsOk);
+        return run.Check();
+    }
+
+    /// <summary>A founder commits a removal, and takes writes under it. The joiners serve reads under the overtaken plan.</summary>
+    /// <remarks>The removed node is dead before the writes, so the history needs no excuse for it.</remarks>
+    public static IEnumerable<Violation> RemoveNodeDuringJoin(ScriptedRun run)
+    {
+        var (founders, joiners, removed) = (run.Nodes[..3], run.Nodes[3..], run.Nodes[^1]);
+        JoinUnheard(run, founders, joiners);
+        run.Kill(removed);
+        run.Cluster.World.StallsGossip = true;
+        run.Cluster.World.StallsRepair = true;
+        run.Commit(founders[0], ChangeKind.ForceRemove, removed);
+        founders[2].Disk.Room = DiskRoom.DeletesOnly;
+        Assert.Contains(SendThrough(run, client: 2, founders[..1], Verb.Put), put => put.IsOk);
+        run.Kill(founders[..2]);
+        founders[2].Disk.Room = DiskRoom.Enough;
+        Assert.Contains(SendThrough(run, client: 3, joiners[..^1], Verb.Get), get => get.IsOk);
         return run.Check();
     }
 

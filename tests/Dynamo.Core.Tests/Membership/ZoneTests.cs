@@ -65,7 +65,7 @@ public sealed class ZoneTests
     public void The_plan_of_a_client_that_promotes_no_owner_is_accepted()
     {
         var state = Founded(TwoZones, late: 1);
-        var plan = RingPlan.Of(state, Defaults, _ => true, mayPromote: false);
+        var plan = RingPlan.Of(state, Defaults, _ => true, FeatureLevel.V050);
         Assert.NotEqual(plan.Id, RingPlan.Of(state, Defaults, _ => true).Id);
         Assert.Equal(plan.Target, Staging.Commit(new(TwoZones[0].Id, state, []), Defaults, 1, plan.Id).Ring.To);
     }

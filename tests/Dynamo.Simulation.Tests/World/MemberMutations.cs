@@ -8,8 +8,13 @@ namespace Dynamo.Simulation.Tests.World;
 /// <summary>Tampers with the gossip that a node receives about members, losses and recoveries.</summary>
 internal static class MemberMutations
 {
-    public static object Apply(WireMutation mutation, object message) =>
-        message is GossipDelta delta ? delta with { Difference = Apply(mutation, delta.Difference) } : message;
+    public static object Apply(WireMutation mutation, object message) => (mutation, message) switch
+    {
+        (_, GossipDelta delta) => delta with { Difference = Apply(mutation, delta.Difference) },
+        (WireMutation.RemovalsDiscardMoves, ClusterDirectory { State: var state } directory) =>
+            directory with { State = state with { Header = state.Header with { Level = FeatureLevel.V0100 } } },
+        _ => message,
+    };
 
     private static ClusterState Apply(WireMutation mutation, ClusterState difference) => mutation switch
     {

@@ -316,4 +316,7 @@ public enum WireMutation
 
     /// <summary>A joining node gives a refill none of its keys.</summary>
     RefillsSkipIncoming,
+
+    /// <summary>A removal ignores the plan that it overtakes, as below feature level 0.11.0.</summary>
+    RemovalsDiscardMoves,
 }
