@@ -1,3 +1,4 @@
+using Dynamo.Core.Commands;
 using Dynamo.Core.Links;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Wire;
@@ -5,7 +6,7 @@ using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Links;
 
-/// <summary>Finds out whether enough members of a site have saved its operators' orders, by <see cref="OrderRules"/>.</summary>
+/// <summary>Finds out whether enough members of a site have saved its operators' orders, by <see cref="SavedChange"/>.</summary>
 internal static class SavedOrders
 {
     private const int MaxNamed = 10;
@@ -26,11 +27,12 @@ internal static class SavedOrders
         var reports = await node.ReportsAsync(
             members, node.View.Level < FeatureLevel.V080 ? new LinkReportRequest(true) : new SavedLinksRequest());
         var links = reports.Aggregate(node.Links, (all, report) => all.Merge(report.Of.State));
-        var unaware = members.Except(reports.Where(r => r.Of.State.HasOrdersOf(links)).Select(r => r.Of.Node)).ToArray();
-        var needed = needsAll ? members.Length : OrderRules.Quorum(members.Length, node.Settings.Bucket.Quorum.W);
-        if (members.Length - unaware.Length >= needed) return links;
+        var change = SavedChange.OfLinks(links, members.Length, node.Settings.Bucket.Quorum.W, needsAll);
+        var saved = reports.ToDictionary(report => report.Of.Node, report => ClusterState.Empty with { Links = report.Of.State });
+        if (change.IsDone(members.Where(saved.ContainsKey).Select(member => saved[member]))) return links;
+        var unaware = Array.FindAll(members, member => !saved.TryGetValue(member, out var state) || !change.IsIn(state));
         node.GossipWith(unaware);
-        throw new LinkException($"{needed} nodes of {node.Name} must save the latest change of its links, and these have not: "
+        throw new LinkException($"{change.Needed} nodes of {node.Name} must save the latest change of its links, and these have not: "
             + string.Join(", ", unaware.Take(MaxNamed)));
     }
 

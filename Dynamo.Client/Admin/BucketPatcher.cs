@@ -1,4 +1,5 @@
 using Dynamo.Core.Buckets;
+using Dynamo.Core.Commands;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Feeds;
 using Dynamo.Core.Membership;
@@ -29,9 +30,10 @@ internal sealed class BucketPatcher(NodeQuestions nodes, NodeAddress contact, Ti
                 {
                     var excluded = holders.Where(peer => patch.Sites is not null && !here.State.Links.Holds(peer, patch.Bucket));
                     var unaware = await UnawareAsync(here, excluded).ConfigureAwait(false);
-                    var unsaved = await spread.SaveAsync(here, Agree).ConfigureAwait(false);
+                    var saved = await spread.SaveAsync(here, SavedChange.OfBucket(here.State, patch.Bucket, patch.Sites is not null))
+                        .ConfigureAwait(false);
                     return new ChangedBucket(
-                        here, patch.Bucket, [.. spread.Unreached, .. unsaved, .. StillWriting(here.State), .. unaware]);
+                        here, patch.Bucket, [.. spread.Unreached, .. saved.Skipped, .. StillWriting(here.State), .. unaware]);
                 }
                 if (attempt == MaxAttempts)
                     throw new DynamoUnavailableException($"other commands keep changing the options of bucket {patch.Bucket}: try again");

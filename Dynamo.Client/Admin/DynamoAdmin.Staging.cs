@@ -1,3 +1,4 @@
+using Dynamo.Core.Commands;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -11,8 +12,9 @@ public sealed partial class DynamoAdmin
     /// <inheritdoc cref="StatusAsync"/>
     public async Task SplitAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        await DemandLevelAsync(node, "a split", timeout, cancellation).ConfigureAwait(false);
+        var before = await DemandLevelAsync(node, "a split", timeout, cancellation).ConfigureAwait(false);
         await _nodes.AskGossiperAsync<ChangeAccepted>(node, StageSplit.Instance, timeout, cancellation).ConfigureAwait(false);
+        await UntilSavedAsync(before, SavedChange.OfSplit(before.State), timeout, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -32,6 +34,7 @@ public sealed partial class DynamoAdmin
         var cluster = await DemandLevelAsync(contact, "a plan that waits", timeout, cancellation).ConfigureAwait(false);
         var accepted = await _nodes.AskGossiperAsync<ChangeAccepted>(
             contact, new CommitWhenPossible(new(plan.BaseEpoch, plan.Plan.Id)), timeout, cancellation).ConfigureAwait(false);
+        await UntilSavedAsync(cluster, SavedChange.OfWaitingPlan(cluster.State), timeout, cancellation).ConfigureAwait(false);
         if (accepted.Epoch == plan.Epoch) return [];
         // The order must not depend on the contact alone.
         foreach (var member in cluster.State.Present.Where(m => m.Id != cluster.Node && !cluster.Unreachable.Contains(m.Id)).Take(3))

@@ -1,3 +1,4 @@
+using Dynamo.Core.Commands;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
@@ -71,9 +72,14 @@ public sealed partial class DynamoAdmin
     /// </summary>
     /// <returns>The number of those partitions.</returns>
     /// <inheritdoc cref="StatusAsync"/>
-    public async Task<int> AcceptLossesAsync(MemberInfo node, TimeSpan timeout, CancellationToken cancellation = default) =>
-        (await _nodes.AskAsync<LossesAccepted>(node.Id, node.Address, NodePaths.Refill, AcceptLosses.Instance, timeout, cancellation)
-            .ConfigureAwait(false)).Partitions;
+    public async Task<int> AcceptLossesAsync(MemberInfo node, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var before = await DirectoryAsync(node.Address, timeout, cancellation).ConfigureAwait(false);
+        var accepted = await _nodes.AskAsync<LossesAccepted>(
+            node.Id, node.Address, NodePaths.Refill, AcceptLosses.Instance, timeout, cancellation).ConfigureAwait(false);
+        await UntilSavedAsync(before, SavedChange.OfAcceptedLosses(before.State, node.Id), timeout, cancellation).ConfigureAwait(false);
+        return accepted.Partitions;
+    }
 
     private Task<T> AskUpkeepAsync<T>(MemberInfo node, IWireMessage request, TimeSpan timeout, CancellationToken stop) =>
         _nodes.AskAsync<T>(node.Id, node.Address, NodePaths.Upkeep, request, timeout, stop);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Dynamo.Core.Commands;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
@@ -137,8 +138,19 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
     /// <summary>Makes a node gossip with another one at once, instead of in some later round. Does not wait for the result.</summary>
     public void Introduce(NodeAddress node, NodeAddress to) => _nodes.Introduce(node, to);
 
-    internal async Task<int> StageAsync(NodeAddress contact, NodeId node, ChangeKind kind, NodeId? by, TimeSpan timeout, CancellationToken cancellation = default) =>
-        (await _nodes.AskGossiperAsync<ChangeAccepted>(contact, new StageChange(node, kind, by), timeout, cancellation).ConfigureAwait(false)).Staged;
+    internal async Task<int> StageAsync(
+        NodeAddress contact, NodeId node, ChangeKind kind, NodeId? by, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var before = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var accepted = await _nodes.AskGossiperAsync<ChangeAccepted>(contact, new StageChange(node, kind, by), timeout, cancellation)
+            .ConfigureAwait(false);
+        await UntilSavedAsync(before, SavedChange.OfStaging(before.State, node), timeout, cancellation).ConfigureAwait(false);
+        return accepted.Staged;
+    }
+
+    /// <inheritdoc cref="SaveConfirmation.UntilDoneAsync"/>
+    internal Task UntilSavedAsync(ClusterDirectory contact, SavedChange change, TimeSpan timeout, CancellationToken cancellation) =>
+        new SaveConfirmation(_nodes, contact, change, timeout, cancellation).UntilDoneAsync();
 
     /// <summary>Stages the departure of a node, which hands all its partitions to the others; <see cref="CommitAsync"/> carries it out.</summary>
     /// <param name="contact">The node to send the request to.</param>
@@ -163,8 +175,16 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
 
     /// <summary>Clears all staged changes, and cancels a plan that waits.</summary>
     /// <inheritdoc cref="StatusAsync"/>
-    public Task ClearAsync(NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default) =>
-        _nodes.AskGossiperAsync<ChangeAccepted>(contact, ClearChanges.Instance, timeout, cancellation);
+    public async Task ClearAsync(NodeAddress contact, TimeSpan timeout, CancellationToken cancellation = default)
+    {
+        var before = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var (_, epoch) = await _nodes.AskGossiperAsync<ChangeAccepted>(contact, ClearChanges.Instance, timeout, cancellation)
+            .ConfigureAwait(false);
+        var after = epoch == before.State.Ring.Epoch ? before : await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        if (SavedChange.HasOutrunClear(before.State, after.State, epoch))
+            throw new DynamoUnavailableException("a plan was committed before the changes could be cleared: see 'dynamo admin status'");
+        await UntilSavedAsync(before, SavedChange.OfClear(before.State, epoch), timeout, cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>Computes what a commit of the staged changes would do.</summary>
     /// <exception cref="DynamoBadRequestException">Nothing is staged, or the changes cannot be planned.</exception>
@@ -206,8 +226,9 @@ public sealed partial class DynamoAdmin : IAsyncDisposable
         var here = await spread.UntilAsync(Agree, AgreementLimit).ConfigureAwait(false);
         if (!spread.IsAgreed)
             throw new DynamoUnavailableException($"the plan is committed at {contact}, but did not reach all nodes within {AgreementLimit.TotalSeconds:0}s");
-        await spread.SaveAsync(here, Agree).ConfigureAwait(false);
-        return here.State.Ring.Epoch >= plan.Target.Epoch && here.State.Ring.PlanId == plan.Id;
+        var saved = await spread.SaveAsync(here, SavedChange.OfRing(here.State)).ConfigureAwait(false);
+        var rings = saved.Received.Select(state => state.Ring).Where(ring => ring.Epoch == here.State.Ring.Epoch);
+        return rings.Append(here.State.Ring).All(ring => PlanFates.HasWon(plan, ring));
 
         static bool Agree(ClusterState one, ClusterState other) => one.Ring.IsSamePlan(other.Ring);
     }

@@ -1,4 +1,5 @@
 using Dynamo.Core.Access;
+using Dynamo.Core.Commands;
 using Dynamo.Core.Errors;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -31,10 +32,15 @@ internal sealed class GrantKeeper(NodeQuestions nodes, NodeAddress contact, Time
         await SendAsync(change).ConfigureAwait(false);
         steps.Done($"{change} at {here.Node}");
         here = await SpreadAsync().ConfigureAwait(false);
-        return change.HoldsIn(EntriesOf(here)) ? await ReportAsync(here, change).ConfigureAwait(false)
-            : throw new DynamoUnavailableException(
-                "a concurrent command or a crash has undone the change: see 'dynamo admin grants'");
+        DemandHolds(change, EntriesOf(here));
+        return await ReportAsync(here, change).ConfigureAwait(false);
     });
+
+    private static void DemandHolds(GrantChange change, TaggedEntries entries)
+    {
+        if (change.HoldsIn(entries)) return;
+        throw new DynamoUnavailableException("a concurrent command or a crash has undone the change: see 'dynamo admin grants'");
+    }
 
     private static TaggedEntries EntriesOf(ClusterDirectory directory) =>
         WhyUnreadable(directory) is { } reason ? throw new DynamoUnavailableException(reason) : directory.State.Entries;
@@ -66,20 +72,32 @@ internal sealed class GrantKeeper(NodeQuestions nodes, NodeAddress contact, Time
 
     private async Task<GrantReport> ReportAsync(ClusterDirectory here, GrantChange? change)
     {
-        var (entries, saves) = (EntriesOf(here), change is not null);
-        if (GrantEntries.HashOf(entries) is not (not 0 and var hash)) return new(entries, _spread.Unreached, []);
+        var entries = EntriesOf(here);
+        var hash = GrantEntries.HashOf(entries);
+        if (hash == 0) return new(entries, _spread.Unreached, []);
+        // A node enforces the grants of every state that it saves.
+        var confirmsSaves = change is not null && here.State.Level >= FeatureLevel.V0100;
+        var unsaved = confirmsSaves ? await UnsavedAsync(here, change!).ConfigureAwait(false) : [];
+        var query = new EnforcementQuery(Saves: change is not null && !confirmsSaves);
         var responses = await NodeQuestions.AskReachableAsync(
-            here, member => !_spread.Unreached.Contains(member.Id),
-            member => nodes.AskGossiperAsync<Enforcement>(member.Address, new EnforcementQuery(saves), timeout, cancellation))
-            .ConfigureAwait(false);
+            here, member => !_spread.Unreached.Contains(member.Id) && !unsaved.Contains(member.Id),
+            member => nodes.AskGossiperAsync<Enforcement>(member.Address, query, timeout, cancellation)).ConfigureAwait(false);
+        // At lower levels, a node shows only the hash of the grants that it has saved, and 0 if it could not.
+        if (query.Saves && responses.Received.All(response => response.Hash == 0)) throw SaveConfirmation.Unsaved();
+        var unconfirmed = confirmsSaves ? unsaved : responses.Keys.Where(node => responses[node]?.Hash != hash);
         var warnings = from response in responses
                        from text in response.Value?.Warnings ?? []
                        group response.Key by text into same
                        select $"{NodeNames.Some([.. same])}: {same.Key}";
-        var unconfirmed = responses.Keys.Where(node => responses[node]?.Hash != hash)
-            .Union(BucketPatcher.StillWriting(here.State));
-        if (saves) StateSpread.RequireOneSave(responses.Keys, unconfirmed);
         var slips = GrantSlips.OfChange(change is { IsRestore: false } ? change.Grants : [], entries);
-        return new(entries, [.. _spread.Unreached.Union(unconfirmed).Order()], [.. slips, .. warnings]);
+        var unreached = _spread.Unreached.Union(unconfirmed).Union(BucketPatcher.StillWriting(here.State));
+        return new(entries, [.. unreached.Order()], [.. slips, .. warnings]);
+    }
+
+    private async Task<NodeId[]> UnsavedAsync(ClusterDirectory here, GrantChange change)
+    {
+        var saved = await _spread.SaveAsync(here, SavedChange.OfGrants(here.State)).ConfigureAwait(false);
+        foreach (var state in saved.Received) DemandHolds(change, state.Entries);
+        return saved.Skipped;
     }
 }

@@ -44,6 +44,16 @@ internal sealed class NodeQuestions(ActorSystem system)
     public Task<ClusterDirectory> DirectoryAsync(NodeAddress node, TimeSpan timeout, CancellationToken cancellation) =>
         AskGossiperAsync<ClusterDirectory>(node, DirectoryRequest.Whole, timeout, cancellation);
 
+    /// <summary>A member's cluster state, from its response to a request for a directory.</summary>
+    /// <remarks>With <paramref name="readsLinks"/>, also asks for the links if the directory lacks them.</remarks>
+    public async Task<ClusterState> StateOfAsync(
+        Member member, IWireMessage request, bool readsLinks, TimeSpan timeout, CancellationToken cancellation)
+    {
+        var its = await AskGossiperAsync<ClusterDirectory>(member.Address, request, timeout, cancellation).ConfigureAwait(false);
+        if (its.Node != member.Id) throw new DynamoUnavailableException($"{its.Node} has the address of {member.Id}");
+        return readsLinks ? its.State with { Links = await this.LinksAsync(its, timeout, cancellation).ConfigureAwait(false) } : its.State;
+    }
+
     /// <summary>The node's report with its links and marks, in the format that its cluster's level allows.</summary>
     public async Task<LinkReport> LinkReportAsync(
         NodeAddress node, FeatureLevel level, TimeSpan timeout, CancellationToken stop) =>

@@ -1,3 +1,4 @@
+using Dynamo.Core.Commands;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Protocol;
@@ -36,11 +37,16 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
         async Task<NodeAddress[]> DifferingAsync()
         {
             here = await nodes.RingDirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
-            here = here with { State = await CompleteAsync(here, timeout).ConfigureAwait(false) };
+            if (ReadsLinks)
+            {
+                var links = await nodes.LinksAsync(here, timeout, cancellation).ConfigureAwait(false);
+                here = here with { State = here.State with { Links = links } };
+            }
             _silent.UnionWith(here.Unreachable.Concat(here.State.UnmetOwners));
             var states = await NodeQuestions.AskReachableAsync(
                 here, member => member.Id != here.Node && !_silent.Contains(member.Id),
-                member => StateOfAsync(member, DirectoryRequest.Whole)).ConfigureAwait(false);
+                member => nodes.StateOfAsync(member, DirectoryRequest.Whole, ReadsLinks, _memberTimeout, cancellation))
+                .ConfigureAwait(false);
             _silent.UnionWith(states.Skipped);
             var differing = states.Keys.Where(node => states[node] is { } state && !agree(state, here.State)).ToArray();
             Unreached = [.. _silent.Where(node => !here.State.IsGone(node)).Union(differing).Order()];
@@ -48,52 +54,11 @@ internal sealed class StateSpread(NodeQuestions nodes, NodeAddress contact, Time
         }
     }
 
-    /// <summary>Waits until the members that agree have saved their state, so that no crash undoes the change.</summary>
-    /// <param name="here">The result of <see cref="UntilAsync"/>.</param>
-    /// <param name="agree">As for <see cref="UntilAsync"/>.</param>
-    /// <returns>The members that have not confirmed that.</returns>
-    /// <inheritdoc cref="RequireOneSave" path="/exception"/>
-    public async Task<NodeId[]> SaveAsync(ClusterDirectory here, Func<ClusterState, ClusterState, bool> agree)
-    {
-        if (here.State.Level < FeatureLevel.V0100) return [];
-        var saved = await NodeQuestions.AskReachableAsync(here, member => !Unreached.Contains(member.Id), SavedStateOfAsync)
-            .ConfigureAwait(false);
-        NodeId[] unsaved = [.. saved.Keys.Where(node => saved[node] is not { } state || !agree(state, here.State)).Order()];
-        RequireOneSave(saved.Keys, unsaved);
-        return unsaved;
-    }
-
-    /// <summary>One saved copy suffices, because gossip brings the change to the nodes that lack it.</summary>
-    /// <exception cref="DynamoUnavailableException">None of the asked nodes has confirmed its save.</exception>
-    public static void RequireOneSave(IEnumerable<NodeId> asked, IEnumerable<NodeId> unconfirmed)
-    {
-        if (asked.Except(unconfirmed).Any()) return;
-        throw new DynamoUnavailableException("no node has confirmed that it has saved the change, so a crash may undo it")
-        {
-            MayHaveTakenEffect = true,
-        };
-    }
-
-    private async Task<ClusterState> SavedStateOfAsync(Member member)
-    {
-        try
-        {
-            return await StateOfAsync(member, new SavedDirectoryRequest()).ConfigureAwait(false);
-        }
-        catch (DynamoBadRequestException refusal)
-        {
-            throw new DynamoUnavailableException(refusal.Message);
-        }
-    }
-
-    private async Task<ClusterState> StateOfAsync(Member member, IWireMessage request)
-    {
-        var its = await nodes.AskGossiperAsync<ClusterDirectory>(member.Address, request, _memberTimeout, cancellation)
-            .ConfigureAwait(false);
-        if (its.Node != member.Id) throw new DynamoUnavailableException($"{its.Node} has the address of {member.Id}");
-        return await CompleteAsync(its, _memberTimeout).ConfigureAwait(false);
-    }
-
-    private async Task<ClusterState> CompleteAsync(ClusterDirectory directory, TimeSpan limit) => !ReadsLinks ? directory.State
-        : directory.State with { Links = await nodes.LinksAsync(directory, limit, cancellation).ConfigureAwait(false) };
+    /// <summary>Waits until the change is done, and briefly for the saves of the other members that agree.</summary>
+    /// <remarks>The directory is the result of <see cref="UntilAsync"/>.</remarks>
+    /// <inheritdoc cref="SaveConfirmation.UntilAllHaveSavedAsync" path="/returns"/>
+    /// <inheritdoc cref="SaveConfirmation.UntilDoneAsync" path="/exception"/>
+    public Task<MemberResponses<ClusterState>> SaveAsync(ClusterDirectory here, SavedChange change) =>
+        new SaveConfirmation(nodes, here, change, timeout, cancellation) { ReadsLinks = ReadsLinks }
+            .UntilAllHaveSavedAsync(Unreached, _memberTimeout);
 }

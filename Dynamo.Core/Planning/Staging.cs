@@ -48,13 +48,17 @@ public static class Staging
             throw new PlanException(
                 "the waiting plan may have started on another node: clear it through a member that stays, once no partition moves");
         }
-        var cleared = staged.Aggregate(Splitting.Clear(view.State), (s, change) => s.Stage(change.Key, ChangeKind.None));
+        var cleared = Unstage(view.State);
         var ring = view.State.Ring;
         var isInRing = ring.Standings.GetValueOrDefault(view.Self) == MemberStatus.Up;
         var isAnySilent = ring.Standings.Any(s => s.Value == MemberStatus.Up && s.Key != view.Self && !view.IsHealthy(s.Key));
         var mayBeCommitted = (staged.Length > 0 || Splitting.IsStaged(view.State)) && isInRing && isAnySilent && ring.IsSettled;
         return waiting is not null || mayBeCommitted ? cleared.With(ring.Again().KnownBy(view.Self)) : cleared;
     }
+
+    /// <summary>Takes the staged changes back, and leaves the ring alone.</summary>
+    internal static ClusterState Unstage(ClusterState state) =>
+        state.Staged.Aggregate(Splitting.Clear(state), (cleared, change) => cleared.Stage(change.Key, ChangeKind.None));
 
     /// <summary>Commits the staged changes if they are still those that the operator was shown.</summary>
     /// <exception cref="PlanException">The ring or the plan has changed since, the plan cannot be committed, or this node is not in the ring.</exception>

@@ -1,37 +1,61 @@
 using Dynamo.Client;
-using Dynamo.Core.Access;
-using Dynamo.Core.Membership;
-using Dynamo.Simulation.Tests.World;
-using Dynamo.Tests.Checker;
 
 namespace Dynamo.Simulation.Tests;
 
-/// <summary>No command succeeds while a crash could undo it on all nodes.</summary>
+/// <summary>Every command that changes the cluster state succeeds once no crash can undo its change, and only then.</summary>
 public sealed class UnsavedChangeTests
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    public static TheoryData<string> Commands => [.. CommandStage.Commands.Keys];
+
+    public static TheoryData<string> CommandsThatNeedOneSave => ["join", "leave", "replace", "force-remove", "split", "clear"];
 
     [Theory]
-    [InlineData("commit")]
-    [InlineData("bucket")]
-    [InlineData("grant")]
-    public void A_command_fails_if_no_node_saves_its_change(string command) => OwnThread.Run(() =>
+    [MemberData(nameof(Commands))]
+    public void A_command_fails_if_all_disks_are_stalled(string command) => CommandStage.Run(command, stage =>
     {
-        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3, Spares: 1));
-        var (admin, contact) = (run.Cluster.Admin("admin"), run.Nodes[0].Address);
-        run.Start(run.Nodes[3]);
-        run.Cluster.Finish(admin.StageAsync(contact, run.Nodes[3].Id, ChangeKind.Join, null, Timeout));
-        var plan = run.Await(admin.PlanAsync(contact, Timeout));
-        foreach (var node in run.Nodes) node.Disk.Stall = TimeSpan.FromSeconds(30);
+        foreach (var node in stage.Nodes) node.Disk.Stall = TimeSpan.FromSeconds(100);
 
-        var error = Assert.Throws<DynamoUnavailableException>(() => run.Cluster.Finish(command switch
+        var error = Assert.Throws<DynamoUnavailableException>(() => stage.Cluster.Finish(stage.StartCommand()));
+
+        Assert.True(error.MayHaveTakenEffect || error.IsTimeout, error.Message);
+    });
+
+    [Theory]
+    [MemberData(nameof(Commands))]
+    public void A_change_survives_a_crash_of_all_nodes_as_soon_as_its_command_has_succeeded(string command) =>
+        CommandStage.Run(command, stage =>
         {
-            "commit" => admin.CommitAsync(contact, plan, Timeout),
-            "bucket" => admin.SetStaleReadsAsync(contact, Workload.Plain, true, Timeout),
-            _ => admin.GrantAsync(contact, new("token:shop", AccessRight.Read, Workload.Plain), Timeout),
-        }));
+            foreach (var node in stage.Nodes) node.Disk.Stall = TimeSpan.FromMilliseconds(400);
+            stage.Cluster.Finish(stage.StartCommand());
 
-        Assert.StartsWith("no node has confirmed that it has saved the change", error.Message, StringComparison.Ordinal);
-        Assert.True(error.MayHaveTakenEffect);
+            stage.CrashAndRestart();
+
+            Assert.True(stage.HasEffect());
+        });
+
+    [Theory]
+    [MemberData(nameof(Commands))]
+    public void A_command_succeeds_beside_three_others(string command) => CommandStage.Run(command, stage =>
+    {
+        foreach (var node in stage.Nodes) node.Disk.Slowness = TimeSpan.FromMilliseconds(20);
+        var others = stage.StartOtherCommands();
+        stage.Cluster.World.RunFor(TimeSpan.FromMilliseconds(50));
+
+        stage.Cluster.Finish(Task.WhenAll(others, stage.StartCommand()));
+
+        Assert.True(stage.HasEffect());
+    });
+
+    [Theory]
+    [MemberData(nameof(CommandsThatNeedOneSave))]
+    public void Staging_does_not_wait_for_the_stalled_disk_of_its_contact(string command) => CommandStage.Run(command, stage =>
+    {
+        stage.Nodes[0].Disk.Stall = TimeSpan.FromSeconds(100);
+        var began = stage.Cluster.World.Now;
+
+        stage.Cluster.Finish(stage.StartCommand());
+
+        Assert.True(stage.Cluster.World.Now - began < TimeSpan.FromSeconds(1));
+        Assert.True(stage.HasEffect());
     });
 }
