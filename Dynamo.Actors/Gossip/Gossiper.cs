@@ -12,6 +12,7 @@ using Dynamo.Core.Membership;
 using Dynamo.Core.Planning;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
+using Dynamo.Core.Tombstones;
 using Dynamo.Protocol;
 
 namespace Dynamo.Actors.Gossip;
@@ -391,7 +392,7 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
         if (_rollCalls.IsStoreOld(state))
         {
             _isStoreOld = true;
-            Context.Parent.Tell(new StoreIsOld(state));
+            Context.Parent.Tell(_rollCalls.Verdict(state));
         }
         else if (_view.State.Equals(state with { Entries = _view.State.Entries }) && _access.Has(state.Entries))
         {
@@ -459,7 +460,8 @@ public sealed class Gossiper : UntypedActor, IWithTimers, IGossipNode
 
     private void OnRecoverRing(RecoverRing request)
     {
-        Change(RingRecovery.Enrol(_view.State, _view.State.RingMembers, Math.Max(WallMs, request.MinEpoch)));
+        var state = _view.State.With(new RollCalls(_view.State).BeginRestore(request.MinEpoch, WallMs));
+        Change(RingRecovery.Enrol(state, state.RingMembers, Math.Max(WallMs, request.MinEpoch)));
         Sender.Tell(new Acknowledged());
     }
 

@@ -11,6 +11,7 @@ internal sealed class RecoveryWatch(IGossipNode node, WarningBoard warnings, boo
 {
     // By then a node has met the members that run, also those that its own ring does not name.
     private const int RoundsToSettle = 10;
+    private const int RoundsToWarn = 3;
     private const int PeersPerRound = 5;
     private const long WarningMs = 60_000;
 
@@ -21,6 +22,7 @@ internal sealed class RecoveryWatch(IGossipNode node, WarningBoard warnings, boo
     private readonly HashSet<NodeId> _exchanging = [];
     private bool _hasEnrolled;
     private int _rounds;
+    private int _pendingRounds;
 
     // A small store may be refilled before the copies' flags arrive, so it counts as empty until this round.
     private int _emptyUntil;
@@ -61,6 +63,9 @@ internal sealed class RecoveryWatch(IGossipNode node, WarningBoard warnings, boo
         // The copy of a cluster's only node may belong to a cluster that has grown since.
         if (Others.Any() || _rounds >= RoundsToSettle) state = RingRecovery.Advance(state, Self, _met.Contains);
         node.Change(state);
+        _pendingRounds = RingRecovery.IsPending(state) ? _pendingRounds + 1 : 0;
+        if (_pendingRounds > RoundsToWarn) warnings.Raise("pending recovery", RingRecovery.PendingWarning, long.MaxValue);
+        else warnings.Clear("pending recovery");
     }
 
     /// <returns>The merged state; null: the peer's difference is refused.</returns>

@@ -100,6 +100,10 @@ internal sealed class RollCaller
     public bool IsStoreOld(ClusterState merged) =>
         !_log.IsTrusted && !(_isNew && Calls.Stamp == default) && new RollCalls(merged).IsOld(Calls.Stamp);
 
+    /// <summary>The message that makes the node set the records of its old store aside.</summary>
+    public StoreIsOld Verdict(ClusterState merged) =>
+        new(new RollCalls(merged).PredatesRestore(Calls.Stamp) ? OnlyCopies.PredateRestore(merged, _node.Self.Id) : merged);
+
     /// <summary>Begins a call if one is due, and answers the latest.</summary>
     public void Step()
     {

@@ -35,7 +35,7 @@ internal sealed class OldRecordsActor(DynamoSettings settings, IStorageEngine en
     protected override TimeSpan Interval => settings.Transfers.RetryInterval;
 
     private int AtRiskUpToN => engine.SetAside == 0 ? 0 : OnlyCopies.UpToN(
-        _view.State, settings.Bucket, new Completeness(_view, settings.Bucket, engine.Gaps) { Losses = losses.UpToN });
+        _view.State, _view.Self, settings.Bucket, new Completeness(_view, settings.Bucket, engine.Gaps) { Losses = losses.UpToN });
 
     public static Props Props(DynamoSettings settings, IStorageEngine engine, LossRecord losses, BackgroundPace pace) =>
         Akka.Actor.Props.Create(() => new OldRecordsActor(settings, engine, losses, pace));
@@ -90,9 +90,10 @@ internal sealed class OldRecordsActor(DynamoSettings settings, IStorageEngine en
 
     private void Report()
     {
-        var (self, hasAny) = (_view.Self, MayHoldOnlyCopies(bucket: ""));
-        if (hasAny != OnlyCopies.AreAt(_view.State, self))
-            Context.Parent.Tell(new ChangeState(state => OnlyCopies.Report(state, self, hasAny)));
+        var (self, hasAny, hasSetAside) = (_view.Self, MayHoldOnlyCopies(bucket: ""), engine.SetAside > 0);
+        if (!ReferenceEquals(Reported(_view.State), _view.State)) Context.Parent.Tell(new ChangeState(Reported));
+
+        ClusterState Reported(ClusterState state) => OnlyCopies.Report(state, self, hasAny, hasSetAside);
     }
 
     private void Run(SetAsideOrder order, ClusterState state, IActorRef sender)

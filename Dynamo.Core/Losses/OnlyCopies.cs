@@ -11,9 +11,11 @@ namespace Dynamo.Core.Losses;
 internal static class OnlyCopies
 {
     /// <summary>The largest N whose buckets may have such records on this node; 0: none may.</summary>
-    public static int UpToN(ClusterState state, BucketOptions defaults, Completeness own)
+    public static int UpToN(ClusterState state, NodeId self, BucketOptions defaults, Completeness own)
     {
         if (state.Level < FeatureLevel.V090) return 0;
+        // The disk has the writes since the backup, although no node of the restored cluster has seen a loss.
+        if (state.Entries[EntryTag.PredatesRestore, self.Name].IsOn) return QuorumRules.MaxN;
         // Until a refill has ended, it is open whether the other replicas are complete.
         if (PossibleLoss.IsSuspected(state, defaults) || own.Awaited.Any()) return QuorumRules.MaxN;
         var isSoleReplica = own.Refilling.Any() && state.ReplicaCounts(defaults)[0] == 1;
@@ -24,8 +26,17 @@ internal static class OnlyCopies
     /// <summary>By the node's own report.</summary>
     public static bool AreAt(ClusterState state, NodeId node) => state.Entries[EntryTag.OnlyCopies, node.Name].IsOn;
 
-    public static ClusterState Report(ClusterState state, NodeId node, bool hasAny) =>
-        state.With(state.Entries.WithFlag(EntryTag.OnlyCopies, node.Name, hasAny));
+    /// <param name="hasSetAside">The node has any set-aside records.</param>
+    public static ClusterState Report(ClusterState state, NodeId node, bool hasAny, bool hasSetAside = true)
+    {
+        var entries = state.Entries.WithFlag(EntryTag.OnlyCopies, node.Name, hasAny);
+        if (!hasSetAside) entries = entries.WithFlag(EntryTag.PredatesRestore, node.Name, isOn: false);
+        return entries == state.Entries ? state : state.With(entries);
+    }
+
+    /// <summary>Records that the records which the node is about to set aside are from before a restore.</summary>
+    public static ClusterState PredateRestore(ClusterState state, NodeId node) =>
+        state.With(state.Entries.WithFlag(EntryTag.PredatesRestore, node.Name, isOn: true));
 
     public static string Refusal(NodeId node) =>
         $"the set-aside records of node {node} may be the only copy of acknowledged writes: {Remedy(node)}";

@@ -70,10 +70,14 @@ internal enum EntryTag
     /// <summary>By node, a flag: the node takes part in a <see cref="Planning.RingRecovery"/> that has not ended yet.</summary>
     Recovering = 26,
 
-    /// <summary>By name that the cluster has had: see <see cref="Indexes.FormerNames"/>.</summary>
-    FormerName = 29,
     /// <summary>Without a name, a flag: see <see cref="Planning.Overtaking.NeedsFollowUp"/>.</summary>
     FollowUpPlan = 27,
+
+    /// <summary>By node, a flag: its set-aside records are from before a restore. See <see cref="Losses.OnlyCopies"/>.</summary>
+    PredatesRestore = 28,
+
+    /// <summary>By name that the cluster has had: see <see cref="Indexes.FormerNames"/>.</summary>
+    FormerName = 29,
 
     /// <summary>By credential and target, from feature level 0.9.0 on: see <see cref="Access.GrantEntries"/>.</summary>
     Grant = 30,

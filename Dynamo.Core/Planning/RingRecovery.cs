@@ -13,6 +13,10 @@ namespace Dynamo.Core.Planning;
 /// <param name="Base">The ring that the recovery has continued.</param>
 internal readonly record struct RingRecovery(long Epoch, (long Epoch, ulong PlanId) Base)
 {
+    public const string PendingWarning =
+        "the recovery of the ring is pending until no partition moves and every member is up. It will then drop any staged "
+        + "changes. Start no disk of the lost cluster before that";
+
     // Leaves room for the count of an EpochCount, whatever a clock says.
     private const long MaxClockMs = 1L << 42;
 

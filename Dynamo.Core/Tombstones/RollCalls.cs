@@ -2,6 +2,7 @@ using System.Globalization;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
+using Dynamo.Core.Wire;
 
 namespace Dynamo.Core.Tombstones;
 
@@ -11,12 +12,18 @@ namespace Dynamo.Core.Tombstones;
 /// </summary>
 internal sealed class RollCalls(ClusterState state)
 {
-    // The value of each call of a founding that a recovery began.
+    // The value of each call of a founding that a recovery began. That of a restore goes on with the stamp before it.
     private static readonly byte[] OfRecovery = [1];
 
     /// <summary>The latest call. When two foundings have met, the calls of the later one go on.</summary>
     public RollStamp Stamp { get; } =
         LatestCalls(state).Select(call => call.Stamp).LastOrDefault(new RollStamp(state.Header.FoundingId, 0));
+
+    /// <summary>The stamp on requests. Until all members have answered a restore's first call, some know only the former one.</summary>
+    public RollStamp SentStamp => Stamp.Call == 1 && FormerStamp is { } former ? former : Stamp;
+
+    /// <summary>The stamp before a restore, while members may still send it; otherwise null.</summary>
+    public RollStamp? FormerStamp => Stamp.Call > RollStamp.MaxLag ? null : StampBeforeRestore(Stamp);
 
     /// <summary>The members that have yet to answer the latest call.</summary>
     public IEnumerable<NodeId> Awaited => Members.Where(member => !HasAnswered(member));
@@ -59,11 +66,23 @@ internal sealed class RollCalls(ClusterState state)
     /// <param name="forgotten">
     /// The founding of the copy's calls. The new one sorts above it, whatever the clock says.
     /// </param>
-    public TaggedEntries BeginRecovery(long forgotten, long nowMs)
+    public TaggedEntries BeginRecovery(long forgotten, long nowMs) => BeginFounding(Math.Max(nowMs, forgotten + 1), OfRecovery);
+
+    /// <summary>Begins the first call of a new founding in a running cluster, unless a recovery has done that already.</summary>
+    /// <param name="minFounding">Above every founding of the lost cluster that the backup knows.</param>
+    public TaggedEntries BeginRestore(long minFounding, long nowMs)
     {
-        var first = new RollStamp(Math.Max(nowMs, Math.Max(forgotten, Stamp.Founding) + 1), 1);
-        return state.Entries.With(EntryTag.RollCall, NameOf(first), new(first.Call, OfRecovery));
+        if (Stamp.Founding >= minFounding && !state.Entries[EntryTag.RollCall, NameOf(Stamp)].Value.IsEmpty) return state.Entries;
+        var value = new ByteWriter();
+        value.Byte(OfRecovery[0]);
+        value.Fixed64((ulong)SentStamp.Founding);
+        value.Fixed64((ulong)SentStamp.Call);
+        return BeginFounding(Math.Max(nowMs, minFounding), value.ToArray());
     }
+
+    /// <summary>Whether a store belongs to a history that a restore has ended.</summary>
+    public bool PredatesRestore(RollStamp store) =>
+        LatestCalls(state).Any(latest => latest.Stamp.Founding > store.Founding && StampBeforeRestore(latest.Stamp) is not null);
 
     /// <param name="saved">The node has synced a state with this stamp.</param>
     public TaggedEntries Answer(NodeId node, RollStamp saved, Vouch? vouch = null) =>
@@ -81,6 +100,20 @@ internal sealed class RollCalls(ClusterState state)
             vouches.Add((member, vouch.Held));
         }
         return [.. vouches];
+    }
+
+    private TaggedEntries BeginFounding(long minFounding, byte[] value)
+    {
+        var first = new RollStamp(Math.Max(minFounding, Stamp.Founding + 1), 1);
+        return state.Entries.With(EntryTag.RollCall, NameOf(first), new(first.Call, value));
+    }
+
+    private RollStamp? StampBeforeRestore(RollStamp call)
+    {
+        var value = state.Entries[EntryTag.RollCall, NameOf(call)].Value;
+        if (value.Length < OfRecovery.Length + (2 * sizeof(ulong))) return null;
+        var from = new ByteReader(value[OfRecovery.Length..]);
+        return new((long)from.Fixed64(), (long)from.Fixed64());
     }
 
     // One for each founding, in their order.

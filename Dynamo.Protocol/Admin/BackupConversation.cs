@@ -73,8 +73,8 @@ internal sealed record AdoptFoundings(ImmutableArray<long> Ids) : IWireMessage
 }
 
 /// <summary>
-/// To the gossiper, from feature level 0.10.0 on: a backup was restored into the empty cluster, so no disk of its predecessor
-/// may change the ring. The response is <see cref="Acknowledged"/>.
+/// To the gossiper, from feature level 0.10.0 on: a whole backup was restored, so no disk of the lost cluster may change
+/// the ring or revive deleted keys. The response is <see cref="Acknowledged"/>.
 /// </summary>
-/// <param name="MinEpoch">Above the epoch of the last recovery that the backup knows.</param>
+/// <param name="MinEpoch">Above the foundings and the epoch of the last recovery that the backup knows.</param>
 internal sealed record RecoverRing(long MinEpoch) : IWireMessage;
