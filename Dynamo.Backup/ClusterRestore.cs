@@ -135,10 +135,8 @@ public sealed class ClusterRestore(
         // Any earlier, protection would keep an interrupted restore from resuming.
         plan = await SetOptionalAsync(plan, SetAsync, protects: true);
         // Last of all: after an interrupted restore, the cluster's backups must not displace the one that it still needs.
-        if (options is { IsDryRun: false, Bucket: null } && !backup.IsSalvage && !await TryAdoptAsync(cluster, backup.Lineage))
-            warnings.Add("the keys are restored, but no node has recorded their source, so pruning will skip its backups");
-        if (options is { IsDryRun: false, Bucket: null } && !merges && !await TryRecoverRingAsync(cluster, backup))
-            warnings.Add("the keys are restored, but no node has recorded the recovery: start no disk of the lost cluster");
+        if (options is { IsDryRun: false, Bucket: null })
+            warnings.AddRange(await new Succession(admin, cluster, backup, timeout, cancellation).RunAsync(merges));
         return new RestoreReport(name, backup, restorer.Outcomes.Values.Sum(), writer.Behind)
         {
             Outcomes = restorer.Outcomes,
@@ -230,31 +228,6 @@ public sealed class ClusterRestore(
             if (await admin.TryDemandProofAsync(node, peer: "", cancellation)) return;
         throw new BackupException(
             $"the keys are restored, but no node has confirmed that linked data centres will get them. {resume}");
-    }
-
-    /// <summary>Makes the backups of a restored predecessor the cluster's own.</summary>
-    private async Task<bool> TryAdoptAsync(ClusterDirectory cluster, Lineage restored)
-    {
-        if (cluster.State.Level < FeatureLevel.V090 || restored.Cluster != cluster.ClusterName) return true;
-        var missing = restored.Foundings.Except(Lineage.Of(cluster.ClusterName, cluster.State).Foundings);
-        var request = new AdoptFoundings([.. missing.OrderDescending().Take(AdoptFoundings.MaxIds)]);
-        return request.Ids.IsEmpty || await TryTellAsync<AdoptFoundings>(cluster, request, adopted => !adopted.Ids.IsEmpty);
-    }
-
-    /// <summary>Keeps the disks of a restored predecessor from giving the cluster their ring.</summary>
-    private async Task<bool> TryRecoverRingAsync(ClusterDirectory cluster, Manifest restored) =>
-        cluster.State.Level < FeatureLevel.V0100 || restored.IsSalvage || restored.Cluster != cluster.ClusterName
-        || await TryTellAsync<Acknowledged>(cluster, new RecoverRing(restored.RecoveryEpoch + 1), _ => true);
-
-    private async Task<bool> TryTellAsync<T>(ClusterDirectory cluster, IWireMessage request, Func<T, bool> isAccepted)
-        where T : class
-    {
-        foreach (var node in cluster.State.Present.Select(member => member.Address).Prepend(contact).Distinct())
-        {
-            var response = await DynamoResult.OfAsync(admin.Nodes.AskGossiperAsync<T>(node, request, timeout, cancellation));
-            if (response.IsDone && isAccepted(response.Value)) return true;
-        }
-        return false;
     }
 
     private async Task<BackupSurvey> SurveyAsync(

@@ -53,12 +53,14 @@ internal static class Courses
         ["BucketsInUseFenced"] = new(Rule.Available, FenceCourses.Options, FenceCourses.MergeIntoBucketInUse),
         ["DeadFencesStay"] = new(Rule.Available, FenceCourses.Options, FenceCourses.KillRestoreAfterWrongClock),
         ["RefillsSkipIncoming"] = new(Rule.StrictQuorums, MoveCourses.OptionsOf(3, joiners: 1), MoveCourses.LoseDiskBesideJoiner),
-        ["RemovalsDiscardMoves"] = new(Rule.StrictQuorums, MoveCourses.OptionsOf(4, joiners: 4), MoveCourses.RemoveNodeDuringJoin),
+        ["RemovalsDiscardMoves"] = new(Rule.StrictQuorums, MoveCourses.OptionsOf(3, joiners: 4), MoveCourses.RemoveNodeDuringJoin),
         ["RemovalsLowerQuorums"] = new(Rule.StrictQuorums, Three with { Shape = Five.Shape }, ReadBesideRemovalOfStranger),
         ["SmallRingsUnmarked"] = new(
             Rule.StrictQuorums, MemberScripts.OneNode, run => MemberScripts.ReadFromNewNodes(MemberScripts.BeginGrowth(run))),
         ["RemovedNodesSeemLeft"] = new(Rule.StrictQuorums, RemovalCourses.Options, RemovalCourses.ReplaceBesideDownOwner),
         ["RemovalsHideLosses"] = new(Rule.NothingHidden, RemovalCourses.Options, RemovalCourses.ReplaceBothHolders),
+        ["RecoveriesNotSpread"] = new(
+            Rule.RecoveryHolds, DisasterSite.OptionsOf(nodes: 3, hasSingle: false), RestoredCluster.ReturnVolumeAfterMerge),
         ["LateFoundersCountAsLost"] = new(Rule.TrueLosses, new(Nodes: 3) { HasLateFounder = true }, StartLateFounder),
         ["OldStoresTrustedInOutages"] = new(Rule.DeletedStaysDeleted, DisasterSite.OptionsOf(nodes: 5, hasSingle: false), run =>
             new DisasterRun(new DisasterSite(run.Cluster)).RollBackBesideLostDisk()),

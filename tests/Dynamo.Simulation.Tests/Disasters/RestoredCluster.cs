@@ -1,0 +1,76 @@
+using Dynamo.Backup;
+using Dynamo.Backup.Tests;
+using Dynamo.Core.Membership;
+using Dynamo.Simulation.Tests.World;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Simulation.Tests.Disasters;
+
+/// <summary>A cluster that has changed its ring, made a backup, taken more writes, and started again without its disks.</summary>
+internal sealed class RestoredCluster
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private readonly MemoryTarget _target = new();
+    private readonly Dictionary<SimNode, Action> _volumes;
+    private readonly string _backup;
+
+    public RestoredCluster(SimCluster cluster)
+    {
+        Site = new(cluster);
+        Operator = new(Site);
+        Site.Work(4);
+        cluster.Finish(Operator.Admin.SplitAsync(Contact, Timeout));
+        var plan = cluster.Run(Operator.Admin.PlanAsync(Contact, Timeout), DisasterSite.Limit);
+        cluster.Finish(Operator.Admin.CommitAsync(Contact, plan, Timeout));
+        Site.Settle();
+        var backup = new ClusterBackup(Operator.Admin, Contact, _target, Timeout, isPartial: false, null, default);
+        _backup = cluster.Run(backup.RunAsync(), DisasterSite.Limit).Name;
+        var backedUp = Site.Ledger.Keys.Count;
+        Site.Work(4);
+        LaterWrites = [.. Site.Ledger.Keys.Skip(backedUp)];
+        // The restore brings back the keys that were deleted since the backup.
+        Site.AllowRevivals();
+        _volumes = cluster.Members.ToDictionary(node => node, node => node.Disk.Copy(isMarked: false));
+        foreach (var node in _volumes.Keys) cluster.Kill(node, losesTail: false);
+        foreach (var node in _volumes.Keys) node.Disk.Wipe();
+        foreach (var node in _volumes.Keys) cluster.Start(node);
+        Site.Wait(8);
+    }
+
+    public DisasterSite Site { get; }
+
+    public DisasterOperator Operator { get; }
+
+    /// <summary>The keys that only the original volumes have.</summary>
+    public LedgerKey[] LaterWrites { get; }
+
+    // Not the member that ends a recovery, so that gossip must carry the order.
+    private NodeAddress Contact => Site.Cluster.Nodes[1].Address;
+
+    /// <summary>An original volume returns after a merge into the rebuilt cluster, and must not change its ring.</summary>
+    public static IEnumerable<Violation> ReturnVolumeAfterMerge(ScriptedRun run)
+    {
+        var restored = new RestoredCluster(run.Cluster);
+        restored.Site.Work(2);
+        run.Await(restored.StartRestore(merges: true));
+        restored.Site.Work(8);
+        restored.PutVolumeBack(run.Nodes[1]);
+        return restored.Site.Ledger.Violations;
+    }
+
+    public Task<RestoreReport> StartRestore(bool merges) =>
+        new ClusterRestore(Operator.Admin, Contact, _target, Timeout, merges, null, default) { Random = new(1) }.RunAsync(_backup);
+
+    public void PutVolumeBack(SimNode node)
+    {
+        var (cluster, ring) = (Site.Cluster, Site.Cluster.State.Ring);
+        cluster.Kill(node, losesTail: false);
+        _volumes[node]();
+        cluster.Start(node);
+        Site.Wait(12);
+        Site.Ledger.Demand(
+            Rule.RecoveryHolds, cluster.Members.All(member => member.State.Ring.To.HasOwnersOf(ring.To)),
+            $"the original disk of {node.Id} gave the restored cluster its ring");
+        Site.Settle();
+    }
+}
