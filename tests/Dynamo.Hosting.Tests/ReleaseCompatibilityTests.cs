@@ -28,7 +28,8 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
     private DynamoAdmin _admin = null!;
 
     /// <summary>The backups of later releases are of clusters into which that of 0.4.0 was restored.</summary>
-    public static TheoryData<string> Releases => ["e485c56", "3e7b019f", "5a4d7f9f", "b9e9239e", "2eb76d04", "dab1e58a"];
+    public static TheoryData<string> Releases =>
+        ["e485c56", "3e7b019f", "5a4d7f9f", "b9e9239e", "2eb76d04", "dab1e58a", "19284a6c"];
 
     public async Task InitializeAsync()
     {
@@ -71,7 +72,7 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
         Assert.Equal("last", Text((await GetAsync("line", "logs")).Values));
         var cluster = await _admin.ClusterAsync(_node, Limit);
         Assert.Equal(ConflictMode.LastWriteWins, cluster.Bucket("logs").Options.Conflicts);
-        if (release is "b9e9239e" or "2eb76d04" or "dab1e58a")
+        if (release is not ("e485c56" or "3e7b019f" or "5a4d7f9f"))
             Assert.Equal("order-2", Text((await _client.GetAsync(new DynamoKey("u17", "orders") { Sort = "2" })).Values));
     }
 
@@ -101,6 +102,7 @@ public sealed class ReleaseCompatibilityTests : IAsyncLifetime
     [Theory]
     [InlineData("2eb76d04/deltas")]
     [InlineData("dab1e58a/deltas")]
+    [InlineData("19284a6c/deltas")]
     public async Task The_delta_backup_of_a_release_restores(string kept)
     {
         using var target = BackupTargets.Open(Versions.At(kept));
