@@ -19,8 +19,10 @@ internal static class DatabaseConventions
         {
             { "db.system.name", "akkadynamo" },
             { "db.operation.name", request.Operation },
-            { "db.collection.name", request.Key.Bucket },
         };
+        // A listing's key only routes it. A listing of all buckets names none.
+        var bucket = request is ListRequest list ? list.Bucket : request.Key.Bucket;
+        if (bucket != "") tags.Add("db.collection.name", bucket);
         if (server is { } address)
         {
             tags.Add("server.address", address.Host);
