@@ -28,7 +28,7 @@ internal static class ExportCommand
             var dynamo = await bulk.ConnectAsync(parsed, cancellation);
             var retry = new Retry(dynamo.Clock, cancellation) { Limit = bulk.Timeout(parsed) };
             var exporter = new Exporter(dynamo, bulk.Settings(parsed), retry, bulk.InFlight(parsed));
-            var written = await ExportFile.WriteAsync(path, async output =>
+            var (written, kept) = await ExportFile.WriteAsync(path, async output =>
             {
                 await using var progress = path == "-" && !Console.IsOutputRedirected
                     ? null
@@ -39,7 +39,13 @@ internal static class ExportCommand
                 var hasSortColumn = format == FileFormat.Csv && await exporter.FindsItemAsync(parsed.GetValue(bucket), start);
                 using var writer = RecordWriter.Create(output, format, hasSortColumn);
                 await exporter.RunAsync(parsed.GetValue(bucket), start, writer);
-            }, () => exporter.Missing.IsEmpty);
+            }, isComplete: () => exporter.Missing.IsEmpty, isEmpty: () => exporter.Exported == 0);
+            if (kept is not null)
+            {
+                await Console.Error.WriteLineAsync(TerminalText.Line(
+                    $"dynamo: the export is empty, so the former {written} is kept as {kept}. "
+                    + $"To load that file into the cluster, run: dynamo import {ShellQuoting.Quote(kept)}"));
+            }
             if (exporter.Missing.Failure is { } failure)
             {
                 var place = path == "-" ? "" : $" in {written}";
@@ -47,7 +53,11 @@ internal static class ExportCommand
             }
             // Standard output may carry the data.
             await (path != "-" && bulk.IsJson(parsed) ? Console.Out : Console.Error).WriteLineAsync(bulk.IsJson(parsed)
-                ? JsonLine.Of(json => json.WriteNumber("exported", exporter.Exported))
+                ? JsonLine.Of(json =>
+                {
+                    json.WriteNumber("exported", exporter.Exported);
+                    if (kept is not null) json.WriteString("kept", kept);
+                })
                 : $"keys: {exporter.Exported} exported");
             return ExitCodes.Done;
         });
