@@ -1,3 +1,4 @@
+using Dynamo.Client.Indexes;
 using Dynamo.Core.Backup;
 using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
@@ -13,6 +14,8 @@ internal sealed record ClusterStatus(
     private const int MaxNamed = 3;
 
     public IReadOnlyList<IndexInfo> Indexes { get; init; } = [];
+
+    public IndexNotes IndexNotes { get; init; } = IndexNotes.None;
 
     public RingInfo Ring => Cluster.Ring;
 

@@ -21,7 +21,7 @@ internal sealed record StatusDocument(
             here?.IsSeeding, here?.Links.Select(LinkDocument.Of).ToArray(), here?.SeedingBuckets, here?.LostBuckets,
             here?.IsGivenUp, here?.IsHeld, status.Feeds?.Select(FeedDocument.Of).ToArray(),
             (long?)status.BackupAge?.TotalMilliseconds,
-            status.Indexes.Count == 0 ? null : [.. status.Indexes.Select(IndexDocument.Of)]);
+            status.Indexes.Count == 0 ? null : [.. status.Indexes.Select(index => IndexDocument.Of(index, status.IndexNotes))]);
     }
 }
 

@@ -1,7 +1,6 @@
 using System.Text.Unicode;
 using Dynamo.Client.Typed;
 using Dynamo.Core.Errors;
-using Dynamo.Core.Indexes;
 
 namespace Dynamo.Client.Indexes;
 
@@ -80,7 +79,7 @@ public sealed class DeclaredIndex
         // The directory hides the buckets that the credential may not read.
         var probe = await _client.TryGetAsync(new(_name, _bucket), new(R: 1), stop).ConfigureAwait(false);
         throw probe.Error is { Code: FailureCodes.Forbidden } refusal
-            ? refusal : DynamoBadRequestException.Of(IndexGeneration.Of(state, _bucket, _name).Missing());
+            ? refusal : MissingIndex.Refusal(state, _bucket, _name);
     }
 }
 

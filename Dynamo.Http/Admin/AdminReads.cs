@@ -40,7 +40,7 @@ internal sealed class AdminReads(NodeAccess node, ClusterReadings readings)
 
     private async Task StatusAsync(HttpContext http)
     {
-        var status = StatusDocument.Of(await readings.StatusAsync(TimeoutOf(http), http.RequestAborted));
+        var status = StatusDocument.Of(await readings.StatusWithNotesAsync(TimeoutOf(http), http.RequestAborted));
         await Answer.JsonAsync(http, status, HttpJson.Plain.StatusDocument);
     }
 

@@ -126,10 +126,14 @@ internal sealed class BucketRoutes(NodeAccess node)
 
     private async Task ListAsync(HttpContext http, string? name, ChangedBucket? change)
     {
-        var (bucket, all) =
-            (PathNames.BucketOf(http), await node.Admin.IndexesAsync(node.Self, TimeoutOf(http), http.RequestAborted));
+        var (bucket, timeout) = (PathNames.BucketOf(http), TimeoutOf(http));
+        var here = await node.Admin.DirectoryAsync(node.Self, timeout, http.RequestAborted);
+        // A drop's response shows no index.
+        var notes = HttpMethods.IsDelete(http.Request.Method) ? Task.FromResult(IndexNotes.None)
+            : IndexNotes.ReadAsync(node.Client, here, bucket, timeout, http.RequestAborted);
+        var all = await node.Admin.IndexesInAsync(here, timeout, http.RequestAborted);
         var shown = all.Where(index => index.Bucket == bucket && index.Name == (name ?? index.Name));
-        await Answer.JsonAsync(http, IndexesDocument.Of(shown, change), HttpJson.Plain.IndexesDocument);
+        await Answer.JsonAsync(http, IndexesDocument.Of(shown, change, await notes), HttpJson.Plain.IndexesDocument);
     }
 
     private TimeSpan TimeoutOf(HttpContext http) =>

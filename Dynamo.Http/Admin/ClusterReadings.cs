@@ -1,6 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.Documents;
+using Dynamo.Client.Indexes;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Requests;
 
@@ -12,6 +13,16 @@ internal sealed class ClusterReadings(NodeAccess node)
     /// <exception cref="DynamoUnavailableException">This node itself did not answer in time.</exception>
     public async Task<ClusterStatus> StatusAsync(TimeSpan timeout, CancellationToken cancellation) =>
         await ClusterStatus.ReadAsync(node.Admin, node.Self, await ClusterAsync(timeout, cancellation), timeout, cancellation);
+
+    /// <summary>With the notes on indexes. Those cost requests, which the live page would show as the cluster's traffic.</summary>
+    /// <exception cref="DynamoUnavailableException">This node itself did not answer in time.</exception>
+    public async Task<ClusterStatus> StatusWithNotesAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        var cluster = await ClusterAsync(timeout, cancellation);
+        var notes = IndexNotes.ReadAsync(node.Client, cluster.Directory, bucket: null, timeout, cancellation);
+        var status = await ClusterStatus.ReadAsync(node.Admin, node.Self, cluster, timeout, cancellation);
+        return status with { IndexNotes = await notes };
+    }
 
     /// <exception cref="DynamoUnavailableException">This node itself did not answer in time.</exception>
     public async Task<TransfersDocument> TransfersAsync(TimeSpan timeout, CancellationToken cancellation)

@@ -2,9 +2,9 @@ using System.CommandLine;
 using Dynamo.Cli.Options;
 using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
-using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.Documents;
+using Dynamo.Client.Indexes;
 using Dynamo.Core.Indexes;
 using Dynamo.Core.Membership;
 
@@ -62,12 +62,13 @@ internal static class IndexCommands
         });
     }
 
-    public static string LineOf(IndexInfo index) => TerminalText.Line(
+    public static string LineOf(IndexInfo index, IndexNotes notes) => TerminalText.Line(
         $"index {index.Bucket}/{index.Name} on {index.Declaration}: {index.Status}"
         + (index.Followers.Count > 0 ? $"; followed by {string.Join(", ", index.Followers)}" : "")
         + (index.Unreadable == 0 ? "" : $"; {index.Unreadable}{(index.Unreadable >= IndexInfo.MaxUnreadable ? " or more" : "")} "
             + "unreadable (see 'dynamo find --unreadable')")
-        + (index.Failure is null ? "" : $"; {index.Failure}"));
+        + (index.Failure is null ? "" : $"; {index.Failure}")
+        + (notes.Of(index.Bucket, index.Name) is { } note ? $"; {note}" : ""));
 
     private static async Task<(NodeAddress, ChangedBucket)> SetAsync(
         AdminCall call, string bucket, string name, IndexDeclaration? declaration)
@@ -82,14 +83,17 @@ internal static class IndexCommands
     private static async Task<int> ShowAsync(
         AdminCall call, NodeAddress contact, (string? Bucket, string? Index) names, ChangedBucket? change)
     {
-        var shown = (await call.Admin.IndexesAsync(contact, call.Timeout, call.Cancellation))
+        var here = await call.Admin.DirectoryAsync(contact, call.Timeout, call.Cancellation);
+        var checking = call.Admin.IndexNotesAsync(contact, here, names.Bucket, call.Timeout, call.Cancellation);
+        var shown = (await call.Admin.IndexesInAsync(here, call.Timeout, call.Cancellation))
             .Where(index => index.Bucket == (names.Bucket ?? index.Bucket) && index.Name == (names.Index ?? index.Name))
             .ToArray();
+        var notes = await checking;
         if (shown.Length == 0 && names is ({ } bucket, { } name))
-            throw DynamoBadRequestException.Of(new IndexGeneration(bucket, name, Register.Unset).Missing());
-        if (call.IsJson) JsonLine.PrintDocument(IndexesDocument.Of(shown, change));
+            throw MissingIndex.Refusal(here.State, bucket, name);
+        if (call.IsJson) JsonLine.PrintDocument(IndexesDocument.Of(shown, change, notes));
         else Console.Out.WriteLine(
-            string.Join(Environment.NewLine, shown.Select(LineOf).DefaultIfEmpty("no index is declared")));
+            string.Join(Environment.NewLine, shown.Select(index => LineOf(index, notes)).DefaultIfEmpty("no index is declared")));
         return ExitCodes.Done;
     }
 }

@@ -20,7 +20,9 @@ internal static class StatusCommand
             Watch.RunAsync(call.Get(watch), call.Cancellation, async () =>
             {
                 var (contact, cluster) = await call.FindAsync();
-                var picture = await ClusterStatus.ReadAsync(call.Admin, contact, cluster, call.Timeout, call.Cancellation);
+                var notes = call.Admin.IndexNotesAsync(contact, cluster.Directory, bucket: null, call.Timeout, call.Cancellation);
+                var status = await ClusterStatus.ReadAsync(call.Admin, contact, cluster, call.Timeout, call.Cancellation);
+                var picture = status with { IndexNotes = await notes };
                 var shown = AdminCall.Members(picture.Cluster, call.Get(nodes) ?? []);
                 return call.IsJson ? () => PrintJson(picture, shown) : () => PrintTable(picture, shown);
             }));
@@ -42,7 +44,7 @@ internal static class StatusCommand
         if (isLarge) Console.Out.WriteLine(Summary(picture, shown));
         if (picture.Links is { } links) LinkText.Print(links);
         foreach (var feed in picture.Feeds ?? []) Console.Out.WriteLine(FeedStatus.Of(feed));
-        foreach (var index in picture.Indexes) Console.Out.WriteLine(IndexCommands.LineOf(index));
+        foreach (var index in picture.Indexes) Console.Out.WriteLine(IndexCommands.LineOf(index, picture.IndexNotes));
         if (picture.BackupAge is { } age) Console.Out.WriteLine($"last complete backup: {Human.Duration(age)} ago");
         if (ring.PartitionCount == 0) Console.Out.WriteLine("no ring yet: waiting for the founders or a seed");
         if (Changes.All(picture.Cluster) is { Length: > 0 } staged)
