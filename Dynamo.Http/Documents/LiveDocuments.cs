@@ -5,7 +5,12 @@ namespace Dynamo.Http.Documents;
 
 /// <summary>The cluster at one moment.</summary>
 /// <param name="Node">The node that asked the others.</param>
-internal sealed record LiveDocument(string Node, StatusDocument Status, TrafficDocument Traffic, TransfersDocument Transfers, HintsDocument Hints, IReadOnlyList<ExchangeDocument> AntiEntropy);
+internal sealed record LiveDocument(
+    string Node, StatusDocument Status, TrafficDocument Traffic, TransfersDocument Transfers, HintsDocument Hints,
+    IReadOnlyList<ExchangeDocument> AntiEntropy, DefaultQuorumDocument DefaultQuorum);
+
+/// <summary>The quorums of buckets without options of their own.</summary>
+internal sealed record DefaultQuorumDocument(int N, int R, int W);
 
 /// <summary>The requests of the last five seconds.</summary>
 /// <param name="Nodes">By the node that coordinated them; without nodes that do not answer.</param>

@@ -4,6 +4,7 @@ using System.Text.Unicode;
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Client.DataTypes;
+using Dynamo.Core.Indexes;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
 using Dynamo.Http.Requests;
@@ -48,7 +49,8 @@ internal sealed class BrowseRoutes(NodeAccess node)
             .UnionBy(configured.Select(name => new BucketUsage(name, 0, 0)), b => b.Bucket)
             .OrderBy(usage => usage.Bucket, StringComparer.Ordinal)
             .Select(usage => BucketSizeDocument.Of(
-                usage, cluster.Bucket(usage.Bucket).Options, cluster.FeedRetentionOf(usage.Bucket)));
+                usage, cluster.Bucket(usage.Bucket).Options, cluster.FeedRetentionOf(usage.Bucket),
+                IndexBucket.Is(usage.Bucket, cluster.Directory.State, cluster.Name)));
         var silent = sizes.Skipped.Select(member => member.Name);
         await Answer.JsonAsync(http, new([.. buckets], [.. silent]), HttpJson.Plain.BucketSizesDocument);
     }

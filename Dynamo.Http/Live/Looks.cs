@@ -18,8 +18,9 @@ internal sealed class Looks(ClusterReadings readings, TimeSpan limit)
             readings.HintsAsync(limit, CancellationToken.None), readings.ExchangesAsync(limit, CancellationToken.None));
         await Task.WhenAll(members, transfers, hints, exchanges);
         var status = await members;
+        var quorum = status.Cluster.Directory.Defaults.Quorum;
         return new LiveDocument(
             status.Cluster.Node.Name, StatusDocument.Of(status), _traffic.Next(status.Statuses.Received),
-            await transfers, await hints, await exchanges);
+            await transfers, await hints, await exchanges, new(quorum.N, quorum.R, quorum.W));
     }
 }

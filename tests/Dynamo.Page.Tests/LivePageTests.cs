@@ -30,6 +30,7 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
         await Expect(served.Locator("#served")).ToHaveTextAsync("served by n4");
         cluster.Kill("n4");
         await Expect(page.Locator("#headline")).ToHaveTextAsync("n4 is down");
+        await Expect(page.Locator("#service")).ToContainTextAsync("Requests are still served");
         await Expect(page.Locator("#nodes [data-node=n4]")).ToContainTextAsync("down");
         await Expect(page.Locator("#dial .down[data-node=n4]")).ToHaveCountAsync(1);
         await Expect(served.Locator("#headline")).ToHaveTextAsync("n4, which serves this page, is unreachable");
@@ -65,6 +66,94 @@ public sealed class LivePageTests(LiveCluster cluster) : IClassFixture<LiveClust
         await cluster.DoAsync("admin", "drop-index", "people", "place");
         await Expect(page.Locator("#indexes")).ToBeEmptyAsync();
         Assert.Empty(_errors);
+    }
+
+    [BrowserFact]
+    public async Task An_index_is_looked_up_and_its_entries_are_no_bucket_and_json_is_indented()
+    {
+        await cluster.DoAsync("put", "o1", """{"state":"<img>","n":[9007199254740993,{}],"t":"a,\":{"}""", "--bucket", "tasks");
+        await cluster.DoAsync("admin", "index", "tasks", "state", "--path", "state");
+        await cluster.DoAsync("admin", "index", "tasks", "wrong", "--path", "State");
+        foreach (var index in (string[])["state", "wrong"])
+            await cluster.DoAsync("find", index, "<img>", "--bucket", "tasks", "--catch-up", "--timeout", "50s");
+        var page = await OpenAsync();
+        await Expect(page.Locator("#buckets")).ToContainTextAsync("The entries of indexes take another");
+        await Expect(page.Locator("#buckets table")).Not.ToContainTextAsync("indexes.");
+
+        await page.GetByLabel("In bucket").FillAsync("tasks");
+        await page.Locator("#lookup [name=term]").FillAsync("<img>");
+        await LookUpAsync("state");
+        await page.Locator("#keys li").GetByText("o1").PressAsync("Enter");
+        const string indented = """
+            {
+              "state": "<img>",
+              "n": [
+                9007199254740993,
+                {}
+              ],
+              "t": "a,\":{"
+            }
+            """;
+        Assert.Equal(indented.ReplaceLineEndings("\n"), await page.Locator("#siblings pre").TextContentAsync());
+        await Expect(page.Locator("#data img")).ToHaveCountAsync(0);
+        await LookUpAsync("wrong");
+        await Expect(page.Locator("#keys")).ToContainTextAsync("no record has the field State, but some have state");
+        await LookUpAsync("none");
+        await Expect(page.Locator("#keys .failed")).ToContainTextAsync("its declared indexes: state, wrong");
+
+        foreach (var index in (string[])["state", "wrong"]) await cluster.DoAsync("admin", "drop-index", "tasks", index);
+        Assert.Empty(_errors);
+
+        async Task LookUpAsync(string index)
+        {
+            await page.Locator("#lookup [name=index]").FillAsync(index);
+            await page.Keyboard.PressAsync("Enter");
+        }
+    }
+
+    [BrowserFact]
+    public async Task Latency_curves_stay_between_the_lines_of_their_axis()
+    {
+        var page = await OpenAsync();
+        var outside = await page.EvaluateAsync<double[]>(
+            """
+            async () => {
+              const { charts } = await import('./charts.js');
+              const heights = (chart, kind) => [...chart.querySelectorAll(kind)].map(path => parseFloat(path.getAttribute('d').split(' ')[1]));
+              return [0.01, 5, 60, 100, 724, 2896].filter(p99Ms => {
+                const all = { perSecond: 1, failedPerSecond: 0, p50Ms: p99Ms, p99Ms, p999Ms: p99Ms };
+                return charts([{ at: 0, all, nodes: { n1: all } }], ['n1'], 300, null).slice(1).some(chart => {
+                  const grid = heights(chart, '.grid');
+                  return !heights(chart, '.line').every(y => y >= Math.min(...grid) - 0.1 && y <= Math.max(...grid) + 0.1);
+                });
+              });
+            }
+            """);
+        Assert.Empty(outside);
+    }
+
+    [BrowserFact]
+    public async Task The_red_banner_says_which_requests_are_served()
+    {
+        var page = await OpenAsync();
+        await SaysAsync("xuu", 0, "Requests are still served");
+        await SaysAsync("xuu", 5, "Some requests fail, .* 5 % of the requests failed");
+        await SaysAsync("xxu", 0, "Reads and writes fail");
+        await SaysAsync("xxuu", 0, "Gets are still served, but listings fail.* Writes are still served");
+        await SaysAsync("xxxuu", 0, "The keys of 1 partition are out of reach");
+        await SaysAsync("ffu", 0, "Reads are still served. Writes fail");
+
+        // A letter for each node: x is down, f has a failed store, and u is up. The first three own the only partition.
+        async Task SaysAsync(string states, int failed, string pattern) => Assert.Matches($"^{pattern}", await page.EvaluateAsync<string>(
+            """
+            async ([states, failedPerSecond]) => {
+              const { service } = await import('./service.js');
+              const nodes = [...states].map((state, i) =>
+                ({ node: `n${i}`, partitions: 1, answers: state !== 'x', report: { storeFailure: state === 'f' ? 'full' : '' } }));
+              const live = { status: { nodes }, traffic: { all: { perSecond: 100, failedPerSecond } }, defaultQuorum: { n: 3, r: 2, w: 2 } };
+              return service(live, { table: [{ owners: ['n0', 'n1', 'n2'] }] });
+            }
+            """, new object[] { states, failed }));
     }
 
     [BrowserFact]

@@ -9,8 +9,10 @@ const [GapMs, height, foot] = [4000, 132, 18];
 /** Left of the lines: the values of the grid. */
 export const gutter = 46;
 
+export const MaxWindowMs = 300_000;
+
 /** The time that a chart shows: it grows with what the page has seen, up to five minutes. */
-export const windowOf = points => [60_000, 120_000, 300_000].find(time => points.length < 2 || points.at(-1).at - points[0].at <= time) ?? 300_000;
+export const windowOf = points => [60_000, 120_000].find(time => points.length < 2 || points.at(-1).at - points[0].at <= time) ?? MaxWindowMs;
 
 /** @param moment The index of the chosen point, or null for now. */
 export function charts(points, names, width, moment) {
@@ -58,7 +60,7 @@ function logarithmic(points, series) {
   const decades = Math.max(3, Math.ceil(Math.log10(Math.max(1, ...values.flat().filter(Boolean)) * 10)));
   return {
     lines: values.map(of => line(points, of)),
-    ticks: Array.from({ length: decades }, (_, i) => 10 ** (i - 1)),
+    ticks: Array.from({ length: decades + 1 }, (_, i) => 10 ** (i - 1)),
     y: value => height - (height - 14) * Math.max(0, Math.log10(value * 10)) / decades,
   };
 }

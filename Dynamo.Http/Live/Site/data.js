@@ -1,12 +1,14 @@
-// The data browser: buckets, keys by prefix, a collection's items, and a key's siblings. It only reads, and only on request.
+// The data browser: buckets, keys by prefix, a collection's items, an index's matches, and a key's siblings.
+// It only reads, and only on request.
 
 import { byId, el, table } from './dom.js';
+import { indentJson } from './json.js';
 import { getJson } from './request.js';
 import { decode } from './sort-keys.js';
 import { bytes, count, duration, list, plural } from './words.js';
 
 const [MaxBuckets, PageSize] = [500, 100];
-const [form, queryForm] = ['browse', 'query'].map(byId);
+const [form, queryForm, lookupForm] = ['browse', 'query', 'lookup'].map(byId);
 const [buckets, keys, values] = ['buckets', 'keys', 'siblings'].map(id => panel(byId(id)));
 
 // The collection that was last selected in the list. The form holds only its name, which is not a binary key's bytes.
@@ -25,6 +27,12 @@ export function browse() {
     const options = Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
     values(() => []);
     showItems(form.elements.bucket.value, collection === keyName(selected) ? selected : collection, options);
+  });
+  lookupForm.addEventListener('submit', event => {
+    event.preventDefault();
+    if (!form.reportValidity()) return;
+    values(() => []);
+    showMatches(form.elements.bucket.value, lookupForm.elements.index.value, lookupForm.elements.term.value);
   });
   byId('decode').addEventListener('change', () => queryForm.elements.collection.value && queryForm.requestSubmit());
   byId('reload').addEventListener('click', showBuckets);
@@ -46,12 +54,15 @@ function panel(element) {
 }
 
 const showBuckets = () => buckets(async signal => {
-  const { buckets: all, silent } = await getJson('admin/buckets', signal);
+  const { buckets: stored, silent } = await getJson('admin/buckets', signal);
+  const all = stored.filter(bucket => !bucket.indexEntries);
+  const entryBytes = stored.filter(bucket => bucket.indexEntries).reduce((sum, bucket) => sum + bucket.bytes, 0);
   const heads = ['Bucket', { number: 'Keys' }, { number: 'Size' }, 'Quorums', 'Conflicts', 'Default TTL'];
   return [
     all.length === 0 ? note('There are no buckets yet.')
       : el('div', { class: 'scroll' }, table('Buckets', heads, all.slice(0, MaxBuckets).map(bucketRow))),
     all.length > MaxBuckets && note(`${count(all.length - MaxBuckets)} more are not shown: enter a name below.`),
+    entryBytes > 0 && note(`The entries of indexes take another ${bytes(entryBytes)}.`),
     silent.length > 0 && note(`Sizes are estimates: no response from ${list(silent)}.`),
   ];
 });
@@ -111,12 +122,7 @@ const showItems = (bucket, key, options, after = '') => keys(async signal => {
     throw new Error('A browser cannot query this collection: use dynamo query.');
   }
   const path = `buckets/${encodeURIComponent(bucket)}/collections/${encoded(key)}`;
-  let page = { items: [], next: after };
-  // A page may be empty. A short one is not filled up, because its values may be large.
-  while (page.items.length === 0 && page.next !== undefined) {
-    page = await getJson(`${path}?${new URLSearchParams({ ...options, after: page.next, limit: PageSize })}`, signal);
-  }
-  const { items, next, mayBeStale } = page;
+  const { items, next, mayBeStale } = await itemsPage(path, options, after, signal);
   return [
     el('h3', {}, `${plural(items.length, 'item')} of ${keyName(key)}${after || next ? ' on this page' : ''}`),
     mayBeStale && note('This page missed its quorum, and may be stale.'),
@@ -124,6 +130,31 @@ const showItems = (bucket, key, options, after = '') => keys(async signal => {
     next && link('Next page', () => showItems(bucket, key, options, next)),
   ];
 });
+
+const showMatches = (bucket, index, term, after = '') => keys(async signal => {
+  if (isDots(bucket) || isDots(index)) throw new Error('A browser cannot look up this index: use dynamo find.');
+  const indexes = `buckets/${encodeURIComponent(bucket)}/indexes`;
+  const { items, next } = await itemsPage(`${indexes}/${encodeURIComponent(index)}`, { term }, after, signal);
+  // The index's status may know why nothing matches.
+  const states = items.length === 0 && !after ? (await getJson(indexes, signal)).indexes : [];
+  const reason = states.find(state => state.index === index)?.note;
+  return [
+    el('h3', {}, `${plural(items.length, 'key')} with ${visible(term)} in ${index}${after || next ? ' on this page' : ''}`),
+    reason && note(`Note: ${visible(reason)}.`),
+    el('ul', {}, items.map(({ key, sort }) => keyRow(bucket, { key, sort }))),
+    next && link('Next page', () => showMatches(bucket, index, term, next)),
+  ];
+});
+
+/** The next page of a query or lookup that has items, or the last one. */
+async function itemsPage(path, options, after, signal) {
+  let page = { items: [], next: after };
+  // A page may be empty. A short one is not filled up, because its values may be large.
+  while (page.items.length === 0 && page.next !== undefined) {
+    page = await getJson(`${path}?${new URLSearchParams({ ...options, after: page.next, limit: PageSize })}`, signal);
+  }
+  return page;
+}
 
 const showValues = (bucket, name) => values(async signal => {
   const sort = name.sort === undefined ? '' : `&sort=${encoded(name.sort)}`;
@@ -142,7 +173,7 @@ function card({ kind, text, truncated, ttlMs, bytes: size, contentType, contentE
   const facts = [kind, contentType, contentEncoding, size !== undefined && bytes(size), expiry];
   return el('li', {},
     note(facts.filter(Boolean).join(' · ')),
-    el('pre', { tabindex: 0 }, kind === 'binary' ? text.replace(/..(?!$)/g, '$& ') : visible(text, '\t\r\n')),
+    el('pre', { tabindex: 0 }, kind === 'binary' ? text.replace(/..(?!$)/g, '$& ') : visible(indentJson(text), '\t\r\n')),
     truncated ? note('Only the start is shown: use dynamo get for the whole value.') : null);
 }
 

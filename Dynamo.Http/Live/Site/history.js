@@ -1,11 +1,10 @@
 // The requests of the last minutes, as this page has seen them, and the moment that the charts show.
 
 import { el, table, update } from './dom.js';
-import { charts, gutter, windowOf } from './charts.js';
+import { charts, gutter, MaxWindowMs, windowOf } from './charts.js';
 import { count, ms } from './words.js';
 import { mark } from './chosen.js';
 
-const MaxPoints = 300;
 const RowEvery = 10;
 const points = [];
 let [names, moment] = [[], null];
@@ -13,8 +12,12 @@ let [names, moment] = [[], null];
 export function remember({ status, traffic }) {
   names = status.nodes.map(node => node.node);
   points.push({ at: Date.now(), ...traffic });
-  // A moment that is looked at moves with its point.
-  if (points.length > MaxPoints && points.shift() && moment !== null) moment = Math.max(0, moment - 1);
+  // An older point would be drawn left of the axis.
+  while (points.at(-1).at - points[0].at > MaxWindowMs) {
+    points.shift();
+    // A moment that is looked at moves with its point.
+    if (moment !== null) moment = Math.max(0, moment - 1);
+  }
 }
 
 export function showHistory(plots, details) {

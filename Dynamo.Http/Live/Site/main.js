@@ -11,6 +11,7 @@ import { judge } from './verdict.js';
 import { count, ms } from './words.js';
 import { listen } from './stream.js';
 import { nodeTable } from './node-table.js';
+import { service } from './service.js';
 import { sitesTable } from './sites.js';
 import { watchTop } from './top.js';
 
@@ -19,7 +20,7 @@ let [live, ring, explained] = [null, null, null];
 function show() {
   const { status } = live;
   const { level, headline, sentences } = judge(live, ring);
-  say(level, headline, sentences);
+  say(level, headline, level === 'bad' ? service(live, ring) : '', sentences);
   document.title = `${level === 'bad' || level === 'warn' ? '⚠ ' : ''}${headline} – ${status.cluster}`;
   update(byId('cluster'), status.cluster);
   update(byId('served'), `served by ${live.node}`);
@@ -43,10 +44,11 @@ function show() {
 const figures = ({ traffic: { all }, hints }) =>
   [['requests/s', count(all.perSecond)], ['failed/s', count(all.failedPerSecond)], ['p50', ms(all.p50Ms)], ['p99', ms(all.p99Ms)], ['hints held', count(hints.hints)]];
 
-function say(level, headline, sentences) {
+function say(level, headline, served, sentences) {
   byId('verdict').dataset.level = level;
   // A reader reads the headline aloud when it changes.
   update(byId('headline'), headline);
+  update(byId('service'), served);
   update(byId('troubles'), sentences.map(sentence => el('li', {}, sentence)));
   byId('elsewhere').hidden = true;
 }
@@ -87,7 +89,8 @@ async function heard(news) {
 
 function silent(since) {
   const seconds = Math.round((Date.now() - since) / 1000);
-  say('lost', `${live ? `${live.node}, which serves this page,` : 'The node'} is unreachable`, [`Reconnecting. This data is ${seconds} s old.`]);
+  say('lost', `${live ? `${live.node}, which serves this page,` : 'The node'} is unreachable`,
+    'This page cannot tell whether other nodes still serve requests.', [`Reconnecting. This data is ${seconds} s old.`]);
   document.title = '⚠ disconnected';
   const others = (live?.status.nodes ?? []).filter(node => node.node !== live.node && node.report?.http);
   if (others.length === 0) return;
