@@ -39,14 +39,14 @@ internal sealed class KeyOptions(bool isWrite = false, bool isPlainRead = false,
     }
 
     public DynamoKey Key(ParseResult parsed) =>
-        KeySyntax.Parse(KeyText(parsed).Key, parsed.GetValue(_hex), parsed.GetValue(_bucket) ?? "default", _sort?.Of(parsed));
+        KeySyntax.Parse(KeyText(parsed).Key, parsed.GetValue(_hex), Bucket(parsed), _sort?.Of(parsed));
 
     public void PrintNotFound(ParseResult parsed)
     {
         var text = KeyText(parsed);
         var hint = !parsed.GetValue(_hex) && KeySyntax.LooksBinary(text.Key) ? " (for a binary key, add --hex)"
             : _sort?.MayNeedHex(parsed) is true ? " (for a binary sort key, add --sort-type hex)" : "";
-        Console.Error.WriteLine($"dynamo: not found: {TerminalText.Line($"{text}")}{hint}");
+        Console.Error.WriteLine($"dynamo: not found: {TerminalText.Line($"{text} in bucket {Bucket(parsed)}")}{hint}");
     }
 
     public KeyName KeyText(ParseResult parsed) => new(parsed.GetValue(_key)!, _sort?.Text(parsed));
@@ -68,4 +68,6 @@ internal sealed class KeyOptions(bool isWrite = false, bool isPlainRead = false,
         if (parsed.GetValue(_hostname) is { } hostname) options = options with { Hostname = hostname };
         return parsed.GetValue(_timeout) is { } limit ? options with { Timeout = limit } : options;
     }
+
+    private string Bucket(ParseResult parsed) => parsed.GetValue(_bucket) ?? "default";
 }

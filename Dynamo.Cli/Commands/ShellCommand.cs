@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Dynamo.Cli.Options;
+using Dynamo.Cli.Output;
 using Dynamo.Cli.Shared;
 using Dynamo.Cli.Shell;
 
@@ -8,6 +9,9 @@ namespace Dynamo.Cli.Commands;
 /// <summary>`dynamo shell`.</summary>
 internal static class ShellCommand
 {
+    private const string Use = "use";
+    private const string UseHelp = "'use BUCKET' sets the bucket of the commands that follow, except those of 'admin'.";
+
     private static readonly string[] Ends = ["exit", "quit"];
 
     /// <param name="root">The commands that the shell runs.</param>
@@ -19,7 +23,8 @@ internal static class ShellCommand
         var timeout = new Option<string?>("--timeout") { Description = "Timeout for each request: 500ms, 3s, 1m. Default 3s." };
         var json = CommandLine.Json();
         const string description = "Runs commands over one connection, interactively or from piped stdin. "
-            + "A piped script runs to its end, and exits with the status of the last line that failed.";
+            + UseHelp + " Quote a value that has spaces, such as JSON. A piped script runs to its end, "
+            + "unless a 'use' fails, and exits with the status of the last line that failed.";
         var command = new Command(ShellLines.Command, description) { bucket, timeout, contact, dir, json };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -30,53 +35,57 @@ internal static class ShellCommand
             if (parsed.GetValue(timeout) is { } limit) given.Add(("--timeout", limit));
             if (parsed.GetValue(json)) given.Add(("--json", null));
             Connections.AreKept = true;
-            return await RunAsync(root, new ShellLines(root), given, cancellation);
+            return await RunAsync(root, new ShellLines(root), new ShellDefaults(root, given), cancellation);
         });
         return command;
     }
 
     /// <returns>The exit status of the last command or, for a script, of the last one that failed.</returns>
-    private static async Task<int> RunAsync(RootCommand root, ShellLines lines, IReadOnlyList<(string Name, string? Value)> given, CancellationToken cancellation)
+    private static async Task<int> RunAsync(RootCommand root, ShellLines lines, ShellDefaults defaults, CancellationToken cancellation)
     {
         for (var status = ExitCodes.Done; ;)
         {
-            if (await lines.NextAsync(cancellation) is not { } line) return status;
+            if (await lines.NextAsync(defaults.Bucket, cancellation) is not { } line) return status;
             if (line.TrimStart() is "" or ['#', ..]) continue;
-            string[] words;
+            int result;
             try
             {
-                words = ShellWords.Of(line);
+                var words = ShellWords.Of(line);
+                if (Ends.Contains(words[0])) return status;
+                using var running = lines.Running(cancellation);
+                result = await RunLineAsync(root, defaults, words, running.Token);
             }
             catch (UsageException e)
             {
-                Console.Error.WriteLine($"dynamo: {e.Message}");
-                status = ExitCodes.BadUsage;
-                continue;
+                // The script's later lines would write to the wrong bucket.
+                var ends = Console.IsInputRedirected && line.TrimStart().Split(null, 2)[0] == Use;
+                Console.Error.WriteLine($"dynamo: {TerminalText.Line(e.Message)}{(ends ? "; the script ends here" : "")}");
+                if (ends) return ExitCodes.BadUsage;
+                result = ExitCodes.BadUsage;
             }
-            if (Ends.Contains(words[0])) return status;
-            if (words[0] == "help") words = [.. words[1..], "--help"];
-            if (words[0] == ShellLines.Command)
-            {
-                Console.Error.WriteLine("dynamo: already in a shell");
-                status = ExitCodes.BadUsage;
-                continue;
-            }
-            using var running = lines.Running(cancellation);
-            var options = words.TakeWhile(w => w != "--").ToArray();
-            var result = await Invocation.RunAsync(root, [.. options, .. Defaults(root, options, given), .. words[options.Length..]], running.Token);
             if (result != ExitCodes.Done || !Console.IsInputRedirected) status = result;
         }
     }
 
-    // The shell's own options are those of each command that has them, unless the line says otherwise.
-    private static IEnumerable<string> Defaults(RootCommand root, string[] words, IReadOnlyList<(string Name, string? Value)> given)
+    /// <exception cref="UsageException">The shell itself refuses the line.</exception>
+    private static async Task<int> RunLineAsync(RootCommand root, ShellDefaults defaults, string[] words, CancellationToken cancellation)
     {
-        var options = Invocation.Parse(root, words).CommandResult.Command.Options.Select(o => o.Name).ToHashSet();
-        foreach (var (name, value) in given)
+        switch (words)
         {
-            if (!options.Contains(name) || words.Any(w => w == name || w.StartsWith($"{name}=", StringComparison.Ordinal))) continue;
-            yield return name;
-            if (value is not null) yield return value;
+            case [ShellLines.Command, ..]:
+                throw new UsageException("already in a shell");
+            case ["help", Use] or [Use, "--help" or "-h"]:
+                Console.Out.WriteLine(UseHelp);
+                return ExitCodes.Done;
+            case [Use, .. var arguments]:
+                defaults.Use(arguments);
+                return ExitCodes.Done;
+            case ["help", .. var command]:
+                var status = await Invocation.RunAsync(root, [.. command, "--help"], cancellation);
+                if (command.Length == 0) Console.Out.WriteLine(UseHelp);
+                return status;
+            default:
+                return await Invocation.RunAsync(root, defaults.AddTo(words), cancellation);
         }
     }
 }

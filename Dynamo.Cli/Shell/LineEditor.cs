@@ -18,6 +18,8 @@ internal sealed class LineEditor(string prompt, List<string> history, Func<strin
     // What was typed before the history was entered.
     private string _typed = "";
 
+    public string Prompt { get; set; } = prompt;
+
     /// <summary>Ctrl-C ends the input. Otherwise it clears the line.</summary>
     public bool EndsByInterrupt { get; init; }
 
@@ -149,11 +151,11 @@ internal sealed class LineEditor(string prompt, List<string> history, Func<strin
     // the terminal shows the part around the cursor.
     private void Show()
     {
-        var left = Math.Max(10, (Console.WindowWidth > 0 ? Console.WindowWidth : 80) - prompt.Length - 1);
+        var left = Math.Max(10, (Console.WindowWidth > 0 ? Console.WindowWidth : 80) - Prompt.Length - 1);
         var (start, end) = (_cursor, _cursor);
         while (start > 0 && (left -= Cells(Before(start), start)) >= 0) start = Before(start);
         while (end < _text.Length && (left -= Cells(end, After(end))) >= 0) end = After(end);
-        Console.Out.Write($"\r{prompt}{_text.ToString(start, end - start)}\u001b[K\r{prompt}{_text.ToString(start, _cursor - start)}");
+        Console.Out.Write($"\r{Prompt}{_text.ToString(start, end - start)}\u001b[K\r{Prompt}{_text.ToString(start, _cursor - start)}");
     }
 
     private int Cells(int from, int to) => new Segment(_text.ToString(from, to - from)).CellCount();

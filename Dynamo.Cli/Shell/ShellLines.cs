@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Dynamo.Cli.Input;
+using Dynamo.Cli.Output;
 
 namespace Dynamo.Cli.Shell;
 
@@ -9,6 +10,7 @@ internal sealed class ShellLines
     /// <summary>The name of the command that runs a shell.</summary>
     public const string Command = "shell";
 
+    private const string Prompt = "dynamo> ";
     private const int MaxHistory = 1000;
     private static readonly string HistoryFile = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".dynamo_history");
     private readonly List<string> _history = [];
@@ -26,19 +28,21 @@ internal sealed class ShellLines
             Console.SetIn(_script.Reader);
         }
         if (!IsTerminal) return;
-        _editor = new LineEditor("dynamo> ", _history, text => root.Parse(text).GetCompletions(text.Length).Select(c => c.Label));
+        _editor = new LineEditor(Prompt, _history, text => root.Parse(text).GetCompletions(text.Length).Select(c => c.Label));
         LoadHistory();
         Console.CancelKeyPress += OnInterrupt;
-        Console.Out.WriteLine("Enter commands without 'dynamo'. 'help' lists them, Tab completes, 'exit' quits.");
+        Console.Out.WriteLine("Enter commands without 'dynamo'. 'help' lists them, 'use BUCKET' picks a bucket, Tab completes, 'exit' quits.");
     }
 
     public static bool IsTerminal => !Console.IsInputRedirected && !Console.IsOutputRedirected;
 
+    /// <param name="bucket">Shown in the prompt; null: none was chosen.</param>
     /// <returns>Null: the input is at its end.</returns>
-    public async Task<string?> NextAsync(CancellationToken cancellation)
+    public async Task<string?> NextAsync(string? bucket, CancellationToken cancellation)
     {
         if (_script is not null) return _script.ReadLine()?.Replace(TextInput.Undecodable, '\uFFFD');
         if (_editor is null) return await Console.In.ReadLineAsync(cancellation);
+        _editor.Prompt = bucket is null ? Prompt : $"dynamo {TerminalText.Line(bucket)}> ";
         var line = _editor.Read();
         if (!string.IsNullOrWhiteSpace(line)) Remember(line);
         return line;

@@ -35,7 +35,7 @@ public sealed partial class DataCommandsTests
         [
             ("list", "list them with --items"), ("list --json", "list them with --items"),
             ("delete ann --sort ''", "--sort is empty"), ("delete ann --sort-type hex", "--sort-type requires --sort"),
-            ("get ann --sort gone", "not found: ann[gone]"), ("query ann --from x --sort-type number", "'x' is not a number"),
+            ("get ann --sort gone", "not found: ann[gone] in bucket orders"), ("query ann --from x --sort-type number", "'x' is not a number"),
             ("query ann --from b --to a", "lower bound is above"), ("query ann --from a --above a", "one lower bound"),
             ("query ann --limit 0", "--limit must be at least 1"), ("query ann --after x", "not one of a query"),
             ($"query ann --after {token}", "other direction"),

@@ -102,7 +102,7 @@ public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<
         var ran = await nodes.Cli.RunOnAsync(lines, "shell");
         Assert.Matches("^stored: .*\nstored: .*\n2 siblings, written concurrently; a put resolves them:\n(one\ntwo|two\none)\nresolved: .*\n(one|two)\nupdated: .*\n$", ran.Output);
         Assert.Contains("'frob' is not a command", ran.Errors);
-        Assert.EndsWith("dynamo: not found: nothing\n", ran.Errors);
+        Assert.EndsWith("dynamo: not found: nothing in bucket default\n", ran.Errors);
         Assert.Equal(1, ran.Status);
         var ended = await nodes.Cli.RunOnAsync(["counter incr shared 2", "exit", "counter incr shared"], "shell", "--json", "--bucket", "shell");
         Assert.Equal(0, ended.Status);
@@ -164,7 +164,7 @@ public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<
         await DoneAsync("put", "plain", "v");
         await RefusedAsync(3, "dynamo: the key holds a plain value, not only a counter: delete it first\n", "counter", "incr", "plain");
         await RefusedAsync(3, "dynamo: the key plain holds something other than a counter: see 'dynamo get'\n", "counter", "get", "plain");
-        await RefusedAsync(1, "dynamo: not found: nothing\n", "set", "get", "nothing");
+        await RefusedAsync(1, "dynamo: not found: nothing in bucket default\n", "set", "get", "nothing");
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public sealed partial class DataCommandsTests(ThreeNodes nodes) : IClassFixture<
     {
         string[] lines = ["put kept v", "delete kept --blind", "delete kept --context ''", "delete nothing --blind", "get kept"];
         var ran = await nodes.Cli.RunOnAsync(lines, "shell");
-        Assert.Matches("^(dynamo: nothing was deleted, as a delete needs a context.*\n){2}dynamo: not found: nothing\n$", ran.Errors);
+        Assert.Matches("^(dynamo: nothing was deleted, as a delete needs a context.*\n){2}dynamo: not found: nothing in bucket default\n$", ran.Errors);
         Assert.EndsWith("\nv\n", ran.Output);
     }
 
