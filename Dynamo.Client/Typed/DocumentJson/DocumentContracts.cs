@@ -63,8 +63,9 @@ internal sealed class DocumentContracts
     private static bool MayBeOmitted(JsonPropertyInfo property)
     {
         var condition = IgnoreConditionOf(property.AttributeProvider) ?? property.Options.DefaultIgnoreCondition;
-        if (condition == JsonIgnoreCondition.WhenWritingNull) return property.IsGetNullable;
-        return condition != JsonIgnoreCondition.Never;
+        if (condition != JsonIgnoreCondition.WhenWritingNull) return condition != JsonIgnoreCondition.Never;
+        // A reference may be null whatever its annotation says.
+        return !property.PropertyType.IsValueType || Nullable.GetUnderlyingType(property.PropertyType) is not null;
     }
 
     private static void UseNonPublicSetter(JsonPropertyInfo property)

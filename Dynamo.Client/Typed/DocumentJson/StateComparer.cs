@@ -16,6 +16,9 @@ internal sealed class StateComparer
     // Pairs, because an object that is held twice comes back as two copies, and each must match.
     private readonly HashSet<Pair> _visited = [];
 
+    // The objects from the root to the one that is being compared.
+    private readonly List<Pair> _ancestors = [];
+
     private StateComparer(StateLayouts layouts) => _layouts = layouts;
 
     /// <returns>Null if the copy has the state of the original.</returns>
@@ -41,7 +44,12 @@ internal sealed class StateComparer
         if (!layout.Type.IsValueType && !_visited.Add(new Pair(original, copy))) return null;
 
         RuntimeHelpers.EnsureSufficientExecutionStack();
-        return CompareFields(original, copy, layout) ?? CompareContent(original, copy, layout);
+        _ancestors.Add(new Pair(original, copy));
+        var difference = CompareFields(original, copy, layout)
+            ?? CompareContent(original, copy, layout)
+            ?? CompareEvents(original, copy, layout);
+        _ancestors.RemoveAt(_ancestors.Count - 1);
+        return difference;
     }
 
     private static bool MayComeBackAsNull(object original, StateLayout layout)
@@ -103,6 +111,27 @@ internal sealed class StateComparer
         if (layout.Type.IsValueType && StateLayouts.IsFramework(layout.Type) && original.Equals(copy)) return null;
         if (original is IDictionary entries && copy is IDictionary copiedEntries) return CompareEntries(entries, copiedEntries);
         return CompareElements((IEnumerable)original, (IEnumerable)copy);
+    }
+
+    // A handler that belongs to the model updates its state, so the copy needs it as often as the original has it.
+    // Subscribers from outside, such as a user interface, are no state.
+    private StateDifference? CompareEvents(object original, object copy, StateLayout layout)
+    {
+        foreach (var field in layout.Events)
+        {
+            var own = CountOwnHandlers(field, original, static pair => pair.Original);
+            if (own > 0 && own != CountOwnHandlers(field, copy, static pair => pair.Copy))
+                return StateDifference.OtherSubscribers.Beneath($".{field.Name}");
+        }
+        return null;
+    }
+
+    private int CountOwnHandlers(StateField field, object publisher, Func<Pair, object> side)
+    {
+        if (!field.Info.DeclaringType!.IsInstanceOfType(publisher)) return 0;
+        if (field.Info.GetValue(publisher) is not Delegate handlers) return 0;
+        return handlers.GetInvocationList()
+            .Count(handler => _ancestors.Exists(pair => ReferenceEquals(side(pair), handler.Target)));
     }
 
     private StateDifference? CompareEntries(IDictionary original, IDictionary copy)

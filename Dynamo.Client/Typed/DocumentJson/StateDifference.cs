@@ -10,6 +10,11 @@ internal sealed record StateDifference(string Path, string Reason)
         "a read does not restore this value. Store it in a property that is always written, add a JsonConverter for " +
         "its type, or mark the field [JsonIgnore] if it need not be stored.");
 
+    public static readonly StateDifference OtherSubscribers = new(
+        "",
+        "a read drops or repeats the model's own subscription to this event. Let a read subscribe exactly once, for " +
+        "example in the setter or the constructor that receives the object.");
+
     public static StateDifference OtherType(Type original, Type copy) => new(
         "",
         $"a read turns this {TypeNames.Of(original)} into {TypeNames.Of(copy)}. Declare the member with its own type, " +

@@ -26,7 +26,15 @@ internal enum StateKind
 }
 
 /// <summary>The state of the instances of exactly one type.</summary>
-internal sealed record StateLayout(Type Type, StateKind Kind, StateField[] Fields);
+/// <param name="Type">The run-time type.</param>
+/// <param name="Kind">Where the state is.</param>
+/// <param name="Fields">The fields whose values a read must restore.</param>
+/// <param name="Events">The fields that hold the subscribers of events.</param>
+internal sealed record StateLayout(Type Type, StateKind Kind, StateField[] Fields, StateField[] Events);
+
+/// <param name="Info">The field.</param>
+/// <param name="Name">The name in messages: that of the auto-property, if the field backs one.</param>
+internal sealed record StateField(FieldInfo Info, string Name);
 
 /// <summary>Finds and caches the <see cref="StateLayout"/> of each type under one set of serializer options.</summary>
 internal sealed class StateLayouts(JsonSerializerOptions options)
@@ -38,8 +46,6 @@ internal sealed class StateLayouts(JsonSerializerOptions options)
 
     public JsonSerializerOptions Options => options;
 
-    public static bool IsPrimitive(Type type) => type.IsPrimitive || type.IsEnum || type == typeof(string);
-
     public static bool IsFramework(Type type)
     {
         var prefix = $"{type.Namespace}.";
@@ -49,7 +55,8 @@ internal sealed class StateLayouts(JsonSerializerOptions options)
 
     public StateLayout Of(Type type) => _layouts.GetOrAdd(type, static (type, layouts) => layouts.Create(type), this);
 
-    private static IEnumerable<StateField> FieldsOf(Type type, StateKind kind)
+    // All instance fields that are not ignored, each with the auto-property that it backs.
+    private static IEnumerable<(FieldInfo Field, PropertyInfo? Property)> FieldsOf(Type type)
     {
         for (var declaring = type; declaring is not null; declaring = declaring.BaseType)
         {
@@ -58,8 +65,7 @@ internal sealed class StateLayouts(JsonSerializerOptions options)
             {
                 var property = Array.Find(properties, property => field.Name == $"<{property.Name}>k__BackingField");
                 if (DocumentContracts.IsIgnored(field) || DocumentContracts.IsIgnored(property)) continue;
-                if (kind == StateKind.Collection && IsCollectionInternal(field, property)) continue;
-                yield return new StateField(field, property?.Name ?? field.Name);
+                yield return (field, property);
             }
         }
     }
@@ -81,13 +87,30 @@ internal sealed class StateLayouts(JsonSerializerOptions options)
     private StateLayout Create(Type type)
     {
         var kind = KindOf(type);
-        var hasFields = kind is StateKind.Fields or StateKind.Collection;
-        return new StateLayout(type, kind, hasFields ? [.. FieldsOf(type, kind)] : []);
+        if (kind is not (StateKind.Fields or StateKind.Collection)) return new StateLayout(type, kind, [], []);
+
+        List<StateField> fields = [];
+        List<StateField> events = [];
+        foreach (var (field, property) in FieldsOf(type))
+        {
+            var state = new StateField(field, property?.Name ?? field.Name);
+            if (field.FieldType.IsAssignableTo(typeof(Delegate)))
+            {
+                // Some of the framework's collections keep an event in a field of another name.
+                var isEvent = kind == StateKind.Collection || field.DeclaringType!.GetEvent(field.Name, Declared) is not null;
+                if (isEvent) events.Add(state);
+            }
+            else if (kind == StateKind.Fields || !IsCollectionInternal(field, property))
+            {
+                fields.Add(state);
+            }
+        }
+        return new StateLayout(type, kind, [.. fields], [.. events]);
     }
 
     private StateKind KindOf(Type type)
     {
-        if (IsPrimitive(type) || type == typeof(Pointer)) return StateKind.Primitive;
+        if (type.IsPrimitive || type.IsEnum || type == typeof(string) || type == typeof(Pointer)) return StateKind.Primitive;
         // The serializer's converter for a multidimensional array only throws.
         if (type is { IsArray: true, IsSZArray: false }) return StateKind.Collection;
         if (HasConverter(type)) return StateKind.Converted;

@@ -38,6 +38,9 @@ public sealed class DocumentReadTests
     public void A_missing_constructor_parameter_fails_the_read() => AssertUnreadable<Product>("""{"sku":"a"}""", "'price'");
 
     [Fact]
+    public void A_parameter_that_a_write_may_omit_is_not_required() => Assert.Equal("{}", Rewritten<Contact>("{}"));
+
+    [Fact]
     public void A_private_setter_is_called_also_in_a_struct()
     {
         Assert.Equal("""{"balance":5}""", Rewritten<Account>("""{"balance":5}"""));
@@ -97,6 +100,8 @@ public sealed class DocumentReadTests
         [JsonExtensionData]
         public Dictionary<string, JsonElement> Other { get; set; } = [];
     }
+
+    private sealed record Contact([property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string Phone);
 
     private sealed record Renamed([property: JsonPropertyName("name")] string FullName);
 

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Collections.Immutable;
+using System.Collections.ObjectModel;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -104,6 +105,17 @@ public sealed class DocumentWriteTests
     }
 
     [Fact]
+    public void A_model_s_own_subscription_must_survive_a_read_exactly_once()
+    {
+        var watched = new Sheet([1]);
+        watched.Rows.CollectionChanged += (_, _) => { };
+
+        Assert.Equal("""{"rows":[1],"sum":0}""", TextOf(watched));
+        AssertRefused(new ReplacedSheet(), "ReplacedSheet.Rows.CollectionChanged", "subscribe exactly once");
+        AssertRefused(new ResubscribedSheet([1]), "ResubscribedSheet.Rows.CollectionChanged");
+    }
+
+    [Fact]
     public void A_value_that_cannot_be_serialized_or_read_is_refused()
     {
         var cycle = new Link();
@@ -182,6 +194,28 @@ public sealed class DocumentWriteTests
         public IEnumerator<int> GetEnumerator() => elements.GetEnumerator();
 
         IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    }
+
+    private class Sheet
+    {
+        public Sheet(ObservableCollection<int> rows)
+        {
+            Rows = rows;
+            rows.CollectionChanged += OnChanged;
+        }
+
+        public ObservableCollection<int> Rows { get; init; }
+
+        public int Sum { get; private set; }
+
+        protected void OnChanged(object? sender, EventArgs change) => Sum = Rows.Sum();
+    }
+
+    private sealed class ReplacedSheet() : Sheet([]);
+
+    private sealed class ResubscribedSheet(ObservableCollection<int> rows) : Sheet(rows), IJsonOnDeserialized
+    {
+        public void OnDeserialized() => Rows.CollectionChanged += OnChanged;
     }
 
     private sealed class Link
