@@ -5,7 +5,7 @@ using Dynamo.Client.Typed.LegacyJson;
 
 namespace Dynamo.Client.Typed;
 
-/// <summary>WebJson and Json. They infer which members are state, and are frozen.</summary>
+/// <summary>WebJson and Json. They infer which members are state, and are frozen (docs/reference/json-codecs.md).</summary>
 internal sealed class LegacyJsonCodec<T> : IDynamoCodec<T>
 {
     // Contracts are slow to make, and programs make a codec for each request.
@@ -39,7 +39,7 @@ internal sealed class LegacyJsonCodec<T> : IDynamoCodec<T>
     {
         // Serialize first: the serializer limits the depth, and the check does not.
         var json = JsonSerializer.SerializeToUtf8Bytes(value, _writing);
-        if (_shapes is not null) JsonLossCheck.Run(value, _shapes.Of(typeof(T)));
+        if (_shapes is not null && value is not null) JsonWriteCheck.Run(value, json, _writing, _shapes);
         return json;
     }
 

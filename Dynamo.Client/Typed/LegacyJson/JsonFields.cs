@@ -22,6 +22,10 @@ internal static class JsonFields
     public static bool IsNamed(FieldInfo field, MemberInfo member) =>
         NameOf(field).TrimStart('_').Equals(member.Name.TrimStart('_'), StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>Whether the value is the default of the field's type.</summary>
+    public static bool IsDefault(FieldInfo field, object? value) =>
+        Equals(value, field.FieldType.IsValueType ? Activator.CreateInstance(field.FieldType) : null);
+
     public static FieldInfo? BackingFieldOf(PropertyInfo property) =>
         property.DeclaringType?.GetField($"<{property.Name}>k__BackingField", Declared);
 

@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Dynamo.Client.Typed.LegacyJson;
@@ -11,9 +10,12 @@ namespace Dynamo.Client.Typed.LegacyJson;
 /// <param name="IsUntyped">Beneath a member of type object, which is read as a JsonElement.</param>
 internal readonly record struct JsonLossCheck(HashSet<object> Visited, bool IsUntyped)
 {
+    /// <param name="value">The root of the document.</param>
+    /// <param name="copy">What a read makes of the whole document; null if it fails.</param>
+    /// <param name="shape">The shape of the root's declared type.</param>
     /// <exception cref="NotSupportedException">The write would lose data.</exception>
-    public static void Run(object? value, JsonShape shape) =>
-        new JsonLossCheck(new(ReferenceEqualityComparer.Instance), IsUntyped: false).Visit(value, shape, holder: null);
+    public static void Run(object value, object? copy, JsonShape shape) =>
+        new JsonLossCheck(new(ReferenceEqualityComparer.Instance), IsUntyped: false).Visit(value, copy, shape, holder: null);
 
     /// <param name="subject">The type or member that would be lost.</param>
     /// <param name="holder">The member that holds the subject; null at the root.</param>
@@ -37,50 +39,70 @@ internal readonly record struct JsonLossCheck(HashSet<object> Visited, bool IsUn
         throw Loss(shape.Name, holder, $"it cannot be deserialized; {change}{AddConverter(shape)}");
     }
 
-    private void Visit(object? value, JsonShape shape, JsonMember? holder)
+    private static NotSupportedException LossOfType(Type actual, JsonShape shape, JsonMember? holder)
+    {
+        var attribute = $"add [JsonDerivedType(typeof({actual.Name}), \"{actual.Name}\")] to {shape.Name}";
+        return Loss($"the type {actual.Name}", holder, shape.IsFromLibrary ? AddConverter(shape) : attribute);
+    }
+
+    private static IEnumerable<object?> ElementsOf(object? collection, JsonShape shape)
+    {
+        if (collection is null) return [];
+        if (shape.IsOption)
+        {
+            var isNone = shape.Type.GetProperty("IsValueNone")?.GetValue(collection) is true;
+            return isNone ? [] : [shape.Type.GetProperty("Value")!.GetValue(collection)];
+        }
+        var isDictionary = shape.Contract.Kind == JsonTypeInfoKind.Dictionary;
+        return JsonCollections.Elements(isDictionary ? JsonCollections.Values(collection) : collection);
+    }
+
+    private static object? ValueOf(JsonMember member, object owner) =>
+        member.IsReadAsField ? member.Field!.GetValue(owner) : member.ValueIn(owner);
+
+    // The copy is the object at the same place in the document that was read back, if there is one.
+    private void Visit(object? value, object? copy, JsonShape shape, JsonMember? holder)
     {
         if (value is null || shape.HasConverter) return;
         var actual = value.GetType();
         if (actual == shape.Type && shape.IsAlwaysWhole) return;
         if (shape.IsUntyped)
         {
-            if (actual != typeof(object)) (this with { IsUntyped = true }).Visit(value, shape.Shapes.Of(actual), holder);
+            if (actual == typeof(object)) return;
+            (this with { IsUntyped = true }).Visit(value, copy: null, shape.Shapes.Of(actual), holder);
             return;
         }
         if (actual != shape.Type && shape.DerivedTypes.Contains(actual))
         {
-            Visit(value, shape.Shapes.Of(actual), holder);
+            Visit(value, copy, shape.Shapes.Of(actual), holder);
             return;
         }
         if (actual != shape.Type && shape.Element is null)
-        {
-            var attribute = $"add [JsonDerivedType(typeof({actual.Name}), \"{actual.Name}\")] to {shape.Name}";
-            throw Loss($"the type {actual.Name}", holder, shape.IsFromLibrary ? AddConverter(shape) : attribute);
-        }
+            shape = shape.FallbackFor(actual) ?? throw LossOfType(actual, shape, holder);
 
+        if (!shape.Type.IsInstanceOfType(copy)) copy = null;
         if (!IsUntyped) RefuseUnreadable(value, shape, holder);
-        if (shape.CanCreate) JsonRoundTrip.Check(value, shape, holder);
+        if (shape.CanCreate) JsonRoundTrip.Check(value, copy, shape, holder);
         if (!Visited.Add(value)) return;
-        VisitMembers(value, shape);
-        VisitElements(value, shape, holder);
+        VisitMembers(value, copy, shape);
+        VisitElements(value, copy, shape, holder);
     }
 
-    private void VisitMembers(object owner, JsonShape shape)
+    private void VisitMembers(object owner, object? copy, JsonShape shape)
     {
         foreach (var member in shape.Nested)
         {
-            var value = member.IsReadAsField ? member.Field!.GetValue(owner) : member.ValueIn(owner);
+            var value = ValueOf(member, owner);
             if (member.MayBeUnreadable && !JsonRoundTrip.CanRead(member, value)) continue;
-            Visit(value, member.Shape, member);
+            Visit(value, copy is null ? null : ValueOf(member, copy), member.Shape, member);
         }
     }
 
-    private void VisitElements(object collection, JsonShape shape, JsonMember? holder)
+    private void VisitElements(object collection, object? copy, JsonShape shape, JsonMember? holder)
     {
         if (shape.Element is not { } element || element.HasConverter) return;
-        var elements = shape.Contract.Kind == JsonTypeInfoKind.Dictionary
-            ? JsonCollections.Values(collection)
-            : collection as IEnumerable;
-        foreach (var value in JsonCollections.Elements(elements)) Visit(value, element, holder);
+        using var copies = ElementsOf(copy, shape).GetEnumerator();
+        foreach (var value in ElementsOf(collection, shape))
+            Visit(value, copies.MoveNext() ? copies.Current : null, element, holder);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -35,7 +36,13 @@ internal sealed class JsonMember
     public JsonMember(JsonPropertyInfo property, JsonShape owner)
     {
         (Property, Owner) = (property, owner);
-        (Source, Field) = SourceOf(property, owner.Contract);
+        var creation = property.ObjectCreationHandling ?? owner.Contract.PreferredPropertyObjectCreationHandling
+            ?? owner.Contract.Options.PreferredObjectCreationHandling;
+        PrefersPopulate = !IsScalar(property) && creation == JsonObjectCreationHandling.Populate;
+        (Source, Field) = SourceOf(property);
+        // Only the serializer can restore a getter whose field is unknown, by populating what it returns.
+        if (Source == JsonMemberSource.Computed && PrefersPopulate && MayBePopulated) Source = JsonMemberSource.Serializer;
+        if (Source != JsonMemberSource.Computed) Storage = Field ?? StorageOf(property);
     }
 
     public JsonPropertyInfo Property { get; }
@@ -46,6 +53,20 @@ internal sealed class JsonMember
 
     /// <summary>The field that a read assigns, if <see cref="Source"/> names one.</summary>
     public FieldInfo? Field { get; }
+
+    /// <summary>The field that holds the value of a restored member, if it is known.</summary>
+    public FieldInfo? Storage { get; }
+
+    /// <summary>Whether the application has asked the serializer to populate the member.</summary>
+    public bool PrefersPopulate { get; }
+
+    /// <summary>Whether the codec restores a collection here, and fills the model's own instance if it can.</summary>
+    public bool MayBeFilled => !IsScalar(Property) && !Property.IsExtensionData
+        && Property.PropertyType.IsAssignableTo(typeof(IEnumerable))
+        && (Field is not null || (Source == JsonMemberSource.Setter && PrefersPopulate));
+
+    /// <summary>Whether the member's type cannot be created, so that only the serializer's populating restores it.</summary>
+    public bool NeedsPopulate => PrefersPopulate && MayBePopulated && MayBeUnreadable && !Shape.CanCreate && !Shape.IsAbstract;
 
     /// <summary>The type's and the member's name in C#.</summary>
     public string Name => $"{Owner.Name}.{(Property.AttributeProvider as MemberInfo)?.Name ?? Property.Name}";
@@ -66,7 +87,34 @@ internal sealed class JsonMember
     /// <summary>Whether a read is known to find a collection in <see cref="Field"/>, which is then no lazy cache.</summary>
     public bool IsFieldInitialized { get; set; }
 
+    // The serializer populates objects and mutable collections, but no array, read-only interface or immutable collection.
+    private bool MayBePopulated
+    {
+        get
+        {
+            var type = Property.PropertyType;
+            if (!type.IsAssignableTo(typeof(IEnumerable))) return true;
+            if (type.IsInterface) return JsonCollections.ElementOf(type) is not null;
+            return !type.IsArray && type.Namespace != "System.Collections.Immutable"
+                && !type.Name.StartsWith("ReadOnly", StringComparison.Ordinal);
+        }
+    }
+
     public object? ValueIn(object owner) => Property.Get!(owner);
+
+    /// <summary>The object behind a member that the codec restores. Null for a lazy cache that is still empty.</summary>
+    public object? HeldIn(object owner)
+    {
+        if (Field is null)
+        {
+            // A getter that makes copies holds nothing that could be filled.
+            var value = ValueIn(owner);
+            return ReferenceEquals(value, ValueIn(owner)) ? value : null;
+        }
+        // A populated collection is state even if its getter creates it lazily.
+        if (PrefersPopulate && MayBePopulated) ValueIn(owner);
+        return Field.GetValue(owner);
+    }
 
     /// <returns>False if the value needs a type that cannot be deserialized.</returns>
     public bool TryRead(JsonElement json, out object? value)
@@ -85,14 +133,16 @@ internal sealed class JsonMember
         }
     }
 
-    private static (JsonMemberSource, FieldInfo?) SourceOf(JsonPropertyInfo property, JsonTypeInfo owner)
+    private static bool IsScalar(JsonPropertyInfo property) =>
+        property.PropertyType.IsValueType || property.PropertyType == typeof(string);
+
+    private static FieldInfo? StorageOf(JsonPropertyInfo property) => property.AttributeProvider is PropertyInfo member
+        ? JsonFields.BackingFieldOf(member) ?? JsonFields.ReturnedBy(member)
+        : property.AttributeProvider as FieldInfo;
+
+    private static (JsonMemberSource, FieldInfo?) SourceOf(JsonPropertyInfo property)
     {
-        var isScalar = property.PropertyType.IsValueType || property.PropertyType == typeof(string);
-        var creation = property.ObjectCreationHandling ?? owner.PreferredPropertyObjectCreationHandling
-            ?? owner.Options.PreferredObjectCreationHandling;
-        var isPopulated = !isScalar && creation == JsonObjectCreationHandling.Populate;
-        if (property.Set is not null || property.AssociatedParameter is not null || isPopulated)
-            return (JsonMemberSource.Serializer, null);
+        if (property.Set is not null || property.AssociatedParameter is not null) return (JsonMemberSource.Serializer, null);
 
         return property.AttributeProvider switch
         {
@@ -102,7 +152,7 @@ internal sealed class JsonMember
             PropertyInfo getter when JsonFields.BackingFieldOf(getter) is { } field => (JsonMemberSource.BackingField, field),
             PropertyInfo getter when JsonFields.CollectionBehind(getter) is { } field =>
                 (JsonMemberSource.CollectionField, field),
-            PropertyInfo getter when isScalar && JsonFields.ReturnedBy(getter) is { } field =>
+            PropertyInfo getter when IsScalar(property) && JsonFields.ReturnedBy(getter) is { } field =>
                 (JsonMemberSource.ScalarField, field),
             _ => (JsonMemberSource.Computed, null),
         };

@@ -11,13 +11,32 @@ internal static class JsonRoundTrip
 {
     private const int MaxDepth = 8;
 
+    /// <param name="value">The object to check.</param>
+    /// <param name="copyInDocument">Its copy in the document that was read back from the root; null if unknown.</param>
+    /// <param name="shape">Its shape.</param>
+    /// <param name="holder">The member that holds it; null at the root.</param>
     /// <exception cref="NotSupportedException">The copy differs.</exception>
-    public static void Check(object value, JsonShape shape, JsonMember? holder)
+    public static void Check(object value, object? copyInDocument, JsonShape shape, JsonMember? holder)
     {
         List<JsonMember>? doubtful = null;
         foreach (var member in shape.Members)
             if (IsDoubtful(member, value, shape)) (doubtful ??= []).Add(member);
-        if (doubtful is not null || shape.Unwritten.Length > 0) Compare(value, shape, holder, doubtful ?? []);
+        if (doubtful is null && shape.Unwritten.Length == 0) return;
+        doubtful ??= [];
+
+        var json = JsonOf(value, shape);
+        try
+        {
+            var copy = Read(json, shape, holder);
+            var initialized = doubtful.FindAll(member => member.Field?.GetValue(copy) is not null);
+            Compare(value, json, copy, shape, holder, doubtful);
+            foreach (var member in initialized) member.IsFieldInitialized = true;
+        }
+        // A child that is read alone lacks its parent, so its getters may differ or throw.
+        catch (Exception e) when (e is not OutOfMemoryException && copyInDocument is not null)
+        {
+            Compare(value, json, copyInDocument, shape, holder, doubtful);
+        }
     }
 
     /// <summary>Whether a read restores this value of a member whose type may be unreadable.</summary>
@@ -41,11 +60,9 @@ internal static class JsonRoundTrip
         };
     }
 
-    private static void Compare(object value, JsonShape shape, JsonMember? holder, List<JsonMember> doubtful)
+    private static void Compare(
+        object value, JsonElement json, object copy, JsonShape shape, JsonMember? holder, List<JsonMember> doubtful)
     {
-        var json = JsonOf(value, shape);
-        var copy = Read(json, shape, holder);
-        var initialized = doubtful.FindAll(member => member.Field?.GetValue(copy) is not null);
         // This also fills the copy's lazy caches, as the write has filled those of the value.
         var restored = JsonOf(copy, shape);
 
@@ -58,7 +75,6 @@ internal static class JsonRoundTrip
             var differs = !Agree(json, restored, name) && Agree(json, JsonOf(value, shape), name);
             if (differs || DiffersBeyondJson(member, value, copy)) throw LossOf(member, shape, holder);
         }
-        foreach (var member in initialized) member.IsFieldInitialized = true;
     }
 
     private static object Read(JsonElement json, JsonShape shape, JsonMember? holder)

@@ -12,19 +12,32 @@ internal sealed class JsonSetters
 {
     // For each object that is being read, the stored values that wait until its other members are set.
     private readonly ConditionalWeakTable<object, List<(JsonMember Member, object? Stored)>> _deferred = [];
+    private readonly JsonShape _shape;
+    private readonly Action<object>? _modelCallback;
+
+    private JsonSetters(JsonShape shape, Action<object>? modelCallback)
+    {
+        _shape = shape;
+        _modelCallback = modelCallback;
+    }
 
     /// <summary>Modifies a contract for reads.</summary>
     public static void AddTo(JsonTypeInfo contract, JsonShape shape)
     {
-        var setters = new JsonSetters();
+        var setters = new JsonSetters(shape, contract.OnDeserialized);
         var defers = false;
         for (var i = 0; i < contract.Properties.Count; i++)
         {
             var property = contract.Properties[i];
             if (property.IsRequired && MayBeOmitted(property)) property.IsRequired = false;
             var member = Array.Find(shape.Members, member => member.Property.Name == property.Name);
+            if (member is { PrefersPopulate: true } && JsonTwin.IsSharedByNewInstances(member))
+                property.ObjectCreationHandling = JsonObjectCreationHandling.Replace;
             if (property.Get is null || member?.Source is null or JsonMemberSource.Serializer or JsonMemberSource.Computed)
                 continue;
+            if (member.NeedsPopulate) continue;
+            // The serializer would add to the initial elements, or to a shared collection or a getter's copy.
+            if (member.MayBeFilled) property.ObjectCreationHandling = JsonObjectCreationHandling.Replace;
 
             if (member.MayBeUnreadable || member.Source is JsonMemberSource.CollectionField or JsonMemberSource.ScalarField)
             {
@@ -38,8 +51,7 @@ internal sealed class JsonSetters
                 property.Set = (owner, stored) => Restore(owner, member, stored);
             }
         }
-        // The model's own callback must see the whole object.
-        if (defers) contract.OnDeserialized = setters.RestoreDeferred + contract.OnDeserialized;
+        if (defers || contract.OnDeserialized is not null) contract.OnDeserialized = setters.Complete;
     }
 
     // What a write leaves out, a read cannot require.
@@ -73,7 +85,7 @@ internal sealed class JsonSetters
         var initial = field.GetValue(owner);
         if (initial is IEnumerable and not string && stored is null or IEnumerable && !field.FieldType.IsValueType)
         {
-            if (stored is null) return;
+            if (stored is null || TryFill(owner, member, stored)) return;
             var alias = AliasOf(owner, member, initial);
             stored = JsonCollections.Like(alias?.GetValue(owner) ?? initial, stored);
             alias?.SetValue(owner, stored);
@@ -91,36 +103,60 @@ internal sealed class JsonSetters
         return isWrapper || alias.GetValue(owner) == initial ? alias : null;
     }
 
-    private void RestoreDeferred(object owner)
+    private static bool TryFill(object owner, JsonMember member, object? stored) =>
+        member.MayBeFilled && stored is IEnumerable && JsonInPlace.TryFill(owner, member, stored);
+
+    // Runs when the serializer has set the object's other members.
+    private void Complete(object owner)
     {
-        if (!_deferred.Remove(owner, out var deferred)) return;
-        foreach (var (member, stored) in deferred)
+        var unverified = RestoreDeferred(owner);
+        if (_modelCallback is not null)
         {
-            if (member.MayBeUnreadable) RestoreIfReadable(owner, member, (JsonElement)stored!);
-            else Restore(owner, member, stored);
+            var subscriptions = JsonSubscriptions.In(owner, _shape);
+            _modelCallback(owner);
+            foreach (var subscription in subscriptions) subscription.DropRepeated();
+        }
+
+        // The callback may have derived these members.
+        foreach (var (member, stored) in unverified)
+        {
+            if (!JsonViews.Shows(owner, member, stored))
+                throw Failure(member, "its field already has another value. Give it a setter, which may be private.");
         }
     }
 
-    private static void RestoreIfReadable(object owner, JsonMember member, JsonElement stored)
+    /// <returns>The members that were skipped, and must still turn out to have their stored values.</returns>
+    private List<(JsonMember Member, object? Stored)> RestoreDeferred(object owner)
     {
-        object? value;
-        bool isRead;
+        List<(JsonMember Member, object? Stored)> unverified = [];
+        if (!_deferred.Remove(owner, out var deferred)) return unverified;
+        // Collections come first, because their handlers may change the other fields.
+        foreach (var (member, stored) in deferred.OrderBy(entry => entry.Member.Source == JsonMemberSource.ScalarField))
+        {
+            var value = stored;
+            if (member.MayBeUnreadable && !TryRead(owner, member, (JsonElement)stored!, out value)) continue;
+            var action = JsonViews.ActionFor(owner, member, value);
+            if (action == JsonViewAction.Restore) Restore(owner, member, value);
+            if (action == JsonViewAction.Verify) unverified.Add((member, value));
+        }
+        return unverified;
+    }
+
+    /// <returns>False if the stored value cannot be read, and skipping it loses nothing.</returns>
+    private static bool TryRead(object owner, JsonMember member, JsonElement stored, out object? value)
+    {
         try
         {
-            isRead = member.TryRead(stored, out value);
+            if (member.TryRead(stored, out value)) return true;
         }
         catch (JsonException e)
         {
             throw Failure(member, e.Message, e);
         }
 
-        if (isRead)
-        {
-            Restore(owner, member, value);
-            return;
-        }
         if (HoldsData(stored) && !IsDerivedAgain(member, member.ValueIn(owner), stored))
             throw Failure(member, "its type cannot be deserialized. Change it, add a converter, or mark it [JsonIgnore].");
+        return false;
     }
 
     // Whether the model has made its own value for an unreadable member, so that skipping the stored one loses nothing.
@@ -137,35 +173,15 @@ internal sealed class JsonSetters
     {
         try
         {
-            if (member.Source == JsonMemberSource.Setter)
-                ((PropertyInfo)member.Property.AttributeProvider!).SetValue(owner, stored);
-            else if (!IsDerived(owner, member))
+            if (member.Source != JsonMemberSource.Setter)
                 Assign(owner, member, stored);
+            else if (!TryFill(owner, member, stored))
+                ((PropertyInfo)member.Property.AttributeProvider!).SetValue(owner, stored);
         }
         catch (Exception e) when (e is TargetInvocationException or ArgumentException)
         {
             throw Failure(member, e.GetBaseException().Message, e);
         }
-    }
-
-    // Whether the private field behind a member gets its value from elsewhere, so that the stored one is only a view.
-    private static bool IsDerived(object owner, JsonMember member)
-    {
-        if (member.Source == JsonMemberSource.BackingField) return false;
-        var current = member.Field!.GetValue(owner);
-        if (member.Source == JsonMemberSource.ScalarField)
-        {
-            var type = member.Field.FieldType;
-            return !Equals(current, type.IsValueType ? Activator.CreateInstance(type) : null);
-        }
-
-        // A collection that starts as null is a lazy cache.
-        if (current is null) return true;
-        if (!JsonCollections.HaveSameElements(member.ValueIn(owner), current)) return true;
-        var isSetByOther = Array.Exists(member.Owner.Members, other =>
-            other.Source is JsonMemberSource.Serializer or JsonMemberSource.Setter && other.ValueIn(owner) == current);
-        // Unrelated members share the empty array and the empty immutable collections.
-        return isSetByOther && !(JsonCollections.IsNullOrEmpty(current) && JsonCollections.IsReadOnly(current));
     }
 
     private static JsonException Failure(JsonMember member, string reason, Exception? cause = null) =>

@@ -30,6 +30,10 @@ internal sealed class JsonShape
             HasConverter = !IsUntyped;
             return;
         }
+        // An F# option has the contract kind of its element, and is null or holds one such element.
+        IsOption = Type.FullName?.StartsWith("Microsoft.FSharp.Core.FSharp", StringComparison.Ordinal) == true
+            && contract.ElementType is not null;
+        if (IsOption) return;
         if (contract.Kind != JsonTypeInfoKind.Object)
         {
             CanCreate = CanReadEmptyCollection();
@@ -67,12 +71,19 @@ internal sealed class JsonShape
     /// <summary>Whether the type is object, which is read as a JsonElement.</summary>
     public bool IsUntyped { get; }
 
+    /// <summary>Whether the type is an F# option or voption.</summary>
+    public bool IsOption { get; }
+
+    /// <summary>The members that are written and restored, and whose fields are known.</summary>
+    public JsonMember[] Stored => field ??= Array.FindAll(Members, member => member.Storage is not null
+        && (member.Source == JsonMemberSource.Serializer || !Contract.Options.IgnoreReadOnlyProperties));
+
     /// <summary>The members that reads restore, and whose values could lose data of their own.</summary>
     public JsonMember[] Nested => field ??= Array.FindAll(
         Members, member => member.Source != JsonMemberSource.Computed && !member.HasConverter && !member.Shape.HasConverter);
 
     /// <summary>Whether every instance of exactly this type is restored whole, so that a write need not look into it.</summary>
-    public bool IsAlwaysWhole => _isAlwaysWhole ??= Contract.Kind == JsonTypeInfoKind.Object && CanCreate
+    public bool IsAlwaysWhole => _isAlwaysWhole ??= Contract.Kind == JsonTypeInfoKind.Object && !IsOption && CanCreate
         && Unwritten.Length == 0 && Nested.Length == 0
         && Members.All(member => member.Source == JsonMemberSource.Serializer
             || (!HasHiddenState && member.Source != JsonMemberSource.CollectionField));
@@ -122,7 +133,21 @@ internal sealed class JsonShape
         return Element?.CanCreateAll(visited) != false && nested.All(type => Shapes.Of(type).CanCreateAll(visited));
     }
 
-    private static bool IsFramework(Type type) => $"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
+    /// <summary>The ancestor that the application wants stored for a subclass; null if that loses a field.</summary>
+    public JsonShape? FallbackFor(Type subclass)
+    {
+        var ancestor = Contract.PolymorphismOptions?.UnknownDerivedTypeHandling switch
+        {
+            JsonUnknownDerivedTypeHandling.FallBackToBaseType => Type,
+            JsonUnknownDerivedTypeHandling.FallBackToNearestAncestor =>
+                JsonFields.Lineage(subclass).FirstOrDefault(type => type == Type || DerivedTypes.Contains(type)),
+            _ => null,
+        };
+        if (ancestor is null || JsonFields.Of(subclass).Count() != JsonFields.Of(ancestor).Count()) return null;
+        return Shapes.Of(ancestor);
+    }
+
+    public static bool IsFramework(Type type) => $"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
 
     private static bool IsIgnored(MemberInfo member) => member.GetCustomAttribute<JsonIgnoreAttribute>()
         is { Condition: JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading or JsonIgnoreCondition.WhenWriting };

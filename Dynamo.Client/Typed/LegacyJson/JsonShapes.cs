@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Dynamo.Client.Typed.LegacyJson;
@@ -15,8 +16,9 @@ internal sealed class JsonShapes
         var resolver = JsonTypeInfoResolver.Combine(writing.TypeInfoResolver, new DefaultJsonTypeInfoResolver());
         Plain = new(writing) { TypeInfoResolver = resolver };
         Plain.MakeReadOnly();
-        Reading = new(writing) { TypeInfoResolver = resolver.WithAddedModifier(AddSetters) };
-        Reading.MakeReadOnly();
+        Reading = Modified(JsonSetters.AddTo);
+        ReadingWithoutCallbacks = Modified(AddSettersWithoutCallback);
+        Comparing = Modified(RemoveUnreadMembers, new UntypedConverter());
     }
 
     /// <summary>The application's options, with a contract for every type.</summary>
@@ -25,7 +27,28 @@ internal sealed class JsonShapes
     /// <summary>Options that also restore the members which System.Text.Json writes but does not read.</summary>
     public JsonSerializerOptions Reading { get; }
 
+    /// <summary>As <see cref="Reading"/>, but the model's IJsonOnDeserialized does not run.</summary>
+    public JsonSerializerOptions ReadingWithoutCallbacks { get; }
+
+    /// <summary>Options that write only the members which a read must restore.</summary>
+    public JsonSerializerOptions Comparing { get; }
+
     public JsonShape Of(Type type) => _shapes.GetOrAdd(type, static (type, shapes) => shapes.Create(type), this);
+
+    private static void AddSettersWithoutCallback(JsonTypeInfo contract, JsonShape shape)
+    {
+        contract.OnDeserialized = null;
+        JsonSetters.AddTo(contract, shape);
+    }
+
+    private static void RemoveUnreadMembers(JsonTypeInfo contract, JsonShape shape)
+    {
+        var unread = shape.Members.Where(member => member.Source == JsonMemberSource.Computed || member.MayBeUnreadable)
+            .Select(member => member.Property.Name)
+            .ToHashSet();
+        foreach (var property in contract.Properties.Where(property => unread.Contains(property.Name)).ToArray())
+            contract.Properties.Remove(property);
+    }
 
     private JsonShape Create(Type type)
     {
@@ -35,9 +58,25 @@ internal sealed class JsonShapes
             : new JsonShape(contract, this);
     }
 
-    private void AddSetters(JsonTypeInfo contract)
+    private JsonSerializerOptions Modified(Action<JsonTypeInfo, JsonShape> modify, JsonConverter? converter = null)
     {
-        if (contract.Kind == JsonTypeInfoKind.Object && Nullable.GetUnderlyingType(contract.Type) is null)
-            JsonSetters.AddTo(contract, Of(contract.Type));
+        var resolver = Plain.TypeInfoResolver!.WithAddedModifier(contract =>
+        {
+            // The contract of a nullable struct or an F# option has an element type, and no members of its own.
+            if (contract is { Kind: JsonTypeInfoKind.Object, ElementType: null }) modify(contract, Of(contract.Type));
+        });
+        var options = new JsonSerializerOptions(Plain) { TypeInfoResolver = resolver };
+        if (converter is not null) options.Converters.Add(converter);
+        options.MakeReadOnly();
+        return options;
+    }
+
+    /// <summary>Writes a placeholder for a member of type object. A read keeps its JSON whole, in a JsonElement.</summary>
+    private sealed class UntypedConverter : JsonConverter<object>
+    {
+        public override object Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            JsonElement.ParseValue(ref reader);
+
+        public override void Write(Utf8JsonWriter writer, object value, JsonSerializerOptions options) => writer.WriteNullValue();
     }
 }

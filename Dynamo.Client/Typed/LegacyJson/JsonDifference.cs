@@ -1,0 +1,71 @@
+using System.Text.Json;
+
+namespace Dynamo.Client.Typed.LegacyJson;
+
+/// <summary>Compares the JSON of a value with that of its copy. A set may change its order, so no array's order counts.</summary>
+internal static class JsonDifference
+{
+    private const string ReferenceId = "$id";
+    private const string Reference = "$ref";
+
+    /// <param name="value">The JSON of the value.</param>
+    /// <param name="copy">The JSON of the copy.</param>
+    /// <param name="again">The JSON of the value, written last. What differs there is unstable, and skipped.</param>
+    /// <returns>The path to the first difference, or null.</returns>
+    public static string? Find(JsonElement value, JsonElement copy, JsonElement again)
+    {
+        if (JsonElement.DeepEquals(value, copy) || IsReference(value) || IsReference(copy)) return null;
+        var haveOneKind = value.ValueKind == copy.ValueKind && value.ValueKind == again.ValueKind;
+        if (haveOneKind && value.ValueKind == JsonValueKind.Object) return FindInObject(value, copy, again);
+        if (haveOneKind && value.ValueKind == JsonValueKind.Array) return FindInArray(value, copy, again);
+        return JsonElement.DeepEquals(value, again) ? "" : null;
+    }
+
+    private static bool IsReference(JsonElement json) =>
+        json.ValueKind == JsonValueKind.Object && json.TryGetProperty(Reference, out _);
+
+    private static string? FindInObject(JsonElement value, JsonElement copy, JsonElement again)
+    {
+        var values = FieldsOf(value);
+        var copies = FieldsOf(copy);
+        var repeats = FieldsOf(again);
+        foreach (var name in values.Keys.Union(copies.Keys))
+        {
+            if (!values.TryGetValue(name, out var field) || !copies.TryGetValue(name, out var copied)) return Step(name);
+            if (Find(field, copied, repeats.GetValueOrDefault(name, field)) is { } path) return Step(name) + path;
+        }
+        return null;
+
+        static string Step(string name) => $".{JsonEncodedText.Encode(name)}";
+    }
+
+    private static string? FindInArray(JsonElement value, JsonElement copy, JsonElement again)
+    {
+        if (value.GetArrayLength() != again.GetArrayLength() || Canonical(value) == Canonical(copy)) return null;
+        if (value.GetArrayLength() != copy.GetArrayLength()) return "";
+        var elements = value.EnumerateArray().Zip(copy.EnumerateArray(), again.EnumerateArray());
+        foreach (var (index, (element, copied, repeated)) in elements.Index())
+        {
+            if (Find(element, copied, repeated) is { } path) return $"[{index}]{path}";
+        }
+        return null;
+    }
+
+    private static Dictionary<string, JsonElement> FieldsOf(JsonElement json)
+    {
+        Dictionary<string, JsonElement> fields = [];
+        foreach (var field in json.EnumerateObject()) fields[field.Name] = field.Value;
+        fields.Remove(ReferenceId);
+        return fields;
+    }
+
+    // Text that is equal for values that differ only in the order of their fields and elements.
+    private static string Canonical(JsonElement json)
+    {
+        if (json.ValueKind == JsonValueKind.Array) return $"[{Sorted(json.EnumerateArray().Select(Canonical))}]";
+        if (json.ValueKind != JsonValueKind.Object) return json.GetRawText();
+        return $"{{{Sorted(FieldsOf(json).Select(field => $"{JsonEncodedText.Encode(field.Key)}:{Canonical(field.Value)}"))}}}";
+
+        static string Sorted(IEnumerable<string> parts) => string.Join(',', parts.Order(StringComparer.Ordinal));
+    }
+}
