@@ -4,32 +4,33 @@ using Dynamo.Client.Typed;
 
 namespace Dynamo.Bench.Codec;
 
-/// <summary>The CPU time of the JSON codec for an aggregate of 100 lines, beside plain System.Text.Json.</summary>
+/// <summary>The CPU time of the JSON codecs for an aggregate of 100 lines, beside plain System.Text.Json.</summary>
 internal static class CodecCommand
 {
-    private const int LineCount = 100, Turns = 20, CallsPerTurn = 2000;
+    private const int LineCount = 100, Turns = 20, CallsPerTurn = 500;
 
     public static Command Create()
     {
-        var command = new Command("codec", "Compares the CPU time of the JSON codec with plain System.Text.Json.");
+        var command = new Command("codec", "Compares the CPU time of the JSON codecs with plain System.Text.Json.");
         command.SetAction(_ => Run());
         return command;
     }
 
     private static void Run()
     {
-        var order = new Order();
-        for (var i = 0; i < LineCount; i++) order.Add(new Line($"sku-{i}", i));
-        var codec = DynamoCodec.WebJson<Order>();
-        var json = codec.Encode(order);
+        var order = new Order(Enumerable.Range(0, LineCount).Select(i => new Line($"sku-{i}", i)).ToList());
         var options = JsonSerializerOptions.Web;
-
-        Compare("encode", () => codec.Encode(order), () => JsonSerializer.SerializeToUtf8Bytes(order, options));
-        // The plain serializer would skip the lines of an Order, so it reads the same document into a record.
-        Compare(
-            "decode",
-            () => Verify(codec.Decode(json).Lines),
-            () => Verify(JsonSerializer.Deserialize<PlainOrder>(json.Span, options)!.Lines));
+        (string Name, IDynamoCodec<Order> Codec)[] codecs =
+            [("Document", DynamoCodec.Document<Order>()), ("WebJson", DynamoCodec.WebJson<Order>())];
+        foreach (var (name, codec) in codecs)
+        {
+            var json = codec.Encode(order);
+            Compare($"{name} encode", () => codec.Encode(order), () => JsonSerializer.SerializeToUtf8Bytes(order, options));
+            Compare(
+                $"{name} decode",
+                () => Verify(codec.Decode(json).Lines),
+                () => Verify(JsonSerializer.Deserialize<Order>(json.Span, options)!.Lines));
+        }
     }
 
     private static void Verify(IReadOnlyCollection<Line> lines)
@@ -68,16 +69,13 @@ internal static class CodecCommand
 
     private sealed record Line(string Sku, int Count);
 
-    private sealed record PlainOrder(List<Line> Lines);
-
-    private sealed class Order
+    private sealed class Order(IReadOnlyCollection<Line> lines)
     {
-        private readonly List<Line> _lines = [];
+        private readonly List<Line> _lines = [.. lines];
 
         public IReadOnlyCollection<Line> Lines => _lines.AsReadOnly();
 
+        [Derived]
         public int Total => _lines.Sum(line => line.Count);
-
-        public void Add(Line line) => _lines.Add(line);
     }
 }
