@@ -63,7 +63,7 @@ public static class DynamoCodec
     /// <summary>JSON by System.Text.Json, with the type's own options and no content type.</summary>
     /// <remarks>
     /// The default options match names by case and skip unknown fields, which the next write then drops. This codec is
-    /// frozen. For new models, use <see cref="Document{T}()"/>.
+    /// frozen (docs/reference/json-codecs.md). For new models, use <see cref="Document{T}()"/>.
     /// </remarks>
     /// <param name="type">Made by the source generator, so that nothing is found by reflection: <c>MyJsonContext.Default.Cart</c>.</param>
     /// <typeparam name="T">The type of the values.</typeparam>
@@ -83,7 +83,8 @@ public static class DynamoCodec
     /// is kept if its type has a [JsonExtensionData] property, and fails the read otherwise. A read also fails if the
     /// document lacks a constructor parameter that has no default value. Reads restore private setters and get-only
     /// properties, and a write that a read would not restore throws <see cref="NotSupportedException"/>. This codec infers
-    /// which members are state, and is frozen. For new models, use <see cref="Document{T}()"/>.
+    /// which members are state, and is frozen (docs/reference/json-codecs.md). For new models, use
+    /// <see cref="Document{T}()"/>.
     /// </remarks>
     /// <typeparam name="T">The type of the values.</typeparam>
     [RequiresUnreferencedCode(UsesReflection)]
