@@ -104,8 +104,8 @@ public sealed partial class DynamoAdmin
             declaration = await WithParserAsync(contact, bucket, name, declaration, timeout, stop).ConfigureAwait(false);
         var patch = new BucketPatch(bucket).WithIndex(name, declaration?.Encode() ?? "");
         var changed = await PatchBucketAsync(contact, patch, timeout, cancellation: stop).ConfigureAwait(false);
-        return IndexGeneration.Of(changed.State, bucket, name) is { Register.Version: 0 } unknown
-            ? throw DynamoBadRequestException.Of(unknown.Missing()) : changed;
+        return IndexGeneration.Of(changed.State, bucket, name) is { Register.Version: 0 }
+            ? throw Indexes.MissingIndex.Refusal(changed.State, bucket, name) : changed;
     }
 
     // A repeated declaration keeps its parser, and so its entries. A new one gets the newest that all sites can decode.
