@@ -17,7 +17,9 @@ internal sealed class Overtaking(RingVersion ring, int[] sizes, ImmutableArray<C
     private readonly Dictionary<NodeId, string> _zones = claimants.ToDictionary(node => node.Id, node => node.Zone);
 
     /// <summary>A removal has kept owners that the claim would have changed, so the nodes commit one more plan.</summary>
-    public static bool NeedsFollowUp(ClusterState state) => state.Entries[EntryTag.FollowUpPlan, ""].IsOn;
+    /// <remarks>A rival plan may have cleared the flag, so a leaving node that is still an owner counts too.</remarks>
+    public static bool NeedsFollowUp(ClusterState state) => state.Entries[EntryTag.FollowUpPlan, ""].IsOn
+        || state.Ring.To.Nodes.Any(node => state.Ring.Standings.GetValueOrDefault(node) == MemberStatus.Leaving);
 
     public static ClusterState WithFollowUp(ClusterState state, bool isNeeded) =>
         state.With(state.Entries.WithFlag(EntryTag.FollowUpPlan, "", isNeeded));

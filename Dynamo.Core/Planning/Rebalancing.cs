@@ -18,9 +18,11 @@ internal static class Rebalancing
     public static ClusterState Apply(ClusterView view, BucketOptions defaults)
     {
         var (state, ring) = (view.State, view.State.Ring);
-        if (!ring.IsProvisional && !IsOutgrown(state) && !Overtaking.NeedsFollowUp(state)) return state;
-        if (!ring.IsSettled || state.Staged.Any() || Splitting.IsStaged(state) || ring.To.Nodes.Min() != view.Self) return state;
-        if (!state.RingMembers.All(view.IsHealthy)) return state;
+        var followsUp = Overtaking.NeedsFollowUp(state);
+        if (!ring.IsProvisional && !IsOutgrown(state) && !followsUp) return state;
+        if (!ring.IsSettled || ring.To.Nodes.Min() != view.Self || !state.RingMembers.All(view.IsHealthy)) return state;
+        if (followsUp) return FollowUp(view, defaults);
+        if (state.Staged.Any() || Splitting.IsStaged(state)) return state;
         if (ring.IsProvisional && Founding.AreAlike(Owners(state))) return state.With(RingVersion.Founding(ring.To));
         try
         {
@@ -29,7 +31,25 @@ internal static class Rebalancing
         catch (PlanException)
         {
             // The table needs no change.
-            return ring.IsProvisional ? state.With(RingVersion.Founding(ring.To)) : Overtaking.WithFollowUp(state, false);
+            return ring.IsProvisional ? state.With(RingVersion.Founding(ring.To)) : state;
+        }
+    }
+
+    // Leaving nodes wait for this plan, so a forgotten staged change must not hold it up. Such changes stay staged.
+    private static ClusterState FollowUp(ClusterView view, BucketOptions defaults)
+    {
+        var (state, unstaged) = (view.State, Staging.Unstage(view.State));
+        // A plan that waits balances the ring too.
+        if (WaitingPlan.Of(state) is not null) return state;
+        try
+        {
+            var committed = RingPlan.Of(unstaged, defaults, view.IsHealthy).Commit(unstaged, view.Self, view.IsHealthy);
+            return state.Staged.Aggregate(committed, (next, staged) => next.Stage(staged.Key, staged.Value.Kind, staged.Value.By));
+        }
+        catch (PlanException)
+        {
+            // The table needs no change.
+            return Overtaking.WithFollowUp(state, isNeeded: false);
         }
     }
 

@@ -36,7 +36,10 @@ public sealed class OvertakingTests
             }
             state = Settled(state);
             Assert.Equal(plan.NeedsFollowUp ? PlanFate.Pending : PlanFate.Done, PlanFates.Of(plan, planned, state));
+            if (random.Next(2) == 0) state = Staging.Stage(state, nodes[2], ChangeKind.Leave, null);
+            var forgotten = state.Staged.Select(change => change.Key).ToArray();
             state = Settled(Rebalancing.Apply(new ClusterView(state.Ring.To.Nodes.Min(), state, []), Defaults));
+            Assert.Equal(forgotten, state.Staged.Select(change => change.Key));
             Assert.Equal(PlanFate.Done, PlanFates.Of(plan, planned, state));
             Assert.True(PlanFates.HasWon(plan, state.Ring));
             Assert.All(Claim.Quotas(Partitions, plan.Claimants, state.MaxReplicas(Defaults)), quota =>
