@@ -26,6 +26,7 @@ internal static class Courses
         ["HintsNotStored"] = new(Rule.Durable, Five, run => WriteToFallbacks(run, drops: false)),
         ["DropSkipsHints"] = new(Rule.DropHolds, Five, run => WriteToFallbacks(run, drops: true)),
         ["BackupsSkipHints"] = new(Rule.BackupHolds, Five, BackUpHints),
+        ["BackupsSkipTombstones"] = new(Rule.BackupHolds, Three, BackUpBesideMissedDelete),
         ["PRIgnored"] = new(Rule.StrictQuorums, Three with { Shape = Five.Shape }, run => AskFallbacksStrictly(run, Verb.Get)),
         ["PWIgnored"] = new(Rule.StrictQuorums, Five, run => AskFallbacksStrictly(run, Verb.Put)),
         ["CachesOvertakenReads"] = new(Rule.Durable, Three with { HasColdReads = true }, RaceReadsWithCommits),
@@ -81,6 +82,20 @@ internal static class Courses
     private static IEnumerable<Violation> BackUpHints(ScriptedRun run)
     {
         WriteOnlyHints(run);
+        var backups = new BackupOperator(run.Cluster, run.Workload, new Random(1));
+        Assert.Null(run.Await(backups.TryBackUpAsync(run.Nodes)));
+        return backups.CheckContents();
+    }
+
+    private static IEnumerable<Violation> BackUpBesideMissedDelete(ScriptedRun run)
+    {
+        var put = run.Send(new Operation(Verb.Put, new Key(Workload.Plain, "k")))[0];
+        run.Pass(1);
+        run.Cluster.World.StallsRepair = true;
+        run.Kill(run.Nodes[2]);
+        Assert.Contains(run.Nodes, _ => run.Send(new Operation(Verb.Delete, put.Key) { Basis = put, Saw = [put.Number] })[0].IsOk);
+        run.Pass(6);
+        run.Start(run.Nodes[2]);
         var backups = new BackupOperator(run.Cluster, run.Workload, new Random(1));
         Assert.Null(run.Await(backups.TryBackUpAsync(run.Nodes)));
         return backups.CheckContents();

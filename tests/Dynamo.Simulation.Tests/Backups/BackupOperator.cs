@@ -86,31 +86,17 @@ internal sealed class BackupOperator(SimCluster cluster, Workload workload, Rand
     /// <summary>A backup counts as a read that must see all earlier acknowledged writes, of every key that is not in doubt.</summary>
     public IEnumerable<Violation> CheckContents()
     {
-        var history = workload.History;
-        var byKey = history.Operations.ToLookup(o => o.Key);
-        var buckets = history.Buckets.Keys.ToDictionary(name => name, name => new BucketModel(history, name));
-        // A flag does not show which update set it.
-        foreach (var key in history.Keys.Where(key => key.Kind != KeyKind.Flag))
+        var rules = new BackupRules(workload.History, workload.Site);
+        foreach (var key in rules.Keys)
         {
-            var model = new KeyModel(key, [.. byKey[key], .. byKey[new Key(key.Bucket, "")]], buckets[key.Bucket], history.ClockError);
             foreach (var (i, made) in _made.Index().Where(backup => !backup.Item.Doubts(key.Stored)))
             {
-                var read = new Operation(Verb.Get, key)
-                {
-                    IsFinal = true,
-                    Ending = Ending.Ok,
-                    Start = made.Start,
-                    End = made.End,
-                    Site = workload.Site,
-                };
                 var found = new Outcome.Found(made.Records.GetValueOrDefault(key.Stored, VersionSet.Empty), 1);
                 // At time 0 no value has expired.
-                Values.Show(read, found.Values(0), found.Data(0).Select(DynamoData.Of));
-                history.Tally.Judges(Rule.BackupHolds, model.LastOwed(read) is not null);
-                if (model.Missing(read, read.Shown).FirstOrDefault(write =>
-                    write.Site == read.Site || read.Site!.PromiseOf(write, read.Start) is not null) is not { } missed) continue;
-                var text = $"backup {i + 1} without [{string.Join(' ', made.Manifest.Missing)}], as {read}: misses {missed}";
-                yield return new(Rule.BackupHolds, text);
+                var fault = rules.WhyWrong(
+                    key, made.Start, made.End, read => Values.Show(read, found.Values(0), found.Data(0).Select(DynamoData.Of)));
+                if (fault is not null)
+                    yield return new(Rule.BackupHolds, $"backup {i + 1} without [{string.Join(' ', made.Manifest.Missing)}], {fault}");
             }
         }
     }

@@ -70,6 +70,8 @@ public sealed class WatchedSerializer : SerializerWithStringManifest, IDirectSer
         (WireMutation.RefillsSkipIncoming, TreeDifferences differences)
             when OwnRing() is { From.IsNone: false } ring && !ring.From.Nodes.Contains(new(_process.Name)) =>
             differences with { Partitions = [] },
+        (WireMutation.BackupsSkipTombstones, SnapshotState snapshot)
+            when Own()?.Engine is { } engine && engine.Tombstones == engine.Figures.Keys => snapshot with { Parts = [] },
         (WireMutation.TreesAgree, TreeDifferences differences) => differences with { Partitions = [] },
         (WireMutation.AllReceivedAtOnce, GossipDelta delta) => delta with { Difference = delta.Difference with { Ring = Received(delta.Difference.Ring) } },
         _ => message,

@@ -319,4 +319,7 @@ public enum WireMutation
 
     /// <summary>A removal ignores the plan that it overtakes, as below feature level 0.11.0.</summary>
     RemovalsDiscardMoves,
+
+    /// <summary>A backup skips the stores that have nothing but tombstones.</summary>
+    BackupsSkipTombstones,
 }
