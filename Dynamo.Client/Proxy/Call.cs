@@ -109,12 +109,15 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     public void EndWith(ClientReply answer, NodeId from)
     {
         (_answer, Node) = (answer, from);
-        if (Request.Quorum is RequestSettings { OnResent: { } onResent } && Tries > 1 && Route.MayBeDoneElsewhere)
-            onResent();
+        ReportResend();
     }
 
     /// <inheritdoc cref="EndWith(ClientReply)"/>
-    public void EndWith(Exception failure) => _failure = failure;
+    public void EndWith(Exception failure)
+    {
+        _failure = failure;
+        ReportResend();
+    }
 
     /// <summary>Completes the caller's task; the caller's continuation runs on this thread.</summary>
     public void Complete()
@@ -135,6 +138,11 @@ internal abstract class Call(ClientRequest request, DynamoClientOptions options,
     protected abstract void Take(ClientReply answer);
 
     protected abstract void Fail(Exception failure);
+
+    private void ReportResend()
+    {
+        if (Request.Quorum is RequestSettings { OnResent: { } onResent } && Tries > 1 && Route.MayBeDoneElsewhere) onResent();
+    }
 
     private CallRoute NewRoute()
     {

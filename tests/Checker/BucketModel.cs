@@ -22,11 +22,13 @@ internal sealed class BucketModel(History history, string bucket)
     public IEnumerable<double> TtlsOf(Operation write)
     {
         var initial = history.Buckets[bucket].TtlMs is var ms and > 0 ? ms / 1000d : double.PositiveInfinity;
-        var end = write.IsOk && !write.MayRepeat ? write.End : double.PositiveInfinity;
+        var end = write.IsOk && !MayRepeat(write) ? write.End : double.PositiveInfinity;
         // Other data centres learn a change at any later time.
         var start = _changes.All(change => change.Site == write.Site) ? write.Start : 0;
         return write.Ttl is { } own ? [own] : InForce(Verb.SetTtl, start, end, initial, o => o.Ttl!.Value);
     }
+
+    public bool MayRepeat(Operation write) => Tally.Grants(Excuse.ResentPut, write.MayRepeat);
 
     public bool UsesChangedTtl(Operation write) =>
         write.Ttl is null && _changes.Any(change => change.Verb == Verb.SetTtl && change.End <= write.Start);
@@ -62,7 +64,7 @@ internal sealed class BucketModel(History history, string bucket)
     /// <summary>A majority of the primaries in one data centre held the write at a time.</summary>
     public bool IsOnMajority(Operation write, Site? site, double at) =>
         write.IsOk && write.End <= at && write.Site == site && IsMajority(write, Copies(write)) && SurvivesMoves(write, at)
-        && (Ns(site, write.Start, at).Length == 1 || AllKnowQuorum(at));
+        && (Ns(site, write.Start, at).Length == 1 || AllKnowQuorum(write, at, at));
 
     /// <summary>The read of a condition had enough primaries to overlap the bucket's write quorum and its own.</summary>
     public bool ProvesAbsence(Operation put)
@@ -81,12 +83,24 @@ internal sealed class BucketModel(History history, string bucket)
 
     private bool Overlap(Operation write, Operation later, int primaries) =>
         write.Site != later.Site ? OverlapsLink(write, later, primaries)
-        : SurvivesMoves(write, later.End) && (Ns(later.Site, write.Start, later.End) is [var n]
+        : SurvivesMoves(write, later.End) && !Tally.Grants(Excuse.TooFewPrimaries, IsOnlyInHints(write, later))
+        && (Ns(later.Site, write.Start, later.End) is [var n]
             ? Copies(write) + primaries > n
-            : IsMajority(write, Copies(write)) && IsMajority(later, primaries) && AllKnowQuorum(later.End));
+            : IsMajority(write, Copies(write)) && IsMajority(later, primaries) && AllKnowQuorum(write, later.Start, later.End));
 
-    private bool AllKnowQuorum(double at) =>
-        !Tally.Grants(Excuse.UnreachedNode, _changes.Any(change => change.Start <= at && !Holds(change)));
+    // Neither the write nor the later request ran while a change of the quorum was still spreading.
+    private bool AllKnowQuorum(Operation write, double from, double to) => !Tally.Grants(Excuse.UnreachedNode, _changes.Any(change =>
+        change.Verb == Verb.SetQuorum && !Holds(change)
+        && ((change.Start <= write.End && write.Start <= change.KnownToAllAt) || (change.Start <= to && from <= change.KnownToAllAt))));
+
+    // Every primary that took the write has lost it since, and its hints may not have been delivered yet.
+    private bool IsOnlyInHints(Operation write, Operation later)
+    {
+        if (Copies(write) >= write.Quorum.W) return false;
+        var lost = history.LostStores.FindAll(store =>
+            store.Site == write.Site && store.UntilHintsAreDelivered.Overlaps(write.Start, later.End) && store.Keys.Contains(write.Key.Stored));
+        return lost.Count >= Math.Max(1, Copies(write)) && lost.Exists(store => later.Start <= store.UntilHintsAreDelivered.End);
+    }
 
     // A link stores a write on W primaries, under the quorum of some moment before the read.
     private bool OverlapsLink(Operation write, Operation later, int primaries) =>

@@ -20,6 +20,9 @@ public sealed class BucketOperator(
     /// <summary>Draws a bucket's next quorum; null: quorums never change.</summary>
     public Func<QuorumRules>? NextQuorum { get; init; }
 
+    /// <summary>Whether every member has saved this quorum for the bucket; null: nobody can tell.</summary>
+    public Func<string, QuorumRules, bool>? AllHaveQuorum { get; init; }
+
     public bool Drops { get; init; } = true;
 
     public async Task RunAsync()
@@ -133,6 +136,17 @@ public sealed class BucketOperator(
         if (quorum.N != workload.Quorums[bucket].N) history.Begin(ChangeOfN).End = history.Now + 3;
         await RunAsync(change, contact => ChangeAsync(contact, bucket, options => options with { Quorum = quorum }));
         if (change.IsOk) workload.Quorums[bucket] = quorum;
+        if (AllHaveQuorum is { } allHave) _ = WatchSpreadAsync(change, allHave);
+    }
+
+    private async Task WatchSpreadAsync(Operation change, Func<string, QuorumRules, bool> allHave)
+    {
+        for (; !workload.IsOver; await workload.PauseAsync(TimeSpan.FromMilliseconds(200)))
+        {
+            if (!allHave(change.Key.Bucket, change.Quorum)) continue;
+            change.KnownToAllAt = workload.History.Now;
+            return;
+        }
     }
 
     private async Task<IEnumerable<string>> ChangeAsync(

@@ -21,6 +21,9 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
     /// <summary>A mutation: a bulk call does not report the writes whose earlier attempts may still take effect.</summary>
     public bool HidesDoubts { get; init; }
 
+    /// <summary>Every fourth plain put of a key sets DW to W.</summary>
+    public bool DemandsSyncs { get; init; }
+
     public static Ending EndingOf(DynamoException failure) =>
         failure is DynamoConditionException or DynamoUpdateException ? Ending.Denied
         : failure.MayHaveTakenEffect ? Ending.Unknown : Ending.NoEffect;
@@ -39,14 +42,14 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
 
     /// <inheritdoc cref="TypedCalls.UpdateAsync"/>
     public Task UpdateAsync(Key key, QuorumRules quorum, Workload workload) =>
-        new TypedCalls(client, SettingsOf(quorum)).UpdateAsync(key, keepsTtl: ++_updates % 2 == 0, workload.History, step =>
-        {
-            step.MayRepeat = resendsPuts && step.IsWrite;
-            return workload.Begin(step, quorum);
-        });
+        new TypedCalls(client, SettingsOf(quorum))
+            .UpdateAsync(key, keepsTtl: ++_updates % 2 == 0, workload.History, step => workload.Begin(step, quorum));
 
     private RequestSettings SettingsOf(QuorumRules quorum) =>
         new(R: quorum.R, W: quorum.W, PR: quorum.PR, PW: quorum.PW, Timeout: timeout);
+
+    private int? SyncsNeeded(Operation o) =>
+        o is { Verb: Verb.Put, Session: null } && o.Number % 4 == 3 && DemandsSyncs ? o.SyncsNeeded = o.Quorum.W : null;
 
     private async Task GetBatchAsync(IReadOnlyList<Operation> gets)
     {
@@ -103,8 +106,10 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
             WaitFor = o.WaitFor,
             AllowStale = o.AllowsStale,
             ContentType = o.Verb == Verb.Put ? ContentType : null,
+            DW = SyncsNeeded(o),
+            // An update of a data type counts once, however often it is sent.
+            OnResent = () => o.MayRepeat = resendsPuts && o.Verb is not (Verb.Update or Verb.Retract),
         };
-        o.MayRepeat = resendsPuts && o is { IsWrite: true, Verb: not (Verb.Update or Verb.Retract) };
         try
         {
             o.Ending = Ending.Ok;
@@ -189,6 +194,7 @@ public sealed class ClientEndpoint(DynamoClient client, TimeSpan timeout, bool r
     {
         (o.Primaries, o.Reached, o.Context) =
             (receipt.Took.Count(took => took.FallbackFor is null), receipt.Datacenters, $"{receipt.Context}");
+        o.Syncs = receipt.Took.Count(took => took.IsSynced);
         if (receipt.Condition is { By: var by, Answered: > 0 }
             && receipt.Took.Any(took => took.Node == by && took.FallbackFor is null))
             o.CheckedBy = by;

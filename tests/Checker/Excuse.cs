@@ -22,4 +22,6 @@ public enum Excuse
     OldCopy,
     UnseenRollback,
     MissedLink,
+    TooFewPrimaries,
+    ForgottenPut,
 }

@@ -19,6 +19,11 @@ public sealed class Period(string name, double start)
 /// <param name="Keys">All that it has ever held. It may take further writes until the removal ends.</param>
 public sealed record RemovedStore(Period Removal, Site? Site, ICollection<StorageKey> Keys);
 
+/// <summary>A store that has lost writes.</summary>
+/// <param name="UntilHintsAreDelivered">From the loss until no node has a hint.</param>
+/// <param name="Keys">All that it has ever held.</param>
+public sealed record LostStore(Period UntilHintsAreDelivered, Site? Site, ICollection<StorageKey> Keys);
+
 /// <summary>The operations and faults of one run, and the facts about its cluster that the promises depend on.</summary>
 /// <param name="buckets">The options at the start.</param>
 /// <param name="now">Seconds since the start.</param>
@@ -62,6 +67,8 @@ public sealed class History(IReadOnlyDictionary<string, BucketOptions> buckets, 
     public List<double> Losses { get; } = [];
 
     public List<RemovedStore> RemovedStores { get; } = [];
+
+    public List<LostStore> LostStores { get; } = [];
 
     public IEnumerable<Key> Keys => _operations.Select(o => o.Key).Where(key => key.Name != "").Distinct();
 

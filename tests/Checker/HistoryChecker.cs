@@ -1,3 +1,6 @@
+using Dynamo.Client;
+using Dynamo.Core.Versioning;
+
 namespace Dynamo.Tests.Checker;
 
 /// <summary>Checks each response about one key, negative responses too, against docs/reference/promises.md.</summary>
@@ -59,6 +62,7 @@ public sealed class HistoryChecker
         if (o is { MayBeStale: true, AllowsStale: false }) Report(Rule.ReadsSeeWrites, o, "nobody allowed a stale response");
         if (Tally.Judges(Rule.StrictQuorums, o is { IsWrite: true, IsOk: true, Quorum.PW: > 0 }) && o.Primaries < o.Quorum.PW)
             Report(Rule.StrictQuorums, o, $"PW is {o.Quorum.PW}");
+        if (o.IsOk && o.Syncs < o.SyncsNeeded) Report(Rule.StrictQuorums, o, $"DW is {o.SyncsNeeded}, and {o.Syncs} nodes have synced");
         switch (o.Verb, o.Ending)
         {
             case (Verb.Query, Ending.Ok) when o.Selection is { } selection:
@@ -129,7 +133,9 @@ public sealed class HistoryChecker
         if (_model.ReplacerOf(value, get) is { } by) Report(RuleOfReplaced(get, by), get, $"{value} was replaced by {by}");
         foreach (var seen in get.Shown.Where(_model.AncestorsOf(value).Contains))
         {
-            if (!Tally.Excuses(Rule.NoFalseSibling, Excuse.ResentPut, _model.ValueOf(seen)!.MayRepeat))
+            var isForgotten = value.Basis is { IsWrite: true } && value.Saw.Count(put => put > seen) >= VersionSet.MaxContextRuns;
+            if (!Tally.Excuses(Rule.NoFalseSibling, Excuse.ResentPut, _model.ValueOf(seen)!.MayRepeat)
+                && !Tally.Excuses(Rule.NoFalseSibling, Excuse.ForgottenPut, isForgotten))
                 Report(Rule.NoFalseSibling, get, $"{value} has seen {seen}");
         }
     }
@@ -167,12 +173,20 @@ public sealed class HistoryChecker
         Operation[] writes = [.. _model.PossibleFor(denied)];
         return writes.Any(IsNews)
             || Tally.Excuses(Rule.TrueConditions, Excuse.ResentPut, writes.Any(write => write.MayRepeat))
-            || Tally.Excuses(Rule.TrueConditions, Excuse.HiddenVersion,
-                writes.Any(write => write.IsDelete || _model.MayExpire(write, denied)));
+            || Tally.Excuses(Rule.TrueConditions, Excuse.HiddenVersion, writes.Any(IsHidden));
+
+        // A context that has seen nothing but tombstones is outdated by their reaping.
+        bool IsHidden(Operation write) => (write.IsDelete || _model.MayExpire(write, denied))
+            && (denied.Saw.Count == 0 || denied.Saw.Contains(write.Number) || !Covers(denied.Basis!.Context, write.Context));
 
         bool IsNews(Operation write) => denied.Saw.Contains(write.Number) ? !_bucket.MustSee(denied, write)
             : !_model.AncestorsOf(denied).Contains(write.Number) && !_bucket.MustSee(denied.Basis!, write);
     }
+
+    // Not every endpoint and verb gives a context.
+    private static bool Covers(string context, string other) => context != "" && other != "" && ClockOf(context).Covers(ClockOf(other));
+
+    private static CausalContext ClockOf(string context) => ContextToken.Peek(DynamoContext.Parse(context).Token);
 
     private void RequireOnly(Rule rule, Operation read, IReadOnlyList<int> shown)
     {

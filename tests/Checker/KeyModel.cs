@@ -41,7 +41,7 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
     /// <summary>A write that the read must see and that has replaced the value for good; null: there is none.</summary>
     public Operation? ReplacerOf(Operation value, Operation read) =>
         Array.Find(Writes, write => MustReplace(write, value, read) && MustSee(read, write)) is { } replacer
-        && !bucket.Tally.Grants(Excuse.ResentPut, value.MayRepeat) ? replacer : null;
+        && !bucket.MayRepeat(value) ? replacer : null;
 
     /// <summary>The last value that the read must see.</summary>
     public Operation? LastOwed(Operation read) => Array.FindLast(Writes, write => write.AddsValue && MustSee(read, write));
@@ -61,7 +61,7 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
     public bool MustExpire(Operation value, Operation read) =>
         IsOverdue(value, read) && (!key.IsTyped || PossibleFor(read).All(write => write.IsDelete || IsOverdue(write, read)));
 
-    private static double LatestEffect(Operation write) => write.End + (write.IsOk && !write.MayRepeat ? 0 : MaxDelay);
+    private double LatestEffect(Operation write) => write.End + (write.IsOk && !bucket.MayRepeat(write) ? 0 : MaxDelay);
 
     private bool MayBeDue(Operation write, Operation read) =>
         write.Start + bucket.TtlsOf(write).Min() - read.End is var left
@@ -77,7 +77,7 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
 
     private bool MayReplace(Operation write, Operation value) => (key.Kind, write.Verb) switch
     {
-        (KeyKind.LastWrite, _) => write.MayRepeat || !bucket.MustWin(value, write),
+        (KeyKind.LastWrite, _) => bucket.MayRepeat(write) || !bucket.MustWin(value, write),
         (KeyKind.Register, Verb.Update) => true,
         (_, Verb.Update) => false,
         (KeyKind.Set, Verb.Retract) => write.Saw.Contains(value.Number),
@@ -107,5 +107,5 @@ internal sealed class KeyModel(Key key, IReadOnlyList<Operation> operations, Buc
     private bool MayRevive(Operation removal, Operation value, Operation read) =>
         PossibleFor(read).Any(write => write.IsDelete) && PossibleFor(read).Any(update =>
             !update.IsDelete && update != value && update != removal && LatestEffect(update) >= value.Start
-            && (update.MayRepeat || !(HasSeen(removal, update) || bucket.MustSee(update, removal))));
+            && (bucket.MayRepeat(update) || !(HasSeen(removal, update) || bucket.MustSee(update, removal))));
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.IO.Hashing;
 using Dynamo.Client;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 
 namespace Dynamo.Tests.Checker;
@@ -26,6 +27,9 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
     /// <summary>A majority of some key's replicas may have lost data by now.</summary>
     public Func<bool> MayHaveLostMajority { get; init; } = () => false;
 
+    /// <summary>Narrows <see cref="MayHaveLostMajority"/> to one key.</summary>
+    public Func<StorageKey, bool> IsInLostPartition { get; init; } = _ => true;
+
     /// <summary>Why a majority of the key's primaries does not hold a state; null: it does, or nobody can tell.</summary>
     public Func<DynamoKey, CausalContext, string?> WhyNotHeld { get; init; } = (_, _) => null;
 
@@ -49,7 +53,7 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
     {
         var (name, clock) = (Key.NameOf(change.Key), ClockOf(change.Result));
         if (_states.GetValueOrDefault(change.Key) is { } before && history.Tally.Judges(Rule.FeedOrder)
-            && GoesBack(before, change.Result) && !IsExcused(Rule.FeedOrder))
+            && GoesBack(before, change.Result) && !IsExcused(Rule.FeedOrder, change.Key.ToStorageKey()))
             _found.Add(new(
                 Rule.FeedOrder, $"at {history.Now:0.000} s, {change.Key} goes back from {ClockOf(before)} to {clock}"));
         if (!change.IsGone && history.Tally.Judges(Rule.FeedOrder) && WhyNotHeld(change.Key, clock) is { } reason)
@@ -90,8 +94,8 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
         !ClockOf(after).Covers(ClockOf(before))
         && (before.IsFound || (after.IsFound && ClockOf(before).Covers(ClockOf(after))));
 
-    private bool IsExcused(Rule rule) => history.Tally.Excuses(rule, Excuse.LateConsumer, MayHaveExpired)
-        || history.Tally.Excuses(rule, Excuse.LostMajority, MayHaveLostMajority());
+    private bool IsExcused(Rule rule, StorageKey? key = null) => history.Tally.Excuses(rule, Excuse.LateConsumer, MayHaveExpired)
+        || history.Tally.Excuses(rule, Excuse.LostMajority, MayHaveLostMajority() && (key is not { } one || IsInLostPartition(one)));
 
     private IEnumerable<Violation> MissedWrites()
     {
@@ -108,7 +112,8 @@ public sealed class MirrorCopy(History history, Site? site, string bucket, TimeS
                 || (o.Key == write.Key && (o.IsDelete || model.TtlsOf(o).Any(double.IsFinite))))
             let missed = _marks.Find(mark => (write.Start >= mark.Since || !mayEnd)
                 && !mark.Seen.GetValueOrDefault(write.Key.Name, CausalContext.Empty).Covers(context)
-                && model.IsOnMajority(write, site, mark.RoundStart) && !history.Tally.Grants(Excuse.LostMajority, mark.FollowsLoss))
+                && model.IsOnMajority(write, site, mark.RoundStart)
+                && !history.Tally.Grants(Excuse.LostMajority, mark.FollowsLoss && IsInLostPartition(write.Key.Stored)))
             where missed is not null
             select new Violation(Rule.FeedCaughtUp, $"caught up as of {missed.RoundStart:0.000} s without {write}");
     }

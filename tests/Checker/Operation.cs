@@ -112,7 +112,7 @@ public sealed class Operation(Verb verb, Key key)
     /// <summary>The request's own quorum, or the bucket's new one.</summary>
     public QuorumRules Quorum { get; set; } = QuorumRules.Default;
 
-    /// <summary>The client resends writes, or a bulk call has repeated this one, so it may take effect twice.</summary>
+    /// <summary>The client or a bulk call has sent the write a second time, so it may take effect twice.</summary>
     public bool MayRepeat { get; set; }
 
     /// <summary>The data centre that got the request; null: there is only one.</summary>
@@ -174,6 +174,15 @@ public sealed class Operation(Verb verb, Key key)
 
     /// <summary>The primaries on a write's receipt.</summary>
     public int Primaries { get; set; }
+
+    /// <summary>A write's DW.</summary>
+    public int SyncsNeeded { get; set; }
+
+    /// <summary>The nodes on a write's receipt that have synced it.</summary>
+    public int Syncs { get; set; }
+
+    /// <summary>When every member was seen to have a change of a bucket's quorum.</summary>
+    public double KnownToAllAt { get; set; } = double.PositiveInfinity;
 
     /// <summary>The primary that checked a condition; null: a fallback did, or the endpoint does not tell.</summary>
     public NodeId? CheckedBy { get; set; }

@@ -37,11 +37,12 @@ internal sealed class TypedCalls(DynamoClient client, RequestSettings settings)
     {
         var (bucket, earliestGet) = (BucketOf(key), history.Now);
         Operation? put = null;
+        var asked = settings with { OnResent = () => put!.MayRepeat = true };
         try
         {
-            await (key.Sort is { } sort ? bucket.Collection(key.Collection).UpdateAsync(sort, Mutate, settings)
-                : keepsTtl ? bucket.UpdateKeepingTtlAsync(key.Name, Mutate, settings)
-                : bucket.UpdateAsync(key.Name, Mutate, settings));
+            await (key.Sort is { } sort ? bucket.Collection(key.Collection).UpdateAsync(sort, Mutate, asked)
+                : keepsTtl ? bucket.UpdateKeepingTtlAsync(key.Name, Mutate, asked)
+                : bucket.UpdateAsync(key.Name, Mutate, asked));
             put!.Primaries = put.Quorum.PW;
             EndPut(Ending.Ok);
         }

@@ -119,8 +119,8 @@ public sealed class Chaos
     /// <summary>True if the <see cref="LossBudget"/> lets this node lose its copies now.</summary>
     public bool TryLose(NodeId node) => _losses.TryLose(node);
 
-    /// <summary>No N is below two, so one loss is never that of a majority.</summary>
-    public bool MayHaveLostMajority() => _losses.MaxAtOnce >= 2;
+    /// <inheritdoc cref="LossBudget.MayHaveLostMajority"/>
+    public bool MayHaveLostMajority(string bucket, StorageKey? key) => _losses.MayHaveLostMajority(bucket, key);
 
     public void Begin()
     {

@@ -198,7 +198,8 @@ internal sealed class ClusterRun
         asked.Cluster.Finish(asked.AskAllAsync(key => Holds(asked, key)));
         return
         [
-            .. _history.Operations.Skip(healed).Where(o => o.Ending is Ending.Unknown or Ending.NoEffect && !o.MayRepeat)
+            .. _history.Operations.Skip(healed).Where(o => o.Ending is Ending.Unknown or Ending.NoEffect)
+                .Where(o => !_history.Tally.Excuses(Rule.Convergence, Excuse.ResentPut, o.MayRepeat))
                 .Select(o => $"a request failed after all faults: {o}"),
             .. Await(Differences),
         ];

@@ -1,3 +1,4 @@
+using Dynamo.Core.Membership;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Simulation.Tests.World;
@@ -12,10 +13,9 @@ namespace Dynamo.Simulation.Tests;
 internal sealed class LossBudget(SimCluster cluster, History history)
 {
     private readonly HashSet<NodeId> _unrepaired = [];
+    private readonly List<NodeId[]> _lostAtOnce = [];
+    private readonly HashSet<(RingVersion Ring, BucketTable Buckets)> _placements = [];
     private double _lastLossAt;
-
-    /// <summary>The most nodes whose losses were unrepaired at one time.</summary>
-    public int MaxAtOnce { get; private set; }
 
     /// <summary>The number of times that a repair made room for another node's loss.</summary>
     public int Renewals { get; private set; }
@@ -29,9 +29,33 @@ internal sealed class LossBudget(SimCluster cluster, History history)
             Renewals++;
         }
         _unrepaired.Add(node);
-        (MaxAtOnce, _lastLossAt) = (Math.Max(MaxAtOnce, _unrepaired.Count), history.Now);
+        _lastLossAt = history.Now;
+        _lostAtOnce.Add([.. _unrepaired]);
+        NotePlacement();
         history.Losses.Add(history.Now);
         return true;
+    }
+
+    /// <summary>Whether the nodes that lost data at once were a majority of a partition's primaries, then or since.</summary>
+    /// <param name="key">Null: of any of the bucket's partitions.</param>
+    public bool MayHaveLostMajority(string bucket, StorageKey? key)
+    {
+        // No N is below two, so one loss is never that of a majority.
+        if (_lostAtOnce.TrueForAll(nodes => nodes.Length < 2)) return false;
+        NotePlacement();
+        return (
+            from placement in _placements
+            let n = placement.Buckets[bucket].Entry?.Options.Quorum.N ?? cluster.Shape.Default.Quorum.N
+            from ring in new[] { placement.Ring.Serving, placement.Ring.To }
+            from partition in key is { } one ? [ring.PartitionOf(one.Token)] : Enumerable.Range(0, ring.PartitionCount)
+            let primaries = ring.Primaries(partition, n).ToArray()
+            from lost in _lostAtOnce
+            select 2 * primaries.Count(lost.Contains) > primaries.Length).Contains(true);
+    }
+
+    private void NotePlacement()
+    {
+        if (cluster.State is { Ring.To.IsNone: false } state) _placements.Add((state.Ring, state.BucketTable));
     }
 
     // A memory store or a removed node loses its data some time after the decision.

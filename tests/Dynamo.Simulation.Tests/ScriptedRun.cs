@@ -21,9 +21,15 @@ internal sealed class ScriptedRun : IDisposable
         Cluster = new(world, options with { Mutation = scenario.Storage, Shape = options.Shape with { Buckets = buckets } });
         Cluster.AwaitFounding();
         Cluster.MakeBuckets();
-        var history = new History(buckets, () => world.Now.TotalSeconds) { Nodes = Nodes.Length, Founders = options.Shape.Nodes };
+        var history = new History(buckets, () => world.Now.TotalSeconds)
+        {
+            Nodes = Nodes.Length,
+            Founders = options.Shape.Nodes,
+            Tally = world.Tally,
+        };
         Workload = new(history, [Simulation.Endpoint(1, Cluster, scenario)], world.Delay);
         Stores = new(Cluster, history, reaps: false);
+        world.Arrived += new LossWatcher(Cluster, history, site: null).Saw;
     }
 
     public SimCluster Cluster { get; }
@@ -73,7 +79,7 @@ internal sealed class ScriptedRun : IDisposable
     /// <summary>A consumer that is caught up, of a feed with a retention of ten seconds.</summary>
     public Mirror Follow(string bucket)
     {
-        var mirror = Mirrors.Of(Cluster, Workload, new Scenario { HasAbsentConsumer = true }, () => false, bucket);
+        var mirror = Mirrors.Of(Cluster, Workload, new Scenario { HasAbsentConsumer = true }, (_, _) => false, bucket);
         Assert.Null(Await(mirror.CatchUpAsync()));
         return mirror;
     }

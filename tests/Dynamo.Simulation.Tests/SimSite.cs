@@ -37,6 +37,7 @@ internal sealed class SimSite
         Chaos = new(Cluster, Cluster.Stream("faults"), scenario, history);
         Stores = new(Cluster, history, scenario.Reaps) { Site = site };
         world.Arrived += new RingWatcher(Cluster, history).Saw;
+        world.Arrived += new LossWatcher(Cluster, history, site).Saw;
     }
 
     public Scenario Scenario { get; }

@@ -120,6 +120,7 @@ public static class Simulation
         var client = cluster.Client($"c{number}", resends, scenario.IsSwarm ? random.NextDouble() : null);
         return new ClientEndpoint(client, scenario.Grace / 2, resends)
         {
+            DemandsSyncs = scenario.IsSwarm,
             RacesBulkWrites = scenario.Wire == WireMutation.BulkWritesRace,
         };
     }
@@ -131,6 +132,8 @@ public static class Simulation
         return new BucketOperator(workload, admin, client, Contacts, random)
         {
             NextQuorum = scenario.ChangesN ? () => cluster.Shape.AnotherQuorum(random) : null,
+            AllHaveQuorum = (bucket, quorum) =>
+                cluster.Members.All(node => node.State.OptionsOf(bucket, cluster.Shape.Default).Quorum == quorum),
             Drops = scenario.Drops,
         };
 

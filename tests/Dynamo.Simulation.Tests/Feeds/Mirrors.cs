@@ -1,5 +1,6 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
 using Dynamo.Simulation.Tests.Swarm;
 using Dynamo.Simulation.Tests.World;
@@ -25,7 +26,7 @@ internal static class Mirrors
             {
                 var world = restored.World;
                 var history = new History(backup.Buckets, () => world.Now.TotalSeconds) { Tally = world.Tally };
-                var fresh = Of(restored, new Workload(history, [], world.Delay), Scenario.Usual, () => false, mirror.Copy.Bucket);
+                var fresh = Of(restored, new Workload(history, [], world.Delay), Scenario.Usual, (_, _) => false, mirror.Copy.Bucket);
                 afterRestores.AddRange(await fresh.CheckAsync());
             },
         };
@@ -33,7 +34,8 @@ internal static class Mirrors
 
     /// <param name="bucket">Null: the scenario's focus or the seed chooses one of the workload's.</param>
     public static Mirror Of(
-        SimCluster cluster, Workload workload, Scenario scenario, Func<bool> mayHaveLostMajority, string? bucket = null)
+        SimCluster cluster, Workload workload, Scenario scenario, Func<string, StorageKey?, bool> mayHaveLostMajority,
+        string? bucket = null)
     {
         var (random, history) = (cluster.Stream("mirror"), workload.History);
         var client = cluster.Client("mirror", resendsPuts: false);
@@ -49,7 +51,8 @@ internal static class Mirrors
         var copy = new MirrorCopy(history, workload.Site, bucket, retention)
         {
             Prefix = random.Next(6) == 0 ? "k" : "",
-            MayHaveLostMajority = mayHaveLostMajority,
+            MayHaveLostMajority = () => mayHaveLostMajority(bucket, null),
+            IsInLostPartition = key => mayHaveLostMajority(bucket, key),
             WhyNotHeld = WhyNotHeld,
         };
         return new Mirror(workload, client, admin, Contacts, random, copy)

@@ -19,7 +19,8 @@ internal static class IndexUsers
             cluster.Members.First().Address, IndexUser.Bucket, TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(5)));
         var majority = (cluster.Shape.Default.Quorum.N / 2) + 1;
         var user = new IndexUser(
-            site.Workload, cluster.Client(Finder, resendsPuts: false), cluster.Stream("index"), site.Chaos.MayHaveLostMajority)
+            site.Workload, cluster.Client(Finder, resendsPuts: false), cluster.Stream("index"),
+            () => site.Chaos.MayHaveLostMajority(IndexUser.Bucket, null) || site.Chaos.MayHaveLostMajority(IndexBucket.Of(cluster.Name), null))
         {
             IsDeclared = scenario.IsIndexDeclared,
             Majority = new(PR: majority, PW: majority),

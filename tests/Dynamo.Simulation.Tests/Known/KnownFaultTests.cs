@@ -26,7 +26,6 @@ public sealed class KnownFaultTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(FixedIndexes))]
-    [Trait("Level", "Soak")]
     public void No_fixed_fault_returns(int index)
     {
         var run = OwnThread.Run(Fixed.ElementAt(index));

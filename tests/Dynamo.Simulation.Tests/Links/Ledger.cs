@@ -21,6 +21,9 @@ internal sealed class LedgerKey(string bucket, int number)
     /// <summary>The site that was started from copies which lack the key.</summary>
     public OperatedSite? MissingFromCopyOf { get; set; }
 
+    /// <summary>The site that was started from copies which have the key's value, as a record or a hint.</summary>
+    public OperatedSite? InCopyOf { get; set; }
+
     /// <summary>An undelete has had the key in its backup.</summary>
     public bool MayBeUndeleted { get; set; }
 

@@ -135,6 +135,7 @@ internal sealed class LinkOperator(SimWorld world, Ledger ledger, OperatedSite[]
         foreach (var restore in copies) restore();
         foreach (var node in site.Cluster.Members.ToArray()) site.Cluster.Start(node);
         foreach (var key in ledger.Keys.Where(key => site.Held(key.Key).IsDeleted)) key.MissingFromCopyOf = site;
+        foreach (var key in ledger.Keys.Where(key => site.HasAnyValue(key.Key))) key.InCopyOf = site;
     }
 
     private Task PauseAsync(TimeSpan max) => world.Delay(max * random.NextDouble());

@@ -63,7 +63,7 @@ internal sealed class OperatedRun
         var followed = _sites[_random.Next(_sites.Length)];
         var workload = new Workload(_history, [], _world.Delay);
         var mirror = Feeds.Mirrors.Of(
-            followed.Cluster, workload, _scenario, () => followed.RolledBackAt is not null, Ledger.Shop);
+            followed.Cluster, workload, _scenario, (_, _) => followed.RolledBackAt is not null, Ledger.Shop);
         var working = Task.WhenAll([
             .. _sites.Select(app.RunAsync), app.RunWithFailoverAsync(), links.RunAsync(Length), commands.RunAsync(),
                 DisturbWanAsync(), mirror.RunAsync()]);
@@ -127,7 +127,7 @@ internal sealed class OperatedRun
                     && !_world.Tally.Excuses(Rule.BucketStays, Excuse.MissedLink, key.SentBeforeLinkTo == site))
                     _ledger.Report(Rule.BucketStays, $"{site} holds {key}");
                 if (key.DeletedIn == site && !key.MayBeUndeleted && group.Contains(site) && !_world.Tally.Excuses(
-                    Rule.DeletedStaysDeleted, Excuse.OldCopy, site.RolledBackAt is not null || commands.HasMerged))
+                    Rule.DeletedStaysDeleted, Excuse.OldCopy, commands.MayRevive(key, site)))
                     _ledger.Report(Rule.DeletedStaysDeleted, $"{key} was deleted in {site}, and is back");
             }
             foreach (var key in _ledger.Keys.Where(key => key.Origin == site && !key.MayBeDeleted))

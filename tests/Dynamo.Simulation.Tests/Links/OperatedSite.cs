@@ -1,6 +1,7 @@
 using Dynamo.Client;
 using Dynamo.Client.Admin;
 using Dynamo.Core.Membership;
+using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Versioning;
 using Dynamo.Core.Wire;
@@ -47,6 +48,12 @@ internal sealed class OperatedSite(string name, SimCluster cluster, Chaos chaos)
     /// <summary>The merged record of all its nodes, also of those that are down.</summary>
     public VersionSet Held(DynamoKey key) => cluster.Members.Aggregate(
         VersionSet.Empty, (all, node) => all.Merge(node.Engine!.Read(new RecordKey(key.ToStorageKey())).Versions));
+
+    /// <summary>Some member has a value of the key, as a record or a hint.</summary>
+    public bool HasAnyValue(DynamoKey key) => (
+        from node in cluster.Members
+        from owner in cluster.Nodes.Select(other => (NodeId?)other.Id).Prepend(null)
+        select node.Engine!.Read(new RecordKey(key.ToStorageKey(), owner)).Versions).Any(set => !set.IsDeleted);
 
     /// <returns>The status warnings of its nodes; null: no node has responded.</returns>
     public async Task<string?> WarningsAsync()

@@ -22,6 +22,9 @@ internal sealed class SiteOperator(SimWorld world, Ledger ledger, OperatedSite[]
     /// <summary>A site that was started from copies may have sent them.</summary>
     public bool HasMerged { get; private set; }
 
+    /// <summary>The key's value is in copies from which the site was started, or which were merged into all sites.</summary>
+    public bool MayRevive(LedgerKey key, OperatedSite site) => key.InCopyOf == site || (key.InCopyOf is not null && HasMerged);
+
     // A mutant's run repeats the command that the mutation breaks, so that few seeds catch it.
     private int? Focus => world.Mutation switch
     {
@@ -99,6 +102,7 @@ internal sealed class SiteOperator(SimWorld world, Ledger ledger, OperatedSite[]
         LedgerKey[] live = [.. known.Where(key => key.Origin == site && !key.MayBeDeleted).TakeLast(4)];
         foreach (var key in deleted.Concat(live)) key.MayBeUndeleted = true;
         using var target = new MemoryTarget();
+        var began = world.Now;
         var saved = BitConverter.GetBytes(world.Now.Ticks);
         var name = await RestoreOperator.WriteBackupAsync(
             target, BucketOptions.Default, keys.Concat(deleted).Concat(live).Select(key => (key.Key.ToStorageKey(), saved)));
@@ -115,7 +119,7 @@ internal sealed class SiteOperator(SimWorld world, Ledger ledger, OperatedSite[]
         foreach (var key in deleted.Where(_ => ledger.Tally.Judges(Rule.RestoreHolds, !site.IsDestroyed)))
         {
             if (HasSaved(key)) ledger.Keys.Add(key.Undeleted(site));
-            else if (!ledger.Tally.Excuses(Rule.RestoreHolds, Excuse.OldCopy, site.RolledBackAt is not null || HasMerged))
+            else if (!ledger.Tally.Excuses(Rule.RestoreHolds, Excuse.OldCopy, MayRevive(key, site) || site.RolledBackAt >= began))
                 ledger.Report(Rule.RestoreHolds, $"an undelete in {site} has not brought back {key}");
         }
         await then();
