@@ -115,6 +115,7 @@ internal sealed class ClusterRun
         _running.Add(Host.WorkAsync());
         if (_links is not null) _running.AddRange(_links.Link());
         _running.AddRange(_sites.Select(site => site.ChangeRingAsync()));
+        if (_scenario.ReleasesHold) _running.AddRange(_sites.Select(site => site.ReleaseHoldAsync()));
         _running.AddRange(_apps.Select(app => app.App.RunAsync()));
         StartOperators(Host.Cluster, Host.Workload);
         foreach (var site in _sites.Where(site => _fleet is null && site.Scenario.Faults.Count > 0)) site.Chaos.Begin();

@@ -139,6 +139,12 @@ public sealed record Scenario
     /// <inheritdoc cref="SimOptions.IsVolatile"/>
     public bool IsVolatile { get; init; }
 
+    /// <inheritdoc cref="SimOptions.HoldsLevel"/>
+    public bool HoldsLevel { get; init; }
+
+    /// <summary>That node is restarted without the hold during the run.</summary>
+    public bool ReleasesHold { get; init; }
+
     /// <inheritdoc cref="SimOptions.HasLateFounder"/>
     public bool HasLateFounder { get; init; }
 
@@ -226,7 +232,7 @@ public sealed record Scenario
     public IReadOnlyList<Fault> Faults { get; init; } = Enum.GetValues<Fault>();
 
     /// <summary>No fault makes a node look down.</summary>
-    public bool KeepsNodesUp => Faults is [Fault.Overload];
+    public bool KeepsNodesUp => Faults is [Fault.Overload] && !ReleasesHold;
 
     public bool IsMutant => Wire != WireMutation.None || Storage != StorageMutation.None;
 

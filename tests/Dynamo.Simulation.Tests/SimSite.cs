@@ -73,6 +73,7 @@ internal sealed class SimSite
             IsVolatile = scenario.IsVolatile,
             HasColdReads = true,
             HasLateFounder = scenario.HasLateFounder,
+            HoldsLevel = scenario.HoldsLevel,
         };
         return scenario.Sites > 1 ? options with { MoveRate = "1MiB" } : options;
     }
@@ -101,6 +102,23 @@ internal sealed class SimSite
                 }),
         ];
         return Task.WhenAll(_operators.Select(o => o.RunAsync()));
+    }
+
+    /// <summary>Removes the hold from its node's configuration, and restarts the node once no fault acts on it.</summary>
+    public async Task ReleaseHoldAsync()
+    {
+        var (node, world) = (Cluster.Nodes[0], Cluster.World);
+        await world.Delay(Scenario.Length * Cluster.Stream("hold").NextDouble() * 0.7);
+        var (life, disk) = (node.Process.Life, node.Disk);
+        node.Overrides = "";
+        for (; !node.IsGone && !IsLost && !Workload.IsOver && node.Process.Life == life; await world.Delay(TimeSpan.FromMilliseconds(300)))
+        {
+            if (node.Process is not { IsAlive: true, IsPaused: false } || !disk.TakesWrites || disk.Stall > TimeSpan.Zero) continue;
+            Workload.History.Begin(nameof(Fault.Crash)).End = Workload.History.Now;
+            Cluster.Kill(node, losesTail: false);
+            Cluster.Start(node);
+            return;
+        }
     }
 
     /// <summary>The nodes that do not serve yet, or believe a peer to be down.</summary>

@@ -15,6 +15,9 @@ public enum Feature
     Zones,
     LinkedSites,
 
+    /// <summary>The cluster starts at the previous release's feature level.</summary>
+    HeldLevel,
+
     /// <summary>As the default conflict mode.</summary>
     LastWriteWins,
 }

@@ -24,7 +24,7 @@ internal static class SwarmDraw
         var hasIndex = !OneIn(3);
         var backsUp = OneIn(2);
         OperatorAction[] ringActions = OneIn(3) ? [] : Half(RingActions);
-        return swarm with
+        var world = swarm with
         {
             Nodes = Any(Founders),
             Partitions = 8 << random.Next(3),
@@ -54,7 +54,9 @@ internal static class SwarmDraw
             Restores = OneIn(3),
             Faults = OneIn(6) ? [] : Half(Enum.GetValues<Fault>()),
             LosesSite = sites > 1 && OneIn(3),
+            HoldsLevel = OneIn(4),
         };
+        return world with { ReleasesHold = world.HoldsLevel && !OneIn(3) };
 
         bool OneIn(int chances) => random.Next(chances) == 0;
         T Any<T>(T[] choices) => choices[random.Next(choices.Length)];
@@ -73,6 +75,7 @@ internal static class SwarmDraw
     public static IEnumerable<Feature> TopologyOf(Scenario world)
     {
         if (world.Nodes == 1) yield return Feature.OneFounder;
+        if (world.HoldsLevel) yield return Feature.HeldLevel;
         if (world.Zones > 0) yield return Feature.Zones;
         if (world.Sites > 1) yield return Feature.LinkedSites;
         if (world.DefaultConflicts == ConflictMode.LastWriteWins) yield return Feature.LastWriteWins;

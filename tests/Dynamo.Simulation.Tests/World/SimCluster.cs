@@ -45,6 +45,9 @@ public sealed record SimOptions(int Nodes = 5, int Spares = 0, int Partitions = 
     /// <summary>The last founder does not start by itself.</summary>
     public bool HasLateFounder { get; init; }
 
+    /// <summary>The first founder holds the feature level, so the cluster starts at the previous release's.</summary>
+    public bool HoldsLevel { get; init; }
+
     public Shape Shape { get; init; } = new(Nodes, Spares, Partitions, BucketOptions.Default);
 }
 
@@ -65,6 +68,7 @@ public sealed class SimCluster : IDisposable
         world.Enter();
         _watchers = Stream("watchers").Next(2, 5);
         for (var i = 1; i <= Shape.Nodes; i++) _nodes.Add(Made($"n{i}"));
+        if (_options.HoldsLevel) _nodes[0].Overrides = "dynamo.cluster.hold-feature-level = on";
         foreach (var node in _nodes.SkipLast(_options.HasLateFounder ? 1 : 0)) Start(node);
         for (var i = 1; i <= Shape.Spares; i++)
             _nodes.Add(Made($"n{Shape.Nodes + i}"));
