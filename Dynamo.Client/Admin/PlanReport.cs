@@ -66,7 +66,9 @@ public sealed class PlanReport
         var live = now.Nodes.Count(node => answering.Contains(node) || !directory.Unreachable.Contains(node));
         var available = directory.State.Buckets.Select(b => (Name: (string?)b.Key, b.Value.Options.Quorum))
             .Prepend((Name: null, directory.Defaults.Quorum)).Where(b => QuorumShortfall.NodesNeeded(b.Quorum) <= live);
-        Shortfall = QuorumShortfall.Describe(available, Shares.Count(share => share.After > 0));
+        // Leaving nodes may keep partitions until a follow-up plan.
+        var remaining = plan.NeedsFollowUp ? plan.Claimants.Length : Shares.Count(share => share.After > 0);
+        Shortfall = QuorumShortfall.Describe(available, remaining);
         MayLoseWrites = [.. PossibleLoss.BucketsAtRisk(directory.State, directory.Defaults, plan.Removed)];
 
         long BytesOf(int partition) => now.Owners[partition].Where(held.ContainsKey).Select(o => held[o]).DefaultIfEmpty(average).Max();

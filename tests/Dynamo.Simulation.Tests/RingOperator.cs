@@ -108,7 +108,7 @@ public sealed class RingOperator(SimCluster cluster, Chaos chaos, Workload workl
         }
         var plan = await _admin.PlanAsync(contact, RequestTimeout);
         // Several staged changes may leave too few nodes. One that hands nothing over takes a copy with it, and a run may lose only so many.
-        if (plan.Plan.Target.Nodes.Count() < MinNodes || !plan.Removed.All(chaos.TryLose))
+        if (Math.Min(plan.Plan.Target.Nodes.Count, plan.Plan.Claimants.Length) < MinNodes || !plan.Removed.All(chaos.TryLose))
         {
             await _admin.ClearAsync(contact, RequestTimeout);
             return;

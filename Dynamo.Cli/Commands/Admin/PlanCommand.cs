@@ -65,6 +65,8 @@ internal static class PlanCommand
         if (plan.Lost.Count > 0) Console.Out.WriteLine($"no owner left, so their data is lost: {plan.Lost.Count} partitions: {Some(plan.Lost)}");
         if (plan.Removed.Count > 0) Console.Out.WriteLine($"no handoff, so data that only they hold is lost: {Removed(plan)}");
         if (LossWarning(plan) is { } warning) Console.Out.WriteLine(warning);
+        if (plan.Plan.NeedsFollowUp)
+            Console.Out.WriteLine("an earlier plan is still moving partitions, so the nodes balance the ring in a second plan afterwards");
         if (plan.Silent.Count > 0) Console.Out.WriteLine($"no answer from {string.Join(", ", plan.Silent)}: data that only they hold is not transferred");
         Console.Out.WriteLine($"plan {plan.Id} on epoch {plan.BaseEpoch}: 'dynamo admin commit{(plan.RemovedAlive.Count > 0 ? $" {plan.Id}" : "")}' applies it, 'dynamo admin clear' discards it");
     }
