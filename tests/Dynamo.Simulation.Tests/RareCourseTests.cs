@@ -40,6 +40,8 @@ public sealed class RareCourseTests
     public void The_recovery_point_does_not_pass_a_write_that_the_other_site_has_refused() => TwoSites.Run(s =>
     {
         s.Link();
+        s.Wait(20);
+        Assert.True(s.East.Info.Links[0].Lag < TimeSpan.FromSeconds(3), "no journal carries the point");
         foreach (var node in s.West.Cluster.Members) node.Disk.Room = DiskRoom.DeletesOnly;
         s.East.Put("refused");
         var acknowledgedAt = s.World.Now;
