@@ -31,6 +31,9 @@ public sealed class Cli : IDisposable
     /// <summary>The program that is run; nodes that it starts are of its version.</summary>
     public string Program { get; set; } = Programs.Cli;
 
+    /// <summary>Environment variables of the commands.</summary>
+    public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
+
     public Task<Outcome> RunAsync(params string[] arguments) => RunAsync(Start(arguments));
 
     /// <summary>Runs a command that reads lines from a pipe.</summary>
@@ -188,6 +191,7 @@ public sealed class Cli : IDisposable
         var info = new ProcessStartInfo(program ?? Program) { WorkingDirectory = _folder, RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = readsInput, UseShellExecute = false };
         info.StandardOutputEncoding = info.StandardErrorEncoding = Encoding.UTF8;
         info.Environment["XDG_CACHE_HOME"] = Cache;
+        foreach (var (name, value) in Variables) info.Environment[name] = value;
         foreach (var argument in arguments) info.ArgumentList.Add(argument);
         return Process.Start(info)!;
     }

@@ -23,6 +23,11 @@ internal sealed class Door : IDisposable
         _ = WelcomeAllAsync();
     }
 
+    /// <summary>
+    /// The wire for a connection, given the dialler's port. It needs no handshake, so it also works under TLS.
+    /// </summary>
+    public Func<int, Wire>? WireFromPort { get; init; }
+
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
     /// <summary>True if a handshake is that of a node with this public port: a dialler names its own address, whose port is field 3, a varint.</summary>
@@ -63,7 +68,8 @@ internal sealed class Door : IDisposable
             using (outer)
             {
                 var first = _wires is null ? [] : await FirstFrameAsync(outer.GetStream(), _shut.Token);
-                var wire = _wires is null ? Wire.Whole : _wires(Encoding.Latin1.GetString(first));
+                var wire = _wires is not null ? _wires(Encoding.Latin1.GetString(first))
+                    : WireFromPort?.Invoke(((IPEndPoint)outer.Client.RemoteEndPoint!).Port) ?? Wire.Whole;
                 if (wire is null)
                 {
                     Interlocked.Increment(ref _refused);

@@ -21,6 +21,12 @@ public sealed class HostProcess : IDisposable
     /// <summary>Variables for the process that is started next.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; set; } = new Dictionary<string, string>();
 
+    /// <summary>The dynamo-host that is started next.</summary>
+    public string Program { get; set; } = Programs.Host;
+
+    /// <summary>Gets each line of the standard output, over all starts.</summary>
+    public Action<string>? OnLine { get; set; }
+
     public string DataDir => At("data");
 
     public string Store => Path.Combine(DataDir, "store.db");
@@ -29,6 +35,9 @@ public sealed class HostProcess : IDisposable
 
     /// <summary>The process that was started last.</summary>
     public Process Process => _process!;
+
+    /// <summary>Of the process that was started last. 0: there is none, or it was killed.</summary>
+    public int ProcessId { get; private set; }
 
     /// <summary>Starts the node and waits until it reports that it is up.</summary>
     public async Task StartAsync(string hocon = "")
@@ -41,6 +50,7 @@ public sealed class HostProcess : IDisposable
     public async Task<string?> TryStartAsync(string hocon = "")
     {
         _process = Start(hocon);
+        ProcessId = _process.Id;
         _lines = Channel.CreateUnbounded<string>();
         using var limit = new CancellationTokenSource(Limit);
         // Log lines of its actor system come first.
@@ -50,6 +60,7 @@ public sealed class HostProcess : IDisposable
         {
             said = await _process.StandardOutput.ReadLineAsync(limit.Token);
             _early += said + Environment.NewLine;
+            if (said is not null) OnLine?.Invoke(said);
         }
         while (said?.Contains(" is up at ", StringComparison.Ordinal) == false);
         if (said is null) return await _process.StandardError.ReadToEndAsync(limit.Token);
@@ -119,6 +130,7 @@ public sealed class HostProcess : IDisposable
         _process.WaitForExit();
         _process.Dispose();
         _process = null;
+        ProcessId = 0;
     }
 
     public void Dispose()
@@ -127,13 +139,14 @@ public sealed class HostProcess : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private static async Task<string> CollectAsync(StreamReader from, ChannelWriter<string> lines)
+    private async Task<string> CollectAsync(StreamReader from, ChannelWriter<string> lines)
     {
         var all = new StringBuilder();
         while (await from.ReadLineAsync() is { } line)
         {
             all.AppendLine(line);
             lines.TryWrite(line);
+            OnLine?.Invoke(line);
         }
         lines.Complete();
         return all.ToString();
@@ -148,7 +161,7 @@ public sealed class HostProcess : IDisposable
             {{hocon}}
             """);
         // A write beyond the file size limit must fail, not kill the process.
-        string[] command = OperatingSystem.IsWindows() ? [Programs.Host] : ["sh", "-c", "trap '' XFSZ; exec \"$0\" \"$@\"", Programs.Host];
+        string[] command = OperatingSystem.IsWindows() ? [Program] : ["sh", "-c", "trap '' XFSZ; exec \"$0\" \"$@\"", Program];
         var info = new ProcessStartInfo(command[0], [.. command[1..], "--config", At("node.conf")])
         {
             RedirectStandardOutput = true,

@@ -8,6 +8,9 @@ namespace Dynamo.Cluster.Tests;
 /// </summary>
 internal static class Programs
 {
+    public static string Folder =>
+        Environment.GetEnvironmentVariable("DYNAMO_PROGRAMS") is { Length: > 0 } folder ? Path.GetFullPath(folder) : Built();
+
     public static string Cli => At("dynamo");
 
     public static string Host => At(Path.Combine("host", "dynamo-host"));
@@ -29,7 +32,7 @@ internal static class Programs
 
     private static string At(string name)
     {
-        var path = Path.Combine(Environment.GetEnvironmentVariable("DYNAMO_PROGRAMS") is { Length: > 0 } folder ? Path.GetFullPath(folder) : Built(), name);
+        var path = Path.Combine(Folder, name);
         if (OperatingSystem.IsWindows()) path += ".exe";
         return File.Exists(path) ? path : throw new FileNotFoundException($"there is no {path}: build Dynamo.Cli, or set DYNAMO_PROGRAMS");
     }

@@ -27,6 +27,10 @@ internal sealed class Lane
 {
     private const int ChunkBytes = 32 << 10;
     private volatile TaskCompletionSource? _cut;
+    private int _hindered;
+
+    /// <summary>The number of chunks that a cut or a delay has held up.</summary>
+    public int Hindered => Volatile.Read(ref _hindered);
 
     /// <summary>How late each chunk is; chunks do not overtake, so a late lane is also a narrow one.</summary>
     public TimeSpan Delay { get; set; }
@@ -45,6 +49,7 @@ internal sealed class Lane
 
     public async Task WriteAsync(Stream to, ReadOnlyMemory<byte> bytes, CancellationToken over)
     {
+        if (_cut is not null || Delay > TimeSpan.Zero) Interlocked.Increment(ref _hindered);
         if (Delay > TimeSpan.Zero) await Task.Delay(Delay, over);
         await WhenWholeAsync(over);
         await to.WriteAsync(bytes, over);

@@ -9,6 +9,9 @@ namespace Dynamo.Cluster.Tests.Faults;
 /// <param name="LosesData">True if the node's copies are gone afterwards. With W = 2 an acknowledged write is promised to survive one such loss at a time.</param>
 internal sealed record FaultKind(string Name, Func<WiredCluster, WiredNode, Random, Task<Func<Task>>> StrikeAsync, string? WhyNot = null, bool LosesData = false)
 {
+    // A fault that shows no effect within this time fails the run.
+    private static readonly TimeSpan ProofLimit = TimeSpan.FromMinutes(1);
+
     public static IReadOnlyList<FaultKind> All { get; } =
     [
         new("kill", (_, node, _) =>
@@ -16,15 +19,15 @@ internal sealed record FaultKind(string Name, Func<WiredCluster, WiredNode, Rand
             node.Kill();
             return Task.FromResult(node.StartAsync);
         }),
-        new("pause", (_, node, _) =>
+        new("pause", async (_, node, _) =>
         {
-            Cli.Signal(node.ProcessId, "STOP");
-            return Cured(() => Cli.Signal(node.ProcessId, "CONT"));
+            await SuspendAsync(node);
+            return await Cured(() => Cli.Signal(node.ProcessId, "CONT"));
         }),
         // Pauses on either side of the replica timeout and of a client's attempt timeout.
         Repeated("stutter", async (node, random) =>
         {
-            Cli.Signal(node.ProcessId, "STOP");
+            await SuspendAsync(node);
             await Task.Delay(random.Next(300, 1500));
             Cli.Signal(node.ProcessId, "CONT");
         }),
@@ -45,21 +48,20 @@ internal sealed record FaultKind(string Name, Func<WiredCluster, WiredNode, Rand
         {
             Lane[] lanes = [.. cluster.From(node), .. cluster.To(node)];
             var delay = TimeSpan.FromMilliseconds(random.Next(10, 300));
-            foreach (var lane in lanes) lane.Delay = delay;
-            return Cured(() =>
-            {
-                foreach (var lane in lanes) lane.Delay = TimeSpan.Zero;
-            });
+            return Hinder(lanes, lane => lane.Delay = delay, lane => lane.Delay = TimeSpan.Zero);
         }),
         new("full-disk", (_, node, _) =>
         {
             node.Disk!.Fill();
+            Assert.True(new DriveInfo(node.DataDir).AvailableFreeSpace < 1 << 20, $"the disk of {node.Name} is not full");
             return Cured(node.Disk.Free);
         }, SmallDisk.WhyNot),
-        new("clock-step", (_, node, random) =>
+        new("clock-step", async (_, node, random) =>
         {
-            node.Clock!.Step(TimeSpan.FromSeconds(random.Next(-600, 600)));
-            return Cured(() => node.Clock.Step(TimeSpan.Zero));
+            var lead = TimeSpan.FromSeconds(random.Next(-600, 600));
+            node.Clock!.Step(lead);
+            await Waiting.UntilAsync(() => ShowsLeadAsync(node, lead), ProofLimit, $"the step of the clock of {node.Name}");
+            return await Cured(() => node.Clock.Step(TimeSpan.Zero));
         }, OwnClock.WhyNot),
         new("lost-disk", (_, node, _) =>
         {
@@ -88,7 +90,8 @@ internal sealed record FaultKind(string Name, Func<WiredCluster, WiredNode, Rand
         var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         var striking = Task.Run(async () =>
         {
-            while (await timer.WaitForNextTickAsync() && await timer.WaitForNextTickAsync()) await strike(node, random);
+            do await strike(node, random);
+            while (await timer.WaitForNextTickAsync() && await timer.WaitForNextTickAsync());
         });
         return Task.FromResult<Func<Task>>(() =>
         {
@@ -97,13 +100,36 @@ internal sealed record FaultKind(string Name, Func<WiredCluster, WiredNode, Rand
         });
     });
 
-    private static Task<Func<Task>> Cut(Lane[] lanes)
+    private static Task<Func<Task>> Cut(Lane[] lanes) => Hinder(lanes, lane => lane.Cut(), lane => lane.Heal());
+
+    // The fault lasts at least until it has held up some traffic.
+    private static Task<Func<Task>> Hinder(Lane[] lanes, Action<Lane> strike, Action<Lane> mend)
     {
-        foreach (var lane in lanes) lane.Cut();
-        return Cured(() =>
+        var before = lanes.Sum(lane => lane.Hindered);
+        Array.ForEach(lanes, strike);
+        return Task.FromResult<Func<Task>>(async () =>
         {
-            foreach (var lane in lanes) lane.Heal();
+            await Waiting.UntilAsync(
+                () => Task.FromResult(lanes.Sum(lane => lane.Hindered) > before), ProofLimit, "traffic on a faulty link");
+            Array.ForEach(lanes, mend);
         });
+    }
+
+    private static Task SuspendAsync(WiredNode node)
+    {
+        Cli.Signal(node.ProcessId, "STOP");
+        return Waiting.UntilAsync(IsStoppedAsync, ProofLimit, $"the pause of {node.Name}");
+
+        async Task<bool> IsStoppedAsync() =>
+            (await File.ReadAllTextAsync($"/proc/{node.ProcessId}/status")).Contains("State:\tT", StringComparison.Ordinal);
+    }
+
+    // The Date header has the node's wall clock, rounded down and up to a second old.
+    private static async Task<bool> ShowsLeadAsync(WiredNode node, TimeSpan lead)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var response = await http.GetAsync(new Uri($"http://127.0.0.1:{node.HttpPort}/health/live"));
+        return (response.Headers.Date!.Value - DateTimeOffset.UtcNow - lead).Duration() < TimeSpan.FromSeconds(3);
     }
 
     private static Task<Func<Task>> Cured(Action cure) => Task.FromResult<Func<Task>>(() =>

@@ -137,16 +137,7 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
     private async Task<IEnumerable<Violation>> CheckAsync(Workload workload)
     {
         var (history, client, wrong) = (workload.History, _clients[0], new List<Violation>());
-        history.AgreedFrom = history.Now;
-        await workload.RaceAsync();
-        var patient = new ClientEndpoint(client, Patient.Timeout!.Value);
-        foreach (var key in history.Keys.Concat(_buckets.Keys.Select(bucket => new Key(bucket, ""))).ToArray())
-        {
-            await Waiting.UntilAsync(
-                async () => (await workload.SendAsync(
-                    patient, true, new Operation(key.Name == "" ? Verb.List : Verb.Get, key) { IsFinal = true })).IsOk,
-                Limit, $"a final read of {key}");
-        }
+        await Settling.ReadAllAsync(workload, client, Limit);
         foreach (var key in _deleted)
             if ((await client.GetAsync(key, Patient)).IsFound) wrong.Add(new(Rule.DeletedStaysDeleted, $"{key} of the last round"));
         // So that a long run needs no more room than a short one.
@@ -155,21 +146,5 @@ internal sealed class FaultRun(int nodes, string settings = "") : IAsyncDisposab
         return wrong.Concat(HistoryChecker.Check(history));
     }
 
-    private async Task<bool> IsHealedAsync()
-    {
-        try
-        {
-            var statuses = await Task.WhenAll(_cluster.Nodes.Select(node => _admin.StatusAsync(node.Address, Timeout)));
-            return statuses.All(status => status is { RingEpoch: > 0, Unreachable.Count: 0, HintsHeld: 0 }
-                    && status.StateHash == statuses[0].StateHash && !status.Warnings.Any(IsMoving))
-                && await _admin.VerifyAsync(_cluster.Nodes[0].Address, 2 * Timeout) is { IsClean: true, Hints: 0 };
-        }
-        catch (DynamoUnavailableException)
-        {
-            // Some node does not see the others again yet.
-            return false;
-        }
-
-        static bool IsMoving(string warning) => warning.Contains("filling ", StringComparison.Ordinal);
-    }
+    private Task<bool> IsHealedAsync() => Settling.IsHealedAsync(_cluster, _admin);
 }

@@ -18,6 +18,12 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
 
     private int _turn;
 
+    /// <summary>Null: the nodes need no access token.</summary>
+    public string? Token { get; init; }
+
+    /// <summary>The ports that a load balancer uses now.</summary>
+    public Func<IReadOnlyList<int>> Ports { get; init; } = () => ports;
+
     public bool Supports(Verb verb) => true;
 
     public void Dispose() => _http.Dispose();
@@ -128,10 +134,11 @@ internal sealed class HttpEndpoint(IReadOnlyList<int> ports) : IEndpoint, IDispo
         if (o.Ttl is { } ttl) query += double.IsInfinity(ttl) ? "&ttl=never" : $"&ttl={ttl}s";
         if (o.KeepsTtl) query += "&keep-ttl=true";
         if (o.Verb == Verb.Overwrite) query += "&overwrite=true";
-        var port = ports[Interlocked.Increment(ref _turn) % ports.Count];
+        var serving = Ports();
+        var port = serving[Interlocked.Increment(ref _turn) % serving.Count];
         return new(method, $"http://127.0.0.1:{port}/buckets/{o.Key.Bucket}/{path}?r={o.Quorum.R}{query}")
         {
-            Headers = { { "Accept", "application/json" } },
+            Headers = { Accept = { new("application/json") }, Authorization = Token is null ? null : new("Bearer", Token) },
         };
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Dynamo.Core.Membership;
 
 namespace Dynamo.Cluster.Tests.Faults;
@@ -5,36 +6,56 @@ namespace Dynamo.Cluster.Tests.Faults;
 /// <summary>Nodes in processes of the built program, whose connections run over wires that can be cut or slowed, one direction at a time.</summary>
 internal sealed class WiredCluster : IDisposable
 {
-    private readonly Lane[][] _lanes;
+    private const string SmallLimits = """
+        dynamo.bucket { n = 3, r = 2, w = 2 }
+        dynamo.ring.partitions = 16
+        dynamo.limits.in-flight = 32
+        # Repairs take seconds, as those of a large store take hours.
+        dynamo { background.rate = 256KiB, anti-entropy.interval = 3s, transfers.retry-interval = 3s }
+        """;
 
-    public WiredCluster(int nodes, string settings)
+    private readonly ConcurrentDictionary<(int From, int To), Lane> _lanes = [];
+    private readonly Machine _machine;
+    private readonly string _settings;
+    private volatile WiredNode[] _nodes;
+
+    /// <summary>A cluster with small limits, in which every kind of fault can strike.</summary>
+    public WiredCluster(int nodes, string settings) : this(nodes, $"{SmallLimits}\n{settings}", new Machine())
     {
-        _lanes = [.. Enumerable.Range(0, nodes).Select(_ => Enumerable.Range(0, nodes).Select(_ => new Lane()).ToArray())];
-        Nodes = [.. Enumerable.Range(0, nodes).Select(i => new WiredNode(i, handshake => WireTo(i, handshake)))];
-        var names = string.Join(", ", Nodes.Select(n => n.Name));
-        var seeds = string.Join(", ", Nodes.Select(n => $"\"{n.Address}\""));
-        foreach (var node in Nodes)
-            node.Settings = $$"""
-                dynamo.bucket { n = 3, r = 2, w = 2 }
-                dynamo.ring.partitions = 16
-                dynamo.limits.in-flight = 32
-                # Repairs take seconds, as those of a large store take hours.
-                dynamo { background.rate = 256KiB, anti-entropy.interval = 3s, transfers.retry-interval = 3s }
-                dynamo.http.port = {{node.HttpPort}}
-                dynamo.cluster { founders = [{{names}}], seeds = [{{seeds}}] }
-                {{settings}}
-                """;
     }
 
-    public IReadOnlyList<WiredNode> Nodes { get; }
+    public WiredCluster(int founders, string settings, Machine machine)
+    {
+        _machine = machine;
+        _nodes = [.. Enumerable.Range(0, founders).Select(NodeAt)];
+        var names = string.Join(", ", Nodes.Select(n => n.Name));
+        var seeds = string.Join(", ", Nodes.Select(n => $"\"{n.Address}\""));
+        _settings = $"dynamo.cluster {{ founders = [{names}], seeds = [{seeds}] }}\n{settings}";
+        foreach (var node in Nodes) node.Settings = _settings;
+    }
+
+    public IReadOnlyList<WiredNode> Nodes => _nodes;
+
+    /// <summary>The members that clients and operators are sent to. All of them, if none is in service.</summary>
+    public IReadOnlyList<WiredNode> InService => Array.FindAll(_nodes, node => node.IsInService) is [_, ..] some ? some : _nodes;
+
+    /// <summary>Adds a node that is no founder. It has yet to start, join and be put in service.</summary>
+    public WiredNode Add()
+    {
+        var node = NodeAt(_nodes.Length);
+        node.Settings = _settings;
+        node.IsInService = false;
+        _nodes = [.. _nodes, node];
+        return node;
+    }
 
     public Task StartAsync() => Task.WhenAll(Nodes.Select(n => n.StartAsync()));
 
     /// <summary>The lanes from a node to all others.</summary>
-    public IEnumerable<Lane> From(WiredNode node) => Nodes.Where(n => n != node).Select(n => _lanes[node.Index][n.Index]);
+    public IEnumerable<Lane> From(WiredNode node) => Nodes.Where(n => n != node).Select(n => LaneOf(node.Index, n.Index));
 
     /// <summary>The lanes from all others to a node.</summary>
-    public IEnumerable<Lane> To(WiredNode node) => Nodes.Where(n => n != node).Select(n => _lanes[n.Index][node.Index]);
+    public IEnumerable<Lane> To(WiredNode node) => Nodes.Where(n => n != node).Select(n => LaneOf(n.Index, node.Index));
 
     public void Dispose()
     {
@@ -42,8 +63,31 @@ internal sealed class WiredCluster : IDisposable
     }
 
     // Clients and administrators have wires of their own, to which nothing happens.
-    private Wire WireTo(int node, string handshake) =>
-        Nodes.FirstOrDefault(n => Door.IsFrom(handshake, n.Address.Port)) is { } from ? new Wire(_lanes[from.Index][node], _lanes[node][from.Index]) : Wire.Whole;
+    private Wire WireTo(int node, int fromPort)
+    {
+        if (Nodes.Count == 1) return Wire.Whole;
+        var socket = Sockets.Between(fromPort, Nodes[node].Address.Port);
+        var dialler = Nodes.FirstOrDefault(other => other.Holds(socket));
+        return dialler is null ? Wire.Whole : new Wire(LaneOf(dialler.Index, node), LaneOf(node, dialler.Index));
+    }
+
+    private Lane LaneOf(int from, int to) => _lanes.GetOrAdd((from, to), _ => new Lane());
+
+    private WiredNode NodeAt(int index) => new(index, port => WireTo(index, port), _machine);
+}
+
+/// <summary>What each node of a <see cref="WiredCluster"/> runs on.</summary>
+internal sealed record Machine
+{
+    /// <summary>The CPUs that the node assumes. Null: the real ones.</summary>
+    public int? Cpus { get; init; }
+
+    public bool HasSmallDisk { get; init; } = SmallDisk.WhyNot is null;
+
+    public bool HasOwnClock { get; init; } = OwnClock.WhyNot is null;
+
+    /// <summary>Gets the node's name and each line of its log.</summary>
+    public Action<string, string>? OnLog { get; init; }
 }
 
 /// <summary>One node of a <see cref="WiredCluster"/>, with what can happen to its machine.</summary>
@@ -52,14 +96,16 @@ internal sealed class WiredNode : IDisposable
     private const int DiskMegabytes = 256;
     private readonly HostProcess _host = new();
     private readonly Door _door;
-    private bool _hasRun;
+    private readonly Machine _machine;
 
-    public WiredNode(int index, Func<string, Wire?> wires)
+    public WiredNode(int index, Func<int, Wire> wireFromPort, Machine machine)
     {
         Index = index;
-        _door = new Door(_host.Address, wires);
+        _machine = machine;
+        _host.OnLine = line => machine.OnLog?.Invoke(Name, line);
+        _door = new Door(_host.Address) { WireFromPort = wireFromPort };
         Address = NodeAddress.Parse($"127.0.0.1:{_door.Port}");
-        if (SmallDisk.WhyNot is null) Disk = new SmallDisk(_host.DataDir, DiskMegabytes);
+        if (machine.HasSmallDisk) Disk = new SmallDisk(_host.DataDir, DiskMegabytes);
     }
 
     public int Index { get; }
@@ -73,6 +119,18 @@ internal sealed class WiredNode : IDisposable
 
     public string Settings { get; set; } = "";
 
+    public bool IsInService { get; set; } = true;
+
+    /// <inheritdoc cref="HostProcess.Program"/>
+    public string Program
+    {
+        get => _host.Program;
+        set => _host.Program = value;
+    }
+
+    /// <summary>The configuration file of the last start.</summary>
+    public string ConfigFile => _host.At("node.conf");
+
     public string DataDir => _host.DataDir;
 
     /// <summary>Null: the machine's own.</summary>
@@ -81,7 +139,10 @@ internal sealed class WiredNode : IDisposable
     /// <summary>Null: the machine's own.</summary>
     public OwnClock? Clock { get; private set; }
 
-    public int ProcessId => _host.Process.Id;
+    public int ProcessId => _host.ProcessId;
+
+    /// <param name="socket">See <see cref="Sockets.Between"/>.</param>
+    public bool Holds(string? socket) => socket is not null && Sockets.IsHeldBy(ProcessId, socket);
 
     /// <summary>How the process ended by itself, which a node never should; null: it runs.</summary>
     public async Task<string?> EndedAsync()
@@ -99,20 +160,26 @@ internal sealed class WiredNode : IDisposable
 
     public async Task<string?> TryStartAsync()
     {
-        if (OwnClock.WhyNot is null && !_hasRun)
-        {
-            Clock = await OwnClock.InAsync(_host.At(""));
-            _host.Variables = Clock.Variables;
-        }
-        _hasRun = true;
+        if (_machine.HasOwnClock) Clock ??= await OwnClock.InAsync(_host.At(""));
+        var variables = Clock?.Variables.ToDictionary() ?? [];
+        if (_machine.Cpus is { } cpus) variables["DOTNET_PROCESSOR_COUNT"] = $"{cpus}";
+        _host.Variables = variables;
         return await _host.TryStartAsync($$"""
             dynamo.node.name = {{Name}}
+            dynamo.http.port = {{HttpPort}}
             akka.remote.dot-netty.tcp.public-port = {{Address.Port}}
             {{Settings}}
             """);
     }
 
     public void Kill() => _host.Kill();
+
+    /// <summary>Stops the node as a service manager does.</summary>
+    public Task<Outcome> StopAsync()
+    {
+        Cli.Signal(ProcessId, "TERM");
+        return _host.EndAsync();
+    }
 
     public void LoseDisk()
     {
@@ -123,7 +190,7 @@ internal sealed class WiredNode : IDisposable
     public void Dispose()
     {
         _door.Dispose();
-        if (_hasRun) Kill();
+        if (ProcessId != 0) Kill();
         Disk?.Dispose();
         _host.Dispose();
     }
