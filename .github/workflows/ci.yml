@@ -21,6 +21,12 @@ jobs:
       # For rclone, which comes from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: worlds
+          path: artifacts/worlds
+          if-no-files-found: ignore
   platforms:
     strategy:
       fail-fast: false

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Dynamo.Cluster.Tests.Faults;
+using Dynamo.Cluster.Tests.Worlds;
 using Dynamo.Tests.Checker;
 
 namespace Dynamo.Cluster.Tests;
@@ -29,6 +30,7 @@ public static class Program
         {
             seed, nodes, rounds, seconds, atOnce, workers, keys, pause, resend, settings, kinds,
         };
+        command.Subcommands.Add(WorldCommand.Create());
         command.SetAction(parsed => RunAsync(parsed.GetValue(nodes), parsed.GetValue(settings)!, parsed.GetValue(rounds), usual with
         {
             Seed = parsed.GetValue(seed),

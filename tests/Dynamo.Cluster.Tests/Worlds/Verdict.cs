@@ -1,0 +1,41 @@
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Cluster.Tests.Worlds;
+
+/// <summary>The result of a world.</summary>
+/// <param name="Faults">Broken rules, and the failures that nothing explains.</param>
+/// <param name="Unjudged">The failures that a starved machine explains, each with the evidence.</param>
+/// <param name="Summary">The world's length, requests and run queue.</param>
+internal sealed record Verdict(IReadOnlyList<string> Faults, IReadOnlyList<string> Unjudged, Tally Tally, string Summary)
+{
+    // The limits of a key that the workload may exceed: its siblings' bytes, and the races of one conditional write.
+    private static readonly string[] StatedLimits = ["dynamo.limits.record-bytes", "changed during each of"];
+
+    public bool HasPassed => Faults.Count == 0 && Unjudged.Count == 0;
+
+    public string Result => Faults.Count > 0 ? "FAILED" : Unjudged.Count > 0 ? "not judged" : "passed";
+
+    public static Verdict Of(Logbook logbook, History history, IReadOnlyList<QueueSample> queue)
+    {
+        var requests = history.Operations;
+        var starvation = new Starvation(queue, [.. logbook.NodeLog], [.. requests.Select(o => (o.Start, o.End))]);
+        List<string> faults = [.. logbook.Violations.Select(violation => $"{violation}")];
+        List<string> unjudged = [];
+        var inOutages = 0;
+        foreach (var failure in logbook.Failures.Concat(FailuresOf(requests)).OrderBy(failure => failure.End))
+        {
+            if (logbook.Outages.Any(outage => outage.Explains(failure))) inOutages++;
+            else if (starvation.EvidenceFor(failure) is { } evidence) unjudged.Add($"{failure} ({evidence})");
+            else faults.Add($"{failure}");
+        }
+        var summary = $"{logbook.Now:0} s, {requests.Count} requests, {inOutages} failures in outages, "
+            + $"{starvation.QueueBetween(0, logbook.Now):0.0} runnable threads per CPU";
+        return new(faults, unjudged, logbook.Tally, summary);
+    }
+
+    private static IEnumerable<Failure> FailuresOf(IEnumerable<Operation> requests) =>
+        from o in requests
+        where o is { Ending: Ending.Unknown or Ending.NoEffect, Error: not null }
+        where !StatedLimits.Any(limit => o.Error!.Contains(limit, StringComparison.Ordinal))
+        select new Failure($"{o.Verb} {o.Key}", o.Start, o.End, Failure.ClassOf(o.Error!), o.Error!);
+}

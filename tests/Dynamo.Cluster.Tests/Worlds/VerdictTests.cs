@@ -1,0 +1,97 @@
+using Dynamo.Core.Buckets;
+using Dynamo.Tests.Checker;
+
+namespace Dynamo.Cluster.Tests.Worlds;
+
+[Trait("Level", "Quick")]
+public sealed class VerdictTests
+{
+    private const string Failed = "FAILED", NotJudged = "not judged", Passed = "passed";
+    private const double Idle = 0.5, Busy = 5;
+    private const string Timeout = "no answer within 3s";
+    private const string Full = "node n1 has 16 requests in flight: 16 is the limit (dynamo.limits.in-flight)";
+    private const string Lowered = "16 is the limit, lowered because of high latency (dynamo.limits.in-flight)";
+    private readonly Logbook _logbook = new();
+    private readonly History _history = new(new Dictionary<string, BucketOptions>(), () => 0);
+
+    [Theory]
+    [InlineData(Timeout, 3, Busy, NotJudged)]
+    [InlineData(Timeout, 3, Idle, Failed)]
+    [InlineData(Timeout, 0.1, Busy, Failed)]
+    [InlineData(Full, 3, Busy, Failed)]
+    public void Starvation_needs_both_a_delay_and_a_long_run_queue(string error, double seconds, double queue, string result)
+    {
+        Request(10, 10 + seconds, error);
+        Assert.Equal(result, ResultWith(_ => queue));
+    }
+
+    [Fact]
+    public void A_long_run_queue_at_another_time_explains_nothing()
+    {
+        Request(10, 13, Timeout);
+        Assert.Equal(Failed, ResultWith(at => at < 9 ? Busy : Idle));
+    }
+
+    [Theory]
+    [InlineData(9, Busy, NotJudged)]
+    [InlineData(9, Idle, Failed)]
+    [InlineData(2, Busy, Failed)]
+    public void A_recent_pause_on_a_busy_machine_explains_a_prompt_failure(double reportedAt, double queue, string result)
+    {
+        _logbook.NodeLog.Enqueue(new(reportedAt, "n1", "WARN  gossiper: this node was paused for 1400 ms: ignoring heartbeats"));
+        Request(10, 10.1, "1 of the 2 needed answered");
+        Assert.Equal(result, ResultWith(_ => queue));
+    }
+
+    [Theory]
+    [InlineData(Lowered, NotJudged)]
+    [InlineData(Full, Failed)]
+    public void Slow_requests_explain_only_a_lowered_limit(string error, string result)
+    {
+        Request(8, 9, error: null);
+        Request(10, 10.1, error);
+        Assert.Equal(result, ResultWith(_ => Busy));
+    }
+
+    [Theory]
+    [InlineData(10, true, Passed)]
+    [InlineData(10, false, Failed)]
+    [InlineData(18, true, Failed)]
+    public void An_outage_explains_the_requests_that_lose_their_quorum_in_it(double start, bool failsRequests, string result)
+    {
+        _logbook.Outages.Enqueue(new(9, failsRequests) { End = 12 });
+        Request(start, start + 0.1, Timeout);
+        Assert.Equal(result, ResultWith(_ => Idle));
+    }
+
+    [Fact]
+    public void Nothing_explains_a_permanent_failure()
+    {
+        _logbook.Outages.Enqueue(new(0, FailsRequests: true));
+        _logbook.Failures.Enqueue(new("dynamo admin grant", 10, 15, FailureClass.Permanent, "status 2"));
+        Assert.Equal(Failed, ResultWith(_ => Busy));
+    }
+
+    [Fact]
+    public void A_broken_rule_fails_a_starved_world()
+    {
+        Request(10, 13, Timeout);
+        _logbook.Judge(Rule.Durable, holds: false, "a write is lost");
+        Assert.Equal(Failed, ResultWith(_ => Busy));
+    }
+
+    private void Request(double start, double end, string? error)
+    {
+        var get = _history.Begin(new Operation(Verb.Get, new Key(Workload.Plain, "key")));
+        get.Start = start;
+        get.End = end;
+        get.Ending = error is null ? Ending.Ok : Ending.NoEffect;
+        get.Error = error;
+    }
+
+    private string ResultWith(Func<double, double> queueAt)
+    {
+        QueueSample[] samples = [.. Enumerable.Range(0, 200).Select(tenth => new QueueSample(tenth / 10d, queueAt(tenth / 10d)))];
+        return Verdict.Of(_logbook, _history, samples).Result;
+    }
+}
