@@ -16,7 +16,7 @@ public sealed class NightlyTests
     [InlineData(true)]
     public async Task A_later_backup_stores_the_changes_and_brings_back_no_reaped_key(bool holdsLevel)
     {
-        await using var site = await Site.StartAsync(1, $"dynamo.cluster.hold-feature-level = {(holdsLevel ? "on" : "off")}");
+        await using var site = await Site.StartAsync(isAtOldestLevel: holdsLevel);
         await FillAsync(site);
         var first = await site.BackUpAsync();
         var reaped = new RecordKey(StorageKey.Of("k1"));

@@ -16,7 +16,7 @@ namespace Dynamo.Simulation.Tests;
 public sealed class BucketRuleTests
 {
     private const int Keys = 16;
-    private const string OldLevel = "dynamo.cluster.hold-feature-level = on\n";
+    private const string OldLevel = SimOptions.OldestLevel;
 
     [Theory]
     [InlineData(3, 1, WireMutation.None)]

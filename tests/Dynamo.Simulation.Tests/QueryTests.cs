@@ -240,7 +240,7 @@ public sealed class QueryTests
         Assert.Equal("unsupported",
             s.Cluster.Run(s.Client.TryPutAsync(s.ClientKey("s"), new byte[1], DynamoContext.None), Limit).Error?.Code);
         Assert.Equal("unsupported", Assert.Throws<DynamoBadRequestException>(() => s.Query(false, 1)).Code);
-    }, "dynamo.cluster.hold-feature-level = on\n");
+    }, SimOptions.OldestLevel);
 
     private static string Sort(int number) => $"{number:000000}";
 

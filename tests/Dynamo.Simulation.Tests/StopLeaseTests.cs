@@ -60,7 +60,7 @@ public sealed class StopLeaseTests
     [Fact]
     public void Below_the_feature_level_a_caller_only_asks()
     {
-        using var stage = new Stage(overrides: "dynamo.cluster.hold-feature-level = on");
+        using var stage = new Stage(overrides: SimOptions.OldestLevel);
         Assert.All(stage.Nodes, node => Assert.True(stage.Take(node) is { Obstacles: [], IsLeased: false }));
     }
 

@@ -101,7 +101,7 @@ public sealed class GrantTests
     [Fact]
     public void Grants_wait_for_the_feature_level()
     {
-        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3, Overrides: "dynamo.cluster.hold-feature-level = on\n"));
+        using var run = new ScriptedRun(Scenario.Usual, new(Nodes: 3, Overrides: SimOptions.OldestLevel));
         var granting = run.Cluster.Admin("granter").GrantAsync(run.Nodes[0].Address, Own, Timeout);
         Assert.Equal(FailureCodes.Unsupported, Assert.Throws<DynamoBadRequestException>(() => run.Await(granting)).Code);
     }

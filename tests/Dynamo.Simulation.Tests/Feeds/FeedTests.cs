@@ -230,5 +230,5 @@ public sealed class FeedTests
             Assert.Equal("unsupported", Assert.Throws<DynamoBadRequestException>(() => s.SetFeed(60)).Code);
             Assert.Equal("unsupported", Assert.Throws<DynamoBadRequestException>(() => s.CatchUp()).Code);
         },
-        retention: 0, settings: "dynamo.cluster.hold-feature-level = on\n");
+        retention: 0, settings: SimOptions.OldestLevel);
 }

@@ -3,6 +3,7 @@ using Dynamo.Client.DataTypes;
 using Dynamo.Client.Sessions;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
+using Dynamo.Simulation.Tests.World;
 
 namespace Dynamo.Simulation.Tests.Links;
 
@@ -60,7 +61,7 @@ public sealed class ClientTests
         var client = s.West.Cluster.Client("new", resendsPuts: false);
         Assert.Equal("unsupported", Run(s, client.TryPutAsync("k", Value, DynamoContext.None, Waits)).Error?.Code);
         Assert.Equal(0, s.West.Records);
-    }, west: "dynamo.cluster.hold-feature-level = on");
+    }, west: SimOptions.OldestLevel);
 
     [Fact]
     public void Failover_repeats_a_get_but_no_doubtful_write_and_fails_back() => TwoSites.Run(s =>

@@ -12,12 +12,16 @@ using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Core.Wire;
 using Dynamo.Protocol;
+using Dynamo.Tests.Support;
 
 namespace Dynamo.Simulation.Tests.World;
 
 /// <summary>The options of a simulated cluster.</summary>
 public sealed record SimOptions(int Nodes = 5, int Spares = 0, int Partitions = 16, bool SyncsCommits = true, StorageMutation Mutation = StorageMutation.None, string Overrides = "")
 {
+    /// <summary>The settings of a cluster that was founded at the oldest feature level, and holds it.</summary>
+    public const string OldestLevel = "dynamo.cluster.hold-feature-level = on\nsim.has-old-founding = on\n";
+
     /// <summary>dynamo.background.rate. Low, so that moves of a few keys last long enough to meet faults.</summary>
     public string MoveRate { get; init; } = "64KiB";
 
@@ -135,7 +139,10 @@ public sealed class SimCluster : IDisposable
                 + "\n" + node.Overrides);
         var settings = DynamoSettings.From(given);
         var system = node.Process.Start(given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback));
+        var isFirstStart = node.Engine is null;
         node.Engine = new SimEngine(node.Process, node.Disk, _options.SyncsCommits);
+        if (isFirstStart && given.GetBoolean("sim.has-old-founding") && settings.Cluster.Founders.Contains(node.Id))
+            Finish(OldFounding.SaveAsync(node.Engine, settings.Cluster.Founders, Shape.Partitions, Shape.Default.Quorum.N));
         node.HadTrees |= node.Engine.LoadTrees() is not null;
         node.Root = DynamoNode.Start(system, settings, node.Engine, () => _options.Processors);
         MutantGate.Install(system, World.Mutation);
