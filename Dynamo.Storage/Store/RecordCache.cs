@@ -1,141 +1,53 @@
-using System.Numerics;
-using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Versioning;
-using Dynamo.Core.Wire;
 
 namespace Dynamo.Storage.Store;
 
 /// <summary>
-/// Recently read or written records and digests, so that a hot key is served without a thread that may block. Entries
-/// lie encoded in a ring buffer, which costs the garbage collector nothing; new entries overwrite the oldest.
+/// Recently read or written records and digests, so that a hot key is served without a thread that may block. It is
+/// sharded by token, so that readers and the writer seldom wait for the same lock. Thread-safe.
 /// </summary>
-/// <param name="capacity">The bytes for records. The <see cref="DigestCache"/> takes up to as many again.</param>
-internal sealed class RecordCache(int capacity)
+internal sealed class RecordCache
 {
-    private const int Ways = 8;
-    private const int BytesPerSlot = 256;
-    private const int Stripes = 4096;
+    private const int MaxShards = 16;
+
+    // A smaller shard would not take the largest entries.
+    private const int MinShardBytes = 64 << 10;
     private const int MaxDigestBytes = 256 << 20;
-    private const int Slack = 32;
-    private static readonly int HeaderBytes = Unsafe.SizeOf<Header>();
 
-    private readonly Lock _lock = new();
-    private readonly DigestCache _digests = new(Math.Min(capacity, MaxDigestBytes));
-    private readonly byte[] _ring = GC.AllocateUninitializedArray<byte>(capacity);
-    private readonly Slot[] _slots = new Slot[Math.Max(Ways, 1 << BitOperations.Log2((uint)capacity / BytesPerSlot))];
-    private readonly int[] _versions = new int[Stripes];
-    private readonly int _maxEntryBytes = Math.Min(16 << 10, capacity / 4);
+    private readonly RecordCacheShard[] _shards;
 
-    // Positions count all bytes ever appended. An entry is valid while it is within one capacity of the head.
-    private long _head = 2L * capacity;
-
-    /// <returns>Null: the record is not cached.</returns>
-    public Record? Find(StorageKey key)
+    /// <param name="capacity">The bytes for records. Digests take up to as many again.</param>
+    public RecordCache(int capacity)
     {
-        lock (_lock)
-        {
-            var entry = EntryOf(key, SlotOf(key.Token), out var header);
-            if (entry.IsEmpty) return null;
-            var row = entry.Slice(HeaderBytes + header.KeyBytes, header.RecordBytes);
-            return RecordRows.Decode(key, ByteReader.OfLent(row), header.Digest);
-        }
+        var count = Math.Clamp(capacity / MinShardBytes, 1, MaxShards);
+        var digestBytes = Math.Min(capacity, MaxDigestBytes) / count;
+        _shards = [.. Enumerable.Range(0, count).Select(_ => new RecordCacheShard(capacity / count, digestBytes))];
     }
 
-    public bool Has(StorageKey key)
-    {
-        lock (_lock) return !EntryOf(key, SlotOf(key.Token), out _).IsEmpty;
-    }
+    /// <inheritdoc cref="RecordCacheShard.Find"/>
+    public Record? Find(StorageKey key) => ShardOf(key).Find(key);
 
-    public ulong? FindDigest(StorageKey key)
-    {
-        lock (_lock) return _digests.Find(key);
-    }
+    public bool Has(StorageKey key) => ShardOf(key).Has(key);
 
-    /// <summary>Call before a read from the back end, and pass the result to <see cref="Fill"/>.</summary>
-    public int VersionOf(StorageKey key) => Volatile.Read(ref _versions[key.Token.Value % Stripes]);
+    public ulong? FindDigest(StorageKey key) => ShardOf(key).FindDigest(key);
 
-    /// <summary>Caches the result of a read, unless a commit may have overtaken the read.</summary>
-    /// <param name="record">Empty if only the digest is known, or if there is no record (digest 0).</param>
-    public void Fill(StorageKey key, int version, ulong digest, ReadOnlySpan<byte> record)
-    {
-        lock (_lock)
-        {
-            if (VersionOf(key) != version) return;
-            if (record.IsEmpty && digest != 0) _digests.Put(key, digest);
-            else Put(key, digest, record);
-        }
-    }
+    /// <inheritdoc cref="RecordCacheShard.VersionOf"/>
+    public int VersionOf(StorageKey key) => ShardOf(key).VersionOf(key);
 
-    /// <summary>Caches a committed record. Call before the write is acknowledged.</summary>
-    public void Update(StorageKey key, ulong digest, ReadOnlySpan<byte> record)
-    {
-        lock (_lock)
-        {
-            _versions[key.Token.Value % Stripes]++;
-            Put(key, digest, record);
-        }
-    }
+    /// <inheritdoc cref="RecordCacheShard.Fill"/>
+    public void Fill(StorageKey key, int version, ulong digest, ReadOnlySpan<byte> record) =>
+        ShardOf(key).Fill(key, version, digest, record);
+
+    /// <inheritdoc cref="RecordCacheShard.Update"/>
+    public void Update(StorageKey key, ulong digest, ReadOnlySpan<byte> record) =>
+        ShardOf(key).Update(key, digest, record);
 
     public void Clear()
     {
-        lock (_lock)
-        {
-            foreach (ref var version in _versions.AsSpan()) version++;
-            _head += capacity;
-            _digests.Clear();
-        }
+        foreach (var shard in _shards) shard.Clear();
     }
 
-    private void Put(StorageKey key, ulong digest, ReadOnlySpan<byte> record)
-    {
-        _digests.Put(key, digest);
-        var keyEnd = HeaderBytes + key.Encoded.Length;
-        ref var slot = ref SlotOf(key.Token);
-        var entry = EntryOf(key, slot, out _);
-        if (keyEnd + record.Length > _maxEntryBytes)
-        {
-            if (!entry.IsEmpty) slot = slot with { Position = 0 };
-            return;
-        }
-        if (entry.Length < keyEnd + record.Length)
-        {
-            // The slack lets most updates overwrite their entry in place.
-            var size = keyEnd + record.Length + Slack;
-            if ((_head % capacity) + size > capacity) _head += capacity - (_head % capacity);
-            slot = new Slot(key.Token, _head);
-            entry = _ring.AsSpan((int)(_head % capacity), size);
-            _head += size;
-        }
-        MemoryMarshal.Write(entry, new Header(digest, entry.Length, key.Encoded.Length, record.Length));
-        key.Encoded.CopyTo(entry[HeaderBytes..]);
-        record.CopyTo(entry[keyEnd..]);
-    }
-
-    // The token's slot, or else the oldest slot of the token's set.
-    private ref Slot SlotOf(Token token)
-    {
-        var set = _slots.AsSpan((int)token.Value & (_slots.Length - Ways), Ways);
-        ref var oldest = ref set[0];
-        foreach (ref var slot in set)
-        {
-            if (slot.Token == token) return ref slot;
-            if (slot.Position < oldest.Position) oldest = ref slot;
-        }
-        return ref oldest;
-    }
-
-    private Span<byte> EntryOf(StorageKey key, Slot slot, out Header header)
-    {
-        header = default;
-        if (slot.Token != key.Token || slot.Position < _head - capacity) return [];
-        var entry = _ring.AsSpan((int)(slot.Position % capacity));
-        header = MemoryMarshal.Read<Header>(entry);
-        return entry.Slice(HeaderBytes, header.KeyBytes).SequenceEqual(key.Encoded) ? entry[..header.Size] : [];
-    }
-
-    private readonly record struct Slot(Token Token, long Position);
-
-    private readonly record struct Header(ulong Digest, int Size, int KeyBytes, int RecordBytes);
+    // By the token's middle bits. The high ones name a partition or collection, and the low ones a place in the shard.
+    private RecordCacheShard ShardOf(StorageKey key) => _shards[(ushort)(key.Token.Value >> 32) % _shards.Length];
 }
