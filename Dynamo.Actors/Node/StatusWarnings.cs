@@ -51,11 +51,16 @@ internal static class StatusWarnings
                 + (waiting is null ? "" : ", or cancel it with 'dynamo admin clear'");
     }
 
-    public static string? OfZones(ClusterState? state, DynamoSettings settings) =>
-        state is not null && Rebalancing.InOneZone(state, settings.Bucket) is > 0 and var count
-            ? $"one zone holds all replicas of {count} partitions: 'dynamo admin commit' spreads them over the zones"
-                + (state.Level < FeatureLevel.V060 ? " (for every N once the feature level has risen)" : "")
-            : null;
+    public static string? OfZones(ClusterState? state, DynamoSettings settings)
+    {
+        if (state is null) return null;
+        var cure = "'dynamo admin commit' spreads them over the zones"
+            + (state.Level < FeatureLevel.V060 ? " (for every N once the feature level has risen)" : "");
+        var undivided = Rebalancing.InOneZone(state, settings.Bucket);
+        if (undivided > 0) return $"one zone holds all replicas of {undivided} partitions: {cure}";
+        var sharing = Rebalancing.SharingAZone(state, settings.Bucket);
+        return sharing > 0 ? $"one zone holds two replicas of {sharing} partitions: {cure}" : null;
+    }
 
     // Below feature level 0.7.0, `admin can-stop` knows a refill by a warning that starts with "refilling ".
     public static string? OfRefills(Completeness? copies)

@@ -11,6 +11,14 @@ internal static class Rebalancing
     public static int InOneZone(ClusterState state, BucketOptions defaults) =>
         Array.Find(state.ReplicaCounts(defaults), n => n > 1) is > 1 and var min ? Spanning(state, min, fewerThan: 2) : 0;
 
+    /// <summary>The partitions with two primaries in one zone under some N, although the ring has N zones.</summary>
+    public static int SharingAZone(ClusterState state, BucketOptions defaults)
+    {
+        var zones = ClaimShares.ZonesOf(Owners(state)).Distinct().Count();
+        return state.ReplicaCounts(defaults).Where(n => n > 1 && n <= zones)
+            .Select(n => Spanning(state, n, fewerThan: n)).DefaultIfEmpty().Max();
+    }
+
     /// <summary>
     /// Once all members are up, replaces a provisional first ring, a table too short to spread a raised N, or one that an
     /// <see cref="Overtaking"/> has constrained.

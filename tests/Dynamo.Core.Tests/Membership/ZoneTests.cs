@@ -43,6 +43,18 @@ public sealed class ZoneTests
         Assert.Equal(0, Rebalancing.InOneZone(CommitAndCheckTransfers(state), Defaults));
     }
 
+    [Fact]
+    public void Two_replicas_in_one_of_three_zones_are_found_until_a_commit_spreads_them()
+    {
+        Member[] paired = [.. Enumerable.Range(1, 6).Select(i => Node(i, $"z{(i - 1) / 2}", 1))];
+        var blind = RingVersion.Founding(HashRing.Founding(paired.Select(m => m.Id), Partitions, 3));
+        var state = Founded(paired, late: 5).With(blind);
+
+        Assert.Equal(0, Rebalancing.InOneZone(state, Defaults));
+        Assert.InRange(Rebalancing.SharingAZone(state, Defaults), 1, Partitions);
+        Assert.Equal(0, Rebalancing.SharingAZone(CommitAndCheckTransfers(state), Defaults));
+    }
+
     [Theory]
     [InlineData(4, 1)]
     [InlineData(8, 3)]
@@ -73,6 +85,7 @@ public sealed class ZoneTests
     private static void Check(ClusterState state)
     {
         var nodes = state.Present.Where(m => m.Status == MemberStatus.Up).ToDictionary(m => m.Id, m => m.Claimant);
+        Assert.Equal(0, Rebalancing.SharingAZone(state, Defaults));
         var (zones, sizes) = (nodes.Values.DistinctBy(ClaimOracle.ZoneOf).Count(), state.ReplicaCounts(Defaults));
         for (var n = 1; n <= sizes[^1]; n++)
         {
