@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using Dynamo.Actors.Node;
 using Dynamo.Actors.Settings;
 using Dynamo.Core.Membership;
 using Dynamo.Hosting.Hocon;
@@ -49,7 +50,9 @@ public sealed record NodeConfig(DynamoSettings Settings, Config Akka)
             var given = review.Config;
             SecuritySettings.Check(given);
             var settings = DynamoSettings.From(given);
-            var akka = given.WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback);
+            var threads = ConfigurationFactory.ParseString(
+                $"{NodeDispatchers.Store}.threads = {NodeSizing.Of(settings).StoreThreads}");
+            var akka = given.WithFallback(threads).WithFallback(DynamoSettings.Reference).WithFallback(WireConfig.Fallback);
             foreach (var key in (string[])[PortKey, PublicPortKey])
             {
                 var port = akka.GetString(key, "");

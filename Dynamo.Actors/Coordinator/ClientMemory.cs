@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Dynamo.Actors.Settings;
 using Dynamo.Protocol;
 using Dynamo.Remoting;
 
@@ -9,10 +10,10 @@ namespace Dynamo.Actors.Coordinator;
 /// wait while it is behind in reading, or while the budget has no room for their responses.
 /// </summary>
 /// <param name="maxWaiting">Gets that may wait, per client.</param>
-internal sealed class ClientMemory(InFlightBudget budget, int maxWaiting) : IDisposable
+internal sealed class ClientMemory(InFlightBudget budget, ClientAccounts accounts, int maxWaiting) : IDisposable
 {
     // Smaller values are bounded well enough by dynamo.limits.in-flight.
-    private const int LargeBytes = 16 << 10;
+    private const int LargeBytes = NodeSizing.UncountedValueBytes;
     private const long MaxBytesPerClient = 16 << 20;
     private static readonly TimeSpan PurgeInterval = TimeSpan.FromSeconds(1);
 
@@ -36,15 +37,14 @@ internal sealed class ClientMemory(InFlightBudget budget, int maxWaiting) : IDis
     }
 
     public bool MustWait(ClientCall get) =>
-        (_lanes.Count > 0 && _lanes.ContainsKey(get.Client)) || ClientBacklog.Of(get.Client) > BytesPerClient;
+        accounts.Has(get.Client) || ClientBacklog.Of(get.Client) > BytesPerClient;
 
     /// <returns>False: too many gets of this client wait already.</returns>
     public bool TryEnqueue(ClientCall get)
     {
         var lane = LaneOf(get.Client);
-        if (lane.Waiting.Count >= maxWaiting) return false;
-        lane.Waiting.Enqueue((get, 0));
-        WaitingCount++;
+        if (lane.Account.Waiting >= maxWaiting) return false;
+        Enqueue(lane, get, knownBytes: 0);
         return true;
     }
 
@@ -56,11 +56,12 @@ internal sealed class ClientMemory(InFlightBudget budget, int maxWaiting) : IDis
         foreach (var (client, lane) in _lanes)
         {
             if (!lane.Waiting.TryPeek(out var next)) continue;
-            var bytes = Math.Max(next.KnownBytes, lane.MeanBytes);
+            var bytes = Math.Max(next.KnownBytes, lane.Account.MeanBytes);
             if (now < next.Call.Deadline && !IsReserved(client, lane, bytes)) continue;
             if (lane.Reserving is var (lease, _)) Hold(next.Call, new Holding(lease, lane));
             lane.Reserving = null;
             WaitingCount--;
+            lane.Account.AddWaiting(-1);
             return lane.Waiting.Dequeue().Call;
         }
         return null;
@@ -76,14 +77,14 @@ internal sealed class ClientMemory(InFlightBudget budget, int maxWaiting) : IDis
             && ClientBacklog.Of(call.Client) is { } backlog)
         {
             held ??= new Holding(budget.Open(), LaneOf(call.Client));
-            var lane = held.Lane!;
-            lane.MeanBytes = lane.MeanBytes == 0 ? bytes : lane.MeanBytes + ((bytes - lane.MeanBytes) / 8);
+            var account = held.Lane!.Account;
+            var mean = account.MeanBytes;
+            account.MeanBytes = mean == 0 ? bytes : mean + ((bytes - mean) / 8);
             var extra = bytes - held.Lease.Bytes;
-            if (extra > 0 && (backlog + lane.Bytes + extra > 2 * BytesPerClient || !held.Lease.TryAdmit(extra)))
+            if (extra > 0 && (backlog + account.Bytes + extra > 2 * BytesPerClient || !held.Lease.TryAdmit(extra)))
             {
                 held.Dispose();
-                LaneOf(call.Client).Waiting.Enqueue((call, bytes));
-                WaitingCount++;
+                Enqueue(LaneOf(call.Client), call, bytes);
                 return false;
             }
             held.Recount();
@@ -103,10 +104,24 @@ internal sealed class ClientMemory(InFlightBudget budget, int maxWaiting) : IDis
     {
         Flushed();
         foreach (var held in _inFlight.Values) held.Dispose();
-        foreach (var lane in _lanes.Values) lane.Reserving?.Lease.Dispose();
+        foreach (var (client, lane) in _lanes)
+        {
+            lane.Reserving?.Lease.Dispose();
+            lane.Account.AddWaiting(-lane.Waiting.Count);
+            accounts.Close(client);
+        }
+        _lanes.Clear();
     }
 
-    private Lane LaneOf(IActorRef client) => _lanes.TryGetValue(client, out var lane) ? lane : _lanes[client] = new Lane();
+    private Lane LaneOf(IActorRef client) =>
+        _lanes.TryGetValue(client, out var lane) ? lane : _lanes[client] = new Lane(accounts.Open(client));
+
+    private void Enqueue(Lane lane, ClientCall get, long knownBytes)
+    {
+        lane.Waiting.Enqueue((get, knownBytes));
+        lane.Account.AddWaiting(1);
+        WaitingCount++;
+    }
 
     private void Hold(ClientCall call, Holding held)
     {
@@ -119,7 +134,7 @@ internal sealed class ClientMemory(InFlightBudget budget, int maxWaiting) : IDis
     {
         if (lane.Reserving is null)
         {
-            if ((ClientBacklog.Of(client) ?? 0) + lane.Bytes > BytesPerClient) return false;
+            if ((ClientBacklog.Of(client) ?? 0) + lane.Account.Bytes > BytesPerClient) return false;
             var lease = budget.Open();
             lane.Reserving = (lease, lease.ReserveAsync(bytes, TimeSpan.MaxValue).AsTask());
         }
@@ -134,24 +149,22 @@ internal sealed class ClientMemory(InFlightBudget budget, int maxWaiting) : IDis
             if (now > call.Deadline && _inFlight.Remove(call)) held.Dispose();
         foreach (var (client, lane) in _lanes)
         {
-            if (lane.Waiting.Count == 0 && (lane.MeanBytes <= LargeBytes || ClientBacklog.Of(client) is null))
-                _lanes.Remove(client);
+            var readsLargeValues = lane.Account.MeanBytes > LargeBytes && ClientBacklog.Of(client) is not null;
+            if (lane.Waiting.Count > 0 || readsLargeValues) continue;
+            _lanes.Remove(client);
+            accounts.Close(client);
         }
     }
 
-    private sealed class Lane
+    private sealed class Lane(ClientAccounts.Account account)
     {
+        public ClientAccounts.Account Account => account;
+
         /// <summary>With the size of a reply that was dropped, or 0.</summary>
         public Queue<(ClientCall Call, long KnownBytes)> Waiting { get; } = [];
 
         /// <summary>The reservation of the first waiting get.</summary>
         public (InFlightBudget.Lease Lease, Task Granted)? Reserving { get; set; }
-
-        /// <summary>Moving average of the client's replies.</summary>
-        public long MeanBytes { get; set; }
-
-        /// <summary>Reserved for the client's gets in flight.</summary>
-        public long Bytes { get; set; }
     }
 
     /// <summary>A request's lease. That of a get also counts in its lane.</summary>
@@ -166,7 +179,7 @@ internal sealed class ClientMemory(InFlightBudget budget, int maxWaiting) : IDis
         public void Recount()
         {
             var bytes = lease.Bytes;
-            lane?.Bytes += bytes - _counted;
+            lane?.Account.AddBytes(bytes - _counted);
             _counted = bytes;
         }
 

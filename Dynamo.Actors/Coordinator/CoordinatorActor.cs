@@ -81,6 +81,7 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
 
     private void Admit(ClientBatch batch)
     {
+        _context.Node.Routing.Received(_index, batch);
         DetectPause();
         for (_taken = 0; _taken < batch.Requests.Length;)
             if (_context.Admission.Admit(batch.Requests[_taken++], Sender) is { } call) Start(call);
@@ -129,11 +130,12 @@ public sealed class CoordinatorActor : UntypedActor, IWithTimers
     {
         DetectPause();
         var admission = _context.Admission;
-        admission.Capacity.Tick(_context.Now);
-        for (var left = admission.Deferred.Count; left > 0; left--) Start(admission.Deferred.Dequeue());
+        _context.Node.Admission.Tick(_context.Now);
+        for (var left = admission.Deferred.Count; left > 0; left--) Start(admission.TakeDeferred());
         foreach (var quorum in _context.Quorums.All) quorum.CheckDeadline();
-        _context.Node.Meter.Report(
-            _index, new CoordinatorLoad(admission.InFlight, admission.Capacity.Limit, _context.Replicas.Depths()));
+        // The meter adds up the reports, and the limit is the node's.
+        var limit = _index == 0 ? _context.Node.Admission.Limit : 0;
+        _context.Node.Meter.Report(_index, new CoordinatorLoad(admission.InFlight, limit, _context.Replicas.Depths()));
     }
 
     private void OnView(ViewChanged changed)

@@ -4,22 +4,38 @@ using Dynamo.Protocol;
 namespace Dynamo.Actors.Coordinator;
 
 /// <summary>
-/// Splits client batches by partition among a node's coordinators, which reply to the client directly. A key always
-/// reaches the same coordinator: the detection of duplicate writes relies on that.
+/// Forwards client batches to a node's coordinators, which reply to the client directly. A put goes to its key's
+/// coordinator. The reads of a batch stay together, because each part of a batch causes messages of its own.
 /// </summary>
-internal sealed class CoordinatorRouter(IActorRef[] coordinators, int partitions) : UntypedActor
+internal sealed class CoordinatorRouter(IActorRef[] coordinators, CoordinatorRouting routing) : UntypedActor
 {
-    public static Props Props(IActorRef[] coordinators, int partitions) =>
-        Akka.Actor.Props.Create(() => new CoordinatorRouter(coordinators, partitions));
+    public static Props Props(IActorRef[] coordinators, CoordinatorRouting routing) =>
+        Akka.Actor.Props.Create(() => new CoordinatorRouter(coordinators, routing));
 
     protected override void OnReceive(object message)
     {
-        if (message is not ClientBatch batch)
+        if (message is ClientBatch batch) Route(batch);
+        else Unhandled(message);
+    }
+
+    private void Route(ClientBatch batch)
+    {
+        if (batch.Requests.IsEmpty) return;
+        var forReads = routing.ForReads();
+        var first = TargetOf(batch.Requests[0]);
+        if (batch.Requests.All(request => TargetOf(request) == first))
         {
-            Unhandled(message);
+            Forward(first, batch);
             return;
         }
-        foreach (var requests in batch.Requests.GroupBy(r => r.Key.Token.PartitionOf(partitions) % coordinators.Length))
-            coordinators[requests.Key].Forward(new ClientBatch([.. requests]));
+        foreach (var part in batch.Requests.GroupBy(TargetOf)) Forward(part.Key, new ClientBatch([.. part]));
+
+        int TargetOf(ClientRequest request) => request is PutRequest ? routing.ForPut(request.Key.Token) : forReads;
+    }
+
+    private void Forward(int coordinator, ClientBatch batch)
+    {
+        routing.Sent(coordinator, batch);
+        coordinators[coordinator].Forward(batch);
     }
 }

@@ -34,7 +34,7 @@ internal sealed class Replicas
         (_node, _system, _asks, _times, _view) = (node, system, asks, times, view);
         // docs/decisions/flow-control.md gives the reasons for these values.
         var remote = new PeerQueueLimits(
-            node.Settings.Request.PerCoordinator(node.Settings.Limits.ReplicaQueue), node.Settings.Limits.BatchBytes,
+            node.Settings.Limits.ReplicaQueue, node.Settings.Limits.BatchBytes,
             Window: 4, MaxWait: TimeSpan.FromMilliseconds(20), Linger, MinBatch: node.Lingers ? 16 : 0);
         // The local store groups commits itself, so a window would only add latency.
         var local = remote with { Window = int.MaxValue };

@@ -80,7 +80,7 @@ internal sealed class Replies(DynamoSettings settings, ClientMemory memory)
             + "replaces them", "value", $"{settings.Limits.RecordBytes} bytes with its siblings", FailureCodes.RecordTooLarge)),
         Outcome.NoRoom => new(
             id, FailureKind.Overloaded,
-            $"node {_self} has {settings.Request.PerCoordinator(settings.Limits.ReplicaQueue)} writes waiting for its "
+            $"node {_self} has {settings.Limits.ReplicaQueue} writes waiting for its "
             + "store: the queue is full (dynamo.limits.replica-queue)"),
         _ => throw new NotSupportedException($"{outcome} is not a failure"),
     };

@@ -1,5 +1,3 @@
-using System.IO.Hashing;
-using System.Text;
 using Akka.Actor;
 using Dynamo.Core.Buckets;
 using Dynamo.Core.Errors;
@@ -14,40 +12,34 @@ using Dynamo.Remoting;
 namespace Dynamo.Actors.Coordinator;
 
 /// <summary>A request and its sender. Times are on the monotonic clock.</summary>
-internal sealed record ClientCall(ClientRequest Request, IActorRef Client, TimeSpan ArrivedAt, TimeSpan Deadline)
-{
-    /// <summary>A hash of the bucket's name. Buckets share a coordinator's limit.</summary>
-    public ulong Party { get; } = XxHash3.HashToUInt64(
-        Request is ListRequest { Bucket: not StorageKey.DefaultBucket } list
-            ? Encoding.UTF8.GetBytes(list.Bucket) : Request.Key.BucketName);
-}
+/// <param name="Party">See <see cref="Parties"/>.</param>
+internal sealed record ClientCall(
+    ClientRequest Request, IActorRef Client, TimeSpan ArrivedAt, TimeSpan Deadline, ulong Party);
 
 /// <summary>Rejects invalid and excess requests, drops duplicate writes, and throttles large puts.</summary>
 internal sealed class RequestAdmission
 {
     private const string NoMemory = $"this client reads its responses too slowly, or {InFlightBudget.Refusal}";
 
-    // Lower bound of the adaptive concurrency limit.
-    private const int MinInFlight = 16;
-    private const long LargeBytesPerCpu = 512 << 10;
-
     // The founders of a cluster learn within a few rounds of gossip that their empty stores are complete.
     private const int FoundingRounds = 5;
     private static readonly TimeSpan MinTimeToRetry = TimeSpan.FromMilliseconds(300);
     private readonly RequestContext _context;
-    private readonly LargePuts _largePuts;
-    private readonly FairShares<ulong> _shares = new();
+    private readonly NodeAdmission _node;
+    private readonly NodeAdmission.Slots _slots;
+    private readonly Parties _parties;
+    private readonly Queue<ClientCall> _deferred = [];
     private readonly HashSet<ClientCall> _delegated = new(ReferenceEqualityComparer.Instance);
     private readonly int _maxInFlight;
     private readonly Func<ClientRequest, RequestFailed?>[] _checks;
 
     public RequestAdmission(RequestContext context)
     {
-        var request = context.Settings.Request;
         _context = context;
-        _maxInFlight = request.PerCoordinator(context.Settings.Limits.InFlight);
-        _largePuts = new LargePuts(request.PerCoordinator(Environment.ProcessorCount) * LargeBytesPerCpu);
-        Capacity = new(Math.Min(MinInFlight, _maxInFlight), _maxInFlight, _maxInFlight, request.ReplicaTimeout);
+        _maxInFlight = context.Settings.Limits.InFlight;
+        _node = context.Node.Admission;
+        _slots = new NodeAdmission.Slots(_node);
+        _parties = new Parties(context.Settings.Cluster.Name);
         var site = new SiteChecks(context);
         // Refusals that every node would give come first, so that the client does not try the others.
         _checks =
@@ -61,7 +53,6 @@ internal sealed class RequestAdmission
     }
 
     public bool IsDraining { get; set; }
-    public Capacity Capacity { get; }
     public RecentWrites RecentWrites { get; } = new();
     public Standstill Standstill { get; } = new();
 
@@ -75,12 +66,13 @@ internal sealed class RequestAdmission
     public IReadOnlyCollection<ClientCall> Delegated => _delegated;
 
     /// <summary>Reads that start again at the next sweep.</summary>
-    public Queue<ClientCall> Deferred { get; } = [];
+    public IReadOnlyCollection<ClientCall> Deferred => _deferred;
 
     /// <summary>When this coordinator first had a ring; null if its node started with a complete store.</summary>
     public TimeSpan? ServesSince { get; set; }
 
-    public int InFlight => Capacity.InFlight + Waiting.Count + Deferred.Count + _delegated.Count;
+    /// <summary>At this coordinator.</summary>
+    public int InFlight => _slots.Count;
 
     /// <returns>The call, if it may start now.</returns>
     public ClientCall? Admit(ClientRequest request, IActorRef client)
@@ -89,10 +81,10 @@ internal sealed class RequestAdmission
         var (settings, now) = (_context.Settings, _context.Now);
         var timeout = request.TimeoutMs > 0 ? TimeSpan.FromMilliseconds(request.TimeoutMs) : settings.Request.Timeout;
         var deadline = Coordination.DeadlineOf(now, timeout, settings.Tombstones.Grace);
-        var call = new ClientCall(request, client, now, deadline);
+        var call = new ClientCall(request, client, now, deadline, _parties.Of(request));
         if (request is PutRequest put) _context.Memory.Count(call, put);
         if (RefusalOf(request) is { } refusal) Reject(call, refusal);
-        else if (!_shares.Admits(call.Party, InFlight, Capacity.Limit)) Reject(call, FailureKind.Overloaded, DescribeOverload());
+        else if (!_node.Admits(call.Party)) Reject(call, FailureKind.Overloaded, DescribeOverload());
         else if (request is GetRequest or QueryRequest && _context.Memory.MustWait(call)) WaitForMemory(call);
         // A relayed put has already waited at the first node.
         else if (request is PutRequest { IsLarge: true, IsForwarded: false }) QueueLarge(call);
@@ -128,8 +120,17 @@ internal sealed class RequestAdmission
     {
         var mayHelp = _context.Now < ServesSince + (FoundingRounds * _context.Settings.Gossip.Interval)
             && _context.Now + MinTimeToRetry < call.Deadline;
-        if (mayHelp) Deferred.Enqueue(call);
-        return mayHelp;
+        if (!mayHelp) return false;
+        _deferred.Enqueue(call);
+        _slots.Hold(call);
+        return true;
+    }
+
+    public ClientCall TakeDeferred()
+    {
+        var call = _deferred.Dequeue();
+        _slots.EndHold(call);
+        return call;
     }
 
     public bool IsDuplicate(ClientRequest request) =>
@@ -147,32 +148,23 @@ internal sealed class RequestAdmission
         _context.Replies.Add(call, failed);
     }
 
-    public void Acquire(ClientCall call)
-    {
-        var now = _context.Now;
-        Capacity.Began(now);
-        _shares.Began(call.Party);
-        if (call.Request is PutRequest { IsLarge: true } put) _largePuts.Began(call.Client, put.Value.Length, now);
-    }
+    public void Acquire(ClientCall call) => _slots.Acquire(call, _context.Now);
 
     /// <param name="outcome">Null: the put was relayed.</param>
-    public void Release(ClientCall call, TimeSpan acquiredAt, Outcome? outcome)
-    {
-        Capacity.Ended(acquiredAt, isAnswered: outcome is { IsRefusal: false });
-        _shares.Ended(call.Party);
-        if (call.Request is PutRequest { IsLarge: true }) _largePuts.Ended(_context.Now);
-        else if (outcome is not Outcome.Found { Merged.ValueBytes: >= LargePuts.LeastBytes })
-            _largePuts.AnsweredSmall(call.Client, _context.Now);
-    }
+    public void Release(ClientCall call, TimeSpan acquiredAt, Outcome? outcome) =>
+        _slots.Release(call, acquiredAt, outcome, _context.Now);
+
+    /// <summary>Call when the coordinator stops or restarts.</summary>
+    public void ReleaseAll() => _slots.ReleaseAll(_context.Now);
 
     public void BeginDelegation(ClientCall call)
     {
-        if (_delegated.Add(call)) _shares.Began(call.Party);
+        if (_delegated.Add(call)) _slots.Hold(call);
     }
 
     public void EndDelegation(ClientCall call)
     {
-        if (_delegated.Remove(call)) _shares.Ended(call.Party);
+        if (_delegated.Remove(call)) _slots.EndHold(call);
     }
 
     private void WaitForMemory(ClientCall get)
@@ -183,15 +175,13 @@ internal sealed class RequestAdmission
     private void QueueLarge(ClientCall put)
     {
         Waiting.Enqueue(put);
-        _shares.Began(put.Party);
+        _slots.Hold(put);
     }
 
     private ClientCall? TakeLarge()
     {
-        if (!Waiting.TryPeek(out var call)) return null;
-        var bytes = ((PutRequest)call.Request).Value.Length;
-        if (!_largePuts.MayBegin(bytes, LargePuts.LimitOf(call.ArrivedAt, call.Deadline), _context.Now)) return null;
-        _shares.Ended(call.Party);
+        if (!Waiting.TryPeek(out var call) || !_node.MayBeginLarge(call, _context.Now)) return null;
+        _slots.EndHold(call);
         return Waiting.Dequeue();
     }
 
@@ -236,8 +226,10 @@ internal sealed class RequestAdmission
     private bool SetsExpiry(ClientRequest request) => request is PutRequest { Terms: { Operation: not null } terms }
         && (terms.TtlMs ?? _context.OptionsOf(request.Key.Bucket).TtlMs) != 0;
 
-    private string DescribeOverload() =>
-        (_context.Settings.Request.Coordinators > 1 ? "a coordinator of " : "")
-        + $"node {_context.View.Self} has {InFlight} requests in flight: {Capacity.Limit} is the limit"
-        + (Capacity.Limit < _maxInFlight ? ", lowered because of high latency" : "") + " (dynamo.limits.in-flight)";
+    private string DescribeOverload()
+    {
+        var limit = _node.Limit;
+        return $"node {_context.View.Self} has {_node.InFlight} requests in flight: {limit} is the limit"
+            + (limit < _maxInFlight ? ", lowered because of high latency" : "") + " (dynamo.limits.in-flight)";
+    }
 }

@@ -27,6 +27,15 @@ public sealed record NodeServices(
     /// <summary>False: no item waits for others to share its message, so requests end although time stands still.</summary>
     internal bool Lingers { get; init; } = true;
 
+    internal NodeAdmission Admission { get; } = new(Settings);
+
+    internal CoordinatorRouting Routing { get; } =
+        new(Settings.Request.Coordinators, NodeSizing.Of(Settings).PutCoordinators, Settings.Limits.InFlight);
+
+    internal ClientAccounts Clients { get; } = new();
+
+    internal LastWrites LastWrites { get; } = new();
+
     internal Func<StoreGaps> Gaps { get; init; } = () => StoreGaps.None;
 
     /// <summary>Runs a commit that changes no record.</summary>
@@ -55,7 +64,7 @@ internal sealed class RequestContext : IDisposable
         Stores = new StoreTimes(node, System.Scheduler, Asks);
         Replicas = new Replicas(node, System, Asks, Stores, View);
         QueuedPuts = new QueuedPuts(this);
-        Memory = new ClientMemory(InFlightBudget.Of(System), Settings.Limits.InFlight);
+        Memory = new ClientMemory(InFlightBudget.Of(System), node.Clients, Settings.Limits.InFlight);
         Replies = new Replies(Settings, Memory);
         Admission = new RequestAdmission(this);
         var frameBytes = System.Settings.Config.GetByteSize(AgreedSettings.FrameSize, null) ?? 0;
@@ -79,7 +88,7 @@ internal sealed class RequestContext : IDisposable
     public QueuedPuts QueuedPuts { get; }
     public ClientMemory Memory { get; }
     public Replies Replies { get; }
-    public LastWrites LastWrites { get; } = new();
+    public LastWrites LastWrites => Node.LastWrites;
     public SpareReads Spares { get; } = new();
 
     /// <summary>The gets that began with spares, oldest first.</summary>
@@ -124,5 +133,6 @@ internal sealed class RequestContext : IDisposable
     {
         Tokens.Dispose();
         Memory.Dispose();
+        Admission.ReleaseAll();
     }
 }

@@ -30,7 +30,7 @@ public static class DynamoNode
                 $"the actor system of a node is named '{NodePaths.SystemName}', not '{system.Name}': its name is part of the node's address", nameof(system));
         }
         StoreFence.Of(system).Use(SavedState.Load(engine, settings));
-        InFlightBudget.Of(system).Limit = settings.Storage.MemoryBytes / 8;
+        InFlightBudget.Of(system).Limit = NodeSizing.Of(settings).RequestBytes;
         MessageGates.Of(system).Open = holder => new ClientGate(system, holder);
         var extended = (ExtendedActorSystem)system;
         var address = extended.Provider.DefaultAddress;

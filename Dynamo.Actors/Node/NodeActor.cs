@@ -37,7 +37,7 @@ namespace Dynamo.Actors.Node;
 ///             /gossiper     membership and failure detection; sends each change to the others
 ///             /coordinator  gets and puts of clients: asks replicas, counts quorums; or a router to /coordinator1, …
 ///             /replica      the node's own store
-///             /reader       reads records that are not cached, for gets; also /reader2 to /reader4
+///             /reader       reads records that are not cached, for gets; also /reader2, …
 ///             /scanner      reads for listings, verification and other nodes' maintenance
 ///             /expiry       turns expired values into tombstones
 ///             /hints        writes kept for nodes that are down
@@ -62,7 +62,6 @@ namespace Dynamo.Actors.Node;
 public sealed class NodeActor : UntypedActor, IWithTimers
 {
     private const int RoundsToTell = 5;
-    private const int Readers = 4;
     private static readonly TimeSpan GaugesInterval = TimeSpan.FromSeconds(1);
     private readonly DynamoSettings _settings;
     private readonly IStorageEngine _engine;
@@ -208,12 +207,15 @@ public sealed class NodeActor : UntypedActor, IWithTimers
     {
         var hintsUnderWay = new HintsUnderWay();
         var reads = ReplicaReader.Props(_self.Id, _engine, hintsUnderWay, _settings.Limits.BatchBytes);
-        var readers = Enumerable.Range(1, Readers)
+        var sizing = NodeSizing.Of(_settings);
+        var readers = Enumerable.Range(1, sizing.Readers)
             .Select(i => Start(i == 1 ? NodePaths.Reader : $"{NodePaths.Reader}{i}", NearStore(reads))).ToArray();
         var scanner = Start(NodePaths.Scanner, NearStore(
             ReplicaReader.Props(_self.Id, _engine, hintsUnderWay, _settings.Limits.BatchBytes, isWitness: false)));
         var expiry = Start(NodePaths.Expiry, NearStore(ExpiryActor.Props(_settings, _engine)));
-        var replica = Start(NodePaths.Replica, StorageReplica.Props(_self.Id, _engine, readers, scanner, _settings.Limits.BatchBytes, _settings.Request.Timeout).WithDispatcher(WireConfig.Dispatcher));
+        var replica = Start(NodePaths.Replica, StorageReplica.Props(
+            _self.Id, _engine, readers, scanner, _settings.Limits.BatchBytes, _settings.Request.Timeout,
+            sharesCachedReads: sizing.Coordinators > 1).WithDispatcher(WireConfig.Dispatcher));
         var hints = Start(NodePaths.Hints, NearStore(HintBuffer.Props(_settings, _engine, hintsUnderWay, _pace), WireConfig.Dispatcher));
         StartCoordinators(new NodeServices(_settings, replica, hints, _pace, _traffic, _requests)
         {
@@ -282,7 +284,8 @@ public sealed class NodeActor : UntypedActor, IWithTimers
         Context.System.EventStream.Subscribe(to, typeof(DeadLetter));
     }
 
-    // A single coordinator runs on the thread that receives its messages. Several run in parallel on the thread pool.
+    // The coordinators of puts run on the threads that receive their messages. The others get reads only while those are
+    // behind, and run on the thread pool, so that the receiving thread can go on.
     private void StartCoordinators(NodeServices node)
     {
         var count = _settings.Request.Coordinators;
@@ -291,9 +294,14 @@ public sealed class NodeActor : UntypedActor, IWithTimers
             _coordinators = [StartEntry(CoordinatorActor.Props(node))];
             return;
         }
-        _coordinators = [.. Enumerable.Range(0, count)
-            .Select(i => Start($"{NodePaths.Coordinator}{i + 1}", CoordinatorActor.Props(node, i)))];
-        StartEntry(CoordinatorRouter.Props(_coordinators, _settings.Partitions));
+        _coordinators = [.. Enumerable.Range(0, count).Select(StartBehindRouter)];
+        StartEntry(CoordinatorRouter.Props(_coordinators, node.Routing));
+
+        IActorRef StartBehindRouter(int index)
+        {
+            var dispatcher = index < node.Routing.PutCoordinators ? NodeDispatchers.Requests : Dispatchers.DefaultDispatcherId;
+            return Start($"{NodePaths.Coordinator}{index + 1}", CoordinatorActor.Props(node, index).WithDispatcher(dispatcher));
+        }
 
         IActorRef StartEntry(Props props) => Start(NodePaths.Coordinator, props.WithDispatcher(WireConfig.Dispatcher));
     }

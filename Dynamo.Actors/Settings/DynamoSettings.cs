@@ -27,9 +27,6 @@ public sealed record TimeoutSettings(TimeSpan ReplicaTimeout, TimeSpan Timeout)
 {
     /// <summary>The number of coordinator actors.</summary>
     public int Coordinators { get; init; } = 1;
-
-    /// <summary>One coordinator's share of a node-wide limit: at least 1.</summary>
-    internal int PerCoordinator(int limit) => Math.Max(1, limit / Coordinators);
 }
 
 /// <param name="ProbePeers">Other nodes that are asked to ping a silent peer before it is suspected.</param>
@@ -117,16 +114,18 @@ public sealed partial record DynamoSettings(
         var all = new SettingsReader(given.WithFallback(Reference), "dynamo");
         var seeds = all.Section("cluster").TextList("seeds").Select(s => Address(all.Section("cluster"), s));
         var node = ReadNode(all.Section("node"));
+        var storage = WithMemory(ReadStorage(all.Section("storage")), all);
+        var sizing = ReadSizing(all.Section("request"), storage.MemoryBytes);
         var settings = new DynamoSettings(
             node,
             ReadCluster(all.Section("cluster"), [.. seeds], node.Id),
             ReadPartitions(all.Section("ring")),
             ReadBucket(all.Section("bucket")),
-            ReadLimits(all.Section("limits")),
+            ReadLimits(all.Section("limits"), sizing),
             new TimeoutSettings(
                 all.Section("request").Duration("replica-timeout", Millisecond, Minute),
                 all.Section("request").Duration("timeout", Millisecond, Minute))
-            { Coordinators = ReadCoordinators(all.Section("request")) },
+            { Coordinators = sizing.Coordinators },
             ReadGossip(all.Section("gossip")),
             new ClockSettings(all.Section("clock").Duration("max-skew", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1))),
             new HintSettings(
@@ -153,8 +152,8 @@ public sealed partial record DynamoSettings(
                 all.Section("background").Duration("target-latency", Millisecond, Minute),
                 new WorkLimits(all.Section("background").Fraction("work-share", 0.01, 1), all.Section("background").Duration("busy-pause", TimeSpan.Zero, Minute)))
             { Rate = all.Section("background").LongSize("rate", BackgroundSettings.MinRate, 1L << 40) },
-            WithMemory(ReadStorage(all.Section("storage")), all) with { Rename = FormerName.Read(all.Section("cluster")) },
-            ReadHttp(all.Section("http")),
+            storage with { Rename = FormerName.Read(all.Section("cluster")) },
+            ReadHttp(all.Section("http"), sizing),
             ReadTelemetry(all.Section("telemetry")),
             all.Number("random-seed", 0, int.MaxValue))
         { Links = LinkSettings.Read(all.Section("links")) };
@@ -250,9 +249,9 @@ public sealed partial record DynamoSettings(
     private static long ReadTtl(SettingsReader bucket) =>
         bucket.Text("ttl") == "never" ? 0 : (long)bucket.Duration("ttl", TimeSpan.FromMilliseconds(BucketOptions.MinTtlMs), TimeSpan.FromMilliseconds(BucketOptions.MaxTtlMs)).TotalMilliseconds;
 
-    private static LimitSettings ReadLimits(SettingsReader limits) => new(
+    private static LimitSettings ReadLimits(SettingsReader limits, NodeSizing sizing) => new(
         new RequestLimits(limits.Size("key-bytes", 1, 16 << 10), limits.Size("value-bytes", 0, 8 << 20)),
-        limits.Number("in-flight", 1, 10_000_000),
+        limits.NumberOrAuto("in-flight", 1, 10_000_000) ?? sizing.InFlight,
         limits.Number("replica-queue", 1, 10_000_000),
         limits.Size("batch-bytes", 1 << 10, 8 << 20),
         limits.Size("record-bytes", 1 << 10, 12 << 20));
@@ -285,8 +284,11 @@ public sealed partial record DynamoSettings(
         ReserveBytes = storage.Text("reserve") == "auto" ? null : storage.LongSize("reserve", 0, 1L << 50),
     };
 
-    private static int ReadCoordinators(SettingsReader request) => request.Text("coordinators") == "auto"
-        ? Math.Clamp(Environment.ProcessorCount / 4, 1, 8) : request.Number("coordinators", 1, 64);
+    private static NodeSizing ReadSizing(SettingsReader request, long memoryBytes)
+    {
+        var auto = new NodeSizing(Environment.ProcessorCount, memoryBytes);
+        return auto with { Coordinators = request.NumberOrAuto("coordinators", 1, 64) ?? auto.Coordinators };
+    }
 
     private static StorageSettings WithMemory(StorageSettings storage, SettingsReader all)
     {
@@ -297,11 +299,11 @@ public sealed partial record DynamoSettings(
             + $"{storage.MemoryBytes >> 20} MiB (dynamo.memory): raise the container's limit");
     }
 
-    private static HttpSettings ReadHttp(SettingsReader http) => new(
+    private static HttpSettings ReadHttp(SettingsReader http, NodeSizing sizing) => new(
         http.OneOf("enabled", ("on", true), ("off", false)),
         ReadIpAddress(http),
         http.Number("port", 0, ushort.MaxValue),
-        http.Number("max-connections", 1, 100_000),
+        http.NumberOrAuto("max-connections", 1, 1_000_000) ?? sizing.Connections,
         http.Text("tokens"),
         http.Section("certificate").Text("path"),
         http.Section("certificate").Text("password"));

@@ -27,6 +27,9 @@ internal sealed class SettingsReader(Config config, string path)
     public int Number(string key, int min, int max) =>
         (int)Checked(key, () => config.GetLong($"{path}.{key}", 0), value => value >= min && value <= max, $"a whole number from {min} to {max}");
 
+    /// <returns>Null: the value is auto.</returns>
+    public int? NumberOrAuto(string key, int min, int max) => Text(key) == "auto" ? null : Number(key, min, max);
+
     public double Fraction(string key, double min, double max) =>
         Checked(key, () => config.GetDouble($"{path}.{key}", 0), value => value >= min && value <= max, $"a number from {min} to {max}");
 

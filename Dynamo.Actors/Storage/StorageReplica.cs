@@ -9,6 +9,7 @@ using Dynamo.Core.Replicas;
 using Dynamo.Core.Ring;
 using Dynamo.Core.Storage;
 using Dynamo.Protocol;
+using Dynamo.Remoting;
 
 namespace Dynamo.Actors.Storage;
 
@@ -18,6 +19,9 @@ namespace Dynamo.Actors.Storage;
 /// </summary>
 internal sealed class StorageReplica : UntypedActor
 {
+    // Waiting messages from which the replica is behind. Below that, waking a reader costs more than the reads.
+    private const int MaxBacklog = 8;
+
     private readonly IStorageEngine _engine;
     private readonly NodeId _self;
     private readonly RepairLog _repairs = new();
@@ -28,13 +32,16 @@ internal sealed class StorageReplica : UntypedActor
     private readonly FencedPeers _fenced = new();
     private readonly StoreFence _fence = StoreFence.Of(Context.System);
     private readonly TimeSpan? _requestTimeout;
+    private readonly bool _sharesCachedReads;
     private int _lastReader;
     private FeatureLevel _level;
     private bool _isStopping;
 
     public StorageReplica(
-        NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes, TimeSpan? requestTimeout)
+        NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes, TimeSpan? requestTimeout,
+        bool sharesCachedReads)
     {
+        _sharesCachedReads = sharesCachedReads;
         _requestTimeout = requestTimeout;
         _self = self;
         _engine = engine;
@@ -47,10 +54,12 @@ internal sealed class StorageReplica : UntypedActor
     /// <param name="readers"><see cref="ReplicaReader"/>s that take turns with the reads of gets.</param>
     /// <param name="scanner">A <see cref="ReplicaReader"/> for all other reads, so that no scan delays a get.</param>
     /// <param name="answerBytes">Limit on one answer, in which at least one set is whole if any is asked for; the rest are answered by digest and must be requested again.</param>
+    /// <param name="sharesCachedReads">While the replica is behind, the readers serve cached records too.</param>
     public static Props Props(
         NodeId self, IStorageEngine engine, IActorRef[] readers, IActorRef scanner, int answerBytes = RecordReads.UsualBytes,
-        TimeSpan? requestTimeout = null) =>
-        Akka.Actor.Props.Create(() => new StorageReplica(self, engine, readers, scanner, answerBytes, requestTimeout));
+        TimeSpan? requestTimeout = null, bool sharesCachedReads = false) =>
+        Akka.Actor.Props.Create(() =>
+            new StorageReplica(self, engine, readers, scanner, answerBytes, requestTimeout, sharesCachedReads));
 
     protected override void OnReceive(object message)
     {
@@ -109,7 +118,9 @@ internal sealed class StorageReplica : UntypedActor
     private void Read(ReadBatch reads)
     {
         _engine.NoteReads(reads.Items.Length);
-        if (_reads.AnswerFromMemory(reads) is { } answers)
+        // On a slow disk, cached reads would wait behind the preloads of others.
+        var isBehind = _sharesCachedReads && !_engine.HasSlowReads && Context.MessagesWaiting() >= MaxBacklog;
+        if (!isBehind && _reads.AnswerFromMemory(reads) is { } answers)
         {
             Sender.Tell(TellsRefusal ? answers with { RefusesWrites = true } : answers);
             return;

@@ -52,6 +52,13 @@ public sealed class Capacity(int least, int usual, int max, TimeSpan target)
         if (!isAnswered) cohort.Begun--;
     }
 
+    /// <summary>Some requests will never end. Their ages are unknown, so no earlier request adapts the limit any more.</summary>
+    internal void Abandon(int requests)
+    {
+        InFlight -= requests;
+        if (requests > 0) Array.Clear(_cohorts);
+    }
+
     /// <summary>The nodes refused a request, since they have too many.</summary>
     public void Refused(TimeSpan began)
     {
@@ -63,7 +70,7 @@ public sealed class Capacity(int least, int usual, int max, TimeSpan target)
     /// <summary>Adapts the limit. Call every 100 ms or more often.</summary>
     public void Tick(TimeSpan now)
     {
-        if (StepOf(now) == _now) return;
+        if (StepOf(now) <= _now) return;
         _now = StepOf(now);
         var isUsed = InFlight > _limit / 2;
         if (MedianTime() > target)

@@ -6,7 +6,7 @@ namespace Dynamo.Core.Requests;
 /// When this node last wrote keys, roughly: keys share places. A get whose last answers come after a write of its key finds that replicas differ, though none has
 /// missed anything.
 /// </summary>
-/// <remarks>All times are from one monotonic clock.</remarks>
+/// <remarks>All times are from one monotonic clock. Threads may share it: a race only costs or saves a read repair.</remarks>
 public sealed class LastWrites
 {
     private const int PlaceBits = 12;

@@ -8,6 +8,9 @@ public static class ActorInternals
     /// <summary>Whether more messages wait in the actor's mailbox.</summary>
     public static bool HasMessages(this IActorContext context) => ((ActorCell)context).HasMessages;
 
+    /// <summary>The number of messages in the actor's mailbox.</summary>
+    internal static int MessagesWaiting(this IActorContext context) => ((ActorCell)context).NumberOfMessages;
+
     /// <summary>Whether messages reach the actor without serialization.</summary>
     public static bool IsLocal(this IActorRef actor) => actor is IActorRefScope { IsLocal: true };
 

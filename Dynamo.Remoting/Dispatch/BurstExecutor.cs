@@ -7,13 +7,15 @@ namespace Dynamo.Remoting;
 /// <summary>
 /// Makes the executor of a dispatcher whose actors run in bursts, on as few threads as keep up: <c>executor = "Dynamo.Remoting.BurstExecutorConfigurator,
 /// Dynamo.Remoting"</c>. For actors that never block. <c>burst-executor.max-threads</c> bounds the threads; 0 is half of the processors.
+/// <c>burst-executor.backlog</c> is the number of waiting turns per running thread from which another thread joins.
 /// </summary>
 public sealed class BurstExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
 {
     public override ExecutorService Produce(string id)
     {
         var max = Config.GetInt("burst-executor.max-threads", 0);
-        return new BurstExecutor(id, max > 0 ? max : BurstExecutor.UsualThreads);
+        var backlog = Config.GetInt("burst-executor.backlog", BurstExecutor.UsualBacklog);
+        return new BurstExecutor(id, max > 0 ? max : BurstExecutor.UsualThreads, backlog);
     }
 }
 
@@ -21,10 +23,10 @@ public sealed class BurstExecutorConfigurator(Config config, IDispatcherPrerequi
 /// Runs turns from one queue on one thread while that keeps up, and on further threads when turns gather: waking a thread for a turn costs more than most turns
 /// do.
 /// </summary>
-internal sealed class BurstExecutor(string id, int maxThreads) : ExecutorService(id)
+internal sealed class BurstExecutor(string id, int maxThreads, int backlog = BurstExecutor.UsualBacklog) : ExecutorService(id)
 {
-    // Waiting turns per running thread before another thread is woken.
-    private const int Backlog = 64;
+    /// <summary>Waiting turns per running thread before another thread is woken.</summary>
+    public const int UsualBacklog = 64;
 
     // Turns that run before their output is sent.
     private const int TurnsAtATime = 64;
@@ -51,7 +53,7 @@ internal sealed class BurstExecutor(string id, int maxThreads) : ExecutorService
     private void Wake()
     {
         var threads = Volatile.Read(ref _threads);
-        while (threads == 0 || (threads < maxThreads && _turns.Count > threads * Backlog))
+        while (threads == 0 || (threads < maxThreads && _turns.Count > threads * backlog))
         {
             var seen = Interlocked.CompareExchange(ref _threads, threads + 1, threads);
             if (seen == threads)

@@ -16,6 +16,10 @@ internal sealed partial class DescriptorReserve(EndPoint listener, Action<string
     private static readonly int RlimitNofile = OperatingSystem.IsLinux() ? 7 : 8;
     private long _nextWarningMs;
 
+    /// <summary>The process's limit of open files; <see cref="long.MaxValue"/> if it has none.</summary>
+    public static long Descriptors => OperatingSystem.IsWindows() || GetLimit(RlimitNofile, out var limit) != 0
+        ? long.MaxValue : long.CreateSaturating(limit.Soft);
+
     /// <summary>Call from one accept loop, and close a refused socket before accepting the next.</summary>
     public bool Admits(Socket accepted)
     {

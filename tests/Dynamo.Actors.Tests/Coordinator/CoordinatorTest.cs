@@ -51,6 +51,8 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
 
     protected DynamoSettings Settings { get; private set; } = null!;
 
+    protected NodeServices Node { get; private set; } = null!;
+
     protected HashRing Ring { get; private set; } = HashRing.None;
 
     protected ClusterView View { get; private set; } = new(Given.N1, ClusterState.Empty, []);
@@ -59,8 +61,8 @@ public abstract class CoordinatorTest : Akka.TestKit.Xunit2.TestKit, IClassFixtu
     protected void Start(int nodes = 3, string hocon = "", params NodeId[] down)
     {
         Settings = Given.Settings($"dynamo.request {{ replica-timeout = 20s, timeout = 60s }}\ndynamo.tombstones.grace = 5m\n{hocon}");
-        var node = new NodeServices(Settings, Replica, Hints, Given.Pace(), new PeerTraffic(), Requests) { Lingers = false };
-        Coordinator = Sys.ActorOf(CoordinatorActor.Props(node));
+        Node = new NodeServices(Settings, Replica, Hints, Given.Pace(), new PeerTraffic(), Requests) { Lingers = false };
+        Coordinator = Sys.ActorOf(CoordinatorActor.Props(Node));
         var own = ((ExtendedActorSystem)Sys).Provider.DefaultAddress;
         var members = _peers.First(nodes - 1).Select(p => p.Member).Prepend(Given.Member(Given.N1, new NodeAddress(own.Host, own.Port!.Value)));
         var state = Given.State([.. members]).WithRing(Partitions);

@@ -38,7 +38,7 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void Four_coordinators_split_a_batch_by_partition_and_all_stay_drained_after_a_restart()
+    public void Several_coordinators_keep_a_batch_of_gets_whole_and_stay_drained_after_a_restart()
     {
         Start("dynamo.request.coordinators = 4");
         var gets = Enumerable.Range(0, 40).Select(i => new GetRequest(i, StorageKey.Of($"{i}"), QuorumOverrides.None, 0)).ToArray();
@@ -46,8 +46,8 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
 
         _node.Tell(new DrainRequest(IsOn: true), TestActor);
         Assert.Equal(0, ExpectMsg<DrainState>(Given.Long).InFlight);
-        Actor("coordinator3").Tell(new AskCompleted(null!, null, null), TestActor);
-        ExpectRestart("coordinator3-n1 failed and is restarted");
+        Actor("coordinator1").Tell(new AskCompleted(null!, null, null), TestActor);
+        ExpectRestart("coordinator1-n1 failed and is restarted");
         Assert.All(AskAll(), reply => Assert.Equal("node n1 is being drained", Assert.IsType<RequestFailed>(reply).Reason));
 
         List<ClientReply> AskAll()
@@ -57,8 +57,7 @@ public sealed class SupervisionTests : Akka.TestKit.Xunit2.TestKit
             while (all.Count < gets.Length)
             {
                 var replies = ExpectMsg<ClientReplies>(Given.Long).Replies;
-                var expected = replies.Select(r => $"coordinator{(gets[r.Id].Key.Token.PartitionOf(256) % 4) + 1}-n1");
-                Assert.Equal(LastSender.Path.Name, Assert.Single(expected.Distinct()));
+                Assert.Equal("coordinator1-n1", LastSender.Path.Name);
                 all.AddRange(replies);
             }
             return all;
