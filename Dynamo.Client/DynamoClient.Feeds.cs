@@ -32,7 +32,7 @@ public sealed partial class DynamoClient
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         var timeout = TimeoutOf(settings ?? RequestSettings.Default);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing.Token);
-        var members = MembersOf(watch.InSite, stop.Token);
+        var members = MembersOf(watch.InSite, stop.Token, settings?.Party);
         var pages = new FeedConsumer(watch, members, timeout).RunAsync().GetAsyncEnumerator(CancellationToken.None);
         try
         {
@@ -118,9 +118,9 @@ public sealed partial class DynamoClient
     /// </summary>
     /// <exception cref="DynamoException">No primary of some key could read it.</exception>
     internal async Task<List<GetResult>> ReadSettledAsync(
-        CompletionQueue? site, IReadOnlyList<DynamoKey> keys, CancellationToken cancellation)
+        CompletionQueue? site, IReadOnlyList<DynamoKey> keys, CancellationToken cancellation, object? party = null)
     {
-        var (members, results) = (MembersOf(site, cancellation), new List<GetResult>(keys.Count));
+        var (members, results) = (MembersOf(site, cancellation, party), new List<GetResult>(keys.Count));
         await members.ConnectAsync(Timeout).ConfigureAwait(false);
         while (results.Count < keys.Count)
         {
@@ -147,6 +147,6 @@ public sealed partial class DynamoClient
         }
     }
 
-    private FeedMembers MembersOf(CompletionQueue? site, CancellationToken stop) =>
-        new(_system, site ?? _completions, _options, _feedGates, stop);
+    private FeedMembers MembersOf(CompletionQueue? site, CancellationToken stop, object? party = null) =>
+        new(_system, site ?? _completions, _options, _feedGates, stop) { Party = party };
 }

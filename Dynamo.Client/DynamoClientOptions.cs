@@ -76,6 +76,9 @@ public sealed record DynamoClientOptions
     /// <summary>No continuation blocks, so nothing needs to watch the threads that run them.</summary>
     internal bool NeverBlocks { get; init; }
 
+    /// <summary>The dispatcher of the proxy. Null: that of remoting.</summary>
+    internal string? ProxyDispatcher { get; init; }
+
     /// <summary>How often the client checks whether ring or members have changed. It also checks when a reply shows a change. More than 0.</summary>
     public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromSeconds(2);
 

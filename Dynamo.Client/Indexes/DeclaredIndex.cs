@@ -55,9 +55,9 @@ public sealed class DeclaredIndex
             (_client.Now + _client.TimeoutOf(new(Timeout: query.Timeout)), query.CatchUp && token == "");
         return await IndexReader.WhenReadyAsync(_client, deadline, async () =>
         {
-            var open = await OpenAsync(isFresh: catchesUp, stop).ConfigureAwait(false);
-            var selection = open.Definition.SelectionOf(query);
-            if (catchesUp) await open.CatchUpAsync(deadline, stop).ConfigureAwait(false);
+            var open = await OpenAsync(isFresh: catchesUp, stop, query.Party).ConfigureAwait(false);
+            var selection = open.Definition.SelectionOf(query) with { Party = query.Party };
+            if (catchesUp) await open.CatchUpAsync(deadline, stop, query.Party).ConfigureAwait(false);
             return await around(() => ReadAsync(open.Reader, selection), open.Definition).ConfigureAwait(false);
         }, stop).ConfigureAwait(false);
 
@@ -69,7 +69,7 @@ public sealed class DeclaredIndex
     }
 
     // The index may have been declared since the client's last directory.
-    private async Task<OpenGeneration> OpenAsync(bool isFresh, CancellationToken stop)
+    private async Task<OpenGeneration> OpenAsync(bool isFresh, CancellationToken stop, object? party = null)
     {
         var site = await _client.CurrentSiteAsync(stop).ConfigureAwait(false);
         var state = (await _client.DirectoryAsync(site, stop).ConfigureAwait(false)).State;
@@ -77,7 +77,8 @@ public sealed class DeclaredIndex
         state = await _client.LatestStateAsync(site, first: null, stop).ConfigureAwait(false);
         if (OpenGeneration.Of(_client, site, state, _bucket, _name) is { } latest) return latest;
         // The directory hides the buckets that the credential may not read.
-        var probe = await _client.TryGetAsync(new(_name, _bucket), new(R: 1), stop).ConfigureAwait(false);
+        var settings = new RequestSettings(R: 1) { Party = party };
+        var probe = await _client.TryGetAsync(new(_name, _bucket), settings, stop).ConfigureAwait(false);
         throw probe.Error is { Code: FailureCodes.Forbidden } refusal
             ? refusal : MissingIndex.Refusal(state, _bucket, _name);
     }

@@ -67,12 +67,12 @@ internal sealed class EntryChecks(DynamoClient client, IndexDefinition definitio
                 if (!deletes || !dead.ContainsKey(entry)) _verdicts.TryRemove(IdOf(entry), out _);
                 isDead.SetResult(dead.TryGetValue(entry, out var record) && !record.EntriesBeside(entry).Any());
             }
-            if (deletes) _ = DeleteInTurnAsync(dead);
+            if (deletes) _ = DeleteInTurnAsync(dead, store.Party);
         }
     }
 
     // The result does not depend on the deletes, and a later lookup or sweep repeats those that fail.
-    private async Task DeleteInTurnAsync(Dictionary<DynamoItem, IndexedRecord> dead)
+    private async Task DeleteInTurnAsync(Dictionary<DynamoItem, IndexedRecord> dead, object? party)
     {
         var done = new TaskCompletionSource();
         await Interlocked.Exchange(ref _deletes, done.Task).ConfigureAwait(false);
@@ -82,7 +82,7 @@ internal sealed class EntryChecks(DynamoClient client, IndexDefinition definitio
 
         async Task DeleteAsync()
         {
-            var store = await IndexStore.OpenAsync(client, definition, CancellationToken.None).ConfigureAwait(false);
+            var store = await IndexStore.OpenAsync(client, definition, CancellationToken.None, party).ConfigureAwait(false);
             await store.DeleteDisprovedAsync([.. dead.Select(pair => (pair.Key, pair.Value))]).ConfigureAwait(false);
         }
     }

@@ -12,11 +12,15 @@ internal sealed class FieldCheck(DynamoClient client, ClusterDirectory here, str
     public const int SampleSize = 20;
 
     private const int EntriesPerPage = 100;
-    private static readonly RequestSettings Fresh = new() { AllowStale = false };
 
     // By path: how the sampled records spell it.
     private readonly Dictionary<string, SortedSet<string>> _spellings = [];
     private int _sampled;
+
+    /// <inheritdoc cref="RequestSettings.Party"/>
+    public object? Party { get; init; }
+
+    private RequestSettings Fresh => new() { AllowStale = false, Party = Party };
 
     /// <param name="indexes">Declared indexes of the bucket.</param>
     /// <returns>The name of each index that has a finding, and the finding.</returns>
@@ -77,11 +81,12 @@ internal sealed class FieldCheck(DynamoClient client, ClusterDirectory here, str
         var site = await client.CurrentSiteAsync(stop).ConfigureAwait(false);
         var open = OpenGeneration.Of(client, site, here.State, bucket, index.Name);
         if (open?.Definition.Generation.Label != index.Label) return Entries.Unknown;
-        if ((await open.Reader.StatusAsync(stop).ConfigureAwait(false)).State != IndexState.Current) return Entries.Unknown;
+        var status = await open.Reader.StatusAsync(stop, Party).ConfigureAwait(false);
+        if (status.State != IndexState.Current) return Entries.Unknown;
 
         var layout = open.Definition.LayoutIn(here.ClusterName);
         var unreadable = layout.EntryOf(new("any", bucket), FieldTerms.UnreadableKey, default).Bytes;
-        var majority = IndexStore.MajorityOf(here, layout.Bucket);
+        var majority = IndexStore.MajorityOf(here, layout.Bucket) with { Party = Party };
         var found = Entries.None;
         for (string? token = ""; token is not null;)
         {

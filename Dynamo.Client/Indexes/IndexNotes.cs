@@ -25,7 +25,8 @@ internal sealed class IndexNotes
     /// <summary>Checks the indexes. One whose check fails or exceeds the limit gets no note.</summary>
     /// <remarks>A bucket of null stands for all buckets.</remarks>
     public static async Task<IndexNotes> ReadAsync(
-        DynamoClient client, ClusterDirectory here, string? bucket, TimeSpan limit, CancellationToken cancellation)
+        DynamoClient client, ClusterDirectory here, string? bucket, TimeSpan limit, CancellationToken cancellation,
+        object? party = null)
     {
         var notes = new IndexNotes();
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -34,7 +35,7 @@ internal sealed class IndexNotes
         var options = new ParallelOptions { MaxDegreeOfParallelism = BucketsAtOnce, CancellationToken = cancellation };
         await Parallel.ForEachAsync(buckets, options, async (indexes, _) =>
         {
-            var check = new FieldCheck(client, here, indexes.Key, deadline.Token);
+            var check = new FieldCheck(client, here, indexes.Key, deadline.Token) { Party = party };
             try
             {
                 await foreach (var (index, note) in check.RunAsync([.. indexes]).ConfigureAwait(false))

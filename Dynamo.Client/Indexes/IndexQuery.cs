@@ -39,6 +39,9 @@ public sealed record IndexQuery(string Term)
     /// <summary>How long to wait for a build or for <see cref="CatchUp"/>; null: the client's timeout.</summary>
     public TimeSpan? Timeout { get; init; }
 
+    /// <inheritdoc cref="RequestSettings.Party"/>
+    internal object? Party { get; init; }
+
     internal bool IsUnreadable { get; private init; }
 
     /// <summary>All matches of a term.</summary>

@@ -11,6 +11,9 @@ internal sealed record IndexSelection(string Term, Func<DynamoQuery, DynamoQuery
 {
     /// <summary>A further condition on the records that have the term.</summary>
     public Func<IndexedRecord, bool> Filter { get; init; } = _ => true;
+
+    /// <inheritdoc cref="RequestSettings.Party"/>
+    public object? Party { get; init; }
 }
 
 /// <summary>The lookups of one index. Thread-safe.</summary>
@@ -58,9 +61,9 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
         }
     }
 
-    public async Task<IndexStatus> StatusAsync(CancellationToken stop)
+    public async Task<IndexStatus> StatusAsync(CancellationToken stop, object? party = null)
     {
-        var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
+        var store = await IndexStore.OpenAsync(client, definition, stop, party).ConfigureAwait(false);
         store = store.Knowing(await client.LatestStateAsync(definition.Site, first: null, stop).ConfigureAwait(false));
         var (saved, _) = await store.ReadCheckpointAsync().ConfigureAwait(false);
         return IndexStatus.Of(
@@ -89,7 +92,7 @@ internal sealed class IndexReader(DynamoClient client, IndexDefinition definitio
     public async Task<(List<IndexedRecord> Records, string? Next)> PageAsync(
         IndexSelection selection, string token, CancellationToken stop)
     {
-        var store = await IndexStore.OpenAsync(client, definition, stop).ConfigureAwait(false);
+        var store = await IndexStore.OpenAsync(client, definition, stop, selection.Party).ConfigureAwait(false);
         var query = store.Layout.QueryOf(selection.Term, selection.Select);
         var page = new LookupPage(query, token, selection.Filter);
         // The index must be complete before the entries are read, and still be so afterwards: a drop changes a

@@ -22,12 +22,20 @@ internal sealed class IndexStore
     private readonly RequestSettings _fresh;
     private readonly BucketFill _fill;
 
-    private IndexStore(DynamoClient client, IndexDefinition definition, ClusterDirectory site, CancellationToken stop)
+    private IndexStore(
+        DynamoClient client, IndexDefinition definition, ClusterDirectory site, object? party, CancellationToken stop)
     {
         (_client, _definition, _stop, _site) = (client, definition, stop, site);
         Layout = definition.LayoutIn(site.ClusterName);
-        Majority = MajorityOf(site, Layout.Bucket) with { InSite = definition.Site };
-        _fresh = new() { AllowStale = false, IsBulk = true, StaysInFirstSite = true, InSite = definition.Site };
+        Majority = MajorityOf(site, Layout.Bucket) with { InSite = definition.Site, Party = party };
+        _fresh = new()
+        {
+            AllowStale = false,
+            IsBulk = true,
+            StaysInFirstSite = true,
+            InSite = definition.Site,
+            Party = party,
+        };
         _fill = BucketFill.Of(State, site.ClusterName, definition.Bucket);
         WhyFilling = _fill.WhyOpen(client.WallMs);
         _retry = new(client.Clock, stop) { MaxAttempts = MaxAttempts, RetriesConflicts = true };
@@ -36,6 +44,9 @@ internal sealed class IndexStore
     public IndexLayout Layout { get; }
 
     public RequestSettings Majority { get; }
+
+    /// <inheritdoc cref="RequestSettings.Party"/>
+    public object? Party => Majority.Party;
 
     public ClusterState State => _site.State;
 
@@ -78,10 +89,10 @@ internal sealed class IndexStore
     /// <summary>Open one for each page, since N may change.</summary>
     /// <exception cref="DynamoBadRequestException">The bucket of the entries drops concurrent writes.</exception>
     public static async ValueTask<IndexStore> OpenAsync(
-        DynamoClient client, IndexDefinition definition, CancellationToken stop)
+        DynamoClient client, IndexDefinition definition, CancellationToken stop, object? party = null)
     {
         var site = await client.DirectoryAsync(definition.Site, stop).ConfigureAwait(false);
-        var store = new IndexStore(client, definition, site, stop);
+        var store = new IndexStore(client, definition, site, party, stop);
         return site.State.OptionsOf(store.Layout.Bucket, site.Defaults).Conflicts == ConflictMode.Siblings ? store
             : throw new DynamoBadRequestException(
                 $"indexes need siblings: run 'dynamo admin bucket {store.Layout.Bucket} --conflicts siblings'");
@@ -102,7 +113,7 @@ internal sealed class IndexStore
     public IndexStore Knowing(ClusterState news)
     {
         var merged = State with { Header = State.Header.Merge(news.Header), BucketTable = State.BucketTable.Merge(news.BucketTable) };
-        return new(_client, _definition, _site with { State = merged }, _stop);
+        return new(_client, _definition, _site with { State = merged }, Party, _stop);
     }
 
     /// <summary>Makes a few attempts. A failure repeats a whole page of the feed, so rare ones would stall the index.</summary>
@@ -179,7 +190,7 @@ internal sealed class IndexStore
     /// <summary>Reads the entries' records so that any later state causes an event, which rewrites its entries.</summary>
     public Task<(DynamoItem Entry, IndexedRecord Record)[]> SettleRecordsAsync(IEnumerable<DynamoItem> entries) =>
         WithRecordsAsync(entries, async keys =>
-            await _client.ReadSettledAsync(_definition.Site, keys, _stop).ConfigureAwait(false));
+            await _client.ReadSettledAsync(_definition.Site, keys, _stop, Party).ConfigureAwait(false));
 
     private async Task<(DynamoItem Entry, IndexedRecord Record)[]> WithRecordsAsync(
         IEnumerable<DynamoItem> entries, Func<DynamoKey[], Task<IReadOnlyList<GetResult>>> read)

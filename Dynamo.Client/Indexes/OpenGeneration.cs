@@ -48,10 +48,10 @@ internal sealed class OpenGeneration
     /// <exception cref="DynamoException">
     /// The index is incomplete, the deadline has passed, or the feed has failed.
     /// </exception>
-    public async Task CatchUpAsync(TimeSpan deadline, CancellationToken stop)
+    public async Task CatchUpAsync(TimeSpan deadline, CancellationToken stop, object? party = null)
     {
-        await Reader.RequireCompleteAsync(await IndexStore.OpenAsync(_client, Definition, stop).ConfigureAwait(false))
-            .ConfigureAwait(false);
+        var store = await IndexStore.OpenAsync(_client, Definition, stop, party).ConfigureAwait(false);
+        await Reader.RequireCompleteAsync(store).ConfigureAwait(false);
         var (run, left) = (JoinNextRun(), deadline - _client.Now);
         if (left > TimeSpan.Zero) await Task.WhenAny(run, _client.PauseAsync(left, stop)).ConfigureAwait(false);
         stop.ThrowIfCancellationRequested();

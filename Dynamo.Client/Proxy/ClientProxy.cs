@@ -62,7 +62,8 @@ internal sealed class ClientProxy : UntypedActor, IWithTimers
     private TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
     public static Props Props(DynamoClientOptions options, Random random, CompletionQueue completions) =>
-        Akka.Actor.Props.Create(() => new ClientProxy(options, random, completions)).WithDispatcher(WireConfig.Dispatcher);
+        Akka.Actor.Props.Create(() => new ClientProxy(options, random, completions))
+            .WithDispatcher(options.ProxyDispatcher ?? WireConfig.Dispatcher);
 
     protected override void PreStart()
     {

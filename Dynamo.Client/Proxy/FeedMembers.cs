@@ -23,6 +23,9 @@ internal sealed class FeedMembers(
     private readonly ConcurrentDictionary<NodeId, TimeSpan> _heardAt = [];
     private readonly ConcurrentDictionary<NodeId, TimeSpan> _relayedAt = [];
 
+    /// <inheritdoc cref="RequestSettings.Party"/>
+    public object? Party { get; init; }
+
     public TimeSpan Now => system.Scheduler.MonotonicClock;
 
     /// <summary>After <see cref="ConnectAsync"/>.</summary>
@@ -74,7 +77,7 @@ internal sealed class FeedMembers(
             ? null : response;
 
         Task<IWireMessage?> ReadPartAsync(FeedRead part) =>
-            gates.GetOrAdd(read.Member, _ => new()).RunAsync(() => AskAsync(part, retry: null, timeout), stop);
+            gates.GetOrAdd(read.Member, _ => new()).RunAsync(Party, () => AskAsync(part, retry: null, timeout), stop);
     }
 
     /// <summary>As <see cref="ReadAsync"/>, through each owner of the first key until one succeeds.</summary>
