@@ -32,8 +32,12 @@ internal sealed partial class HttpService(DynamoSettings settings, RunningHttp r
             ?? services.GetRequiredService<ActorSystem>();
         var address = ((ExtendedActorSystem)system).Provider.DefaultAddress;
         var self = new NodeAddress(address.Host, address.Port ?? 0);
-        _client = DynamoClient.In(system,
-            new DynamoClientOptions { Contacts = [self], Timeout = settings.Request.Timeout, NeverBlocks = true });
+        var options = new DynamoClientOptions { Contacts = [self], Timeout = settings.Request.Timeout, NeverBlocks = true };
+        _client = DynamoClient.In(system, options with
+        {
+            MaxInFlight = Math.Max(options.MaxInFlight, settings.Limits.InFlight),
+            ProxyDispatcher = settings.Request.Coordinators > 1 ? NodeDispatchers.Requests : null,
+        });
         try
         {
             _app = HttpApp.Build(

@@ -130,7 +130,7 @@ internal sealed class BucketRoutes(NodeAccess node)
         var here = await node.Admin.DirectoryAsync(node.Self, timeout, http.RequestAborted);
         // A drop's response shows no index.
         var notes = HttpMethods.IsDelete(http.Request.Method) ? Task.FromResult(IndexNotes.None)
-            : IndexNotes.ReadAsync(node.Client, here, bucket, timeout, http.RequestAborted);
+            : IndexNotes.ReadAsync(node.Client, here, bucket, timeout, http.RequestAborted, QueryText.PartyOf(http));
         var all = await node.Admin.IndexesInAsync(here, timeout, http.RequestAborted);
         var shown = all.Where(index => index.Bucket == bucket && index.Name == (name ?? index.Name));
         await Answer.JsonAsync(http, IndexesDocument.Of(shown, change, await notes), HttpJson.Plain.IndexesDocument);

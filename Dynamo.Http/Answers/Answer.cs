@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Dynamo.Client;
 using Dynamo.Http.Documents;
+using Dynamo.Http.Errors;
 using Dynamo.Http.Routing;
 using Microsoft.AspNetCore.Http;
 
@@ -47,6 +48,13 @@ internal static class Answer
     public static void MarkStale(HttpResponse response, bool mayBeStale)
     {
         if (mayBeStale) response.Headers[StaleHeader] = "true";
+    }
+
+    /// <summary>Answers a read that has failed or found no value.</summary>
+    public static Task NoValueAsync(HttpContext http, DynamoKey key, OrProblem<GetResult> read)
+    {
+        if (read.IsDone) AddContext(http.Response, read.Value);
+        return ProblemAsync(http, read.Problem ?? Failures.NoValue(key));
     }
 
     public static Task ProblemAsync(HttpContext http, Problem problem)

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Dynamo.Client;
 using Dynamo.Http.Documents;
-using Dynamo.Http.Errors;
 using Dynamo.Http.Routing;
 
 namespace Dynamo.Http.Answers;
@@ -38,5 +37,5 @@ internal static class Failures
         Headers = status switch { 412 => ResponseHeaders.Version, 429 or 503 => [ResponseHeaders.RetryAfter], _ => [] },
     };
 
-    public static ProblemException NoValue(DynamoKey key) => new(404, $"the key {key} has no value");
+    public static Problem NoValue(DynamoKey key) => Documents.Problem.Of(404, $"the key {key} has no value");
 }

@@ -62,11 +62,15 @@ internal sealed class DataRoutes(NodeAccess node)
         {
             var query = new QueryText(http.Request, Reads);
             var key = PathNames.KeyOf(http, query);
-            var got = await node.Reads.GetAsync(http, key, RequestOptions.Of(query));
+            var found = await node.Reads.GetAsync(http, key, RequestOptions.Of(query));
+            if (found.Value is not { IsFound: true } got)
+            {
+                await Answer.NoValueAsync(http, key, found);
+                return;
+            }
             Answer.AddContext(http.Response, got);
-            if (!got.IsFound) throw Failures.NoValue(key);
             if (got is not { Values.Count: 0, Data: [TData data] }) throw new ProblemException(409, $"the key {key} holds {Held(got)}, not a {type} alone");
-            if (!Preconditions.Of(http.Request).Enforce(http.Response, got)) return;
+            if (!await Preconditions.Of(http.Request).EnforceAsync(http, got)) return;
             await Answer.JsonAsync(http, new DataDocument(type, new DataValue(data), got.Context.ToString()), HttpJson.Plain.DataDocument);
         }
 
@@ -77,9 +81,14 @@ internal sealed class DataRoutes(NodeAccess node)
             var (key, settings, keepsTtl) = (PathNames.KeyOf(http, query), RequestOptions.Of(query), query.Flag("keep-ttl"));
             var update = read(await Body.JsonAsync(http, node.MaxValueBytes, json, example, otherwise));
             if (keepsTtl) update = update.KeepTtl();
-            var put = await node.Client.ApplyAsync(key, update, settings, http.RequestAborted);
-            Answer.AddContext(http.Response, put.Context);
-            await Answer.JsonAsync(http, ReceiptDocument.Of(put), HttpJson.Plain.ReceiptDocument);
+            OrProblem<PutResult> put = await node.Client.TryApplyAsync(key, update, settings, http.RequestAborted);
+            if (!put.IsDone)
+            {
+                await Answer.ProblemAsync(http, put.Problem);
+                return;
+            }
+            Answer.AddContext(http.Response, put.Value.Context);
+            await Answer.JsonAsync(http, ReceiptDocument.Of(put.Value), HttpJson.Plain.ReceiptDocument);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
+using Dynamo.Actors.Settings;
 using Dynamo.Client;
 using Dynamo.Http.Access;
 using Dynamo.Http.Answers;
@@ -24,7 +25,7 @@ internal sealed class FeedResponse(
 {
     // Entries of the duplicate filter, and the size of one.
     private const int LargeFilter = 20_000;
-    private const int SmallFilter = (FeedShare.StreamBytes - (2 * ConsumerBytes)) / EntryBytes;
+    private const int SmallFilter = (NodeSizing.StreamBytes - (2 * ConsumerBytes)) / EntryBytes;
     private const int EntryBytes = DynamoWatch.BytesPerRemembered;
 
     // The objects of an enumeration, and those of one change with its context.
@@ -58,7 +59,11 @@ internal sealed class FeedResponse(
         await using var cut = grace.Token.Register(http.Abort);
         await using var stop = stopping.Register(() => grace.CancelAfter(StopGrace));
         var credential = Caller.Of(http) is { Rights: not null } confined ? confined.Token.Credential : null;
-        share.Enter(credential);
+        if (share.TryEnter(credential, holdsConnection: !HttpProtocol.IsHttp2(http.Request.Protocol)) is { } refusal)
+        {
+            await Answer.ProblemAsync(http, refusal);
+            return;
+        }
         try
         {
             for (var next = watch with { MaxRemembered = LargeFilter }; next is not null;)

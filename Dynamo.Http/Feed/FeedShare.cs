@@ -1,4 +1,5 @@
-using Dynamo.Http.Errors;
+using Dynamo.Actors.Settings;
+using Dynamo.Http.Documents;
 using Dynamo.Remoting;
 
 namespace Dynamo.Http.Feed;
@@ -11,35 +12,36 @@ namespace Dynamo.Http.Feed;
 /// Large requests share half of the budget, and slow peers may keep a quarter. Streams get an eighth, and a sixteenth for
 /// large duplicate filters.
 /// </remarks>
-internal sealed class FeedShare(InFlightBudget budget)
+/// <param name="budget">The node's.</param>
+/// <param name="connectionStreams">See <see cref="NodeSizing.StreamsBeside"/>.</param>
+internal sealed class FeedShare(InFlightBudget budget, int connectionStreams)
 {
-    /// <summary>What every stream may keep, including a small duplicate filter.</summary>
-    public const int StreamBytes = 48 << 10;
-
     private readonly Lock _gate = new();
     private readonly Dictionary<string, int> _byCredential = new(StringComparer.Ordinal);
     private int _streams;
     private long _extraBytes;
 
-    private long MaxStreams => budget.Limit / 8 / StreamBytes;
-
     /// <summary>Admits a stream, which must <see cref="Leave"/> later.</summary>
     /// <param name="credential">May have three quarters of the streams; null: no grants confine the caller.</param>
-    /// <exception cref="ProblemException">The node or the credential has too many.</exception>
-    public void Enter(string? credential)
+    /// <param name="holdsConnection">The stream has a connection to itself, as in HTTP/1.1.</param>
+    /// <returns>The refusal, if the node or the credential has too many streams.</returns>
+    public Problem? TryEnter(string? credential, bool holdsConnection)
     {
+        var (max, cause) = (NodeSizing.StreamsWithin(budget.Limit), "dynamo.memory");
+        if (holdsConnection && connectionStreams < max)
+            (max, cause) = (connectionStreams, "dynamo.http.max-connections, and the limit of open files");
         lock (_gate)
         {
-            if (_streams >= MaxStreams)
-                throw new ProblemException(429, $"the node's limit of {MaxStreams} feed streams is reached (dynamo.memory)");
+            if (_streams >= max) return Problem.Of(429, $"the node's limit of {max} feed streams is reached ({cause})");
             if (credential is not null)
             {
                 var own = _byCredential.GetValueOrDefault(credential);
-                if (own >= MaxStreams - (MaxStreams / 4))
-                    throw new ProblemException(429, $"{credential} has {own} of the node's {MaxStreams} feed streams (dynamo.memory)");
+                if (own >= NodeSizing.StreamsPerCredential(max))
+                    return Problem.Of(429, $"{credential} has {own} of the node's {max} feed streams ({cause})");
                 _byCredential[credential] = own + 1;
             }
             _streams++;
+            return null;
         }
     }
 
@@ -52,7 +54,7 @@ internal sealed class FeedShare(InFlightBudget budget)
         }
     }
 
-    /// <summary>Changes what a stream keeps beyond <see cref="StreamBytes"/>. Shrinking always succeeds.</summary>
+    /// <summary>Changes what a stream keeps beyond <see cref="NodeSizing.StreamBytes"/>. Shrinking always succeeds.</summary>
     public bool TryResize(ref long extraBytes, long wanted)
     {
         lock (_gate)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Dynamo.Client;
 using Dynamo.Http.Answers;
 using Dynamo.Http.Documents;
+using Dynamo.Http.Errors;
 using Dynamo.Http.Requests;
 using Dynamo.Http.Routing;
 using Microsoft.AspNetCore.Http;
@@ -84,13 +85,9 @@ internal sealed class KeyRoutes(NodeAccess node)
     {
         var query = new QueryText(http.Request, Reads);
         var key = PathNames.KeyOf(http, query);
-        var got = await node.Reads.GetAsync(http, key, RequestOptions.Of(query));
-        if (!got.IsFound)
-        {
-            Answer.AddContext(http.Response, got);
-            throw Failures.NoValue(key);
-        }
-        await Values.SendAsync(http, key, got);
+        var read = await node.Reads.GetAsync(http, key, RequestOptions.Of(query));
+        if (read.Value is { IsFound: true } got) await Values.SendAsync(http, key, got);
+        else await Answer.NoValueAsync(http, key, read);
     }
 
     private async Task PutAsync(HttpContext http)
@@ -113,8 +110,10 @@ internal sealed class KeyRoutes(NodeAccess node)
         await ReceiptAsync(http, await write.DeleteAsync());
     }
 
-    private static Task ReceiptAsync(HttpContext http, PutResult put)
+    private static Task ReceiptAsync(HttpContext http, OrProblem<PutResult> write)
     {
+        if (!write.IsDone) return Answer.ProblemAsync(http, write.Problem);
+        var put = write.Value;
         Answer.AddContext(http.Response, put.Context);
         if (!http.Request.Headers["Prefer"].ToString().Contains("return=minimal", StringComparison.OrdinalIgnoreCase))
             return Answer.JsonAsync(http, ReceiptDocument.Of(put), HttpJson.Plain.ReceiptDocument);

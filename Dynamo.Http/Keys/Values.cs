@@ -21,7 +21,7 @@ internal static class Values
     private const string Sandbox = "sandbox; default-src 'none'; style-src 'unsafe-inline'; img-src data:";
 
     /// <param name="got">Has at least one value.</param>
-    public static Task SendAsync(HttpContext http, DynamoKey key, GetResult got)
+    public static async Task SendAsync(HttpContext http, DynamoKey key, GetResult got)
     {
         var headers = http.Response.Headers;
         (headers.Vary, headers.ContentSecurityPolicy) = ("Accept", Sandbox);
@@ -29,12 +29,20 @@ internal static class Values
         var type = got is { Values: [var value], Data: [] } ? TypeOf(http.Request, value.Span, got.Metadata[0]) : null;
         Answer.AddContext(http.Response, got, isDocument: type is null);
         // Siblings are a 300, which takes precedence over preconditions.
-        if (got.Values.Count + got.Data.Count > 1) return SiblingsAsync(http, key, got);
+        if (got.Values.Count + got.Data.Count > 1)
+        {
+            await SiblingsAsync(http, key, got);
+            return;
+        }
         var conditions = Preconditions.Of(http.Request) with { IsDocument = type is null };
-        if (!conditions.Enforce(http.Response, got)) return Task.CompletedTask;
-        if (type is null) return DocumentAsync(http, key, WithoutTtl(got), StatusCodes.Status200OK);
+        if (!await conditions.EnforceAsync(http, got)) return;
+        if (type is null)
+        {
+            await DocumentAsync(http, key, WithoutTtl(got), StatusCodes.Status200OK);
+            return;
+        }
         headers.ContentEncoding = got.Metadata[0].ContentEncoding;
-        return Answer.SendAsync(http, got.Values[0], type);
+        await Answer.SendAsync(http, got.Values[0], type);
     }
 
     /// <returns>The Content-Type for the value's own bytes; null if the request prefers the JSON document.</returns>

@@ -60,6 +60,7 @@ internal sealed class LookupRoutes(NodeAccess node)
             Limit = text.Number("limit", 1, PageMerge.MaxKeys),
             CatchUp = text.Flag("catch-up"),
             Timeout = RequestOptions.TimeoutOf(text),
+            Party = text.Party,
         };
         var (index, token) = (node.Client.DeclaredIndex(bucket, PathNames.IndexOf(http)), text.Text("after") ?? "");
         await QueryRoutes.SendAsync(http, await index.ReadPageAsync(

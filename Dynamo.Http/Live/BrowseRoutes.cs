@@ -59,7 +59,13 @@ internal sealed class BrowseRoutes(NodeAccess node)
     {
         var query = new QueryText(http.Request, "bucket", "key", "sort");
         var key = new DynamoKey(query.Bytes("key"), query.Text("bucket") ?? "default") { Sort = query.SortKey("sort") };
-        var got = await node.Reads.GetAsync(http, key, RequestSettings.Fresh(null));
+        var read = await node.Reads.GetAsync(http, key, RequestSettings.Fresh(new() { Party = query.Party }));
+        if (!read.IsDone)
+        {
+            await Answer.ProblemAsync(http, read.Problem);
+            return;
+        }
+        var got = read.Value;
         var values = got.Values.Zip(got.Metadata, Preview).Concat(got.Data.Select(data => Preview(data, got.DataTtl)));
         http.Response.Headers.CacheControl = "no-store";
         await Answer.JsonAsync(http, new([.. values], got.HasMetadata), HttpJson.Plain.PreviewDocument);

@@ -1,4 +1,5 @@
 using Dynamo.Client;
+using Dynamo.Http.Errors;
 using Microsoft.AspNetCore.Http;
 
 namespace Dynamo.Http.Memory;
@@ -17,13 +18,12 @@ internal sealed class CountedReads(DynamoClient client)
     public int ExpectedBytes(DynamoKey key) => MeanOf(key) is > 0 and var mean ? mean : UnknownBytes;
 
     /// <summary>The result counts against the request's memory until the request ends.</summary>
-    /// <exception cref="Errors.ProblemException">There was no room in time.</exception>
-    public async Task<GetResult> GetAsync(HttpContext http, DynamoKey key, RequestSettings? settings)
+    public async Task<OrProblem<GetResult>> GetAsync(HttpContext http, DynamoKey key, RequestSettings settings)
     {
         var (memory, expected) = (RequestMemory.Of(http), ExpectedBytes(key));
-        await memory.ReserveAsync(expected);
-        var got = await client.GetAsync(key, settings, http.RequestAborted);
-        await SettleAsync(memory, Note(key, got) - expected);
+        if (!await memory.TryReserveAsync(expected)) return RequestMemory.NoRoom;
+        var got = await client.TryGetAsync(key, settings, http.RequestAborted);
+        if (got.IsDone && !await TrySettleAsync(memory, Note(key, got.Value) - expected)) return RequestMemory.NoRoom;
         return got;
     }
 
@@ -46,8 +46,7 @@ internal sealed class CountedReads(DynamoClient client)
             (total, largest) = (total + bytes, Math.Max(largest, bytes));
         }
         // Base64 makes a value a third longer.
-        await SettleAsync(memory, total + (largest / 2 * 3) - expected);
-        return page;
+        return await TrySettleAsync(memory, total + (largest / 2 * 3) - expected) ? page : throw RequestMemory.Refusal;
     }
 
     /// <summary>Adds a result to its bucket's mean.</summary>
@@ -61,10 +60,10 @@ internal sealed class CountedReads(DynamoClient client)
     }
 
     /// <param name="extra">The result's size minus the reserved bytes.</param>
-    private static ValueTask SettleAsync(RequestMemory memory, long extra)
+    private static ValueTask<bool> TrySettleAsync(RequestMemory memory, long extra)
     {
         if (extra < 0) memory.Lease.Release(-extra);
-        return extra > 0 ? memory.ReserveAsync(extra) : default;
+        return extra > 0 ? memory.TryReserveAsync(extra) : new(true);
     }
 
     private ref int MeanOf(DynamoKey key) =>

@@ -1,3 +1,4 @@
+using Dynamo.Http.Answers;
 using Dynamo.Remoting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -35,7 +36,11 @@ internal sealed class MemoryGuard(InFlightBudget budget, TimeSpan maxWait)
     private async Task GuardAsync(HttpContext http, RequestDelegate next)
     {
         using var memory = new RequestMemory(budget.Open(), maxWait, http.RequestAborted);
-        if (!memory.Lease.TryAdmit(BytesOnArrival(http))) throw RequestMemory.Refusal;
+        if (!memory.Lease.TryAdmit(BytesOnArrival(http)))
+        {
+            await Answer.ProblemAsync(http, RequestMemory.NoRoom);
+            return;
+        }
         var body = http.Response.Body;
         http.Features.Set(memory);
         http.Response.Body = new CountedResponse(http, body, memory);

@@ -1,3 +1,4 @@
+using Dynamo.Http.Documents;
 using Dynamo.Http.Errors;
 using Dynamo.Remoting;
 using Microsoft.AspNetCore.Http;
@@ -18,7 +19,9 @@ internal sealed class RequestMemory(InFlightBudget.Lease lease, TimeSpan maxWait
     /// <summary>Pass it to reads and writes that wait for the peer.</summary>
     public CancellationToken Evicted => _evicted.Token;
 
-    public static ProblemException Refusal => new(StatusCodes.Status429TooManyRequests, InFlightBudget.Refusal);
+    public static Problem NoRoom { get; } = Problem.Of(StatusCodes.Status429TooManyRequests, InFlightBudget.Refusal);
+
+    public static ProblemException Refusal => new(NoRoom);
 
     /// <summary>Health checks have no limit.</summary>
     public static RequestMemory Of(HttpContext http) =>

@@ -74,23 +74,22 @@ internal sealed record Preconditions(
     }
 
     /// <summary>Applies <see cref="Evaluate"/> to a response.</summary>
-    /// <returns>False: the response is a complete 304.</returns>
-    /// <exception cref="ProblemException">412.</exception>
-    public bool Enforce(HttpResponse response, GetResult key)
+    /// <returns>False: the response is a complete 304 or 412.</returns>
+    public async ValueTask<bool> EnforceAsync(HttpContext http, GetResult key)
     {
         var verdict = Evaluate(key);
         if (verdict == Verdict.Proceed) return true;
-        if (verdict != Verdict.NotModified) throw Failure(response, key, verdict);
-        response.StatusCode = StatusCodes.Status304NotModified;
+        if (verdict == Verdict.NotModified) http.Response.StatusCode = StatusCodes.Status304NotModified;
+        else await Answer.ProblemAsync(http, Failure(http.Response, key, verdict));
         return false;
     }
 
-    public static ProblemException Failure(HttpResponse response, GetResult key, Verdict verdict)
+    public static Problem Failure(HttpResponse response, GetResult key, Verdict verdict)
     {
         Answer.AddContext(response, key);
         var detail = verdict == Verdict.IfNoneMatchFailed ? "If-None-Match: the key has a matching value"
             : key.IsFound ? "If-Match: the key has another ETag" : "If-Match: the key has no value";
-        return new(Problem.Of(412, detail) with { Context = key.Context.IsNone ? null : $"{key.Context}" });
+        return Problem.Of(412, detail) with { Context = key.Context.IsNone ? null : $"{key.Context}" };
     }
 
     /// <summary>The context that a write gives in its own header.</summary>

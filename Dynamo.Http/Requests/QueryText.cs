@@ -14,7 +14,7 @@ internal sealed class QueryText
     /// <exception cref="ProblemException">A parameter is unknown, given twice, or not percent-encoded.</exception>
     public QueryText(HttpRequest request, params IReadOnlyCollection<string> known)
     {
-        Party = request.HttpContext.Features.Get<IParty>()?.Name ?? (object?)request.HttpContext.Connection.RemoteIpAddress;
+        Party = PartyOf(request.HttpContext);
         foreach (var part in (request.QueryString.Value ?? "").TrimStart('?').Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             var sign = part.IndexOf('=', StringComparison.Ordinal);
@@ -32,6 +32,10 @@ internal sealed class QueryText
 
     /// <summary>Whose share of the node the request uses: that of its credential, or else of its address.</summary>
     public object? Party { get; }
+
+    /// <inheritdoc cref="Party"/>
+    public static object? PartyOf(HttpContext http) =>
+        http.Features.Get<IParty>()?.Name ?? (object?)http.Connection.RemoteIpAddress;
 
     public byte[] Bytes(string name) => _values.GetValueOrDefault(name) ?? [];
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Dynamo.Actors.Settings;
 using Microsoft.AspNetCore.Connections;
 
 namespace Dynamo.Http.Server;
@@ -16,7 +17,8 @@ internal sealed class ConnectionShares(int max)
         try
         {
             // Otherwise it is closed without a word.
-            if (_open.AddOrUpdate(address, 1, (_, open) => open + 1) <= Math.Max(1, max / 4 * 3)) await next(connection);
+            if (_open.AddOrUpdate(address, 1, (_, open) => open + 1) <= NodeSizing.ConnectionsPerAddress(max))
+                await next(connection);
         }
         finally
         {

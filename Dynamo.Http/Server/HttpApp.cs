@@ -111,12 +111,13 @@ internal static class HttpApp
         NodeAccess node, DynamoSettings settings, InFlightBudget budget, CancellationToken stopping)
     {
         var readings = new ClusterReadings(node);
+        var connectionStreams = NodeSizing.StreamsBeside(settings.Http.MaxConnections, DescriptorReserve.Descriptors);
         return
         [
             .. new KeyRoutes(node).All, .. new BatchRoutes(node).All, .. new QueryRoutes(node).All,
             .. new LookupRoutes(node).All, .. new BucketRoutes(node).All,
             .. new DataRoutes(node).All, .. new ListingRoutes(node).All, .. new AdminReads(node, readings).All, .. new AdminOrders(node).All,
-            .. new FeedRoutes(node, new FeedShare(budget), stopping).All,
+            .. new FeedRoutes(node, new FeedShare(budget, connectionStreams), stopping).All,
             .. new LiveRoutes(new ClusterWatch(readings), stopping).All,
             .. new GrantRoutes(node).All,
             .. new HealthRoutes(node, settings.Node.Id.Name, expectsPeers: settings.Cluster.Founders.Length > 1).All,

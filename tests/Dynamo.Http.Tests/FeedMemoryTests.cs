@@ -40,13 +40,13 @@ public sealed class FeedMemoryTests : IAsyncLifetime
     [Fact]
     public void A_confined_credential_leaves_a_quarter_of_the_streams_to_others()
     {
-        var share = new Feed.FeedShare(Budget);
-        for (var i = 0; i < 128; i++) share.Enter("token:a");
+        var share = new Feed.FeedShare(Budget, connectionStreams: 8);
+        for (var i = 0; i < 128; i++) Assert.Null(share.TryEnter("token:a", holdsConnection: false));
 
-        Assert.Throws<Errors.ProblemException>(() => share.Enter("token:a"));
-        share.Enter("token:b");
+        Assert.Equal(429, share.TryEnter("token:a", holdsConnection: false)?.Status);
+        Assert.Null(share.TryEnter("token:b", holdsConnection: false));
         share.Leave("token:a", extraBytes: 0);
-        share.Enter("token:a");
+        Assert.Null(share.TryEnter("token:a", holdsConnection: false));
     }
 
     [Fact]
