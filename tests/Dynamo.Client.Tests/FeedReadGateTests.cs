@@ -22,7 +22,7 @@ public sealed class FeedReadGateTests
         // One of the two places stays taken, so the reads start one after the other.
         _ = ReadAsync("loud", stuck);
         Task[] reads = [.. Enumerable.Range(0, 5).Select(_ => ReadAsync("loud", released)), ReadAsync("quiet", released)];
-        released.SetResult(new FeedRefused("any response"));
+        released.SetResult(new ClientBatch([]));
         await Task.WhenAll(reads).WaitAsync(Given.Long);
 
         Assert.Equal(["loud", "loud", "loud", "quiet", "loud", "loud", "loud"], started);

@@ -58,6 +58,20 @@ public sealed class RecordCacheTests
         Assert.Equal((0UL, Record.None), (_cache.FindDigest(Key), _cache.Find(Key)));
     }
 
+    [Fact]
+    public void A_sharded_cache_holds_half_of_its_size_in_one_collection_and_clears_all_shards()
+    {
+        const int capacity = 2 << 20, valueBytes = 1 << 10;
+        var cache = new RecordCache(capacity);
+        var items = Enumerable.Range(0, capacity / 2 / valueBytes)
+            .ToDictionary(i => Key.WithSortKey(BitConverter.GetBytes(i)), i => $"{i}".PadRight(valueBytes));
+        foreach (var (key, value) in items) cache.Update(key, 1, RowOf(value));
+
+        Assert.All(items, item => Assert.Equal(item.Value, Given.Text(cache.Find(item.Key)!.Versions)));
+        cache.Clear();
+        Assert.All(items.Keys, key => Assert.Null(cache.FindDigest(key)));
+    }
+
     private static byte[] RowOf(string value)
     {
         var row = new ByteWriter();
