@@ -48,7 +48,8 @@ public sealed partial class DynamoAdmin
         NodeAddress contact, IReadOnlyList<NodeId> nodes, ChangeKind kind, CommandSteps steps, TimeSpan timeout,
         CancellationToken cancellation = default)
     {
-        var state = (await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false)).State;
+        var before = await DirectoryAsync(contact, timeout, cancellation).ConfigureAwait(false);
+        var state = before.State;
         try
         {
             foreach (var node in nodes) state = Staging.Stage(state, node, kind, by: null);
@@ -59,9 +60,11 @@ public sealed partial class DynamoAdmin
         }
         foreach (var node in nodes)
         {
-            await StageAsync(contact, node, kind, by: null, timeout, cancellation).ConfigureAwait(false);
+            await _nodes.AskGossiperAsync<ChangeAccepted>(contact, new StageChange(node, kind, null), timeout, cancellation)
+                .ConfigureAwait(false);
             steps.Done($"the staged {RingChangeWords.Of((RingChange)kind)} of {node}");
         }
+        await UntilSavedAsync(before, SavedChange.OfStaging(before.State, nodes), timeout, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>The guard of a forced removal.</summary>

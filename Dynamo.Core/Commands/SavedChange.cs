@@ -38,8 +38,9 @@ internal sealed record SavedChange(Func<ClusterState, bool> IsIn, int Needed = 1
         new(saved => saved.Links.HasOrdersOf(changed), needsAll ? members : OrderRules.Quorum(members, defaultW));
 
     /// <param name="before">The contact's state before the command. A crash may take the change from any later one.</param>
-    /// <param name="node">The node whose change is staged.</param>
-    public static SavedChange OfStaging(ClusterState before, NodeId node) => new(saved => IsRestaged(before, saved, node));
+    /// <param name="nodes">The nodes whose changes are staged.</param>
+    public static SavedChange OfStaging(ClusterState before, params IEnumerable<NodeId> nodes) =>
+        new(saved => nodes.All(node => IsRestaged(before, saved, node)));
 
     /// <inheritdoc cref="OfStaging" path="/param[@name='before']"/>
     public static SavedChange OfSplit(ClusterState before)
