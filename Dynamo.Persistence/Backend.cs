@@ -19,6 +19,8 @@ internal sealed class Backend
         Deletions = new(Records, Snapshots, Admission, settings.PurgeDelay);
         Codec = new(system, settings);
         Feed = new(client, Records);
+        Purger = new(Records, Snapshots, settings.PurgeDelay, new PurgeGate(Records, Feed));
+        Watcher = new(Records);
     }
 
     public JournalSettings Settings { get; }
@@ -39,6 +41,10 @@ internal sealed class Backend
     public EventCodec Codec { get; }
 
     public EventFeed Feed { get; }
+
+    public Purger Purger { get; }
+
+    public OrderWatcher Watcher { get; }
 
     /// <summary>That of the running journal, if it has a sequencer.</summary>
     public Standby? Standby { get; set; }

@@ -17,9 +17,11 @@ internal sealed class Backends(ExtendedActorSystem system) : IExtension
     public static string JournalIdIn(Config plugin) => plugin.GetString("journal", DynamoPersistence.JournalId);
 
     /// <summary>The backend of the journal that a snapshot store or a read journal names.</summary>
-    public Backend NamedIn(Config plugin)
+    public Backend NamedIn(Config plugin) => Named(JournalIdIn(plugin));
+
+    public Backend Named(string id)
     {
-        var (id, all) = (JournalIdIn(plugin), system.Settings.Config);
+        var all = system.Settings.Config;
         var fallback = all.GetConfig("akka.persistence.journal-plugin-fallback");
         return all.HasPath(id) ? For(all.GetConfig(id).WithFallback(fallback))
             : throw new ConfigurationException($"the persistence setting journal names '{id}', which is no section");

@@ -4,7 +4,6 @@ using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Dynamo.Persistence.Format;
-using Dynamo.Persistence.Sequencing;
 using Dynamo.Persistence.Store;
 
 namespace Dynamo.Persistence;
@@ -24,8 +23,7 @@ internal sealed class DynamoJournal(Config config) : AsyncWriteJournal, IDisposa
     {
         var health = await _backend.CheckHealthAsync(base.CheckHealthAsync(cancellationToken), cancellationToken)
             .ConfigureAwait(false);
-        return health.Status == PersistenceHealthStatus.Healthy && _backend.Standby is { } standby
-            ? SequencerLag.HealthOf(standby) : health;
+        return health.Status == PersistenceHealthStatus.Healthy ? JournalHealth.Of(_backend) ?? health : health;
     }
 
     // Akka limits the number of recoveries, and times them, so they do not wait for admission.
@@ -73,13 +71,18 @@ internal sealed class DynamoJournal(Config config) : AsyncWriteJournal, IDisposa
 
     protected override void PreStart()
     {
-        _ = new Purger(_backend.Records, _backend.Snapshots, _backend.Settings.PurgeDelay).RunAsync(_stop.Token);
+        JournalHealth.Start(_backend);
+        _ = _backend.Purger.RunAsync(_stop.Token);
         if (!_backend.Settings.HasSequencer) return;
         _backend.Standby = new(_backend.Records, _backend.Feed, _backend.Settings.ValueBytes);
-        _ = SequencerLag.RunMeasuredAsync(_backend.Standby, _backend.Settings.Bucket, _stop.Token);
+        _ = _backend.Standby.RunAsync(_stop.Token);
     }
 
-    protected override void PostStop() => _stop.Cancel();
+    protected override void PostStop()
+    {
+        JournalHealth.Stop(_backend);
+        _stop.Cancel();
+    }
 
     protected override async Task<IImmutableList<Exception?>> WriteMessagesAsync(
         IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)

@@ -83,6 +83,11 @@ public sealed class DynamoReadJournal
     public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset offset) =>
         InOrder(tag ?? throw new ArgumentNullException(nameof(tag)), offset, _orderRefresh);
 
+    /// <summary>A query below Akka.Streams, whose sources continue on the thread pool.</summary>
+    internal IAsyncEnumerable<EventEnvelope> InOrderAsync(string? tag, Offset offset, TimeSpan? refresh) =>
+        new OrderQuery(_backend.Records, _backend.Watcher, tag, WhyNoSequencer).RunAsync(offset, refresh)
+            .SelectMany(found => EnvelopesOf(found.Placed.Pointer.Id, found.Event, found.Placed.Offset));
+
     // The buffer reads ahead, so that the stream completes after its last element without further demand.
     private static Source<T, NotUsed> SourceOf<T>(Func<IAsyncEnumerable<T>> elements) =>
         Source.From(elements).Buffer(1, OverflowStrategy.Backpressure);
@@ -111,11 +116,19 @@ public sealed class DynamoReadJournal
         from envelope in EnvelopesOf(id, stored, offset: stored.SequenceNr)
         select envelope;
 
-    private IEnumerable<EventEnvelope> EnvelopesOf(string id, StoredEvent stored, long offset)
+    private EventEnvelope[] EnvelopesOf(string id, StoredEvent stored, long offset)
     {
-        var payload = _backend.Codec.Deserialize(stored.Payload);
-        return _adapters.Get(payload.GetType()).FromJournal(payload, stored.AdapterManifest).Events.Select(adapted =>
-            new EventEnvelope(Offset.Sequence(offset), id, stored.SequenceNr, adapted, stored.Ticks, stored.Tags));
+        try
+        {
+            var payload = _backend.Codec.Deserialize(stored.Payload);
+            var adapted = _adapters.Get(payload.GetType()).FromJournal(payload, stored.AdapterManifest).Events;
+            return [.. adapted.Select(part =>
+                new EventEnvelope(Offset.Sequence(offset), id, stored.SequenceNr, part, stored.Ticks, stored.Tags))];
+        }
+        catch (Exception e)
+        {
+            throw new DynamoUnreadableEventException(id, stored.SequenceNr, offset, e);
+        }
     }
 
     private Source<EventEnvelope, NotUsed> InOrder(string? tag, Offset? offset, TimeSpan? refresh)
@@ -126,8 +139,7 @@ public sealed class DynamoReadJournal
             throw new ArgumentException(
                 $"the offset must be NoOffset, FromEnd or a Sequence from 0 (got {offset})", nameof(offset));
         }
-        return SourceOf(() => new OrderQuery(_backend.Records, tag, WhyNoSequencer).RunAsync(offset, refresh)
-            .SelectMany(found => EnvelopesOf(found.Placed.Pointer.Id, found.Event, found.Placed.Offset)));
+        return SourceOf(() => InOrderAsync(tag, offset, refresh));
     }
 
     private Exception? WhyNoSequencer(SequencerHeartbeat? heartbeat) => _backend.Standby switch

@@ -10,7 +10,12 @@ namespace Dynamo.Persistence.Format;
 /// <param name="Events">An encoded <see cref="EventList"/>.</param>
 internal sealed record Batch(long Epoch, long First, long Last, long Stored, ReadOnlyMemory<byte> Events)
 {
+    /// <summary>The content of each batch that a repair writes.</summary>
+    public static readonly byte[] RepairEvents = new EventList("repair", []).Encode();
+
     public long Span => Last - First + 1;
+
+    public bool IsOfRepair => Events.Span.SequenceEqual(RepairEvents);
 
     public static Batch Decode(ReadOnlyMemory<byte> value)
     {

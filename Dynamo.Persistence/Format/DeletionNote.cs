@@ -48,6 +48,9 @@ internal sealed record DeletionNote(long DeletedTo, long Covered, long PurgingTo
     public long IntactAfter(Head head) =>
         DeletedTo < head.DeletedTo ? head.Floor : Math.Max(PurgingTo, Math.Max(head.PurgedTo, head.Claim.Origin));
 
+    /// <summary>As <see cref="IntactAfter"/>, within the hidden events. A link may bring a note without its head.</summary>
+    public long PurgedIn(Head head) => Math.Min(head.Floor, IntactAfter(head));
+
     /// <summary>The later deletion wins. Within one deletion, the cover only shrinks.</summary>
     public DeletionNote Merge(DeletionNote other)
     {

@@ -25,6 +25,15 @@ internal sealed record Layout(string Bucket)
     /// <summary>The queue of <see cref="PurgeTask"/>s.</summary>
     public DynamoKey Purges => new("purges", Bucket);
 
+    /// <summary>The queue of <see cref="Format.HeldPurge"/>s.</summary>
+    public DynamoKey HeldPurges => new("held purges", Bucket);
+
+    /// <summary>The <see cref="OrderCuts"/>.</summary>
+    public DynamoKey Cuts => new("cuts", Bucket);
+
+    /// <summary>A copy of the last heartbeat of an order that was retired.</summary>
+    public DynamoKey RetiredOrder => new("retired order", Bucket);
+
     public static long SegmentOf(long sequenceNr) => sequenceNr / SegmentLength;
 
     /// <summary>Selects the items whose sort keys begin with a sequence number within the inclusive bounds.</summary>
@@ -41,6 +50,10 @@ internal sealed record Layout(string Bucket)
 
     public static string IdOfPurge(DynamoItem task) => Encoding.UTF8.GetString(task.Sort.Bytes.Span).Split(' ', 2)[^1];
 
+    public static long TicksOfPurge(DynamoItem task) =>
+        long.TryParse(task.Sort.ToString().Split(' ')[0], CultureInfo.InvariantCulture, out var ticks) ? ticks
+        : throw new InvalidDataException($"{task.Key} is not the key of a purge");
+
     public DynamoKey Id(string id) => new(IdPrefix + id, Bucket);
 
     public DynamoKey Segment(string id, long segment) => new($"{LogPrefix}{segment} {id}", Bucket);
@@ -51,6 +64,8 @@ internal sealed record Layout(string Bucket)
     public DynamoKey NoteOf(string id) => Segment(id, 0) with { Sort = NoteSort };
 
     public DynamoKey Purge(long dueTicks, string id) => Purges with { Sort = $"{dueTicks:D19} {id}" };
+
+    public DynamoKey HeldPurge(long dueTicks, string id) => HeldPurges with { Sort = $"{dueTicks:D19} {id}" };
 
     public DynamoKey KeyOf(string id, Batch batch) => KeyOf(id, batch.First, batch.Epoch);
 

@@ -65,4 +65,11 @@ internal sealed record SequencerHeartbeat
     public bool Covers(SequencerHeartbeat? earlier) => earlier is null || Term.CompareTo(earlier.Term) > 0
         ? Covered > 0
         : Term == earlier.Term && Covered > earlier.Beat;
+
+    /// <summary>Whether a sequencer has caught up since an earlier heartbeat, which shows that this one is no backup's.</summary>
+    public bool HasAdvancedSince(SequencerHeartbeat? earlier)
+    {
+        if (earlier is null) return false;
+        return Term == earlier.Term ? Covered > earlier.Covered : Term.CompareTo(earlier.Term) > 0 && Covered > 0;
+    }
 }

@@ -1,5 +1,4 @@
 using Dynamo.Client;
-using Dynamo.Core.Wire;
 using Dynamo.Persistence.Format;
 using Dynamo.Persistence.Store;
 
@@ -55,45 +54,63 @@ internal sealed class EventOrder(IRecords records)
     public Task PutHeartbeatAsync(SequencerHeartbeat heartbeat, DynamoContext context) =>
         records.PutAsync(records.Layout.Heartbeat, heartbeat.Encode(), context);
 
-    /// <summary>The pointers up to a confirmed position, page by page.</summary>
-    public IAsyncEnumerable<Placed[]> ReadAsync(ReplayStart wanted, long to, Confirmed? confirmed = null) =>
-        Log.ReplayAsync(wanted, to, confirmed).Select(page => page.Batches.SelectMany(PlacedIn)
-            .Where(placed => placed.Position >= page.From && placed.Position <= to).ToArray());
-
-    /// <summary>The pointer at a confirmed position.</summary>
-    public async Task<Placed> AtAsync(long position)
+    /// <summary>Makes the running sequencer yield, and the next one start a generation. Those of 0.10.0 do so too.</summary>
+    public async Task RequestGenerationAsync()
     {
-        var pages = await ReadAsync(new(position), position).ToListAsync().ConfigureAwait(false);
-        return pages.SelectMany(page => page).Single();
+        var (last, context) = await GetHeartbeatAsync().ConfigureAwait(false);
+        if (last is null) return;
+        var wasRetired = await IsRetiredAsync(last).ConfigureAwait(false);
+        // It is later than every term of the current generation, and has no cursor to resume from.
+        var request = new SequencerHeartbeat { Generation = last.Generation + 1 };
+        await PutHeartbeatAsync(request, context).ConfigureAwait(false);
+        if (wasRetired) await records.OverwriteAsync(records.Layout.RetiredOrder, request.Encode()).ConfigureAwait(false);
     }
 
-    /// <summary>The position of an offset, if the order has it up to a confirmed end.</summary>
-    public async Task<long?> PositionOfAsync(long offset, long end)
+    /// <summary>Retires the order until the next heartbeat.</summary>
+    /// <exception cref="InvalidOperationException">A sequencer is running.</exception>
+    public async Task RetireAsync(CancellationToken cancellation)
     {
-        var (low, high, probe) = (1L, end, end);
-        while (low <= high)
+        var (before, _) = await GetHeartbeatAsync().ConfigureAwait(false);
+        await records.PauseAsync(Standby.TakeoverAfter, cancellation).ConfigureAwait(false);
+        var (last, _) = await GetHeartbeatAsync().ConfigureAwait(false);
+        if (last != before)
         {
-            var placed = await AtAsync(probe).ConfigureAwait(false);
-            if (placed.Offset == offset) return probe;
-            if (placed.Offset < offset) low = probe + 1;
-            else high = probe - 1;
-            var ifSameGeneration = offset - placed.Generation;
-            probe = low <= ifSameGeneration && ifSameGeneration <= high ? ifSameGeneration : (low + high) / 2;
+            throw new InvalidOperationException(
+                $"a sequencer runs in the bucket {records.Layout.Bucket}: set sequencer = off in all processes first");
         }
-        return null;
+        if (last is not null) await records.OverwriteAsync(records.Layout.RetiredOrder, last.Encode()).ConfigureAwait(false);
     }
 
-    private static IEnumerable<Placed> PlacedIn(Batch batch)
+    public async Task<bool> IsRetiredAsync(SequencerHeartbeat? last)
     {
-        try
+        var key = records.Layout.RetiredOrder;
+        var got = await records.GetAsync(key).ConfigureAwait(false);
+        return StoredValue.DecodeAll(key, got, SequencerHeartbeat.Decode).Any(retired => retired == last);
+    }
+
+    public async Task<(OrderCuts Cuts, DynamoContext Context)> GetCutsAsync()
+    {
+        var key = records.Layout.Cuts;
+        var got = await records.GetAsync(key).ConfigureAwait(false);
+        var latest = StoredValue.DecodeAll(key, got, OrderCuts.Decode).MaxBy(cuts => cuts.Generation);
+        return (latest ?? OrderCuts.None, got.Context);
+    }
+
+    /// <summary>A reader with the current cuts.</summary>
+    public async Task<OrderReader> OpenAsync() => new(Log, (await GetCutsAsync().ConfigureAwait(false)).Cuts);
+
+    /// <summary>The latest generation in the cuts and in the last pointers. The end itself may be in a hole.</summary>
+    public async Task<long> LastGenerationAsync(Head head, long end)
+    {
+        var generation = (await GetCutsAsync().ConfigureAwait(false)).Cuts.Generation;
+        await foreach (var (items, _) in Log.ScanAsync(1, end, descending: true).ConfigureAwait(false))
         {
-            var (generation, pointers) = PointerList.Decode(batch.Events);
-            if (pointers.Length != batch.Span) throw new MalformedBytesException("it has the wrong number of pointers");
-            return pointers.Select((pointer, i) => new Placed(generation, batch.First + i, pointer));
+            foreach (var batch in items.Select(EventLog.BatchOf))
+            {
+                generation = Math.Max(generation, OrderReader.PlacedIn(batch).First().Generation);
+                if (batch.First <= head.EarliestStartOf(end)) return generation;
+            }
         }
-        catch (MalformedBytesException e)
-        {
-            throw new InvalidDataException($"cannot read position {batch.First} of the order of events: {e.Message}", e);
-        }
+        return generation;
     }
 }

@@ -3,66 +3,115 @@ using Dynamo.Persistence.Store;
 
 namespace Dynamo.Persistence.Sequencing;
 
-/// <summary>The confirmed events of one id that have no offset yet.</summary>
-/// <param name="Id">The persistence id.</param>
-/// <param name="Pointers">The first of them, in order.</param>
-/// <param name="Highest">The log's confirmed end; 0: it has nothing new.</param>
-/// <param name="IsAll">The pointers reach that end.</param>
-internal sealed record NewEvents(string Id, IReadOnlyList<Pointer> Pointers, long Highest, bool IsAll)
+/// <summary>The confirmed events of one id that have no offset yet. It holds only the pointers to the next few.</summary>
+internal sealed class NewEvents
 {
-    // One long log must not hold up the others.
-    private const int MaxPointers = 1000;
+    private readonly EventLog _log;
+    private readonly Action<string, NumberRange> _onPurged;
 
-    /// <summary>The id's progress once the pointers are appended; null: unchanged.</summary>
-    public Progress? Progress => IsAll && Highest > 0 ? new(Highest, Highest + 1)
-        : Pointers is [.., var last] ? last.After : null;
+    // Null once all events are read.
+    private Confirmed? _confirmed;
 
-    public static NewEvents None(string id) => new(id, [], 0, IsAll: true);
-
-    /// <exception cref="InvalidDataException">The log cannot be replayed.</exception>
-    public static async Task<NewEvents> ReadAsync(EventLog log, Progress progress)
+    private NewEvents(EventLog log, Progress progress, Confirmed confirmed, Action<string, NumberRange> onPurged)
     {
-        var wanted = new ReplayStart(progress.SequenceNr + 1)
-        {
-            MinStart = progress.NextStart,
-            IncludesHidden = true,
-            IsPoll = true,
-        };
-        var confirmed = await log.ConfirmAsync(wanted).ConfigureAwait(false);
-        if (confirmed.Highest < wanted.From) return None(log.Id);
-        List<Pointer> pointers = [];
-        await foreach (var page in log.ReplayWhatIsLeftAsync(wanted, confirmed.Highest, confirmed).ConfigureAwait(false))
-        {
-            pointers.AddRange(
-                from batch in page.Batches
-                from stored in EventList.Of(log.Id, batch).Events
-                where stored.SequenceNr >= page.From
-                select Pointer.To(log.Id, batch, stored));
-            if (pointers.Count >= MaxPointers) return new(log.Id, pointers, confirmed.Highest, page.Next > confirmed.Highest);
-        }
-        return new(log.Id, pointers, confirmed.Highest, IsAll: true);
+        _log = log;
+        _onPurged = onPurged;
+        _confirmed = confirmed;
+        Read = progress;
+        Highest = confirmed.Highest;
     }
 
-    /// <summary>Merges the events of several ids by their time, and keeps the order of each id.</summary>
-    public static IEnumerable<Pointer> Merge(IEnumerable<NewEvents> ids) =>
-        ids.SelectMany(events => events.WithRisingTimes()).OrderBy(timed => timed.Ticks).Select(timed => timed.Pointer);
+    public string Id => _log.Id;
 
-    /// <summary>Holds back the events after a time, because the feed may not have shown all that precede them.</summary>
-    /// <param name="ticks">When the read of the feed began.</param>
-    /// <param name="heldTo">The events up to here have waited once, which is enough whatever their writer's clock says.</param>
-    public NewEvents Before(long ticks, long heldTo)
+    /// <summary>The log's confirmed end.</summary>
+    public long Highest { get; }
+
+    /// <summary>The next pointers, in order. After a read it is empty only if no event is unread.</summary>
+    public Queue<Pointer> Pointers { get; } = [];
+
+    /// <summary>The id's progress once all of <see cref="Pointers"/> are appended.</summary>
+    public Progress Read { get; private set; }
+
+    public bool HasUnread => _confirmed is not null;
+
+    /// <summary>The number of pointers that the last read has asked for.</summary>
+    public int LastCount { get; private set; }
+
+    /// <summary>Confirms the log, and reads its first new events.</summary>
+    /// <param name="log">The log.</param>
+    /// <param name="progress">The id's progress.</param>
+    /// <param name="count">The most pointers to read.</param>
+    /// <param name="onPurged">Gets the id, and numbers that were purged before they got offsets.</param>
+    /// <returns>Null: the log has nothing new.</returns>
+    /// <exception cref="InvalidDataException">The end of the log cannot be read.</exception>
+    public static async Task<NewEvents?> FindAsync(
+        EventLog log, Progress progress, int count, Action<string, NumberRange> onPurged)
     {
-        Pointer[] due = [.. Pointers.TakeWhile(pointer => pointer.Ticks <= ticks || pointer.SequenceNr <= heldTo)];
-        return due.Length == Pointers.Count ? this : this with { Pointers = due, IsAll = false };
+        var confirmed = await log.ConfirmAsync(StartAfter(progress)).ConfigureAwait(false);
+        if (confirmed.Highest <= progress.SequenceNr) return null;
+        var events = new NewEvents(log, progress, confirmed, onPurged);
+        await events.ReadAsync(count).ConfigureAwait(false);
+        return events;
     }
 
-    private IEnumerable<(long Ticks, Pointer Pointer)> WithRisingTimes()
+    public static void WarnOfDamage(IRecords records, string id, InvalidDataException error) =>
+        records.Warn($"the new events of '{id}' get no offsets until this is repaired: {error.Message}");
+
+    /// <summary>Adds from one to <paramref name="count"/> pointers, unless the log ends or is damaged.</summary>
+    public async Task ReadAsync(int count)
     {
-        var ticks = long.MinValue;
-        foreach (var pointer in Pointers)
+        if (_confirmed is not { } confirmed) return;
+        LastCount = count;
+        var before = Pointers.Count;
+        try
         {
-            ticks = Math.Max(ticks, pointer.Ticks);
-            yield return (ticks, pointer);
+            while (Pointers.Count == before && Read.SequenceNr < Highest)
+                await ReadRangeAsync(confirmed, count).ConfigureAwait(false);
+            _confirmed = Read.SequenceNr < Highest ? confirmed with { Page = null } : null;
         }
+        catch (InvalidDataException e)
+        {
+            // No recovery replays them either, and a repair shows in the feed.
+            WarnOfDamage(_log.Records, Id, e);
+            _confirmed = null;
+        }
+    }
+
+    private static ReplayStart StartAfter(Progress progress) => new(progress.SequenceNr + 1)
+    {
+        MinStart = progress.NextStart,
+        IncludesHidden = true,
+        IsPoll = true,
+    };
+
+    private async Task ReadRangeAsync(Confirmed confirmed, int count)
+    {
+        var head = confirmed.Stored.Head;
+        var to = Math.Min(Highest, Math.Max(Read.SequenceNr, head.Floor) + count);
+        var limit = Pointers.Count + count;
+        await foreach (var page in _log.ReplayWhatIsLeftAsync(StartAfter(Read), to, confirmed).ConfigureAwait(false))
+        {
+            SkipTo(Math.Min(Highest, page.From - 1), head);
+            foreach (var batch in page.Batches)
+            {
+                foreach (var stored in EventList.Of(Id, batch).Events.Where(stored => stored.SequenceNr >= page.From))
+                {
+                    if (Pointers.Count == limit) return;
+                    var pointer = Pointer.To(Id, batch, stored);
+                    Pointers.Enqueue(pointer);
+                    Read = pointer.After;
+                }
+                Read = new(batch.Last, batch.Last + 1);
+            }
+        }
+        SkipTo(to, head);
+    }
+
+    private void SkipTo(long last, Head head)
+    {
+        if (last <= Read.SequenceNr) return;
+        var first = Math.Max(Read.SequenceNr, head.Claim.Origin) + 1;
+        if (first <= last) _onPurged(Id, new(first, last));
+        Read = new(last, last == Highest ? last + 1 : Read.NextStart);
     }
 }

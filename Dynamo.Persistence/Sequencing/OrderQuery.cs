@@ -6,16 +6,41 @@ using Dynamo.Persistence.Store;
 
 namespace Dynamo.Persistence.Sequencing;
 
-/// <summary>Reads events in the order of their offsets. It writes nothing, and needs no sequencer in its own process.</summary>
+/// <summary>
+/// One run of a query in the order of offsets. It writes nothing, and needs no sequencer in its own process.
+/// </summary>
 /// <param name="records">The store.</param>
+/// <param name="watcher">That of the process.</param>
 /// <param name="tag">Null: all events.</param>
 /// <param name="whyNoSequencer">Given the heartbeat, the reason why waiting for a sequencer is futile, or null.</param>
-internal sealed class OrderQuery(IRecords records, string? tag, Func<SequencerHeartbeat?, Exception?> whyNoSequencer)
+internal sealed class OrderQuery(
+    IRecords records, OrderWatcher watcher, string? tag, Func<SequencerHeartbeat?, Exception?> whyNoSequencer)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private const int MaxFailedTerms = 3;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly EventOrder _order = new(records);
     private readonly EventLookup _lookup = new(records);
+    private OrderReader _reader = new(new EventOrder(records).Log, OrderCuts.None);
+    private ReplayStart _wanted = new(1);
+
+    // The reader has the cuts of this generation, and the position is true in it.
+    private long _generation;
+
+    // The watcher's generation at that time.
+    private long _watched;
+
+    // A generation that has begun since, in which the position may be wrong.
+    private long? _newer;
+
+    // The offsets of the last pointer that was read, and of the last one that the consumer knows.
+    private long _scanned;
+    private long _delivered;
+
+    // A query from the beginning does not report the events that were purged before it began.
+    private long _silentTo;
+
+    public SkippedEvents Skipped { get; } = new(records, tag);
 
     /// <param name="after">Excluded.</param>
     /// <param name="refresh">How often to look for new events; null: end with those that were final at the start.</param>
@@ -23,58 +48,181 @@ internal sealed class OrderQuery(IRecords records, string? tag, Func<SequencerHe
     public async IAsyncEnumerable<(Placed Placed, StoredEvent Event)> RunAsync(
         Offset after, TimeSpan? refresh, [EnumeratorCancellation] CancellationToken stop = default)
     {
-        var generation = await AwaitSequencerAsync(stop).ConfigureAwait(false);
-        var wanted = new ReplayStart(1 + await PositionOfAsync(after).ConfigureAwait(false)) { IsPoll = true };
-        while (true)
+        using var watch = watcher.Begin(stop);
+        _generation = await AwaitSequencerAsync(watch).ConfigureAwait(false);
+        if (refresh is { } interval) watch.Follow(interval);
+        else watch.Dispose();
+        var end = await StartAsync(after).ConfigureAwait(false);
+        try
         {
-            var confirmed = await _order.Log.ConfirmAsync(wanted).ConfigureAwait(false);
-            await foreach (var page in _order.ReadAsync(wanted, confirmed.Highest, confirmed).ConfigureAwait(false))
+            while (true)
             {
-                stop.ThrowIfCancellationRequested();
-                foreach (var chunk in page.Where(Matches).Chunk(EventLookup.ChunkLength))
-                    foreach (var found in await _lookup.FindAsync(chunk, generation).ConfigureAwait(false)) yield return found;
+                var pass = PassAsync(end, stop).GetAsyncEnumerator(stop);
+                await using (pass.ConfigureAwait(false))
+                {
+                    while (await MoveNextAsync(pass, watch).ConfigureAwait(false)) yield return pass.Current;
+                }
+                if (_newer is null)
+                {
+                    if (refresh is null) yield break;
+                    _wanted = _wanted.After(end?.Highest ?? 0);
+                    Skipped.WarnIfDue();
+                    end = (await watch.NextAsync().ConfigureAwait(false)).End;
+                    _newer = NewerGeneration([]);
+                }
+                if (_newer is { } generation) end = await ResumeAsync(generation).ConfigureAwait(false);
             }
-            if (refresh is not { } pause) yield break;
-            wanted = wanted.After(confirmed.Highest);
-            await records.PauseAsync(pause, stop).ConfigureAwait(false);
+        }
+        finally
+        {
+            Skipped.Warn();
         }
     }
 
     private bool Matches(Placed placed) => tag is null || placed.Pointer.Tags.Contains(tag);
 
-    /// <summary>Waits until every event has an offset that is final now, for as long as some sequencer lives.</summary>
+    private async IAsyncEnumerable<(Placed Placed, StoredEvent Event)> PassAsync(
+        Confirmed? end, [EnumeratorCancellation] CancellationToken stop)
+    {
+        await foreach (var page in _reader.ReadAsync(_wanted, end?.Highest ?? 0, end).ConfigureAwait(false))
+        {
+            stop.ThrowIfCancellationRequested();
+            _newer = NewerGeneration(page);
+            if (_newer is not null) yield break;
+            await foreach (var found in EventsOfAsync(page).ConfigureAwait(false)) yield return found;
+        }
+    }
+
+    // After a restore, the position may be inside a batch or before a hole. A live query then waits for the new generation.
+    private async ValueTask<bool> MoveNextAsync(IAsyncEnumerator<(Placed, StoredEvent)> pass, OrderWatcher.Watch watch)
+    {
+        try
+        {
+            return await pass.MoveNextAsync().ConfigureAwait(false);
+        }
+        catch (InvalidDataException) when (watch.Refresh is not null)
+        {
+            var (heartbeat, _) = await _order.GetHeartbeatAsync().ConfigureAwait(false);
+            if (heartbeat?.Generation == _generation) throw;
+            while ((_newer = NewerGeneration([])) is null) await watch.NextAsync().ConfigureAwait(false);
+            return false;
+        }
+    }
+
+    // A pointer may show a new generation before the watcher does.
+    private long? NewerGeneration(Placed[] page)
+    {
+        if (page is [.., var last] && last.Generation > _generation) return last.Generation;
+        return watcher.Generation != _watched ? Math.Max(_generation, watcher.Generation) : null;
+    }
+
+    private async IAsyncEnumerable<(Placed Placed, StoredEvent Event)> EventsOfAsync(Placed[] page)
+    {
+        foreach (var chunk in page.Where(Matches).Chunk(EventLookup.ChunkLength))
+        {
+            (Placed Placed, StoredEvent Event)[] found = [.. await _lookup.FindAsync(chunk, _generation).ConfigureAwait(false)];
+            if (found.Length < chunk.Length)
+            {
+                var skipped = chunk.ExceptBy(found.Select(one => one.Placed.Position), placed => placed.Position);
+                foreach (var placed in skipped.Where(placed => placed.Offset > _silentTo)) Skipped.Add(placed);
+                Skipped.WarnIfDue();
+            }
+            foreach (var one in found)
+            {
+                _delivered = one.Placed.Offset;
+                yield return one;
+            }
+        }
+        if (page is [.., var last]) _scanned = last.Offset;
+    }
+
+    /// <summary>Waits until every event has an offset that is final now, for as long as some sequencer works on it.</summary>
     /// <returns>The current generation.</returns>
-    private async Task<long> AwaitSequencerAsync(CancellationToken stop)
+    private async Task<long> AwaitSequencerAsync(OrderWatcher.Watch watch)
     {
         var (first, _) = await _order.GetHeartbeatAsync().ConfigureAwait(false);
-        var (last, lastAt) = (first, records.Now);
+        var last = first;
+        var began = records.Now;
+        var lastAt = began;
+        var failedTerms = 0;
         while (last?.Covers(first) != true)
         {
             if (whyNoSequencer(last) is { } reason) throw reason;
-            if (records.Now - lastAt > Patience)
+            if (records.Now - lastAt > Timeout)
             {
                 throw new DynamoUnavailableException(
-                    $"no sequencer has run in the bucket {records.Layout.Bucket} for {Patience.TotalSeconds} s: "
+                    $"no sequencer has run in the bucket {records.Layout.Bucket} for {Timeout.TotalSeconds} s: "
                     + "start a process whose journal has sequencer = on, or look at its log");
             }
-            await records.PauseAsync(Standby.BeatInterval / 4, stop).ConfigureAwait(false);
-            var (heartbeat, _) = await _order.GetHeartbeatAsync().ConfigureAwait(false);
-            if (heartbeat != last) (last, lastAt) = (heartbeat, records.Now);
+            if (failedTerms >= MaxFailedTerms && records.Now - began > Timeout)
+            {
+                throw new DynamoUnavailableException(
+                    $"the sequencer of the bucket {records.Layout.Bucket} has failed {failedTerms} times without catching "
+                    + "up: look at the logs of the processes whose journal has sequencer = on");
+            }
+            var heartbeat = (await watch.NextAsync().ConfigureAwait(false)).Heartbeat;
+            if (heartbeat == last) continue;
+            if (last is not null && heartbeat?.Term != last.Term) failedTerms++;
+            last = heartbeat;
+            lastAt = records.Now;
         }
         return last.Generation;
     }
 
-    private async Task<long> PositionOfAsync(Offset offset)
+    private async Task<Confirmed> OpenAsync()
     {
-        if (offset is NoOffset or Sequence { Value: 0 }) return 0;
-        var end = (await _order.Log.ConfirmAsync().ConfigureAwait(false)).Highest;
-        if (offset is FromEnd last) return await PositionBeforeAsync(last.Count, end).ConfigureAwait(false);
+        _reader = await _order.OpenAsync().ConfigureAwait(false);
+        return await _order.Log.ConfirmAsync().ConfigureAwait(false);
+    }
 
-        var value = ((Sequence)offset).Value;
-        if (await _order.PositionOfAsync(value, end).ConfigureAwait(false) is { } position) return position;
-        throw new DynamoCursorExpiredException(
-            $"the bucket {records.Layout.Bucket} has no offset {value}: it is of another journal, or later than the "
-            + "backup that was restored. Build the projection again from NoOffset");
+    private async Task<Confirmed> StartAsync(Offset after)
+    {
+        _watched = watcher.Generation;
+        _generation = Math.Max(_generation, _watched);
+        var end = await OpenAsync().ConfigureAwait(false);
+        if (after is FromEnd fromEnd)
+        {
+            var position = await PositionBeforeAsync(fromEnd.Count, end.Highest).ConfigureAwait(false);
+            _delivered = await _reader.LastOffsetAsync(position).ConfigureAwait(false);
+        }
+        else if (after is Sequence { Value: > 0 } saved)
+        {
+            _delivered = saved.Value;
+        }
+        else
+        {
+            _silentTo = _generation + end.Highest;
+        }
+        _scanned = _delivered;
+        await SeekAsync(end).ConfigureAwait(false);
+        return end;
+    }
+
+    // The order may have been restored or cut, so the query finds its position again.
+    private async Task<Confirmed> ResumeAsync(long generation)
+    {
+        _newer = null;
+        _watched = watcher.Generation;
+        _generation = Math.Max(generation, _watched);
+        var end = await OpenAsync().ConfigureAwait(false);
+        await SeekAsync(end).ConfigureAwait(false);
+        return end;
+    }
+
+    private async Task SeekAsync(Confirmed end)
+    {
+        // A page may have failed after some of its events were delivered.
+        _scanned = Math.Max(_scanned, _delivered);
+        var position = await _reader.PositionOfAsync(_scanned, end.Highest).ConfigureAwait(false);
+        if (position is null && _scanned != _delivered)
+        {
+            // Only pointers are lost that the consumer has not seen.
+            _scanned = _delivered;
+            position = await _reader.PositionOfAsync(_scanned, end.Highest).ConfigureAwait(false);
+        }
+        _wanted = position is { } found ? new(found + 1) : throw new DynamoCursorExpiredException(
+            $"the bucket {records.Layout.Bucket} has no offset {_delivered}: it is of another journal, or was lost in a "
+            + "restore or with a site. Build the projection again from NoOffset");
     }
 
     private async Task<long> PositionBeforeAsync(int count, long end)
@@ -82,7 +230,7 @@ internal sealed class OrderQuery(IRecords records, string? tag, Func<SequencerHe
         const int window = 4096;
         for (; end > 0; end -= window)
         {
-            var pages = _order.ReadAsync(new(Math.Max(1, end - window + 1)), end);
+            var pages = _reader.ReadAsync(new(Math.Max(1, end - window + 1)), end);
             var matches = await pages.SelectMany(page => page.Where(Matches)).ToListAsync().ConfigureAwait(false);
             if (matches.Count >= count) return matches[^count].Position - 1;
             count -= matches.Count;

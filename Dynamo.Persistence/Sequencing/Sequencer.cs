@@ -10,7 +10,7 @@ namespace Dynamo.Persistence.Sequencing;
 /// </summary>
 internal sealed class Sequencer(IRecords records, IEventFeed feed, Term term, int valueBytes)
 {
-    private const int IdsAtOnce = 64;
+    private const int PointersPerAppend = 4096;
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(40);
     private static readonly TimeSpan IdlePause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan CheckpointInterval = TimeSpan.FromSeconds(5);
@@ -18,21 +18,25 @@ internal sealed class Sequencer(IRecords records, IEventFeed feed, Term term, in
     private readonly ProgressTable _progress = new(records, term.Start.Generation);
     private long _end = term.End;
 
-    // The ids whose confirmed events the last round has not finished, with their highest numbers.
+    // The ids whose confirmed events the last round has held back, with their highest numbers.
     private Dictionary<string, long> _left = [];
 
-    // The oldest point that is not passed yet, and the events that were left at that point.
-    private (FeedPoint Point, Dictionary<string, long> Left)? _awaited;
+    // The point of the last round, if that has held events back.
+    private FeedPoint? _awaited;
 
     // Every event before this cursor has an offset.
     private string _passed = term.Start.Cursor;
     private TimeSpan? _savedAt;
 
+    /// <summary>The order cannot be read from the checkpoint on, so the next term must start a generation.</summary>
+    public bool HasBadCheckpoint { get; private set; }
+
     /// <summary>Ends only with an exception.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        await (_passed == "" ? RebuildProgressAsync(stop) : ResumeProgressAsync(stop)).ConfigureAwait(false);
-        var changed = new ChangedIds(feed, _passed == "" ? DynamoWatch.Beginning : _passed, stop);
+        if (_passed == "") await new ProgressRebuild(records, term, _progress).RunAsync(stop).ConfigureAwait(false);
+        else await ResumeProgressAsync(stop).ConfigureAwait(false);
+        var changed = new ChangedIds(feed, records, _passed == "" ? DynamoWatch.Beginning : _passed, stop);
         await using var closing = changed.ConfigureAwait(false);
         var busyAt = records.Now;
         while (true)
@@ -40,96 +44,81 @@ internal sealed class Sequencer(IRecords records, IEventFeed feed, Term term, in
             stop.ThrowIfCancellationRequested();
             var ids = new SortedSet<string>(_left.Keys, StringComparer.Ordinal);
             var point = await changed.AddAsync(ids, new(records.Now, records.UtcTicks, term.StoredBeat)).ConfigureAwait(false);
-            var hasBacklog = await SequenceAsync(ids, point.Start.UtcTicks, stop).ConfigureAwait(false);
+            await SequenceAsync(ids, point.Start.UtcTicks, stop).ConfigureAwait(false);
             Reach(point);
             await CheckpointAsync().ConfigureAwait(false);
             if (ids.Count > 0) busyAt = records.Now;
-            if (hasBacklog || !point.IsCaughtUp) continue;
+            if (!point.IsCaughtUp) continue;
             await records.PauseAsync(records.Now - busyAt < IdlePause ? BusyPause : IdlePause, stop).ConfigureAwait(false);
         }
     }
 
     private async Task ResumeProgressAsync(CancellationToken stop)
     {
-        await foreach (var page in term.Order.ReadAsync(new(term.Start.Position + 1), _end).ConfigureAwait(false))
+        try
         {
-            stop.ThrowIfCancellationRequested();
-            foreach (var placed in page) _progress.Advance(placed.Pointer.Id, placed.Pointer.After);
+            var reader = await term.Order.OpenAsync().ConfigureAwait(false);
+            await foreach (var page in reader.ReadAsync(new(term.Start.Position + 1), _end).ConfigureAwait(false))
+            {
+                stop.ThrowIfCancellationRequested();
+                foreach (var placed in page) _progress.Advance(placed.Pointer.Id, placed.Pointer.After);
+            }
+        }
+        catch (InvalidDataException)
+        {
+            HasBadCheckpoint = true;
+            throw;
         }
     }
 
-    // A backup copies the order, the progress and the events at different times. So only a pointer counts whose event is
-    // in its log: the numbers of the others will be used again.
-    private async Task RebuildProgressAsync(CancellationToken stop)
+    private async Task SequenceAsync(SortedSet<string> ids, long beforeTicks, CancellationToken stop)
     {
-        var lookup = new EventLookup(records);
-        await foreach (var page in term.Order.ReadAsync(new(1), _end).ConfigureAwait(false))
+        var count = EventMerge.FirstCount(ids.Count);
+        var read = await Concurrently.MapAsync(ids, EventMerge.IdsAtOnce, (id, _) => FindAsync(id, count), stop)
+            .ConfigureAwait(false);
+        NewEvents[] found = [.. read.OfType<NewEvents>()];
+        var merge = new EventMerge(found, IsDue);
+        while (await merge.TakeAsync(PointersPerAppend, stop).ConfigureAwait(false) is [_, ..] pointers)
         {
-            stop.ThrowIfCancellationRequested();
-            var chunks = page.GroupBy(placed => placed.Pointer.Id).SelectMany(ofId => ofId.Chunk(EventLookup.ChunkLength));
-            var lasts = await Concurrently.MapAsync(chunks, IdsAtOnce, LastFoundAsync, stop).ConfigureAwait(false);
-            foreach (var last in lasts.OfType<Pointer>()) _progress.Advance(last.Id, last.After);
-            if (_progress.IsFull) await _progress.SaveAsync().ConfigureAwait(false);
-        }
-
-        async Task<Pointer?> LastFoundAsync(Placed[] ofId, CancellationToken _)
-        {
-            try
-            {
-                var found = await lookup.FindAsync(ofId, term.Start.Generation).ConfigureAwait(false);
-                return found.Select(one => one.Placed.Pointer).LastOrDefault();
-            }
-            catch (InvalidDataException)
-            {
-                // The log has lost events before its end. If they are restored, they must not get second offsets.
-                return ofId[^1].Pointer;
-            }
-        }
-    }
-
-    /// <returns>Some id has more events than one round takes.</returns>
-    private async Task<bool> SequenceAsync(IEnumerable<string> ids, long beforeTicks, CancellationToken stop)
-    {
-        var found = await Concurrently.MapAsync(ids, IdsAtOnce, (id, _) => ReadAsync(id), stop).ConfigureAwait(false);
-        NewEvents[] due = [.. found.Select(events => events.Before(beforeTicks, _left.GetValueOrDefault(events.Id)))];
-        if (EventOrder.AppendsOf(NewEvents.Merge(due), term.Start.Generation, _end, valueBytes) is [.., var last] appends)
-        {
+            var appends = EventOrder.AppendsOf(pointers, term.Start.Generation, _end, valueBytes);
             await term.Writer.AppendAsync(appends, stop).ConfigureAwait(false);
-            _end = last.Last;
+            _end = appends[^1].Last;
+            foreach (var pointer in pointers) _progress.Advance(pointer.Id, pointer.After);
+            if (_progress.IsFull) await CheckpointAsync().ConfigureAwait(false);
         }
-        foreach (var events in due)
-        {
-            if (events.Progress is { } progress) _progress.Advance(events.Id, progress);
-            if (_awaited?.Left is not { } awaited || !awaited.TryGetValue(events.Id, out var highest)) continue;
-            if (events.IsAll || events.Progress?.SequenceNr >= highest) awaited.Remove(events.Id);
-        }
-        _left = due.Where(events => !events.IsAll).ToDictionary(events => events.Id, events => events.Highest);
-        return Array.Exists(found, events => !events.IsAll);
+        foreach (var events in found.Where(events => events.Pointers.Count == 0)) _progress.Advance(events.Id, events.Read);
+        _left = found.Where(events => events.Pointers.Count > 0).ToDictionary(events => events.Id, events => events.Highest);
+
+        // The feed may not have shown all that precedes a later event. One round is enough, whatever its writer's clock says.
+        bool IsDue(Pointer pointer) => pointer.Ticks <= beforeTicks || pointer.SequenceNr <= _left.GetValueOrDefault(pointer.Id);
     }
 
-    private async Task<NewEvents> ReadAsync(string id)
+    private async Task<NewEvents?> FindAsync(string id, int count)
     {
         try
         {
             var progress = await _progress.GetAsync(id).ConfigureAwait(false);
-            return await NewEvents.ReadAsync(new(records, id), progress).ConfigureAwait(false);
+            return await NewEvents.FindAsync(new(records, id), progress, count, WarnOfPurged).ConfigureAwait(false);
         }
         catch (InvalidDataException e)
         {
-            // No recovery replays them either, and a repair shows in the feed.
-            records.Warn($"the new events of '{id}' get no offsets until this is repaired: {e.Message}");
-            return NewEvents.None(id);
+            NewEvents.WarnOfDamage(records, id, e);
+            return null;
         }
     }
 
+    private void WarnOfPurged(string id, NumberRange purged)
+    {
+        // The first pass of a new order meets whatever was purged before the order existed.
+        if (term.End == 0 && _passed == "") return;
+        records.Warn($"events {purged.First} to {purged.Last} of '{id}' were purged or lost before they got offsets");
+    }
+
+    // A round finishes all that the previous one has held back.
     private void Reach(FeedPoint point)
     {
-        if (_awaited is var (earlier, left))
-        {
-            if (left.Count > 0) return;
-            Pass(earlier);
-        }
-        _awaited = _left.Count > 0 ? (point, new(_left)) : null;
+        if (_awaited is { } earlier) Pass(earlier);
+        _awaited = _left.Count > 0 ? point : null;
         if (_awaited is null) Pass(point);
     }
 
@@ -141,8 +130,9 @@ internal sealed class Sequencer(IRecords records, IEventFeed feed, Term term, in
 
     private async Task CheckpointAsync()
     {
-        if (_passed == "" || (records.Now - _savedAt < CheckpointInterval && !_progress.IsFull)) return;
+        if (!_progress.IsFull && (_passed == "" || records.Now - _savedAt < CheckpointInterval)) return;
         await _progress.SaveAsync().ConfigureAwait(false);
+        if (_passed == "") return;
         term.Checkpoint(_end, _passed);
         _savedAt = records.Now;
     }

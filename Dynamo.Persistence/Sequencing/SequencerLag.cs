@@ -1,38 +1,31 @@
-using System.Diagnostics.Metrics;
-using System.Runtime.CompilerServices;
-using Akka.Persistence;
-using Dynamo.Client;
-using Dynamo.Client.Telemetry;
+using Dynamo.Persistence.Format;
+using Dynamo.Persistence.Store;
 
 namespace Dynamo.Persistence.Sequencing;
 
-/// <summary>Reports <see cref="Standby.Lag"/> as a metric and in the health check.</summary>
-internal static class SequencerLag
+/// <summary>Derives the sequencer's lag from the heartbeats that a process sees. Only the lag may be read concurrently.</summary>
+internal sealed class SequencerLag(IRecords clock)
 {
-    private static readonly TimeSpan MaxHealthy = TimeSpan.FromSeconds(30);
+    /// <summary>A longer lag is a stall.</summary>
+    public static readonly TimeSpan MaxHealthy = TimeSpan.FromSeconds(30);
 
-    // Each with its bucket.
-    private static readonly ConditionalWeakTable<Standby, string> Running = [];
+    private long _coveredTicks = clock.Now.Ticks;
 
-    static SequencerLag() => MeasuredRequest.Meter.CreateObservableGauge(
-        "dynamo.persistence.sequencer.lag",
-        () => Running.Select(pair => new Measurement<double>(pair.Key.Lag.TotalSeconds, [new("bucket", pair.Value)])),
-        "s", "Time since every event of a journal had an offset.");
+    /// <summary>The time since all events had offsets, whichever process runs the sequencer. At most this object's age.</summary>
+    public TimeSpan Value => clock.Now - new TimeSpan(Volatile.Read(ref _coveredTicks));
 
-    /// <summary>Runs a standby, which has a metric meanwhile.</summary>
-    public static async Task RunMeasuredAsync(Standby standby, string bucket, CancellationToken stop)
+    public SequencerHeartbeat? Seen { get; private set; }
+
+    /// <returns>The heartbeat is new, and its sequencer has caught up at some time.</returns>
+    public bool Observe(SequencerHeartbeat? heartbeat)
     {
-        Running.Add(standby, bucket);
-        await standby.RunAsync(stop).ConfigureAwait(false);
-        Running.Remove(standby);
-    }
-
-    /// <summary>At worst degraded, since actors persist without a sequencer.</summary>
-    public static PersistenceHealthCheckResult HealthOf(Standby standby)
-    {
-        var (lag, failure) = (standby.Lag, standby.Failure);
-        var text = $"the sequencer lags by {lag.TotalSeconds:0.0} s";
-        if (lag <= MaxHealthy && failure is not DynamoBadRequestException) return new(PersistenceHealthStatus.Healthy, text);
-        return new(PersistenceHealthStatus.Degraded, failure is null ? text : $"{text}: {failure.Message}", failure);
+        if (heartbeat == Seen) return false;
+        // The first heartbeat that this process sees may be of any age.
+        var isFresh = Seen is not null;
+        Seen = heartbeat;
+        if (!isFresh || heartbeat is not { Covered: > 0 }) return false;
+        var covered = clock.Now - TimeSpan.FromMilliseconds(heartbeat.LagMs);
+        Volatile.Write(ref _coveredTicks, Math.Max(_coveredTicks, covered.Ticks));
+        return true;
     }
 }

@@ -9,21 +9,20 @@ namespace Dynamo.Persistence.Sequencing;
 internal sealed class Standby(IRecords records, IEventFeed feed, int valueBytes)
 {
     public static readonly TimeSpan BeatInterval = TimeSpan.FromMilliseconds(400);
+    public static readonly TimeSpan TakeoverAfter = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan TakeoverAfter = TimeSpan.FromSeconds(4);
 
     private readonly EventOrder _order = new(records);
-    private SequencerHeartbeat? _seen;
+    private readonly SequencerLag _lag = new(records);
     private TimeSpan _seenAt = records.Now;
-    private long _coveredTicks = records.Now.Ticks;
 
     // This process's last term, unless it was replaced. It may follow that term without waiting.
     private (long, long)? _ownTerm;
     private string? _expired;
     private volatile Exception? _failure;
 
-    /// <summary>The time since all events had offsets, whichever process runs the sequencer. At most this one's age.</summary>
-    public TimeSpan Lag => records.Now - new TimeSpan(Volatile.Read(ref _coveredTicks));
+    /// <inheritdoc cref="SequencerLag.Value"/>
+    public TimeSpan Lag => _lag.Value;
 
     /// <summary>Why this process has last failed to watch or run the sequencer; null: a sequencer has caught up since.</summary>
     public Exception? Failure => _failure;
@@ -56,15 +55,8 @@ internal sealed class Standby(IRecords records, IEventFeed feed, int valueBytes)
 
     private void Observe(SequencerHeartbeat? heartbeat)
     {
-        if (heartbeat == _seen) return;
-        // The first heartbeat that this process sees may be of any age.
-        if (_seen is not null && heartbeat is { Covered: > 0 })
-        {
-            var covered = records.Now - TimeSpan.FromMilliseconds(heartbeat.LagMs);
-            Volatile.Write(ref _coveredTicks, Math.Max(_coveredTicks, covered.Ticks));
-            _failure = null;
-        }
-        (_seen, _seenAt) = (heartbeat, records.Now);
+        if (heartbeat != _lag.Seen) _seenAt = records.Now;
+        if (_lag.Observe(heartbeat)) _failure = null;
     }
 
     private async Task RunTermAsync(CancellationToken stop)
@@ -77,12 +69,14 @@ internal sealed class Standby(IRecords records, IEventFeed feed, int valueBytes)
         Observe(await term.BeatAsync().ConfigureAwait(false));
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        Task[] loops = [new Sequencer(records, feed, term, valueBytes).RunAsync(end.Token), BeatAsync(term, end.Token)];
+        var sequencer = new Sequencer(records, feed, term, valueBytes);
+        Task[] loops = [sequencer.RunAsync(end.Token), BeatAsync(term, end.Token)];
         var failed = await Task.WhenAny(loops).ConfigureAwait(false);
         end.CancelInline();
         await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (failed.Exception?.InnerException is DynamoException { Code: FailureCodes.CursorExpired or FailureCodes.BadCursor })
-            _expired = _seen?.Cursor;
+        var isRefused = failed.Exception?.InnerException
+            is DynamoException { Code: FailureCodes.CursorExpired or FailureCodes.BadCursor };
+        if (isRefused || sequencer.HasBadCheckpoint) _expired = _lag.Seen?.Cursor;
         await failed.ConfigureAwait(false);
     }
 

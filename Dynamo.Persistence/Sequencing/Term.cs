@@ -39,7 +39,7 @@ internal sealed class Term
     /// <summary>Replaces the sequencer, if there is one.</summary>
     /// <param name="order">The order.</param>
     /// <param name="origin">The bucket's <see cref="SequencerHeartbeat.Origin"/>.</param>
-    /// <param name="expired">A cursor that the feed has refused, or null.</param>
+    /// <param name="expired">The cursor of a checkpoint from which no term can start, or null.</param>
     public static async Task<Term> BeginAsync(EventOrder order, ulong origin, string? expired)
     {
         var (stored, end, _) = await order.Log.ConfirmAsync().ConfigureAwait(false);
@@ -58,7 +58,7 @@ internal sealed class Term
             return new(order, writer, end, start);
         }
 
-        var ofOrder = end == 0 ? 0 : (await order.AtAsync(end).ConfigureAwait(false)).Generation;
+        var ofOrder = await order.LastGenerationAsync(stored.Head, end).ConfigureAwait(false);
         var generation = Generations.After(Math.Max(ofOrder, last?.Generation ?? 0), order.Log.Records.UtcTicks);
         return new(order, writer, end, start with { Generation = generation });
     }

@@ -153,7 +153,7 @@ internal sealed class EventLog(IRecords records, string id, Layout? layout = nul
         }
     }
 
-    /// <summary>As <see cref="ReplayAsync"/> with hidden events, but skips the rest of them if the store has lost one.</summary>
+    /// <summary>As <see cref="ReplayAsync"/> with hidden events, but skips those of them that the store has lost.</summary>
     public async IAsyncEnumerable<ReplayPage> ReplayWhatIsLeftAsync(ReplayStart wanted, long to, Confirmed confirmed)
     {
         var next = wanted.From;
@@ -172,7 +172,14 @@ internal sealed class EventLog(IRecords records, string id, Layout? layout = nul
             yield return pages.Current;
             next = pages.Current.Next;
         }
-        await foreach (var page in ReplayAsync(new(next), to).ConfigureAwait(false)) yield return page;
+        var head = confirmed.Stored.Head;
+        var lost = await UnreadableAsync(head, new(next, Math.Min(to, head.DeletedTo))).ConfigureAwait(false);
+        foreach (var (first, last) in lost.Append(new(to + 1, to)))
+        {
+            await foreach (var page in ReplayAsync(new(next) { IncludesHidden = true }, first - 1).ConfigureAwait(false))
+                yield return page;
+            next = last + 1;
+        }
     }
 
     public InvalidDataException Missing(long sequenceNr) =>
@@ -184,6 +191,19 @@ internal sealed class EventLog(IRecords records, string id, Layout? layout = nul
         var (first, last) = (superseded.Min(batch => batch.First), superseded.Max(batch => batch.Last));
         records.Warn($"conflict in '{id}': ignoring a replaced writer's events between {first} and {last}; "
             + "either their writes had failed, or two writers overlapped");
+    }
+
+    private async Task<NumberRange[]> UnreadableAsync(Head head, NumberRange range)
+    {
+        try
+        {
+            return await this.HolesAsync(head, range).ToArrayAsync().ConfigureAwait(false);
+        }
+        catch (InvalidDataException)
+        {
+            // A malformed batch does not say which numbers it covers.
+            return [range];
+        }
     }
 
     private async ValueTask<long> FirstAvailableAsync(Head head, ReplayStart wanted)

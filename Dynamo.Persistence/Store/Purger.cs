@@ -6,24 +6,48 @@ namespace Dynamo.Persistence.Store;
 
 /// <summary>
 /// Removes hidden events and retired snapshots once their delay has passed. The queue is in the bucket and every step
-/// can be repeated, so each process runs a purger, and finishes what a dead one has left.
+/// can be repeated, so each process runs a purger, and finishes what a dead one has left. In a journal with an order,
+/// events move to a second queue, where they wait for their offsets and then for the delay again.
 /// </summary>
-internal sealed class Purger(IRecords records, Snapshots snapshots, TimeSpan delay)
+internal sealed class Purger(IRecords records, Snapshots snapshots, TimeSpan delay, IPurgeGate gate)
 {
     private const int IdsAtOnce = 8;
+    private const long NoneWaits = long.MaxValue;
     private static readonly TimeSpan MaxInterval = TimeSpan.FromMinutes(1);
 
-    // Later scans skip the tombstones before this due time.
+    // A task may arrive late, or from a process whose clock is behind.
+    private static readonly TimeSpan MaxLateness = 10 * MaxInterval;
+
+    private readonly TimeSpan _interval = delay < MaxInterval ? delay : MaxInterval;
+
+    // Later scans skip the tombstones before these due times.
     private long _doneTicks;
+    private long _heldDoneTicks;
+
+    // The due time of the oldest held purge that the last pass has left.
+    private long _waitingTicks = NoneWaits;
+    private bool _hasWarned;
+
+    /// <summary>How long the oldest purge has waited for the sequencer; null: none waits.</summary>
+    public TimeSpan? Waited
+    {
+        get
+        {
+            var since = Volatile.Read(ref _waitingTicks);
+            return since == NoneWaits ? null : new TimeSpan(Math.Max(0, records.UtcTicks - since));
+        }
+    }
+
+    /// <summary>A purge has waited for longer than a few passes, which a working sequencer never causes.</summary>
+    public bool IsOverdue => Waited > TimeSpan.FromSeconds(30) + (4 * _interval);
 
     public async Task RunAsync(CancellationToken stop)
     {
-        var interval = delay < MaxInterval ? delay : MaxInterval;
         while (!stop.IsCancellationRequested)
         {
             try
             {
-                await records.PauseAsync(interval * (0.5 + records.Jitter), stop).ConfigureAwait(false);
+                await records.PauseAsync(_interval * (0.5 + records.Jitter), stop).ConfigureAwait(false);
                 await PurgeDueAsync().ConfigureAwait(false);
             }
             catch (DynamoException e) when (e.Code == FailureCodes.Forbidden)
@@ -41,14 +65,16 @@ internal sealed class Purger(IRecords records, Snapshots snapshots, TimeSpan del
     public async Task PurgeDueAsync()
     {
         var now = records.UtcTicks;
+        var order = await gate.GetStatusAsync().ConfigureAwait(false);
         var due = Layout.Range(records.Layout.Purges, _doneTicks, now);
         await foreach (var page in records.PagesAsync(due).ConfigureAwait(false))
-        {
-            var byId = page.Items.GroupBy(Layout.IdOfPurge);
-            await Concurrently.ForEachAsync(byId, IdsAtOnce, PurgeAsync, CancellationToken.None).ConfigureAwait(false);
-        }
-        // A task may arrive late, or from a process whose clock is behind.
-        _doneTicks = now - (10 * MaxInterval.Ticks);
+            await ForEachIdAsync(page, items => PurgeAsync(items, order.Exists ? now : null)).ConfigureAwait(false);
+        _doneTicks = now - MaxLateness.Ticks;
+
+        var waiting = await PurgeHeldAsync(order, now).ConfigureAwait(false);
+        Volatile.Write(ref _waitingTicks, waiting);
+        _heldDoneTicks = Math.Min(now, waiting) - MaxLateness.Ticks;
+        WarnIfOverdue();
     }
 
     /// <summary>Removes the batches that hold only hidden events up to a sequence number.</summary>
@@ -70,20 +96,105 @@ internal sealed class Purger(IRecords records, Snapshots snapshots, TimeSpan del
         await log.MergeHeadAsync(new() { PurgedTo = to }).ConfigureAwait(false);
     }
 
-    private async Task PurgeAsync(IGrouping<string, DynamoItem> items)
+    private Task ForEachIdAsync(QueryPage page, Func<IGrouping<string, DynamoItem>, Task> purge)
     {
-        try
+        return Concurrently.ForEachAsync(page.Items.GroupBy(Layout.IdOfPurge), IdsAtOnce, TryAsync, CancellationToken.None);
+
+        async Task TryAsync(IGrouping<string, DynamoItem> items)
         {
-            var task = items.SelectMany(item => StoredValue.DecodeAll(item.Key, item.Result, PurgeTask.Decode))
-                .Aggregate((a, b) => a.Merge(b));
-            if (task.EventsTo > 0) await PurgeEventsAsync(new(records, items.Key), task.EventsTo).ConfigureAwait(false);
-            if (task.Snapshot != default) await snapshots.PurgeAsync(items.Key, task.Snapshot).ConfigureAwait(false);
-            await records.DeleteAsync(items).ConfigureAwait(false);
+            try
+            {
+                await purge(items).ConfigureAwait(false);
+            }
+            catch (InvalidDataException e)
+            {
+                // One damaged id must not hold up the others.
+                records.Warn($"deleted data of '{items.Key}' stays stored: {e.Message}");
+            }
         }
-        catch (InvalidDataException e)
+    }
+
+    /// <param name="items">The due tasks of one id.</param>
+    /// <param name="holdAt">The due time with which the events move to the held purges; null: they are purged now.</param>
+    private async Task PurgeAsync(IGrouping<string, DynamoItem> items, long? holdAt)
+    {
+        var task = items.SelectMany(item => StoredValue.DecodeAll(item.Key, item.Result, PurgeTask.Decode))
+            .Aggregate((a, b) => a.Merge(b));
+        if (task.EventsTo > 0)
         {
-            // One damaged id must not hold up the others.
-            records.Warn($"deleted data of '{items.Key}' stays stored: {e.Message}");
+            if (holdAt is { } ticks) await HoldAsync(items.Key, ticks, new(task.EventsTo, 0)).ConfigureAwait(false);
+            else await PurgeEventsAsync(new(records, items.Key), task.EventsTo).ConfigureAwait(false);
         }
+        if (task.Snapshot != default) await snapshots.PurgeAsync(items.Key, task.Snapshot).ConfigureAwait(false);
+        await records.DeleteAsync(items).ConfigureAwait(false);
+    }
+
+    private Task<PutResult> HoldAsync(string id, long dueTicks, HeldPurge purge) =>
+        records.PutAsync(records.Layout.HeldPurge(dueTicks, id), purge.Encode(), default);
+
+    /// <returns>The due time of the oldest purge that still waits.</returns>
+    private async Task<long> PurgeHeldAsync(OrderStatus order, long now)
+    {
+        List<long> waiting = [NoneWaits];
+        var due = Layout.Range(records.Layout.HeldPurges, _heldDoneTicks, now) with { Limit = 1 };
+        await foreach (var page in records.PagesAsync(due).ConfigureAwait(false))
+        {
+            if (page.Items is not [var oldest, ..]) continue;
+            if (order is { Exists: true, Generation: null })
+            {
+                if (!await gate.IsGivenUpAsync().ConfigureAwait(false)) return Layout.TicksOfPurge(oldest);
+                order = order with { Exists = false };
+            }
+            await ForEachIdAsync(page, async items =>
+            {
+                var ticks = await AdvanceAsync(items, order.Generation).ConfigureAwait(false);
+                lock (waiting) waiting[0] = Math.Min(waiting[0], ticks);
+            }).ConfigureAwait(false);
+        }
+        return waiting[0];
+    }
+
+    /// <summary>Purges the events that have had offsets for the delay, and starts the delay for those that have got theirs.</summary>
+    /// <param name="items">The due held purges of one id.</param>
+    /// <param name="generation">That of the running sequencer; null: the journal has no order any more.</param>
+    /// <returns>The due time of the oldest item that still waits.</returns>
+    private async Task<long> AdvanceAsync(IGrouping<string, DynamoItem> items, long? generation)
+    {
+        var log = new EventLog(records, items.Key);
+        var ripe = items.ToLookup(item => generation is null || PurgesIn(item).All(purge => purge.Generation == generation));
+        if (ripe[true].Any())
+        {
+            await PurgeEventsAsync(log, ripe[true].Max(EventsTo)).ConfigureAwait(false);
+            await records.DeleteAsync(ripe[true]).ConfigureAwait(false);
+        }
+        if (generation is not { } current || !ripe[false].Any()) return NoneWaits;
+
+        var progress = await gate.GetProgressAsync(log.Id, current).ConfigureAwait(false);
+        // A task may name more than the head hides, after a failed deletion or a restore.
+        var coversAll = progress >= ripe[false].Max(EventsTo)
+            || progress >= (await log.GetHeadAsync().ConfigureAwait(false)).Head.DeletedTo;
+        var covered = ripe[false].ToLookup(item => coversAll || EventsTo(item) <= progress);
+        if (covered[true].Any())
+        {
+            var released = new HeldPurge(Math.Min(progress, covered[true].Max(EventsTo)), current);
+            await HoldAsync(log.Id, records.UtcTicks + delay.Ticks, released).ConfigureAwait(false);
+            await records.DeleteAsync(covered[true]).ConfigureAwait(false);
+        }
+        return covered[false].Select(Layout.TicksOfPurge).Append(NoneWaits).Min();
+
+        static IEnumerable<HeldPurge> PurgesIn(DynamoItem item) => StoredValue.DecodeAll(item.Key, item.Result, HeldPurge.Decode);
+
+        static long EventsTo(DynamoItem item) => PurgesIn(item).Max(purge => purge.EventsTo);
+    }
+
+    private void WarnIfOverdue()
+    {
+        var hadWarned = _hasWarned;
+        _hasWarned = IsOverdue;
+        if (!_hasWarned || hadWarned) return;
+        records.Warn(
+            $"deleted events stay in the bucket {records.Layout.Bucket} until they have offsets, and the oldest purge has "
+            + $"waited for {Waited?.TotalSeconds:0} s: start a sequencer or look at its log, or give projections up with "
+            + "DynamoJournalAdmin.RetireOrderAsync");
     }
 }

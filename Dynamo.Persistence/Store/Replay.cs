@@ -27,6 +27,11 @@ internal sealed record Replay(List<Batch> Chosen, List<Batch> Superseded, List<B
             chosen.Add(best);
             next = best.Last + 1;
         }
+        // The batches that a repair hides are no sign of a conflict.
+        if (superseded.Count > 0)
+        {
+            foreach (var repair in chosen.Where(batch => batch.IsOfRepair)) superseded.RemoveAll(batch => repair.Covers(batch.Last));
+        }
         return new(chosen, superseded, batches[read..], next);
     }
 }

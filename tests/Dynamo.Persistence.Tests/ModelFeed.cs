@@ -13,10 +13,15 @@ internal sealed class ModelFeed(FlakyRecords records, Random random) : IEventFee
 
     public ulong Origin { get; set; }
 
+    public bool IsOff { get; set; }
+
+    public Task<string?> ContinueAsync(string expired, CancellationToken stop) => Task.FromResult<string?>(null);
+
     public Task<ulong> OriginAsync() => Task.FromResult(Origin);
 
     public async IAsyncEnumerable<FeedPage> ChangesAsync(string cursor, [EnumeratorCancellation] CancellationToken stop)
     {
+        if (IsOff) throw Client.Proxy.FeedStart.NoFeed(records.Layout.Bucket);
         var (id, end) = (Id, records.Changes.Count);
         var position = cursor == DynamoWatch.Beginning ? 0 : end;
         if (cursor.Split(' ') is [var of, var at])

@@ -1,4 +1,5 @@
 using Akka.Persistence;
+using Dynamo.Persistence.Sequencing;
 using Dynamo.Persistence.Store;
 
 namespace Dynamo.Persistence.Tests;
@@ -8,14 +9,14 @@ internal sealed class Process
 {
     public static readonly TimeSpan PurgeDelay = TimeSpan.FromMinutes(10);
 
-    public Process(IRecords records, string id = "a")
+    public Process(FlakyRecords records, string id = "a", TimeSpan? purgeDelay = null, ModelFeed? feed = null)
     {
         var admission = new OperationAdmission();
         Log = new(records, id);
         Snapshots = new(records, valueBytes: 1024);
         Writers = new(records, admission);
-        Deletions = new(records, Snapshots, admission, PurgeDelay);
-        Purger = new(records, Snapshots, PurgeDelay);
+        Deletions = new(records, Snapshots, admission, purgeDelay ?? PurgeDelay);
+        Purger = new(records, Snapshots, purgeDelay ?? PurgeDelay, new PurgeGate(records, feed ?? new(records, new(1))));
     }
 
     public EventLog Log { get; }

@@ -84,7 +84,7 @@ public sealed class RestoredOrderTests
         var standby = new Standby(_records, _feed, valueBytes: 1024).RunAsync(stop.Token);
         try
         {
-            var events = new OrderQuery(_records, null, _ => null).RunAsync(Offset.Sequence(after), refresh: null);
+            var events = new OrderQuery(_records, new(_records), null, _ => null).RunAsync(Offset.Sequence(after), refresh: null);
             return new(await events.ToDictionaryAsync(found => found.Placed.Offset, found => found.Event.Payload.Manifest));
         }
         finally

@@ -21,17 +21,33 @@ public sealed class SequencerModelTests
     public void The_promise_needs_the_stored_progress() =>
         Assert.NotEmpty(Search(1, 20, key => key.Bytes.Span.StartsWith("progress "u8)).Take(1));
 
+    [Fact]
+    public void The_promise_needs_the_purgers_to_see_the_order() =>
+        Assert.Contains(Enumerable.Range(1, 20), seed => new Run(new(seed)) { ChecksPointers = true }.Violations(null)
+            .Any(violation => $"{violation}".Contains("has never got an offset", StringComparison.Ordinal)));
+
     private static IEnumerable<string> Search(int first, int count, Func<DynamoKey, bool>? drops = null) =>
         from seed in Enumerable.Range(first, count)
         from violation in new Run(new(seed)).Violations(drops)
         select $"seed {seed}: {violation}";
 
+    private enum Purges
+    {
+        None,
+        Held,
+        OfOldRelease,
+    }
+
     private sealed class Run
     {
+        private static readonly TimeSpan PurgeDelay = TimeSpan.FromSeconds(1);
+
         private readonly Random _random;
         private readonly FlakyRecords _records;
         private readonly ModelFeed _feed;
-        private readonly JournalHistory[] _histories = [new("a", new()), new("b", new()), new("c", new())];
+        private readonly JournalHistory[] _histories;
+        private readonly OrderWatcher _watcher;
+        private readonly bool _hasSkew;
         private readonly OrderHistory _order;
 
         public Run(Random random)
@@ -39,8 +55,17 @@ public sealed class SequencerModelTests
             _random = random;
             _records = new(random) { FailureRate = random.Next(3) * 0.02, SettledShare = random.Next(1, 3) / 2d };
             _feed = new(_records, random);
-            _order = new(_histories, new()) { HasQuickPurges = random.Next(2) == 0 };
+            _histories = [.. "abc".Select(id => new JournalHistory($"{id}", new()) { Now = () => _records.Now.TotalSeconds })];
+            _watcher = new(_records);
+            _hasSkew = random.Next(2) == 0;
+            Purges = random.GetItems([Purges.None, Purges.Held, Purges.Held, Purges.OfOldRelease], 1)[0];
+            _order = new(_histories, new()) { HasQuickPurges = Purges != Purges.None };
         }
+
+        public Purges Purges { get; }
+
+        /// <summary>Also beside purgers that ignore the order.</summary>
+        public bool ChecksPointers { get; init; }
 
         private bool IsOver => _records.Now.TotalSeconds > 40;
 
@@ -51,6 +76,7 @@ public sealed class SequencerModelTests
             [
                 .. _histories.Append(_histories[0]).Select(history => RepeatAsync(() => LiveAsync(history))),
                 RepeatAsync(SequenceAsync), RepeatAsync(SequenceAsync), RepeatAsync(() => QueryAsync(isWhole: false)),
+                RepeatAsync(FollowAsync), Purges == Purges.Held ? RepeatAsync(PurgeAsync) : Task.CompletedTask,
             ]));
             _records.FailureRate = 0;
             _records.Run(async () =>
@@ -59,6 +85,12 @@ public sealed class SequencerModelTests
                 var standby = new Standby(_records, _feed, valueBytes: 1024).RunAsync(stop.Token);
                 foreach (var history in _histories) await RecoverAsync(history, new(_records, history.Id));
                 await QueryAsync(isWhole: true);
+                if (Purges != Purges.OfOldRelease || ChecksPointers)
+                {
+                    var pointers = await new ModelSite(_records, _feed).PointersAsync();
+                    _order.CheckPointers(pointers.Select(placed => (placed.Pointer.Id, placed.Pointer.SequenceNr)).ToHashSet());
+                }
+                if (!_hasSkew) _order.CheckCauses();
                 stop.CancelInline();
                 await standby;
             });
@@ -90,17 +122,46 @@ public sealed class SequencerModelTests
             if (_random.Next(5) == 0) _feed.Id++;
             stop.CancelInline();
             await standby;
+            // Both sequencers are often away at once, for longer than the purge delay.
+            await _records.PauseAsync(_random.Next(2) * _random.Next(12_000));
         }
 
-        private async Task QueryAsync(bool isWhole)
+        private async Task PurgeAsync()
+        {
+            using var stop = new CancellationTokenSource();
+            var purger = new Process(_records, purgeDelay: PurgeDelay, feed: _feed).Purger.RunAsync(stop.Token);
+            await _records.PauseAsync(_random.Next(20_000));
+            stop.CancelInline();
+            await purger;
+        }
+
+        private async Task FollowAsync()
+        {
+            using var stop = new CancellationTokenSource();
+            var query = QueryAsync(isWhole: false, TimeSpan.FromSeconds(0.3), stop.Token);
+            await _records.PauseAsync(_random.Next(15_000));
+            stop.CancelInline();
+            try
+            {
+                await query;
+            }
+            catch (OperationCanceledException)
+            {
+                // A live query has no other end.
+            }
+        }
+
+        private async Task QueryAsync(bool isWhole, TimeSpan? refresh = null, CancellationToken stop = default)
         {
             var after = isWhole ? 0 : _order.ByOffset.Keys.Prepend(0).ElementAt(_random.Next(_order.ByOffset.Count + 1));
             var tag = isWhole || _random.Next(2) == 0 ? null : "odd";
             var query = _order.Begin(after, stored => tag is null || stored.Name % 2 == 1);
-            var events = new OrderQuery(_records, tag, _ => IsOver && !isWhole ? new DynamoUnavailableException("over") : null);
-            await foreach (var (placed, stored) in events.RunAsync(Offset.Sequence(after), refresh: null))
+            var events = new OrderQuery(
+                _records, _watcher, tag, _ => IsOver && !isWhole ? new DynamoUnavailableException("over") : null);
+            await foreach (var (placed, stored) in events.RunAsync(Offset.Sequence(after), refresh, stop))
                 query.Delivered(placed.Offset, new(_histories.Single(history => history.Id == placed.Pointer.Id), NameOf(stored)));
             query.Completed();
+            query.Warned(events.Skipped.Reported);
         }
 
         private async Task<long> RecoverAsync(JournalHistory history, Process process)
@@ -118,10 +179,10 @@ public sealed class SequencerModelTests
 
         private async Task LiveAsync(JournalHistory history)
         {
-            var process = new Process(_records, history.Id);
+            var process = new Process(_records, history.Id, PurgeDelay);
             var used = await RecoverAsync(history, process);
             // The writer's clock may be far off.
-            var skew = _random.Next(2) * _random.NextInt64(-TimeSpan.TicksPerHour, TimeSpan.TicksPerHour);
+            var skew = (_hasSkew ? _random.Next(2) : 0) * _random.NextInt64(-TimeSpan.TicksPerHour, TimeSpan.TicksPerHour);
             while (!IsOver && _random.Next(8) > 0)
             {
                 await _records.PauseAsync(_random.Next(1500));
@@ -142,7 +203,7 @@ public sealed class SequencerModelTests
                 var to = used - _random.Next(3);
                 history.Deleting(to);
                 await process.DeleteAsync(to);
-                if (_order.HasQuickPurges) await process.Purger.PurgeEventsAsync(process.Log, to);
+                if (Purges == Purges.OfOldRelease) await process.Purger.PurgeEventsAsync(process.Log, to);
             }
         }
     }

@@ -6,6 +6,7 @@ using Dynamo.Simulation.Tests.Backups;
 using Dynamo.Simulation.Tests.Disasters;
 using Dynamo.Simulation.Tests.Feeds;
 using Dynamo.Simulation.Tests.Indexes;
+using Dynamo.Simulation.Tests.Journals;
 using Dynamo.Simulation.Tests.Known;
 using Dynamo.Simulation.Tests.Liveness;
 using Dynamo.Simulation.Tests.World;
@@ -46,6 +47,13 @@ internal static class Courses
         ["StopsIgnoreMoves"] = new(Rule.SafeStops, new(Nodes: 3), StopAfterRaisingN),
         ["PatchesWriteBack"] = new(Rule.OptionsHold, new(Nodes: 3), ChangeTwoOptionsAtOnce),
         ["ProtectionIgnored"] = new(Rule.Durable, new(Nodes: 3), DropProtectedBucket),
+        ["OrdersSeemRetired"] = new(Rule.OneOrder, ProjectionCourses.Options, ProjectionCourses.DeleteWithoutSequencer),
+        ["HeartbeatsSeemFresh"] = new(Rule.OneOrder, ProjectionCourses.Options, ProjectionCourses.KillOnlySequencer),
+        ["SequencersMissRestores"] = new(Rule.OneOrder, ProjectionCourses.Options, ProjectionCourses.RestoreUnderLiveQuery),
+        ["EventTimesDropped"] = new(Rule.OneOrder, ProjectionCourses.Options, ProjectionCourses.SequenceBacklog),
+        ["CutsNotStored"] = new(Rule.OneOrder, ProjectionCourses.Options, ProjectionCourses.LoseBatchOfOrder),
+        ["RepairsKeepLaterEvents"] = new(Rule.TrueReplays, ProjectionCourses.Options, ProjectionCourses.RepairActor),
+        ["UnreadableEventsPass"] = new(Rule.OneOrder, ProjectionCourses.Options, ProjectionCourses.MeetUnreadableEvent),
         ["BulkHidesDoubts"] = new(Rule.BulkOrder, Three, BulkCourse.RemoveBesidePausedNode),
         ["CallersShareOneQueue"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodSharedClient),
         ["BucketsShareOneLimit"] = new(Rule.Available, FloodCourses.Options, FloodCourses.FloodCoordinators),

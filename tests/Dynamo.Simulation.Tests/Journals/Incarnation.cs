@@ -9,6 +9,7 @@ namespace Dynamo.Simulation.Tests.Journals;
 internal sealed record Incarnation(JournalHistory History, bool LoadsSnapshot)
 {
     private readonly int _snapshotsAtStart = History.SavedSnapshots;
+    private readonly double _began = History.Now();
 
     /// <summary>It saves a snapshot every few steps, and then deletes all events that the snapshot covers.</summary>
     public bool IsCompacting { get; init; }
@@ -39,6 +40,13 @@ internal sealed record Incarnation(JournalHistory History, bool LoadsSnapshot)
     public void Fail(Exception cause)
     {
         Failure = cause;
-        History.Require(IsExpected(cause) || IsOvertaken, () => $"or a write fails with {cause.GetType().Name}: {cause.Message}");
+        if (IsMiss(cause) && !IsOvertaken) History.RequireFound(holds: false, _began, Describe);
+        else History.Require(IsExpected(cause) || IsOvertaken, Describe);
+
+        string Describe() => $"or a write fails with {cause.GetType().Name}: {cause.Message}";
     }
+
+    /// <summary>True if a read has not found an event.</summary>
+    public static bool IsMiss(Exception cause) =>
+        cause is InvalidDataException && cause.Message.Contains("missing from the bucket", StringComparison.Ordinal);
 }

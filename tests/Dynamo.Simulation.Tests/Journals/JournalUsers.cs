@@ -38,7 +38,9 @@ internal sealed class JournalUsers
         _apps = [.. Enumerable.Range(1, 3).Select(i => cluster.AddProcess($"app{i}"))];
         _histories = [.. Enumerable.Range(0, Ids).Select(i => $"entity {i}").Select(id => new JournalHistory(id, cluster.World.Tally)
         {
-            HasLostNode = () => workload.History.RemovedStores.SelectMany(store => store.Keys)
+            Now = () => workload.History.Now,
+            WasRemovingSince = since => workload.History.RemovedStores
+                .Where(store => store.Removal.Overlaps(since, workload.History.Now)).SelectMany(store => store.Keys)
                 .Any(key => key.Bucket == Bucket && key.Key.EndsWith(Encoding.UTF8.GetBytes(id))),
         })];
         if (hasSequencer) _projections = new(cluster, workload, _histories, _purges);

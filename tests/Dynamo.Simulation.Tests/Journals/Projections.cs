@@ -22,14 +22,19 @@ internal sealed class Projections(SimCluster cluster, Workload workload, Journal
     private readonly OrderHistory _order = new(histories, cluster.World.Tally)
     {
         HasQuickPurges = hasQuickPurges,
-        HasLostNode = () => workload.History.RemovedStores.SelectMany(store => store.Keys)
+        WasRemovingSince = since => workload.History.RemovedStores
+            .Where(store => store.Removal.Overlaps(since, workload.History.Now)).SelectMany(store => store.Keys)
             .Any(key => key.Bucket == JournalUsers.Bucket),
     };
 
     // The command has missed some nodes, so the feed may be lost with the disks of the others.
     private bool _isFeedInDoubt;
+    private bool _wasFeedInDoubt;
 
     public IEnumerable<Violation> Violations => _order.Violations;
+
+    public static Backend BackendOf(SimProcess app) =>
+        Backends.Of(app.System!).For(app.System!.Settings.Config.GetConfig(DynamoPersistence.JournalId));
 
     /// <summary>The feed may come after the first events, and its retention may be shorter than an outage.</summary>
     public async Task TurnFeedOnAsync(SimProcess app, SimCluster of)
@@ -43,6 +48,7 @@ internal sealed class Projections(SimCluster cluster, Workload workload, Journal
             var set = admin.SetFeedAsync(contact, JournalUsers.Bucket, retention, TimeSpan.FromSeconds(2));
             var unreached = await DynamoResult.OfAsync(set);
             _isFeedInDoubt = !unreached.IsDone || unreached.Value.Count > 0;
+            _wasFeedInDoubt |= unreached.IsDone && _isFeedInDoubt;
             if (unreached.IsDone) return;
             await PauseAsync(1);
         }
@@ -53,13 +59,17 @@ internal sealed class Projections(SimCluster cluster, Workload workload, Journal
     {
         var (life, until) = (app.Life, cluster.World.Now + TimeSpan.FromSeconds(_random.Next(2, 12)));
         var after = _random.Next(3) == 0 ? 0 : _order.ByOffset.Keys.Prepend(0).ElementAt(_random.Next(_order.ByOffset.Count + 1));
+        var began = _order.Now;
         using var stop = new CancellationTokenSource();
         var query = ReadAsync(app, after, _random.Next(2) == 0 ? Tagger.Odd : null, isLive: _random.Next(2) == 0, stop.Token);
         while (!query.IsCompleted && app.Life == life && cluster.World.Now < until && !workload.IsOver) await PauseAsync(0.2);
         if (app.Life == life) stop.CancelInline();
         if (query.Exception?.InnerException is not { } error) return;
         var isExpected = error is not DynamoCursorExpiredException && Incarnation.IsExpected(error);
-        _order.Require(isExpected, () => $"a query fails with {error.GetType().Name}: {error.Message}");
+        if (Incarnation.IsMiss(error)) _order.RequireFound(holds: false, began, Describe);
+        else _order.Require(isExpected, Describe);
+
+        string Describe() => $"a query fails with {error.GetType().Name}: {error.Message}";
     }
 
     /// <summary>Call once the faults have ended.</summary>
@@ -68,6 +78,8 @@ internal sealed class Projections(SimCluster cluster, Workload workload, Journal
         if (_isFeedInDoubt) await TurnFeedOnAsync(cluster.World.Network.Process(cluster.NameOf("admin")), cluster);
         var query = ReadAsync(app, after: 0, tag: null, isLive: false, CancellationToken.None);
         await EndsAsync(query, "after all faults");
+        // Without a feed, purges do not wait for offsets.
+        if (query.IsCompletedSuccessfully && !_wasFeedInDoubt) await EndsAsync(CheckPointersAsync(app), "of the pointers");
     }
 
     /// <summary>In a restored cluster, each actor persists again. Old and new events must each have one offset.</summary>
@@ -76,9 +88,6 @@ internal sealed class Projections(SimCluster cluster, Workload workload, Journal
         await TurnFeedOnAsync(app, restored);
         await EndsAsync(CompareAsync(BackendOf(app)), "after a restore");
     }
-
-    private static Backend BackendOf(SimProcess app) =>
-        Backends.Of(app.System!).For(app.System!.Settings.Config.GetConfig(DynamoPersistence.JournalId));
 
     private static int NameOf(StoredEvent stored) => BitConverter.ToInt32(stored.Payload.Bytes);
 
@@ -90,14 +99,23 @@ internal sealed class Projections(SimCluster cluster, Workload workload, Journal
             query.IsCompletedSuccessfully, () => $"a query {when} does not complete: {query.Exception?.InnerException?.Message}");
     }
 
+    private async Task CheckPointersAsync(SimProcess app)
+    {
+        var order = new EventOrder(BackendOf(app).Records);
+        var end = await Persistence.Store.Ownership.ConfirmAsync(order.Log);
+        var pointers = (await order.OpenAsync()).ReadAsync(new(1), end.Highest).SelectMany(page => page);
+        _order.CheckPointers(await pointers.Select(placed => (placed.Pointer.Id, placed.Pointer.SequenceNr)).ToHashSetAsync());
+    }
+
     private async Task ReadAsync(SimProcess app, long after, string? tag, bool isLive, CancellationToken stop)
     {
         var query = _order.Begin(after, stored => tag is null || stored.Name % 2 == 1);
-        var events = new OrderQuery(BackendOf(app).Records, tag, _ => null)
-            .RunAsync(Offset.Sequence(after), isLive ? TimeSpan.FromSeconds(0.3) : null, stop);
+        var run = new OrderQuery(BackendOf(app).Records, BackendOf(app).Watcher, tag, _ => null);
+        var events = run.RunAsync(Offset.Sequence(after), isLive ? TimeSpan.FromSeconds(0.3) : null, stop);
         await foreach (var (placed, stored) in events)
             query.Delivered(placed.Offset, new(histories.Single(history => history.Id == placed.Pointer.Id), NameOf(stored)));
         query.Completed();
+        query.Warned(run.Skipped.Reported);
     }
 
     private async Task CompareAsync(Backend backend)
@@ -115,7 +133,8 @@ internal sealed class Projections(SimCluster cluster, Workload workload, Journal
             }
         }
         List<(string Id, int Name)> delivered = [];
-        await foreach (var (placed, stored) in new OrderQuery(backend.Records, null, _ => null).RunAsync(Offset.NoOffset(), null))
+        var all = new OrderQuery(backend.Records, backend.Watcher, null, _ => null);
+        await foreach (var (placed, stored) in all.RunAsync(Offset.NoOffset(), null))
         {
             delivered.Add((placed.Pointer.Id, NameOf(stored)));
             var isReused = _order.ByOffset.TryGetValue(placed.Offset, out var before)

@@ -254,6 +254,27 @@ public enum WireMutation
     /// <summary>The feed never shows a journal's sequencer the changes of one persistence id.</summary>
     SequencersMissChanges,
 
+    /// <summary>A journal's purger takes an order without a running sequencer for retired.</summary>
+    OrdersSeemRetired,
+
+    /// <summary>Each heartbeat of a journal's sequencer looks new and caught up.</summary>
+    HeartbeatsSeemFresh,
+
+    /// <summary>A journal's sequencer does not see that a restore has rewritten the bucket's marker.</summary>
+    SequencersMissRestores,
+
+    /// <summary>A journal stores its events without their times.</summary>
+    EventTimesDropped,
+
+    /// <summary>The cuts of a journal's order are never found.</summary>
+    CutsNotStored,
+
+    /// <summary>A journal's repair covers only the first missing event.</summary>
+    RepairsKeepLaterEvents,
+
+    /// <summary>A journal reads the payload of an unknown serializer as plain bytes.</summary>
+    UnreadableEventsPass,
+
     /// <summary>A bulk call starts a write before the previous one of its key has ended.</summary>
     BulkWritesRace,
 
