@@ -66,7 +66,8 @@ internal sealed class Catalog(Commands commands, Logbook logbook)
         string? error;
         if (client is null)
         {
-            var reply = await commands.SendUnrecordedAsync(HttpMethod.Put, $"/buckets/{Bucket}/keys/{key}", new { term = HotTerm });
+            var path = $"/buckets/{Bucket}/keys/{key}";
+            var reply = await commands.SendUnrecordedAsync(HttpMethod.Put, path, new { term = HotTerm });
             error = reply.IsDone ? null : $"{reply}";
         }
         else

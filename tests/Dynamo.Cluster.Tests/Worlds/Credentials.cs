@@ -26,7 +26,8 @@ internal sealed class Credentials : IDisposable
         Sign(authority, Admin, "admin");
         Sign(authority, Application, "client");
         Sign(authority, Tenant.Name, "client");
-        File.WriteAllLines(Tokens, [$"admin never {Admin} {HashOf(AdminToken)}", $"client never {Application} {HashOf(ClientToken)}"]);
+        File.WriteAllLines(
+            Tokens, [$"admin never {Admin} {HashOf(AdminToken)}", $"client never {Application} {HashOf(ClientToken)}"]);
     }
 
     public string Settings => $$"""

@@ -77,8 +77,9 @@ internal sealed class DataOperator(WorldDraw draw, Commands commands, Catalog ca
         // Pruning distrusts a backup with over a quarter fewer records. Many other keys could make up for the stock.
         foreach (var (at, lost) in _pruningsAfterDrops)
         {
-            if (history.Operations.Where(o => o.AddsValue && o.Start <= at).DistinctBy(o => o.Key).Count() <= 2 * StockKeys / 3)
-                logbook.Judge(Rule.BackupHolds, lost is null, $"after a drop of most data, pruning has removed {lost} by {at:0.000} s");
+            var otherKeys = history.Operations.Where(o => o.AddsValue && o.Start <= at).DistinctBy(o => o.Key).Count();
+            if (otherKeys > 2 * StockKeys / 3) continue;
+            logbook.Judge(Rule.BackupHolds, lost is null, $"pruning has removed {lost} after a drop of most data");
         }
         if (_isStockInDoubt) return;
         var export = (await commands.RunAsync(["export", "--bucket", Stock, "--in-flight", "32"])).OrThrow();

@@ -29,7 +29,8 @@ internal sealed record Failure(string Subject, double Start, double End, Failure
     public static FailureClass ClassOf(string message)
     {
         if (message.Contains("lowered because of high latency", StringComparison.Ordinal)) return FailureClass.AtLoweredLimit;
-        return message.Contains("dynamo.limits.in-flight", StringComparison.Ordinal) ? FailureClass.AtLimit : FailureClass.Transient;
+        if (message.Contains("dynamo.limits.in-flight", StringComparison.Ordinal)) return FailureClass.AtLimit;
+        return FailureClass.Transient;
     }
 
     public override string ToString() => $"{Start:0.000}-{End:0.000} s {Subject}: {Text}";

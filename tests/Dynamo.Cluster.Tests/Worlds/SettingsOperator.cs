@@ -72,7 +72,8 @@ internal sealed class SettingsOperator(Workload workload, Commands commands, Log
         {
             (true, true) => commands.RunAsync(["admin", "grant", credential, "read", "--bucket", bucket]),
             (true, false) => commands.SendAsync(HttpMethod.Post, "/admin/grant", new { credential, right = "read", bucket }),
-            (false, true) => commands.RunAsync(["admin", "revoke", credential, "--bucket", bucket], new Refusal(2, "has no grant")),
+            (false, true) => commands.RunAsync(
+                ["admin", "revoke", credential, "--bucket", bucket], new Refusal(2, "has no grant")),
             (false, false) => commands.SendAsync(
                 HttpMethod.Post, "/admin/revoke", new { credential, bucket }, new Refusal(409, "has no grant")),
         };
@@ -103,10 +104,14 @@ internal sealed class SettingsOperator(Workload workload, Commands commands, Log
     {
         _expires = !_expires;
         var seconds = _expires ? Workload.BriefTtl : 0;
-        var change = new Operation(Verb.SetTtl, new Key(Workload.Brief, "")) { Ttl = _expires ? seconds : double.PositiveInfinity };
+        var ttlMs = (long)(1000 * seconds);
+        var change = new Operation(Verb.SetTtl, new Key(Workload.Brief, ""))
+        {
+            Ttl = _expires ? seconds : double.PositiveInfinity,
+        };
         return RecordAsync(change, () => usesCli
             ? commands.RunOnceAsync(["admin", "bucket", Workload.Brief, "--ttl", _expires ? $"{seconds}s" : "never"])
-            : commands.SendOnceAsync(HttpMethod.Patch, $"/admin/buckets/{Workload.Brief}", new { ttlMs = (long)(1000 * seconds) }));
+            : commands.SendOnceAsync(HttpMethod.Patch, $"/admin/buckets/{Workload.Brief}", new { ttlMs }));
     }
 
     private Task DropAsync() => RecordAsync(

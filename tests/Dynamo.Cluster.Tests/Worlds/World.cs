@@ -106,7 +106,8 @@ internal sealed class World : IAsyncDisposable
             Majority = new(PR: _draw.Majority, PW: _draw.Majority),
         };
         var tenant = !_draw.HasTls ? null : new Tenant(
-            workload, await ConnectAsync(Tenant.Name), client, _admin, () => _cluster.InService[0].Address, _draw.Chance("tenant"));
+            workload, await ConnectAsync(Tenant.Name), client, _admin, () => _cluster.InService[0].Address,
+            _draw.Chance("tenant"));
         await SetUpAsync(tenant);
 
         _logbook.Note("the workload begins");
@@ -216,7 +217,8 @@ internal sealed class World : IAsyncDisposable
     private async Task SaveAsync(string folder, Verdict verdict, IEnumerable<QueueSample> samples)
     {
         Directory.CreateDirectory(folder);
-        await WriteAsync("verdict.txt", [$"{_draw}", .. verdict.Faults, .. verdict.Unjudged.Select(text => $"not judged: {text}")]);
+        await WriteAsync(
+            "verdict.txt", [$"{_draw}", .. verdict.Faults, .. verdict.Unjudged.Select(text => $"not judged: {text}")]);
         await WriteAsync("history.txt", _history.Operations.Select(operation => $"{operation}"));
         await WriteAsync("commands.txt", _logbook.Events);
         await WriteAsync("run-queue.txt", samples.Select(sample => $"{sample.At:0.000} {sample.PerCpu:0.0}"));

@@ -10,7 +10,10 @@ internal static class WorldCommand
     public static Command Create()
     {
         var seed = new Option<int?>("--seed") { Description = "The first seed. Default: a random one." };
-        var count = new Option<int?>("--count") { Description = "The number of worlds. Default: one, or as many as --seconds allows." };
+        var count = new Option<int?>("--count")
+        {
+            Description = "The number of worlds. Default: one, or as many as --seconds allows.",
+        };
         var seconds = new Option<int?>("--seconds") { Description = "No world begins after this time." };
         var force = new Option<string[]>("--force")
         {

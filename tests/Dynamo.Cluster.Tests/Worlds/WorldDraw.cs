@@ -175,8 +175,9 @@ internal sealed class WorldDraw
         FaultKind[] possible = [.. FaultKind.All.Where(CanStrike)];
         if (_forced.TryGetValue("faults", out var text))
         {
-            return Array.ConvertAll(text.Split('+'), name => Array.Find(possible, kind => kind.Name == name && kind.WhyNot is null)
-                ?? throw Impossible("faults", name, possible.Where(kind => kind.WhyNot is null).Select(kind => kind.Name)));
+            var available = Array.FindAll(possible, kind => kind.WhyNot is null);
+            return Array.ConvertAll(text.Split('+'), name => Array.Find(available, kind => kind.Name == name)
+                ?? throw Impossible("faults", name, available.Select(kind => kind.Name)));
         }
         // Shuffle first, so that a machine that lacks one kind draws the same others.
         Chance("faults").Shuffle(possible);

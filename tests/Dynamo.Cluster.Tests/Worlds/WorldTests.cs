@@ -27,7 +27,7 @@ public sealed class WorldTests(ITestOutputHelper output)
         var verdict = await RunAsync("nodes=2 faults=cut cpus=2 engine=rocksdb tls=true rebuild=false");
 
         Assert.Empty(verdict.Faults);
-        Assert.DoesNotContain(verdict.Unjudged, failure => failure.Contains("traffic on a faulty link", StringComparison.Ordinal));
+        Assert.DoesNotContain("traffic on a faulty link", string.Concat(verdict.Unjudged), StringComparison.Ordinal);
     }
 
     private Task<Verdict> RunAsync(string values, [CallerFilePath] string here = "")
