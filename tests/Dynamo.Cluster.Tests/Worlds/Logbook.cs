@@ -29,6 +29,9 @@ internal sealed class Logbook
 
     public ConcurrentQueue<Outage> Outages { get; } = [];
 
+    /// <summary>The parts of the world that ended early, because a command failed that their next steps needed.</summary>
+    public ConcurrentQueue<string> AbortedParts { get; } = [];
+
     public void Note(string text) => Events.Enqueue($"{Now:0.000} s {text}");
 
     public Outage BeginOutage(bool failsRequests)
@@ -58,7 +61,7 @@ internal sealed class Logbook
         }
         catch (CommandFailedException)
         {
-            Note($"{part} ends early, because a command has failed");
+            AbortedParts.Enqueue(part);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException or DynamoUnavailableException)
         {

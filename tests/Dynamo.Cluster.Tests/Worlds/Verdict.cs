@@ -28,6 +28,9 @@ internal sealed record Verdict(IReadOnlyList<string> Faults, IReadOnlyList<strin
             else if (starvation.EvidenceFor(failure) is { } evidence) unjudged.Add($"{failure} ({evidence})");
             else faults.Add($"{failure}");
         }
+        // An outage may explain a failed command, but a world that has skipped its checks must not pass.
+        if (faults.Count == 0 && unjudged.Count == 0)
+            faults.AddRange(logbook.AbortedParts.Select(part => $"{part} has ended early after a failed command"));
         var summary = $"{logbook.Now:0} s, {requests.Count} requests, {inOutages} failures in outages, "
             + $"{starvation.QueueBetween(0, logbook.Now):0.0} runnable threads per CPU";
         return new(faults, unjudged, logbook.Tally, summary);

@@ -80,6 +80,13 @@ public sealed class VerdictTests
         Assert.Equal(Failed, ResultWith(_ => Busy));
     }
 
+    [Fact]
+    public async Task A_world_that_a_failed_command_has_cut_short_does_not_pass()
+    {
+        Assert.False(await _logbook.TryAsync("the join", () => throw new CommandFailedException()));
+        Assert.Equal(Failed, ResultWith(_ => Idle));
+    }
+
     private void Request(double start, double end, string? error)
     {
         var get = _history.Begin(new Operation(Verb.Get, new Key(Workload.Plain, "key")));

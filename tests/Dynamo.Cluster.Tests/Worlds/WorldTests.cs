@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using Dynamo.Client.Admin;
+using Dynamo.Cluster.Tests.Faults;
 using Dynamo.Tests.Checker;
 using Xunit.Abstractions;
 
@@ -7,15 +9,19 @@ namespace Dynamo.Cluster.Tests.Worlds;
 [Collection(Crowd.Nodes)]
 public sealed class WorldTests(ITestOutputHelper output)
 {
-    private const int Seed = 1;
+    private const string ShortWorld =
+        "nodes=1 faults=none cpus=2 engine=rocksdb tls=false release=current join=false salvage=false rebuild=true";
 
     [Fact]
     [Trait("Level", "Gate")]
     public async Task One_node_without_faults_fails_no_request_and_no_command()
     {
-        var verdict = await RunAsync("nodes=1 faults=none cpus=2 engine=rocksdb tls=false rebuild=true");
+        var search = new WorldSearch(WorldDraw.Parse(ShortWorld.Split(' ')), KeptWorlds(), output.WriteLine);
+
+        var verdict = await search.RunAsync(seed: 1);
 
         Assert.Empty(verdict.Faults);
+        // A starved world may have skipped some of its steps.
         if (!verdict.HasPassed) return;
         Rule[] rules = [Rule.Durable, Rule.TrueLookups, Rule.Available, Rule.BackupHolds, Rule.RestoreHolds];
         Assert.DoesNotContain(verdict.Tally.IdleRules, rules.Contains);
@@ -24,15 +30,22 @@ public sealed class WorldTests(ITestOutputHelper output)
     [Fact]
     public async Task A_cut_takes_effect_under_TLS()
     {
-        var verdict = await RunAsync("nodes=2 faults=cut cpus=2 engine=rocksdb tls=true rebuild=false");
+        using var credentials = new Credentials();
+        using var cluster = new WiredCluster(2, credentials.Settings, new Machine { HasSmallDisk = false, HasOwnClock = false });
+        await using var admin = DynamoAdmin.Open(new() { Tls = credentials.TlsOf(Credentials.Admin) });
+        await cluster.StartAsync();
+        await Waiting.UntilAsync(() => Settling.IsWholeAsync(cluster, admin), World.Limit, "a whole cluster");
 
-        Assert.Empty(verdict.Faults);
-        Assert.DoesNotContain("traffic on a faulty link", string.Concat(verdict.Unjudged), StringComparison.Ordinal);
+        var cut = FaultKind.All.Single(kind => kind.Name == "cut");
+        var mend = await cut.StrikeAsync(cluster, cluster.Nodes[0], new Random(1));
+        await Waiting.UntilAsync(
+            async () => (await admin.StatusAsync(cluster.Nodes[1].Address, World.Limit)).Unreachable.Count == 1,
+            World.Limit, "an unreachable node");
+
+        // The mending fails unless the cut has held up some traffic.
+        await mend();
+        await Waiting.UntilAsync(() => Settling.IsWholeAsync(cluster, admin), World.Limit, "a mended cluster");
     }
 
-    private Task<Verdict> RunAsync(string values, [CallerFilePath] string here = "")
-    {
-        var forced = WorldDraw.Parse($"{values} release=current join=false salvage=false".Split(' '));
-        return new WorldSearch(forced, $"{here}/../../../../artifacts/worlds", output.WriteLine).RunAsync(Seed);
-    }
+    private static string KeptWorlds([CallerFilePath] string here = "") => $"{here}/../../../../artifacts/worlds";
 }
