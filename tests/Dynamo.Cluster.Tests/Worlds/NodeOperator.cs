@@ -88,6 +88,8 @@ internal sealed class NodeOperator(
     private async Task RestartAsync(WiredNode node, Func<Task> whileStopped)
     {
         node.IsInService = false;
+        // The manual's check before a stop. Meanwhile, the requests that were just sent to the node reach it.
+        await UntilWholeAsync();
         var outage = logbook.BeginOutage(failsRequests: !draw.SparesANode);
         var period = history.Begin("restart");
         var stop = await node.StopAsync();
