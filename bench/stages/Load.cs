@@ -20,7 +20,7 @@ if (args is [])
 }
 
 var (httpPort, valueBytes) = (int.Parse(args[1]), int.Parse(args[2]));
-await using var db = await DynamoClient.ConnectAsync(args[0]);
+await using var db = await ConnectAsync();
 long done = 0, failed = 0, inserted = 0;
 var stop = new CancellationTokenSource();
 Task[] users = [];
@@ -38,6 +38,21 @@ while (await Task.Factory.StartNew(Console.ReadLine, TaskCreationOptions.LongRun
             phase.StartsWith("http") ? RunHttpAsync(phase == "http-miss", user, token) : RunAsync(phase, token)))];
     }
     Console.WriteLine($"{done} {failed}");
+}
+
+// On a busy machine, a process that has just started may miss the timeout.
+async Task<DynamoClient> ConnectAsync()
+{
+    for (var attempt = 1; ; attempt++)
+    {
+        try
+        {
+            return await DynamoClient.ConnectAsync(args[0]);
+        }
+        catch (DynamoUnavailableException) when (attempt < 20)
+        {
+        }
+    }
 }
 
 byte[] NewValue()
