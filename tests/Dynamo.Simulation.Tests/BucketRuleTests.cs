@@ -30,6 +30,8 @@ public sealed class BucketRuleTests
         run.Kill(stale);
         Key[] items = [.. Enumerable.Range(0, Keys).Select(i => new Key(Workload.Plain, $"c{i}/a"))];
         foreach (var item in items) Assert.True(run.Send(new Operation(Verb.Put, item)).IsOk);
+        // The coordinators give up on the third copy.
+        run.Pass(6);
         run.Start(stale);
         run.SetN(newN);
         run.Kill(run.Cluster.Nodes[0], run.Cluster.Nodes[1]);
