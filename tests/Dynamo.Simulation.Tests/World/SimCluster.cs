@@ -288,7 +288,7 @@ public sealed class SimCluster : IDisposable
           ring.partitions = {{Shape.Partitions}}
           bucket { n = {{Shape.Default.Quorum.N}}, r = {{Shape.Default.Quorum.R}}, w = {{Shape.Default.Quorum.W}} }
           bucket.conflicts = {{(Shape.Default.Conflicts == ConflictMode.LastWriteWins ? "last-write-wins" : "siblings")}}
-          request.coordinators = {{(_nodes.IndexOf(node) % 4 == 1 ? 4 : 1)}}
+          request.coordinators = {{(_nodes.IndexOf(node) % 4 == 1 ? 5 : 1)}}
           gossip.watchers = {{_watchers}}
           links { interval = 400ms, timeout = 3s, compare-interval = 8s }
           background.rate = {{_options.MoveRate}}
