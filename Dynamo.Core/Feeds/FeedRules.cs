@@ -16,6 +16,9 @@ internal static class FeedRules
     public const long MinRetentionMs = 10_000;
     public const long MaxRetentionMs = 365 * 86_400_000L;
 
+    /// <summary>Sequencers recognize this cause by its text, also from nodes of other releases. Do not reword it.</summary>
+    public const string RetentionShortened = "the feed's retention was shortened";
+
     // A feed that is off stays listed.
     private const int MaxEntries = 1000;
 
@@ -57,7 +60,7 @@ internal static class FeedRules
     {
         var (feed, since) = (state.FeedOf(bucket), new FeedSetting(cursorId, 0).Generation);
         if (Follows(EntryTag.FeedTurnedOn)) return "the feed was turned on again";
-        if (Follows(EntryTag.FeedShortened)) return "the feed's retention was shortened";
+        if (Follows(EntryTag.FeedShortened)) return RetentionShortened;
         if (feed.IsOn && feed.Generation > since && feed.Generation == RingRecovery.Of(state).Epoch)
             return "the cluster was recovered from copies";
         return WhyEnded(feed, cursorId);

@@ -23,7 +23,7 @@ internal interface IEventFeed
 internal sealed class EventFeed(IDynamoClient client, IRecords records) : IEventFeed
 {
     // The feed names the cause of an expiry only in its message.
-    private const string Shortened = "because the feed's retention was shortened";
+    private const string Shortened = $"because {FeedRules.RetentionShortened}";
 
     private static readonly byte[] Prefix = System.Text.Encoding.UTF8.GetBytes(Layout.EventsPrefix);
 
