@@ -18,6 +18,9 @@ internal sealed class LogRepair(EventLog log, Func<Task<long>> getSnapshot)
     // A head by which readers find every batch that was scanned. The stored one may be older than its batches.
     private Head _covering = Head.Empty;
 
+    // The note on which the last plan relies. It may be on a minority, so that the next read misses it.
+    private DeletionNote _plannedNote = DeletionNote.Empty;
+
     /// <summary>This repair or an earlier one has changed the log, so the order may still point to hidden events.</summary>
     public bool NeedsNewGeneration { get; private set; }
 
@@ -51,9 +54,9 @@ internal sealed class LogRepair(EventLog log, Func<Task<long>> getSnapshot)
             await log.PutAsync(batch, read.Context).ConfigureAwait(false);
         var head = (await log.GetHeadAsync().ConfigureAwait(false)).Head;
         if (head.MaxSpan < _covering.MaxSpan) await log.MergeHeadAsync(_covering).ConfigureAwait(false);
-        var (note, context) = await log.GetNoteAsync(head).ConfigureAwait(false);
-        if (plan.Note is { } lowered) note = note.Merge(lowered);
-        if (plan.Note is not null || note.Covered < head.Note.Covered)
+        var (storedNote, context) = await log.GetNoteAsync(head).ConfigureAwait(false);
+        var note = storedNote.Merge(plan.Note ?? _plannedNote);
+        if (plan.Note is not null || note != storedNote || note.Covered < head.Note.Covered)
             await log.PutNoteAsync(note, context).ConfigureAwait(false);
         return plan;
     }
@@ -67,6 +70,7 @@ internal sealed class LogRepair(EventLog log, Func<Task<long>> getSnapshot)
 
         // A purge during the scan is no loss. The snapshot is read last, since it precedes its deletion.
         (head, note) = await GetHeadAndNoteAsync().ConfigureAwait(false);
+        _plannedNote = note;
         var intact = note.PurgedIn(head) + 1;
         holes = [.. holes.Where(hole => hole.Last >= intact).Select(hole => hole with { First = Math.Max(hole.First, intact) })];
         var mayLackEvents = holes.Length > 0 || note.CoveredIn(head) > 0;

@@ -24,6 +24,9 @@ public sealed class LostSiteModelTests
     public void The_promise_holds_for_many_seeds() => Assert.Empty(Search(100, 500).Take(1));
 
     [Fact]
+    public void A_repeated_repair_stores_the_note_that_a_failed_one_left_on_a_minority() => Assert.Empty(Search(292, 1));
+
+    [Fact]
     public void The_promise_needs_the_cuts() => Assert.NotEmpty(Search(1, 20, key => ModelSite.IsIn(key, "cuts")).Take(1));
 
     [Fact]
