@@ -213,7 +213,7 @@ internal sealed class EventLog(IRecords records, string id, Layout? layout = nul
         var got = await records.GetSettledAsync(Layout.NoteOf(id)).ConfigureAwait(false);
         var note = NoteIn(got);
         if (!got.IsSettled && note.PurgingTo > head.PurgedTo) await PutNoteAsync(note, got.Context).ConfigureAwait(false);
-        return Math.Max(wanted.From, note.Merge(head.Note).IntactAfter(head) + 1);
+        return Math.Max(wanted.From, note.Merge(head.Note).PurgedIn(head) + 1);
     }
 
     private DeletionNote NoteIn(GetResult got) =>

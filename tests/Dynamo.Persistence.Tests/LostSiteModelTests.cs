@@ -26,6 +26,11 @@ public sealed class LostSiteModelTests
     [Fact]
     public void A_repeated_repair_stores_the_note_that_a_failed_one_left_on_a_minority() => Assert.Empty(Search(292, 1));
 
+    [Theory]
+    [InlineData(352)]
+    [InlineData(356)]
+    public void A_note_that_is_ahead_of_its_head_gives_no_event_a_second_offset(int seed) => Assert.Empty(Search(seed, 1));
+
     [Fact]
     public void The_promise_needs_the_cuts() => Assert.NotEmpty(Search(1, 20, key => ModelSite.IsIn(key, "cuts")).Take(1));
 
