@@ -4,12 +4,17 @@ using Dynamo.Tests.Checker;
 
 namespace Dynamo.Cluster.Tests.Worlds;
 
-/// <summary>Restores a backup into a new cluster of one node, and judges the restored values by the backup's rules.</summary>
+/// <summary>
+/// Restores a backup into a new cluster with as many nodes as its quorums need, and judges the restored values by the
+/// backup's rules.
+/// </summary>
 internal static class Rebuild
 {
     public static async Task CheckAsync(string target, TakenBackup backup, History history, Logbook logbook)
     {
-        using var cluster = new WiredCluster(1, "dynamo.ring.partitions = 8", new Machine
+        var nodes = history.Buckets.Values.Select(bucket => bucket.Quorum)
+            .Max(q => Math.Max((q.N / 2) + 1, Math.Max(q.R, q.W)));
+        using var cluster = new WiredCluster(nodes, "dynamo.ring.partitions = 8", new Machine
         {
             HasSmallDisk = false,
             HasOwnClock = false,
@@ -25,7 +30,7 @@ internal static class Rebuild
         var expiring = history.Operations.Where(o => o.Ttl is not null).Select(o => o.Key).ToHashSet();
         foreach (var key in rules.Keys)
         {
-            var read = new Operation(Verb.Get, key) { Quorum = new QuorumRules(1, 1, 1) };
+            var read = new Operation(Verb.Get, key) { Quorum = history.Buckets[key.Bucket].Quorum with { PR = 0, PW = 0 } };
             await endpoint.SendAsync([read]);
             logbook.Judge(Rule.RestoreHolds, read.IsOk && !read.Shown.Contains(-1), $"the rebuilt cluster fails {read}");
             // A value may have expired since the backup.
