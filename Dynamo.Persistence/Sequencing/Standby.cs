@@ -55,7 +55,7 @@ internal sealed class Standby(IRecords records, IEventFeed feed, int valueBytes)
 
     private void Observe(SequencerHeartbeat? heartbeat)
     {
-        if (heartbeat != _lag.Seen) _seenAt = records.Now;
+        if (_lag.IsNew(heartbeat)) _seenAt = records.Now;
         if (_lag.Observe(heartbeat)) _failure = null;
     }
 

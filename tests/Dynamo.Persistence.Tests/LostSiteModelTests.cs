@@ -32,6 +32,25 @@ public sealed class LostSiteModelTests
     public void A_note_that_is_ahead_of_its_head_gives_no_event_a_second_offset(int seed) => Assert.Empty(Search(seed, 1));
 
     [Fact]
+    public void A_standby_takes_over_although_its_reads_alternate_between_two_heartbeats() => Assert.Empty(Search(401, 1));
+
+    [Fact]
+    public void Reads_that_alternate_between_old_heartbeats_hide_no_stall()
+    {
+        var records = new FlakyRecords(new(1));
+        var lag = new SequencerLag(records);
+        records.Run(async () =>
+        {
+            for (var second = 0; second < 40; second++)
+            {
+                lag.Observe(new SequencerHeartbeat { Beat = 5 + (second % 2), Covered = 4 });
+                await records.PauseAsync(1000);
+            }
+        });
+        Assert.True(lag.Value > SequencerLag.MaxHealthy);
+    }
+
+    [Fact]
     public void The_promise_needs_the_cuts() => Assert.NotEmpty(Search(1, 20, key => ModelSite.IsIn(key, "cuts")).Take(1));
 
     [Fact]
